@@ -5,6 +5,7 @@ import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
@@ -12,14 +13,14 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioChannelOption;
-import io.netty.channel.socket.nio.NioServerSocketChannel;
-import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.codec.DecoderException;
+import io.netty.handler.flush.FlushConsolidationHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
+import java.nio.ByteBuffer;
 import java.nio.channels.UnresolvedAddressException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -60,7 +61,7 @@ public final class Sockets {
       EventLoopGroup threads, Newcomers newcomers, Consumer<Channel> accept) {
     return new ServerBootstrap()
         .group(threads)
-        .channel(NioServerSocketChannel.class)
+        .channelFactory(DirectSocket.Server::new)
         .childOption(ChannelOption.TCP_NODELAY, true)
         .childHandler(
             initializer(
@@ -100,7 +101,7 @@ public final class Sockets {
     int timeoutMillis = (int) Math.max(1, Math.min(timeout.toMillis(), Integer.MAX_VALUE));
     return new Bootstrap()
         .group(thread)
-        .channel(NioSocketChannel.class)
+        .channelFactory(DirectSocket::new)
         .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, timeoutMillis)
         .option(ChannelOption.TCP_NODELAY, true)
         .handler(initializer(setUp));
@@ -133,6 +134,29 @@ public final class Sockets {
    */
   public static void limitQueue(Channel connection, int bytes) {
     connection.config().setWriteBufferWaterMark(new WriteBufferWaterMark(bytes / 2, bytes));
+  }
+
+  /** Lets messages that are written in a row share a system call. */
+  public static ChannelHandler fewerFlushes() {
+    return new FlushConsolidationHandler(
+        FlushConsolidationHandler.DEFAULT_EXPLICIT_FLUSH_AFTER_FLUSHES,
+        /* consolidateWhenNoReadInProgress= */ true);
+  }
+
+  /**
+   * Writes to a connection without waking up its thread, as far as the socket takes the bytes. Only
+   * for connections without TLS, and while nothing else waits to be written.
+   *
+   * @return the number of bytes written; 0 after an error, which the next ordinary write reports
+   */
+  public static int writeNow(Channel connection, byte[] bytes) {
+    try {
+      return connection.isActive()
+          ? ((DirectSocket) connection).writeNow(ByteBuffer.wrap(bytes))
+          : 0;
+    } catch (IOException e) {
+      return 0;
+    }
   }
 
   /** The message of a network error, without class names and Netty's wrapper. */

@@ -45,6 +45,9 @@ public final class LogChannel {
    */
   static final int MAX_QUEUED_BYTES = 32 << 20;
 
+  /** To wake up the network thread takes as long as to write so much; the guest waits for both. */
+  private static final int MAX_DIRECT_BYTES = 8 << 10;
+
   private static final long CLOSE_TIMEOUT_MILLIS = 1_000;
 
   private static final int HEARTBEAT_KEY_BYTES = 32;
@@ -133,7 +136,13 @@ public final class LogChannel {
     }
     encoder.adopt(decoder.term());
     byte[] frame = encoder.encode(message);
-    long queued = queuedBytes.addAndGet(frame.length);
+    int written = mayWriteNow(frame) ? Sockets.writeNow(connection, frame) : 0;
+    bytesSent.addAndGet(written);
+    int left = frame.length - written;
+    if (left == 0) {
+      return;
+    }
+    long queued = queuedBytes.addAndGet(left);
     if (queued >= FULL_AT_BYTES) {
       full = true;
     }
@@ -145,8 +154,13 @@ public final class LogChannel {
     execute(
         () ->
             connection
-                .writeAndFlush(Unpooled.wrappedBuffer(frame))
-                .addListener(done -> onWritten(frame.length, done.isSuccess())));
+                .writeAndFlush(Unpooled.wrappedBuffer(frame, written, left))
+                .addListener(done -> onWritten(left, done.isSuccess())));
+  }
+
+  /** Whether the frame may leave on this thread: all earlier ones have left. */
+  private boolean mayWriteNow(byte[] frame) {
+    return !encrypted && frame.length <= MAX_DIRECT_BYTES && queuedBytes.get() == 0;
   }
 
   private void onWritten(int bytes, boolean success) {

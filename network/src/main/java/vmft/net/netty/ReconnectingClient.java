@@ -89,7 +89,7 @@ public class ReconnectingClient {
             CONNECT_TIMEOUT,
             connection -> {
               encryption.accept(connection);
-              connection.pipeline().addLast(codec.get(), new Connection());
+              connection.pipeline().addLast(Sockets.fewerFlushes(), codec.get(), new Connection());
             })
         .connect(address)
         .addListener(

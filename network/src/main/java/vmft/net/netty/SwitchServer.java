@@ -42,10 +42,10 @@ import vmft.tls.TlsSettings;
 @SuppressWarnings("FutureReturnValueIgnored") // a failed write or close ends the connection
 public final class SwitchServer implements AutoCloseable {
   /**
-   * Bytes queued for one port: 700 full frames, a tenth of a second at 100 Mbit/s. After a longer
-   * wait, senders have retransmitted anyway.
+   * Bytes queued for one port: as many as a TCP connection of a Linux guest has under way, because
+   * passt's end of it needs long to recover from losses.
    */
-  static final int QUEUE_BYTES = 1 << 20;
+  static final int QUEUE_BYTES = 4 << 20;
 
   /** Replicas and clients need far fewer; more connections mean a leak or an attack. */
   static final int MAX_PORTS = 64;
@@ -117,7 +117,7 @@ public final class SwitchServer implements AutoCloseable {
 
   private static void setUp(Channel connection, TcpPort port) {
     Sockets.limitQueue(connection, QUEUE_BYTES);
-    connection.pipeline().addLast(frameCodec(), port);
+    connection.pipeline().addLast(Sockets.fewerFlushes(), frameCodec(), port);
   }
 
   /**
