@@ -77,6 +77,15 @@ public interface CpuEngine extends AutoCloseable {
   StopReason run(long limit);
 
   /**
+   * As {@link #run}, but stops at exactly {@code limit}, which may be none of the possible points.
+   * The guest notices nothing as long as all replicas do the same.
+   */
+  default StopReason runExactly(long limit) {
+    throw new EngineUnavailableException(
+        "engine " + identity() + ": cannot stop behind every instruction; use --engine jit");
+  }
+
+  /**
    * Makes {@link #run} return at the next possible point. Callable from any thread at any time. A
    * request made while the hart is stopped ends the next run immediately.
    */

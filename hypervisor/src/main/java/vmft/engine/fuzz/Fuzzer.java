@@ -33,7 +33,7 @@ public final class Fuzzer implements AutoCloseable {
    * @throws vmft.engine.EngineUnavailableException if an engine cannot run on this host
    */
   public Fuzzer(int harts) {
-    this(harts, JitEngine::create);
+    this(harts, JitEngine::eager);
   }
 
   Fuzzer(int harts, CpuEngine.Factory jit) {

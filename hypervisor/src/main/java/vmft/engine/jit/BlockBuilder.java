@@ -9,14 +9,25 @@ import java.util.List;
  * The block being generated: access to guest registers, and exits, whose code follows the block.
  */
 final class BlockBuilder {
-  /** A place that jumps out of the block, with the details that Java needs there. */
-  private record Leaving(int site, Exit exit, int size, int count, int offset, int code) {}
+  /**
+   * A place that jumps out of the block, with the details that Java needs there.
+   *
+   * @param loop what has to be left, or null
+   */
+  private record Leaving(
+      int site, Exit exit, int size, int count, int offset, int code, Loop loop) {}
 
   private static final int NONE = -1;
+  private static final int[] STANDARD = Stubs.hosts();
 
   final X86Assembler x;
   private final Stubs stubs;
   private final List<Leaving> leavings = new ArrayList<>();
+  private int[] hosts = STANDARD;
+  private Loop loop;
+
+  /** By segment of the loop: the position of its code. */
+  private int[] segments;
 
   /** Offset in RAM of the present instruction. */
   int offset;
@@ -44,10 +55,74 @@ final class BlockBuilder {
     count = 0;
     inRax = NONE;
     unstored = NONE;
+    loop = null;
+    hosts = STANDARD;
     leavings.clear();
   }
 
+  // Loops
+
+  /** What follows belongs to the loop, until {@link #leaveLoop}. */
+  void enterLoop(Loop entered) {
+    loop = entered;
+    hosts = entered.hosts;
+    segments = new int[entered.segments.size()];
+    exchange(entered, true);
+  }
+
+  /** Starts a segment of the loop, which jumps may reach. */
+  void startSegment(int index) {
+    segments[index] = x.position();
+    offset = loop.segments.get(index).offset();
+    count = 0;
+    inRax = NONE;
+  }
+
+  int segment(int index) {
+    return segments[index];
+  }
+
+  /** Puts the guest's registers where other code expects them. Keeps rax and rcx. */
+  void leaveLoop(Loop left) {
+    exchange(left, false);
+    loop = null;
+    hosts = STANDARD;
+    inRax = NONE;
+  }
+
+  private void exchange(Loop with, boolean enter) {
+    x.flush(); // a loop with many exits has much code
+    for (Loop.Exchange e : with.exchanges) {
+      if (enter || e.changed()) {
+        x.memory(STORE, e.host(), RBP, Stubs.home(enter ? e.outside() : e.inside()));
+      }
+    }
+    for (Loop.Exchange e : with.exchanges) {
+      x.memory(MOV, e.host(), RBP, Stubs.home(enter ? e.inside() : e.outside()));
+    }
+    for (int f = 0; f < 32; f++) {
+      if (with.xmms[f] >= 0 && (enter || with.changes(Hart.F + f))) {
+        int home = Stubs.home(Hart.F + f);
+        x.scalar(true, enter ? LOAD_SCALAR : STORE_SCALAR, false, with.xmms[f], RBP, home);
+      }
+    }
+    if (enter) {
+      with.steadyBases.stream()
+          .forEach(base -> x.storeWord(RBP, Stubs.field(Hart.PAGES + 32 * base + 16), 0));
+    }
+  }
+
   // Guest registers
+
+  /** The host register that belongs to this guest register, or -1. */
+  int host(int register) {
+    return hosts[register];
+  }
+
+  /** The xmm register that holds this floating-point register (0 to 31) in a loop, or -1. */
+  int xmm(int register) {
+    return loop == null ? -1 : loop.xmms[register];
+  }
 
   /** Returns the host register that holds the value, or -1 if it is only in memory. */
   int find(int register) {
@@ -57,7 +132,7 @@ final class BlockBuilder {
     if (register == unstored) {
       throw new IllegalStateException("the value of register " + register + " is gone");
     }
-    return Stubs.host(register);
+    return hosts[register];
   }
 
   /** Returns a host register with the value, which is {@code spare} if it was in none. */
@@ -85,12 +160,12 @@ final class BlockBuilder {
 
   /** Where a new value for the register is best computed; {@link #define} follows. */
   int target(int register) {
-    return Stubs.host(register) >= 0 ? Stubs.host(register) : RAX;
+    return hosts[register] >= 0 ? hosts[register] : RAX;
   }
 
   void define(int register, int from) {
-    if (Stubs.host(register) >= 0) {
-      x.move(Stubs.host(register), from);
+    if (hosts[register] >= 0) {
+      x.move(hosts[register], from);
     } else if (register != 0) {
       if (deadStore && from == RAX) {
         unstored = register;
@@ -116,7 +191,7 @@ final class BlockBuilder {
   }
 
   private void interpretAt(int site) {
-    leavings.add(new Leaving(site, Exit.INTERPRET, 0, count, offset, 0));
+    leavings.add(new Leaving(site, Exit.INTERPRET, 0, count, offset, 0, loop));
   }
 
   /**
@@ -125,12 +200,12 @@ final class BlockBuilder {
    * @param code what to continue or link; see {@link Exit}
    */
   void leave(int site, Exit exit, int target, int code) {
-    leavings.add(new Leaving(site, exit, 0, 0, target, code));
+    leavings.add(new Leaving(site, exit, 0, 0, target, code, loop));
   }
 
   /** Leaves because the TLB misses, with the address in rax and the entry in rcx. */
   void miss(int site, Exit exit, int size, int retry) {
-    leavings.add(new Leaving(site, exit, size, count, offset, retry));
+    leavings.add(new Leaving(site, exit, size, count, offset, retry, loop));
   }
 
   /** Writes the code for all exits. */
@@ -143,12 +218,23 @@ final class BlockBuilder {
       x.bind(leaving.site);
       boolean load = leaving.exit == Exit.LOAD || leaving.exit == Exit.LOAD_GROUP;
       boolean store = leaving.exit == Exit.STORE || leaving.exit == Exit.STORE_GROUP;
+      if (leaving.loop != null) {
+        if (load || store) {
+          x.call(load ? stubs.refillLoad : stubs.refillStore);
+          x.jumpIf(EQUAL, leaving.code);
+        }
+        exchange(leaving.loop, false);
+      }
       x.call(load ? stubs.missLoad : store ? stubs.missStore : stubs.exit);
       int words = x.position();
       x.word(leaving.exit.word(leaving.size, leaving.count));
       x.word(leaving.offset);
-      x.word(leaving.code - words);
+      x.word(leaving.loop != null ? Exit.SIZE : leaving.code - words);
       x.word(0);
+      if (leaving.loop != null && leaving.exit != Exit.INTERPRET) {
+        exchange(leaving.loop, true);
+        x.jump(leaving.exit == Exit.LIMIT ? segments[leaving.code] : leaving.code);
+      }
     }
   }
 

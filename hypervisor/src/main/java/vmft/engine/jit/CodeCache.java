@@ -2,7 +2,9 @@ package vmft.engine.jit;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import vmft.engine.jit.Instruction.Op;
 
 /**
@@ -23,6 +25,9 @@ final class CodeCache {
   /** Instructions per block. */
   private static final int MAX_BLOCK = 100;
 
+  /** Slices that have to end at a loop before it gets code of its own. */
+  private static final int SAMPLES_OF_HOT_LOOP = 8;
+
   /** Writes to data beside code are slow, so after so many a page has to earn its code again. */
   private static final int MAX_HARMLESS_WRITES = 256;
 
@@ -39,6 +44,9 @@ final class CodeCache {
     int crossingWord;
 
     int crossingCode;
+
+    /** By slot: how often a slice has ended there. */
+    final Map<Integer, Integer> samples = new HashMap<>();
 
     /** Writes that have changed no instruction. */
     int harmlessWrites;
@@ -217,9 +225,7 @@ final class CodeCache {
       }
       Instruction instruction = decode(word(at));
       block.add(instruction);
-      for (int i = 0; i < instruction.length(); i += 2) {
-        page.covered[slot(at + i) >> 6] |= 1L << slot(at + i);
-      }
+      cover(at, instruction.length());
       at += instruction.length();
       Op op = instruction.op();
       boolean interpreted = op == Op.ILLEGAL || op == Op.SYSTEM && !StatusCode.knows(instruction);
@@ -228,6 +234,41 @@ final class CodeCache {
       }
     }
     return block;
+  }
+
+  /** Reads the instructions from here on that a loop may have. */
+  List<Instruction> loop(long physical) {
+    Page page = page(physical);
+    List<Instruction> found = new ArrayList<>();
+    long at = physical;
+    while (number(at) == page.number
+        && found.size() < Loop.MAX_SIZE
+        && !crosses(at)
+        && !observer.interprets(at)) {
+      found.add(decode(word(at)));
+      at += found.get(found.size() - 1).length();
+    }
+    return found;
+  }
+
+  /** Marks instructions that generated code depends on. */
+  void cover(long physical, int length) {
+    Page page = page(physical);
+    for (int i = 0; i < length; i += 2) {
+      page.covered[slot(physical + i) >> 6] |= 1L << slot(physical + i);
+    }
+  }
+
+  /**
+   * Notes that a slice has ended at a jump to this address. The counts of slices depend on the
+   * guest alone, and so does the time at which a loop gets code of its own.
+   *
+   * @return whether it has happened so often that the loop there should get such code
+   */
+  boolean isHot(long physical) {
+    Page page = pages[number(physical)];
+    return page != null
+        && page.samples.merge(slot(physical), 1, Integer::sum) == SAMPLES_OF_HOT_LOOP;
   }
 
   /** Memory within one page has changed. */

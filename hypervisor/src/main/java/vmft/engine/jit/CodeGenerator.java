@@ -2,6 +2,7 @@ package vmft.engine.jit;
 
 import static vmft.engine.jit.X86Assembler.*;
 
+import java.util.ArrayList;
 import java.util.List;
 import vmft.engine.jit.Instruction.Op;
 
@@ -22,6 +23,19 @@ final class CodeGenerator {
   private final StatusCode status;
   private final BitCode bits;
   private int page; // any offset in the page of the block
+  private boolean narrow; // whether nothing reads the upper half of the next result
+
+  // While a loop is translated
+  private Loop loop;
+  private Loop.Segment segment;
+  private final List<LoopExit> exits = new ArrayList<>();
+  private final List<LoopJump> jumps = new ArrayList<>();
+
+  /** A branch out of the loop; see {@link #retire}. */
+  private record LoopExit(int site, int count, int target, boolean jumped) {}
+
+  /** A jump to a segment that may have no code yet. */
+  private record LoopJump(int site, int segment) {}
 
   CodeGenerator(Ram ram, CodeCache cache, X86Assembler x, Stubs stubs) {
     this.ram = ram;
@@ -67,8 +81,12 @@ final class CodeGenerator {
 
   /** Overwrites the call that has left with {@link Exit#STALE}. */
   void redirect(int exit, int target) {
+    redirectBlock(exit - X86Assembler.CALL_BYTES, target);
+  }
+
+  private void redirectBlock(int block, int target) {
     int end = x.position();
-    x.position(exit - X86Assembler.CALL_BYTES);
+    x.position(block);
     x.jump(target);
     x.position(end);
   }
@@ -81,7 +99,64 @@ final class CodeGenerator {
   private void translate(long physical, List<Instruction> block, boolean groups) {
     page = (int) (physical - ram.base);
     b.begin(page);
-    memory.begin(block, groups);
+    memory.begin(block, groups, null);
+    if (generate(block)) {
+      retire(b.count, b.offset, false);
+      go(b.offset);
+    }
+    b.finish();
+    x.flush();
+  }
+
+  /**
+   * Translates the loop that starts with this instruction, if there is one. All jumps to it run the
+   * new code.
+   */
+  void translateLoop(long physical) {
+    page = (int) (physical - ram.base);
+    loop = Loop.find(page, offset -> cache.loop(ram.physical(offset)));
+    if (loop == null) {
+      return;
+    }
+    int start = x.position();
+    b.begin(page);
+    b.enterLoop(loop);
+    for (int i = 0; i < loop.segments.size(); i++) {
+      segment = loop.segments.get(i);
+      b.startSegment(i);
+      memory.begin(segment.instructions(), true, loop);
+      cache.cover(ram.physical(segment.offset()), segment.end() - segment.offset());
+      boolean last = i + 1 == loop.segments.size();
+      if (!generate(segment.instructions())) {
+        continue;
+      }
+      if (last || loop.segments.get(i + 1).offset() != segment.end()) {
+        exits.add(new LoopExit(x.jump(), b.count, b.offset, false));
+      } else if (b.count > 0) {
+        x.immediate(SUB_I, R15, b.count);
+      }
+    }
+    memory.finishLoop();
+    jumps.forEach(jump -> x.bind(jump.site, b.segment(jump.segment)));
+    for (LoopExit exit : exits) {
+      x.bind(exit.site);
+      b.leaveLoop(loop);
+      retire(exit.count, exit.target, exit.jumped);
+      go(exit.target);
+    }
+    jumps.clear();
+    exits.clear();
+    loop = null;
+    b.finish();
+    if (cache.find(physical) != 0) {
+      redirectBlock(cache.find(physical), start);
+    }
+    cache.add(physical, start);
+    x.flush();
+  }
+
+  /** Returns whether the guest continues behind these instructions. */
+  private boolean generate(List<Instruction> block) {
     boolean floatChecked = false;
     boolean open = true;
     for (int i = 0; i < block.size() && open; ) {
@@ -94,6 +169,7 @@ final class CodeGenerator {
       if (!rotate(block, i)) {
         next = i + 1;
         b.deadStore = isDeadStore(block, i);
+        narrow = instruction.op().isWord() && isReadAsWord(block, i);
         open = generate(instruction, i == 0 ? null : block.get(i - 1), i);
       }
       for (; i < next; i++) {
@@ -102,12 +178,7 @@ final class CodeGenerator {
         b.count++;
       }
     }
-    if (open) {
-      retire(b.count, b.offset, false);
-      go(b.offset);
-    }
-    b.finish();
-    x.flush();
+    return open;
   }
 
   /**
@@ -129,11 +200,11 @@ final class CodeGenerator {
    * Whether only the next instruction reads the result, and a later one overwrites it before the
    * guest could stop.
    */
-  private static boolean isDeadStore(List<Instruction> block, int index) {
+  private boolean isDeadStore(List<Instruction> block, int index) {
     Op op = block.get(index).op();
     int register = block.get(index).rd();
     if (register == 0
-        || Stubs.host(register) >= 0
+        || b.host(register) >= 0
         || index + 1 == block.size()
         || !op.neverStops() && (op.accessSize() == 0 || op == Op.FLW || op == Op.FLH)) {
       return false;
@@ -157,12 +228,26 @@ final class CodeGenerator {
     return false;
   }
 
+  /** Whether only the lower half of a result is read before a later instruction overwrites it. */
+  private static boolean isReadAsWord(List<Instruction> block, int index) {
+    int register = block.get(index).rd();
+    for (int i = index + 1; i < block.size() && block.get(i).op().neverStops(); i++) {
+      if (block.get(i).reads(register) && !block.get(i).op().isWord()) {
+        return false;
+      }
+      if (block.get(i).rd() == register) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** Whether the code for an instruction reads a register before it changes rax. */
-  private static boolean findsInRax(Instruction i, int register) {
+  private boolean findsInRax(Instruction i, int register) {
     return i.rs1() == register
         || switch (i.op()) {
-          case SUB, SUBW -> Stubs.host(i.rd()) >= 0;
-          case SLT, SLTU -> Stubs.host(i.rs1()) >= 0;
+          case SUB, SUBW -> b.host(i.rd()) >= 0;
+          case SLT, SLTU -> b.host(i.rs1()) >= 0;
           default -> true;
         };
   }
@@ -173,6 +258,14 @@ final class CodeGenerator {
     int rs1 = i.rs1();
     int rs2 = i.rs2();
     int imm = i.imm();
+    if (loop != null && Loop.isReturn(i) && segment.back() != 0) {
+      jumpInLoop(segment.back(), true);
+      return false;
+    }
+    if (loop != null && Loop.isLeftTo(i)) {
+      exits.add(new LoopExit(x.jump(), b.count, b.offset, false));
+      return false;
+    }
     if (i.op().isExtension()) {
       return extension(i, index) || left();
     }
@@ -305,6 +398,7 @@ final class CodeGenerator {
       return false;
     }
     b.deadStore = isDeadStore(block, index + 2);
+    narrow = false;
     int t = b.target(both.rd());
     b.copy(one.rs1(), t);
     x.shift(ROL, wide, t, left ? one.imm() : two.imm());
@@ -327,6 +421,10 @@ final class CodeGenerator {
   }
 
   private void binary(int op, boolean wide, int rd, int rs1, int rs2) {
+    if (rd == rs2 && rd != rs1 && op != SUB && b.host(rd) >= 0) {
+      binary(op, wide, rd, rs2, rs1);
+      return;
+    }
     int t = rd != rs1 && rd == rs2 ? RAX : b.target(rd);
     if (t == RAX && rs1 != rs2 && rs2 != 0 && op != SUB && b.find(rs2) == RAX) {
       binary(op, wide, rd, rs2, rs1);
@@ -344,7 +442,7 @@ final class CodeGenerator {
 
   /** Sign-extends the result of a 32-bit operation. */
   private void extend(boolean wide, int register) {
-    if (!wide) {
+    if (!wide && !narrow) {
       x.registers(MOVSXD, register, register);
     }
   }
@@ -375,11 +473,13 @@ final class CodeGenerator {
     int t = b.target(rd);
     if (rs1 == 0) {
       x.load(t, imm);
+    } else if (imm == 0 && b.find(rs1) < 0) {
+      x.memory(MOVSXD, t, RBP, Stubs.home(rs1));
     } else if (imm == 0) {
-      x.registers(MOVSXD, t, b.use(rs1, RAX));
+      x.registers(MOVSXD, t, b.find(rs1));
     } else {
       x.memory(LEA, false, t, b.use(rs1, RAX), imm);
-      x.registers(MOVSXD, t, t);
+      extend(false, t);
     }
     b.define(rd, t);
   }
@@ -474,11 +574,31 @@ final class CodeGenerator {
     } else {
       x.registers(CMP, s, b.find(i.rs2()));
     }
-    int notTaken = x.jumpIf(condition ^ 1);
     int target = b.offset + i.imm();
+    if (loop != null && loop.segmentAt(target) < 0) {
+      exits.add(new LoopExit(x.jumpIf(condition), b.count + 1, target, i.mayStop()));
+      return;
+    }
+    int notTaken = x.jumpIf(condition ^ 1);
+    if (loop != null) {
+      jumpInLoop(target, i.mayStop());
+      x.bind(notTaken);
+      return;
+    }
     retire(b.count + 1, target, i.mayStop());
     go(target);
     x.bind(notTaken);
+  }
+
+  private void jumpInLoop(int target, boolean mayStop) {
+    int segment = loop.segmentAt(target);
+    x.immediate(SUB_I, R15, b.count + 1);
+    if (mayStop) {
+      jumps.add(new LoopJump(x.jumpIf(GREATER), segment));
+      b.leave(x.jump(), Exit.LIMIT, target, segment);
+    } else {
+      jumps.add(new LoopJump(x.jump(), segment));
+    }
   }
 
   private void jump(Instruction i) {
@@ -490,6 +610,14 @@ final class CodeGenerator {
     }
     if (i.rd() != 0) {
       address(i.rd(), back);
+    }
+    if (loop != null) {
+      if (loop.segmentAt(target) >= 0) {
+        jumpInLoop(target, true);
+      } else {
+        exits.add(new LoopExit(x.jump(), b.count + 1, target, true));
+      }
+      return;
     }
     retire(b.count + 1, target, true);
     if (i.rd() == 1) {
@@ -540,8 +668,8 @@ final class CodeGenerator {
   private void call(int back) {
     x.push(Stubs.host(1));
     int function = x.call();
-    x.pop(RCX);
-    x.immediate(SUB_I, RCX, back);
+    x.pop(RDX);
+    x.memory(LEA, RCX, Stubs.host(1), -back); // without waiting for the stack
     x.memory(STORE, RCX, RBP, Stubs.field(Hart.DELTA));
     go(back);
     x.bind(function);

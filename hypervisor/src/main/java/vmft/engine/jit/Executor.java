@@ -39,6 +39,7 @@ final class Executor {
   private final Runnable atExit;
 
   private Next outcome;
+  private long jumpedTo; // where the last stop was, or -1 if no jump within a page led there
   private int continuation = NONE;
   private int dropsAtStop;
   private Trap trap; // at the present pc, not taken yet
@@ -78,6 +79,13 @@ final class Executor {
     hart.set(Hart.RELINK_COUNTDOWN, RELINK_AFTER);
   }
 
+  /** A slice has ended. If that happens often at the same loop, the loop gets code of its own. */
+  void sample() {
+    if (jumpedTo >= 0 && continuation != NONE && !cache.full() && cache.isHot(jumpedTo)) {
+      generator.translateLoop(jumpedTo);
+    }
+  }
+
   /** The pc, the registers or the address space have changed since the last run. */
   void forgetContinuation() {
     continuation = NONE;
@@ -104,7 +112,7 @@ final class Executor {
     }
     continuation = NONE;
     try {
-      if (observer.steps()) {
+      if (observer.isSlow()) {
         position = lookup();
       }
       while (position != NONE) {
@@ -182,9 +190,11 @@ final class Executor {
     int target = exit + word(exit + Exit.CODE);
     switch (kind) {
       case LIMIT_INDIRECT:
+        jumpedTo = -1;
         hart.set(Hart.PC, hart.get(Hart.EXIT_RAX) & -2);
         return stop(target);
       case LIMIT:
+        jumpedTo = physical;
         return stop(target);
       case LINK:
         return link(target, physical);
@@ -357,7 +367,7 @@ final class Executor {
       traps.takeInterrupt();
       boolean isFurtherOn = hart.pc() >= following && (hart.pc() & -4096) == page;
       if (hart.get(Hart.LEFT) > 0 || outcome == Next.INSTRUCTION && isFurtherOn) {
-        if (!observer.steps() && !observer.isTouched()) {
+        if (!observer.isSlow() && !observer.isTouched()) {
           return jumpToPc();
         }
         outcome = Next.OBSERVED;

@@ -104,7 +104,14 @@ final class FloatCode {
 
   /** Performs a scalar operation on an xmm register and a guest register that has been checked. */
   private void operate(int op, int xmm, int register) {
-    x.scalar(wide, op, false, xmm, RBP, f(register));
+    int host = b.xmm(register);
+    if (host < 0) {
+      x.scalar(wide, op, false, xmm, RBP, f(register));
+    } else if (op == LOAD) {
+      x.moveScalar(xmm, host);
+    } else {
+      x.scalarRegisters(wide, op, false, xmm, host);
+    }
   }
 
   private void load(int xmm, int register) {
@@ -117,10 +124,26 @@ final class FloatCode {
     if (wide) {
       x.bytes(0x66);
     }
-    x.memory(0x0f00 | op, false, 0, RBP, f(register));
+    if (b.xmm(register) >= 0) {
+      x.registers(0x0f00 | op, false, 0, b.xmm(register));
+    } else {
+      x.memory(0x0f00 | op, false, 0, RBP, f(register));
+    }
+  }
+
+  private void loadBits(int to, int register) {
+    if (b.xmm(register) >= 0) {
+      x.moveFromScalar(to, b.xmm(register));
+    } else {
+      x.memory(MOV, wide, to, RBP, f(register));
+    }
   }
 
   private void save(int rd) {
+    if (b.xmm(rd) >= 0) {
+      x.moveScalar(b.xmm(rd), 0);
+      return;
+    }
     operate(SAVE, 0, rd);
     if (!wide) {
       x.memoryImmediate(OR_I, false, RBP, f(rd) + 4, -1);
@@ -135,8 +158,7 @@ final class FloatCode {
     x.registers(0x0f00 | COMPARE_QUIET, false, 0, 0);
     int ordered = x.jumpIf(ORDERED);
     x.load(RAX, wide ? FloatingPoint.NAN : FloatingPoint.SINGLE_NAN);
-    x.bytes(0x66);
-    x.registers(0x0f6e, 0, RAX); // movq
+    x.moveToScalar(0, RAX);
     x.bind(ordered);
     save(rd);
     return true;
@@ -170,8 +192,13 @@ final class FloatCode {
     checkBox(rs3);
     load(0, rs1);
     load(1, rs2);
-    x.bytes(0xc4, 0xe2, wide ? 0xf1 : 0x71, op);
-    x.address(0, RBP, f(rs3));
+    int host = b.xmm(rs3);
+    x.bytes(0xc4, host < 8 ? 0xe2 : 0xc2, wide ? 0xf1 : 0x71, op);
+    if (host < 0) {
+      x.address(0, RBP, f(rs3));
+    } else {
+      x.bytes(0xc0 | host & 7);
+    }
     if (wide) {
       x.bytes(0x66);
     }
@@ -184,10 +211,10 @@ final class FloatCode {
   private boolean injectSign(int mode, int rd, int rs1, int rs2) {
     int bits = wide ? 64 : 32;
     checkBox(rs1);
-    x.memory(MOV, wide, RAX, RBP, f(rs1));
+    loadBits(RAX, rs1);
     if (rs1 != rs2 || mode != 0) {
       checkBox(rs2);
-      x.memory(MOV, wide, RCX, RBP, f(rs2));
+      loadBits(RCX, rs2);
       if (mode == 1) {
         x.unary(NOT, wide, RCX);
       } else if (mode == 2) {
@@ -204,6 +231,10 @@ final class FloatCode {
   }
 
   private void saveBits(int from, int rd) {
+    if (b.xmm(rd) >= 0) {
+      x.moveToScalar(b.xmm(rd), from);
+      return;
+    }
     x.memory(STORE, wide, from, RBP, f(rd));
     if (!wide) {
       x.memoryImmediate(OR_I, false, RBP, f(rd) + 4, -1);
@@ -246,7 +277,11 @@ final class FloatCode {
 
   private boolean moveToInteger(int rd, int rs1) {
     int t = b.target(rd);
-    x.memory(wide ? MOV : MOVSXD, t, RBP, f(rs1));
+    if (wide) {
+      loadBits(t, rs1);
+    } else {
+      x.memory(MOVSXD, t, RBP, f(rs1));
+    }
     b.define(rd, t);
     return true;
   }
@@ -279,13 +314,18 @@ final class FloatCode {
     checkBox(rs1);
     if (unsigned) {
       double end = long64 ? 0x1p63 : 0x1p32;
-      x.memory(MOV, wide, RAX, RBP, f(rs1));
+      loadBits(RAX, rs1);
       x.load(RCX, wide ? Double.doubleToLongBits(end) : Float.floatToIntBits((float) end));
       x.registers(CMP, RAX, RCX); // negative values and NaN are above
       b.interpretIf(ABOVE_EQUAL);
     }
     boolean result64 = unsigned || long64;
-    x.scalar(wide, mode == TO_ZERO ? TRUNCATE : TO_INTEGER, result64, RAX, RBP, f(rs1));
+    int op = mode == TO_ZERO ? TRUNCATE : TO_INTEGER;
+    if (b.xmm(rs1) >= 0) {
+      x.scalarRegisters(wide, op, result64, RAX, b.xmm(rs1));
+    } else {
+      x.scalar(wide, op, result64, RAX, RBP, f(rs1));
+    }
     if (!unsigned) {
       x.load(RCX, long64 ? Long.MIN_VALUE : Integer.MIN_VALUE & 0xffff_ffffL);
       x.registers(CMP, long64, RAX, RCX);

@@ -67,6 +67,12 @@ final class Hart {
   /** By base register: host address that a group of accesses has checked. */
   static final int GROUPS = 1280;
 
+  /**
+   * By base register: the guest page that a loop remembers, the distance from there to the host's
+   * address, and {@link Loop#room}, or 0 if it remembers none.
+   */
+  static final int PAGES = 1536;
+
   /** CSRs without a special representation, by address. */
   static final int CSRS = 4096;
 

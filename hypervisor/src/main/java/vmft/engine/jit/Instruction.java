@@ -162,6 +162,14 @@ public record Instruction(Op op, int rd, int rs1, int rs2, int imm, int length, 
       return compareTo(MULHU) <= 0 && this != MULHSU || this == MULW;
     }
 
+    /** Whether it reads only the lower halves of its operands, and extends a result of 32 bits. */
+    boolean isWord() {
+      return switch (this) {
+        case ADDIW, SLLIW, SRLIW, SRAIW, ADDW, SUBW, SLLW, SRLW, SRAW, MULW -> true;
+        default -> false;
+      };
+    }
+
     /** Whether it exists only in extensions beyond RV64GC. */
     boolean isExtension() {
       return ordinal() >= SH_ADD.ordinal() && ordinal() <= CACHE_BLOCK.ordinal();
@@ -234,6 +242,24 @@ public record Instruction(Op op, int rd, int rs1, int rs2, int imm, int length, 
     boolean toInteger =
         function == 20 || function == 24 || function == 28; // compare, convert, move
     return op == Op.FLOAT ? (imm & 127) != 0x53 || !toInteger : isFloat() && !op.isStore();
+  }
+
+  /** The registers that it writes, which comes first, and reads; 0 where there is none. */
+  int[] registers() {
+    if (op != Op.FLOAT) {
+      return new int[] {rd, rs1, rs2};
+    }
+    int function = imm >>> 27;
+    if ((imm & 127) != 0x53) {
+      return new int[] {Hart.F + rd, Hart.F + rs1, Hart.F + rs2, Hart.F + function};
+    }
+    boolean fromInteger = function == 26 || function == 30;
+    boolean hasSecond = function < 6 || function == 20;
+    return new int[] {
+      changesFloat() ? Hart.F + rd : rd,
+      fromInteger ? rs1 : Hart.F + rs1,
+      hasSecond ? Hart.F + rs2 : 0
+    };
   }
 
   /** Whether it is a jump or branch back, after which a run may stop if it is taken. */

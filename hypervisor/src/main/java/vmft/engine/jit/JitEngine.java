@@ -41,6 +41,8 @@ public final class JitEngine implements CpuEngine {
   /** Instructions between looks at {@link #requestStop}; a power of two. */
   private static final int SLICE = 1 << 16;
 
+  private static final int SHORT_SLICE = 1 << 5;
+
   private static final int MAX_ANSWERS = 1 << 16;
 
   private static final int DRIVEN_LINES = MSIP | MTIP | SEIP | MEIP;
@@ -64,6 +66,7 @@ public final class JitEngine implements CpuEngine {
   private final Observer observer = new Observer();
   private final GuestMemory memory;
   private final List<Core> cores = new ArrayList<>();
+  private final int slice;
 
   // The selected one
   private Hart hart = new Hart();
@@ -79,8 +82,10 @@ public final class JitEngine implements CpuEngine {
   private long sliceEnd;
   private long trapStopFrom; // earliest count at which the run may stop before a trap
 
-  private JitEngine(long ramBase, long ramBytes, Bus bus, int codeBytes, boolean generating) {
+  private JitEngine(
+      long ramBase, long ramBytes, Bus bus, int codeBytes, boolean generating, int slice) {
     this.bus = bus;
+    this.slice = slice;
     ram = new Ram(ramBase, ramBytes);
     code = NativeMemory.code(codeBytes);
     X86Assembler assembler = new X86Assembler(code.bytes());
@@ -146,18 +151,23 @@ public final class JitEngine implements CpuEngine {
 
   /** Creates an engine that interprets every instruction, as a reference for generated code. */
   public static JitEngine interpreter(long ramBase, long ramBytes, Bus bus) {
-    return create(ramBase, ramBytes, bus, 4 << 20, false);
+    return create(ramBase, ramBytes, bus, 4 << 20, false, SLICE);
+  }
+
+  /** Creates an engine that soon translates loops as a whole, even those of short programs. */
+  public static JitEngine eager(long ramBase, long ramBytes, Bus bus) {
+    return create(ramBase, ramBytes, bus, CODE_BYTES, true, SHORT_SLICE);
   }
 
   /**
    * @param codeBytes size of the code cache
    */
   static JitEngine create(long ramBase, long ramBytes, Bus bus, int codeBytes) {
-    return create(ramBase, ramBytes, bus, codeBytes, true);
+    return create(ramBase, ramBytes, bus, codeBytes, true, SLICE);
   }
 
   private static JitEngine create(
-      long ramBase, long ramBytes, Bus bus, int codeBytes, boolean generating) {
+      long ramBase, long ramBytes, Bus bus, int codeBytes, boolean generating, int slice) {
     if (!isSupported()) {
       throw new EngineUnavailableException(
           "engine jit: needs an x86-64 processor, found "
@@ -168,7 +178,7 @@ public final class JitEngine implements CpuEngine {
     checkAligned("RAM", new AddressRange(ramBase, ramBytes));
     bus.windows().forEach(window -> checkAligned("device window", window));
     NativeCall.bind();
-    return new JitEngine(ramBase, ramBytes, bus, codeBytes, generating);
+    return new JitEngine(ramBase, ramBytes, bus, codeBytes, generating, slice);
   }
 
   private static String processorFlags() {
@@ -269,6 +279,16 @@ public final class JitEngine implements CpuEngine {
     return reason;
   }
 
+  @Override
+  public StopReason runExactly(long limit) {
+    observer.beExact(true);
+    try {
+      return run(limit);
+    } finally {
+      observer.beExact(false);
+    }
+  }
+
   /** Returns null if the run continues. */
   private StopReason decide(Next next, long limit) {
     if (traps.death() != null) {
@@ -295,7 +315,10 @@ public final class JitEngine implements CpuEngine {
       return mayStop ? stopReason(limit) : null;
     }
     if (next == Next.OBSERVED) {
-      return observe();
+      if (observer.isExact() && hart.count() >= limit) {
+        return stopReason(limit);
+      }
+      return observer.stopsAt(hart.pc()) ? observe() : null;
     }
     if (next != Next.MAY_STOP) {
       return null;
@@ -303,6 +326,7 @@ public final class JitEngine implements CpuEngine {
     trapStopFrom = hart.count() + 1; // a trap at this count has to wait for the next stop
     if (hart.count() >= sliceEnd) {
       startSlice();
+      executor.sample();
     }
     StopReason reason = stopReason(limit);
     return reason == null && (observer.steps() || observer.isTouched()) ? observe() : reason;
@@ -351,7 +375,7 @@ public final class JitEngine implements CpuEngine {
 
   /** Slices end at the same counts in every run, as {@link AddressSpaces#trimCalls} requires. */
   private void startSlice() {
-    sliceEnd = (hart.count() | SLICE - 1) + 1;
+    sliceEnd = (hart.count() | slice - 1) + 1;
     spaces.trimCalls();
   }
 

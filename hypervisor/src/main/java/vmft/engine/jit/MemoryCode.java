@@ -2,6 +2,7 @@ package vmft.engine.jit;
 
 import static vmft.engine.jit.X86Assembler.*;
 
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import vmft.engine.jit.Instruction.Op;
@@ -13,7 +14,7 @@ import vmft.engine.jit.Instruction.Op;
  * them. If it covers more than a page, code that checks each access takes over.
  */
 final class MemoryCode {
-  private static final int MAX_SPAN = 256;
+  static final int MAX_SPAN = 256;
   private static final int PAGE = 4096;
 
   private final BlockBuilder b;
@@ -25,20 +26,39 @@ final class MemoryCode {
   private final int[] low = new int[32];
   private final int[] high = new int[32];
   private final boolean[] forStores = new boolean[32];
+  private final boolean[] remembers = new boolean[32]; // in Hart.PAGES
 
   /** The base register whose checked address rdx still holds, or 0. */
   private int held;
 
-  /** The host register with the address of the present access. */
+  /** The host register with the address of the present access, and one to add, or -1. */
   private int pointer;
+
+  private int distance;
+
+  private Loop loop;
+  private final List<Search> searches = new ArrayList<>();
+
+  /**
+   * A lookup in the TLB by a loop that has left the page it remembers for a base register.
+   *
+   * @param pointer host register with the guest register's value
+   * @param count with {@code offset}, identifies the instruction; see {@link BlockBuilder}
+   */
+  private record Search(
+      int site, int base, int pointer, int from, int size, Exit miss, int count, int offset) {}
 
   MemoryCode(BlockBuilder b) {
     this.b = b;
     this.x = b.x;
   }
 
-  void begin(List<Instruction> block, boolean groups) {
+  /**
+   * @param loop to which the instructions belong, or null
+   */
+  void begin(List<Instruction> block, boolean groups, Loop loop) {
     this.block = block;
+    this.loop = loop;
     this.groups = groups;
     Arrays.fill(high, Integer.MIN_VALUE);
     held = 0;
@@ -63,15 +83,20 @@ final class MemoryCode {
   void load(Instruction i, int index) {
     int at = access(i, index);
     int rd = i.rd();
+    if (rd >= Hart.F && b.xmm(rd - Hart.F) >= 0) {
+      x.bytes(0xf2);
+      x.indexed(0x0f00 | LOAD_SCALAR, false, b.xmm(rd - Hart.F), pointer, distance, at);
+      return;
+    }
     int t = b.target(rd);
     switch (i.op()) {
-      case LD -> x.memory(MOV, t, pointer, at);
-      case LW -> x.memory(MOVSXD, t, pointer, at);
-      case LWU, FLW -> x.memory(MOV, false, t, pointer, at);
-      case LH -> x.memory(MOVSX_WORD, t, pointer, at);
-      case LHU, FLH -> x.memory(MOVZX_WORD, false, t, pointer, at);
-      case LB -> x.memory(MOVSX_BYTE, t, pointer, at);
-      default -> x.memory(MOVZX_BYTE, false, t, pointer, at);
+      case LD -> x.indexed(MOV, true, t, pointer, distance, at);
+      case LW -> x.indexed(MOVSXD, true, t, pointer, distance, at);
+      case LWU, FLW -> x.indexed(MOV, false, t, pointer, distance, at);
+      case LH -> x.indexed(MOVSX_WORD, true, t, pointer, distance, at);
+      case LHU, FLH -> x.indexed(MOVZX_WORD, false, t, pointer, distance, at);
+      case LB -> x.indexed(MOVSX_BYTE, true, t, pointer, distance, at);
+      default -> x.indexed(MOVZX_BYTE, false, t, pointer, distance, at);
     }
     if (i.op() == Op.FLW || i.op() == Op.FLH) {
       x.load(RCX, i.op() == Op.FLW ? FloatingPoint.BOX : FloatingPoint.HALF_BOX);
@@ -82,15 +107,20 @@ final class MemoryCode {
 
   void store(Instruction i, int index) {
     int at = access(i, index);
+    if (i.rs2() >= Hart.F && b.xmm(i.rs2() - Hart.F) >= 0) {
+      x.bytes(0xf2);
+      x.indexed(0x0f00 | STORE_SCALAR, false, b.xmm(i.rs2() - Hart.F), pointer, distance, at);
+      return;
+    }
     int value = b.use(i.rs2(), RCX);
     switch (i.op()) {
-      case SB -> x.storeByte(value, pointer, at);
+      case SB -> x.indexed(STORE_BYTE, false, value, pointer, distance, at);
       case SH, FSH -> {
         x.bytes(0x66);
-        x.memory(STORE, false, value, pointer, at);
+        x.indexed(STORE, false, value, pointer, distance, at);
       }
-      case SW -> x.memory(STORE, false, value, pointer, at);
-      default -> x.memory(STORE, value, pointer, at);
+      case SW -> x.indexed(STORE, false, value, pointer, distance, at);
+      default -> x.indexed(STORE, true, value, pointer, distance, at);
     }
   }
 
@@ -99,11 +129,16 @@ final class MemoryCode {
     int base = i.rs1();
     int size = i.op().accessSize();
     boolean store = i.op().isStore();
+    distance = -1;
+    if (isChecked(i, size, store) && remembers[base]) {
+      pointer = b.use(base, RAX);
+      return remembered(i);
+    }
     if (base == 0 || !groups) {
       return single(i, size, store);
     }
     int checked = Stubs.field(Hart.GROUPS + 8 * base);
-    if (i.imm() >= low[base] && i.imm() + size <= high[base] && (forStores[base] || !store)) {
+    if (isChecked(i, size, store)) {
       if (held != base) {
         x.memory(MOV, RDX, RBP, checked);
       }
@@ -132,18 +167,85 @@ final class MemoryCode {
         break;
       }
     }
-    if (!shared) {
+    boolean steady = loop != null && loop.isSteady(b.offset);
+    if (!shared && !steady) {
       return single(i, size, store);
     }
+    remembers[base] = steady;
     low[base] = from;
     high[base] = to;
     forStores[base] = store;
+    if (steady) {
+      checkRemembered(i, from, to - from, shared, store);
+      return remembered(i);
+    }
     address(base, from);
     findEntry(store ? Exit.STORE_GROUP : Exit.LOAD_GROUP, to - from);
     x.memory(ADD, RDX, RCX, 24);
     x.memory(STORE, RDX, RBP, checked);
     hold(base);
     return i.imm() - from;
+  }
+
+  private boolean isChecked(Instruction i, int size, boolean store) {
+    int base = i.rs1();
+    return i.imm() >= low[base] && i.imm() + size <= high[base] && (forStores[base] || !store);
+  }
+
+  // Loops remember the page that a steady base register points to, until they are left
+
+  /** Checks that the accesses lie in the page that the loop remembers. */
+  private void checkRemembered(Instruction i, int from, int size, boolean shared, boolean store) {
+    pointer = b.use(i.rs1(), RAX);
+    x.memory(LEA, RCX, pointer, from);
+    x.memory(SUB, RCX, RBP, page(i.rs1()));
+    x.memory(CMP, RCX, RBP, page(i.rs1()) + 16);
+    Exit miss =
+        shared ? store ? Exit.STORE_GROUP : Exit.LOAD_GROUP : store ? Exit.STORE : Exit.LOAD;
+    int site = x.jumpIf(ABOVE_EQUAL);
+    searches.add(new Search(site, i.rs1(), pointer, from, size, miss, b.count, b.offset));
+  }
+
+  private static int page(int base) {
+    return Stubs.field(Hart.PAGES + 32 * base);
+  }
+
+  private int remembered(Instruction i) {
+    if (held != i.rs1()) {
+      x.memory(MOV, RDX, RBP, page(i.rs1()) + 8);
+    }
+    held = i.rs1();
+    distance = RDX;
+    return i.imm();
+  }
+
+  /** Writes the code for the searches of a loop. */
+  void finishLoop() {
+    for (Search search : searches) {
+      x.bind(search.site);
+      b.count = search.count;
+      b.offset = search.offset;
+      x.memory(LEA, RAX, search.pointer, search.from);
+      findEntry(search.miss, search.size);
+      int page = page(search.base);
+      boolean store = search.miss == Exit.STORE || search.miss == Exit.STORE_GROUP;
+      x.memory(MOV, RDX, RCX, store ? 8 : 0);
+      x.memory(STORE, RDX, RBP, page);
+      x.storeWord(RBP, page + 16, loop.room(search.base));
+      if (!store && loop.storesThrough(search.base)) {
+        x.memory(CMP, RDX, RCX, 8);
+        int writable = x.jumpIf(EQUAL);
+        x.storeWord(RBP, page + 16, 0);
+        x.bind(writable);
+      }
+      x.memory(MOV, RDX, RCX, 16);
+      x.memory(STORE, RDX, RBP, page + 8);
+      if (search.pointer == RAX) {
+        x.memory(LEA, RAX, RAX, -search.from);
+      }
+      x.jump(search.site + 4);
+    }
+    searches.clear();
   }
 
   private void hold(int base) {

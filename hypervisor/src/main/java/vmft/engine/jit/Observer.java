@@ -23,6 +23,9 @@ final class Observer {
 
   private AddressRange touched;
 
+  /** Whether a run has to end behind a certain instruction, with or without a debugger. */
+  private boolean exact;
+
   /** Returns whether code has been generated for an instruction at a breakpoint. */
   boolean replace(DebugStops next) {
     stops = next;
@@ -38,8 +41,27 @@ final class Observer {
     return (int) (address & PAGE - 1) >> 1;
   }
 
+  void beExact(boolean next) {
+    exact = next;
+  }
+
+  boolean isExact() {
+    return exact;
+  }
+
+  /** Whether the debugger wants to stop behind each instruction. */
   boolean steps() {
     return stops.step();
+  }
+
+  /** Whether the interpreter returns after each instruction. */
+  boolean isSlow() {
+    return exact || stops.step();
+  }
+
+  /** Whether the debugger wants to stop before the instruction at this address. */
+  boolean stopsAt(long pc) {
+    return stops.step() || isTouched() || breaksAt(pc);
   }
 
   boolean breaksAt(long pc) {
@@ -49,7 +71,7 @@ final class Observer {
 
   /** Whether the interpreter has to execute the instruction at this address. */
   boolean interprets(long address) {
-    return stops.step() || interpreted.get(slot(address));
+    return isSlow() || interpreted.get(slot(address));
   }
 
   private List<AddressRange> watched(Access type) {

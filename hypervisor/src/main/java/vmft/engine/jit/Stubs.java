@@ -49,6 +49,11 @@ final class Stubs {
 
   final int missStore;
 
+  /** Called likewise in loops. Returns "equal" if the access may be repeated. */
+  final int refillLoad;
+
+  final int refillStore;
+
   /** Where code of blocks may start. */
   final int end;
 
@@ -61,12 +66,19 @@ final class Stubs {
     unknownReturn = unknownReturn();
     missLoad = secondTlb(0);
     missStore = secondTlb(8);
+    refillLoad = refill(0);
+    refillStore = refill(8);
     end = x.position() + 63 & -64;
   }
 
-  /** The host register that holds this guest register, or -1. */
+  /** The host register that holds this guest register outside of loops, or -1. */
   static int host(int register) {
     return HOST[register];
+  }
+
+  /** The same for all guest registers. */
+  static int[] hosts() {
+    return HOST.clone();
   }
 
   /** Displacement of a field of the hart from rbp. */
@@ -219,20 +231,7 @@ final class Stubs {
     x.immediate(AND_I, RDX, -4096);
     x.memory(CMP, RDX, RCX, tag);
     int spansPages = x.jumpIf(EQUAL);
-    x.push(RCX);
-    x.move(RCX, RAX);
-    x.shift(SHR, true, RCX, 10);
-    x.registers(XOR, RCX, RAX);
-    x.shift(SHR, true, RCX, 7);
-    x.immediate(AND_I, false, RCX, Hart.TLB_SECOND_MASK);
-    x.memory(ADD, RCX, RBP, field(Hart.TLB));
-    x.memory(CMP, RDX, RCX, Hart.TLB_SECOND + tag);
-    int miss = x.jumpIf(NOT_EQUAL);
-    x.pop(RDX);
-    x.memory(MOVUPS_LOAD, false, 0, RCX, Hart.TLB_SECOND);
-    x.memory(MOVUPS_LOAD, false, 1, RCX, Hart.TLB_SECOND + 16);
-    x.memory(MOVUPS_STORE, false, 0, RDX, 0);
-    x.memory(MOVUPS_STORE, false, 1, RDX, 16);
+    int miss = copyEntry(tag);
     x.pop(RCX);
     x.memory(MOVSXD, RDX, RCX, Exit.CODE);
     x.registers(ADD, RCX, RDX);
@@ -253,6 +252,43 @@ final class Stubs {
     x.bind(none);
     x.push(RCX);
     x.jump(exit);
+    return start;
+  }
+
+  /** Pushes the entry's address. What it returns is a jump that leaves it there. */
+  private int copyEntry(int tag) {
+    x.push(RCX);
+    x.move(RCX, RAX);
+    x.shift(SHR, true, RCX, 10);
+    x.registers(XOR, RCX, RAX);
+    x.shift(SHR, true, RCX, 7);
+    x.immediate(AND_I, false, RCX, Hart.TLB_SECOND_MASK);
+    x.memory(ADD, RCX, RBP, field(Hart.TLB));
+    x.memory(CMP, RDX, RCX, Hart.TLB_SECOND + tag);
+    int miss = x.jumpIf(NOT_EQUAL);
+    x.pop(RDX);
+    x.memory(MOVUPS_LOAD, false, 0, RCX, Hart.TLB_SECOND);
+    x.memory(MOVUPS_LOAD, false, 1, RCX, Hart.TLB_SECOND + 16);
+    x.memory(MOVUPS_STORE, false, 0, RDX, 0);
+    x.memory(MOVUPS_STORE, false, 1, RDX, 16);
+    return miss;
+  }
+
+  private int refill(int tag) {
+    int start = x.position();
+    x.move(RDX, RAX);
+    x.immediate(AND_I, RDX, -4096);
+    x.memory(CMP, RDX, RCX, tag);
+    int spansPages = x.jumpIf(EQUAL);
+    int miss = copyEntry(tag);
+    x.registers(CMP, RAX, RAX);
+    x.ret();
+    x.bind(miss);
+    x.pop(RCX);
+    x.ret();
+    x.bind(spansPages);
+    x.registers(TEST, RSP, RSP); // "not equal"
+    x.ret();
     return start;
   }
 }

@@ -28,6 +28,7 @@ final class X86Assembler {
   // Opcodes with a register and a register or memory operand
   static final int MOV = 0x8b;
   static final int STORE = 0x89;
+  static final int STORE_BYTE = 0x88;
   static final int ADD = 0x03;
   static final int OR = 0x0b;
   static final int AND = 0x23;
@@ -44,6 +45,10 @@ final class X86Assembler {
   static final int MOVSX_WORD = 0x0fbf;
   static final int MOVUPS_LOAD = 0x0f10;
   static final int MOVUPS_STORE = 0x0f11;
+
+  // Opcodes for scalar()
+  static final int LOAD_SCALAR = 0x10;
+  static final int STORE_SCALAR = 0x11;
 
   // Operations with an immediate operand
   static final int ADD_I = 0;
@@ -161,9 +166,29 @@ final class X86Assembler {
     memory(op, true, register, base, displacement);
   }
 
-  void storeByte(int register, int base, int displacement) {
-    opcode(false, register, base, 0x88, true);
-    address(register, base, displacement);
+  /**
+   * The same with memory at {@code base + index + displacement}.
+   *
+   * @param index a register, or -1 for none
+   */
+  void indexed(int op, boolean wide, int register, int base, int index, int displacement) {
+    if (index < 0) {
+      opcode(wide, register, base, op, op == STORE_BYTE);
+      address(register, base, displacement);
+      return;
+    }
+    int rex = (wide ? 8 : 0) | register >> 1 & 4 | index >> 2 & 2 | base >> 3;
+    if (rex != 0 || op == STORE_BYTE) {
+      put(0x40 | rex);
+    }
+    if (op > 0xff) {
+      put(op >> 8);
+    }
+    put(op);
+    boolean small = displacement == (byte) displacement;
+    put((small ? 0x44 : 0x84) | (register & 7) << 3);
+    put((index & 7) << 3 | base & 7);
+    smallOrWord(small, displacement);
   }
 
   void address(int register, int base, int displacement) {
@@ -223,6 +248,13 @@ final class X86Assembler {
   void compareWord(int base, int displacement, int value) {
     opcode(true, 0, base, 0x81, false);
     address(CMP_I, base, displacement);
+    word(value);
+  }
+
+  /** Sets 64 bits of memory. */
+  void storeWord(int base, int displacement, int value) {
+    opcode(true, 0, base, 0xc7, false);
+    address(0, base, displacement);
     word(value);
   }
 
@@ -359,6 +391,22 @@ final class X86Assembler {
   void scalarRegisters(boolean isDouble, int op, boolean integer64, int register, int other) {
     put(isDouble ? 0xf2 : 0xf3);
     registers(0x0f00 | op, integer64, register, other);
+  }
+
+  /** Copies an xmm register. */
+  void moveScalar(int to, int from) {
+    registers(0x0f28, false, to, from);
+  }
+
+  /** Copies the lower half of an xmm register to a general one. */
+  void moveFromScalar(int to, int xmm) {
+    put(0x66);
+    registers(0x0f7e, true, xmm, to);
+  }
+
+  void moveToScalar(int xmm, int from) {
+    put(0x66);
+    registers(0x0f6e, true, xmm, from);
   }
 
   void loadMxcsr(int base, int displacement) {

@@ -23,6 +23,8 @@ class JitEngineTest {
   private static final int ADD_ONE = 0x0015_0513; // addi a0, a0, 1
   private static final int JUMP_TO_NEXT = 0x0040_006f;
   private static final int WFI = 0x1050_0073;
+  private static final int ECALL = 0x0000_0073;
+  private static final int MTVEC = 0x305;
 
   private static final Bus NO_DEVICES =
       new Bus() {
@@ -39,6 +41,26 @@ class JitEngineTest {
         @Override
         public void write(long address, int size, long value) {}
       };
+
+  /** Also behind an exception, whose handler starts with the next instruction to retire. */
+  @Test
+  void exactRunStopsBehindAnyInstruction() {
+    try (JitEngine engine = JitEngine.create(RAM, 8192, NO_DEVICES)) {
+      int[] program = {ADD_ONE, ADD_ONE, ADD_ONE, ECALL, ADD_ONE, ADD_ONE, ADD_ONE, WFI};
+      for (int i = 0; i < program.length; i++) {
+        engine.memory().putInt(RAM + 4L * i, program[i]);
+      }
+      HartState reset = engine.exportState();
+      reset.csrs().put(MTVEC, RAM + 16);
+      engine.importState(reset);
+      for (int count : new int[] {1, 3, 4, 5}) {
+        assertThat(engine.runExactly(count)).isEqualTo(StopReason.LIMIT);
+        assertThat(engine.count()).isEqualTo(count);
+        assertThat(engine.exportState().x()[10]).isEqualTo(count);
+      }
+      assertThat(engine.run(6)).isEqualTo(StopReason.WAIT_FOR_INTERRUPT);
+    }
+  }
 
   /** The generated code is several times larger than the cache. */
   @Test
