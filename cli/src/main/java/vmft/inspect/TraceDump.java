@@ -132,8 +132,14 @@ public final class TraceDump {
         yield String.format("0x%02x", value) + (printable ? " '" + (char) value + "'" : "");
       }
       case FRAME -> {
-        byte[] frame = ((FrameReceived) entry).frame();
-        yield frame.length + " bytes: " + describeFrame(frame);
+        FrameReceived received = (FrameReceived) entry;
+        byte[] frame = received.frame();
+        String joined = " joined from " + received.segmentBytes() + " in each frame";
+        yield frame.length
+            + " bytes"
+            + (received.segmentBytes() > 0 ? joined : "")
+            + ": "
+            + describeFrame(frame);
       }
       case RANDOM -> {
         byte[] bytes = ((RandomBytes) entry).bytes();
@@ -185,6 +191,9 @@ public final class TraceDump {
       case FRAME -> {
         byte[] frame = ((FrameReceived) entry).frame();
         fields.put("summary", describeFrame(frame));
+        if (((FrameReceived) entry).segmentBytes() > 0) {
+          fields.put("segmentBytes", ((FrameReceived) entry).segmentBytes());
+        }
         fields.put("bytes", HexFormat.of().formatHex(frame));
       }
       case RANDOM -> fields.put("bytes", HexFormat.of().formatHex(((RandomBytes) entry).bytes()));

@@ -26,7 +26,6 @@ final class Harts {
   private final Hart[] harts;
   private int current;
 
-  /** The count at which another hart runs; {@link #ENDLESS} if none is ready. */
   private long turnEnd = ENDLESS;
 
   private boolean endsRunsWithTurns;
@@ -57,6 +56,11 @@ final class Harts {
     return current;
   }
 
+  /** The count at which another hart runs; {@link Long#MAX_VALUE} if none is ready. */
+  long turnEnd() {
+    return turnEnd;
+  }
+
   /** Lets a debugger see every instruction: none follows the end of a turn in the same run. */
   void endRunsWithTurns(boolean ends) {
     endsRunsWithTurns = ends;
@@ -75,8 +79,16 @@ final class Harts {
     return reason;
   }
 
+  /** As {@link CpuEngine#runExactly}, within the present turn. */
+  StopReason runExactly(long limit) {
+    return ended(engine.runExactly(limit));
+  }
+
   private StopReason runCurrent(long limit) {
-    StopReason reason = engine.run(Math.min(limit, turnEnd));
+    return ended(engine.run(Math.min(limit, turnEnd)));
+  }
+
+  private StopReason ended(StopReason reason) {
     harts[current].suspended = reason == StopReason.WAIT_FOR_INTERRUPT;
     if (reason == StopReason.PAUSED) {
       turnEnd = engine.count();

@@ -95,6 +95,9 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
    */
   private long worksAt = Long.MAX_VALUE;
 
+  /** The count at which {@link Command#STEP} ends the next run; {@link Long#MAX_VALUE} for none. */
+  private long stepEnd = Long.MAX_VALUE;
+
   /**
    * Whether power-on or a checkpoint is the last thing that has happened, here or before this was
    * restored.
@@ -208,6 +211,7 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
     if (observed) {
       return reason;
     }
+    stepEnd = reason == StopReason.REQUESTED ? stepEnd : Long.MAX_VALUE;
     if (reason == StopReason.DEAD) {
       dead = true;
       poweredOff = true;
@@ -228,7 +232,9 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
   }
 
   private StopReason runHarts(long limit) {
-    return harts.run(Math.min(limit, Math.min(uartSendsAt, worksAt)));
+    return stepEnd == Long.MAX_VALUE
+        ? harts.run(Math.min(limit, Math.min(uartSendsAt, worksAt)))
+        : harts.runExactly(stepEnd);
   }
 
   /**
@@ -243,7 +249,7 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
     worksAt = board.hasPostponed() ? start + WORK_DISTANCE : Long.MAX_VALUE;
     StopReason reason = runHarts(limit);
     while (reason == StopReason.REQUESTED && count() == start) {
-      reason = harts.run(start + 1); // the stop is still due, at the next possible place
+      reason = runHarts(start + 1); // the stop is still due, at the next possible place
     }
     return reason;
   }
@@ -325,7 +331,7 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
     } else if (event instanceof LogEntry.ConsoleInput input) {
       board.consoleInput.receive(input.value());
     } else if (event instanceof LogEntry.FrameReceived received) {
-      board.net.receive(received.frame());
+      board.net.receive(received.frame(), received.segmentBytes());
     } else if (event instanceof LogEntry.RandomBytes random) {
       board.rng.supply(random.bytes());
     } else if (event instanceof LogEntry.DiskData data) {
@@ -333,11 +339,13 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
     } else if (event instanceof LogEntry.DiskDone done) {
       remoteDisk().complete(done.request(), done.ok());
     } else if (event instanceof LogEntry.Control control) {
+      stepEnd = Long.MAX_VALUE;
       switch (control.command()) {
         case POWER_OFF -> poweredOff = true;
         case RESET -> reset();
         case CHECKPOINT -> engine.dropCaches();
         case NEXT_HART -> harts.endTurn();
+        case STEP -> stepEnd = count() + 1;
       }
       atCheckpoint = control.command() == Command.CHECKPOINT;
     } else {
@@ -426,6 +434,11 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
   @Override
   public boolean acceptsFrame() {
     return board.net.acceptsFrame();
+  }
+
+  @Override
+  public int largeFrameRoom() {
+    return board.net.largeFrameRoom();
   }
 
   @Override
@@ -587,7 +600,7 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
         outputs.size());
     StateWriter state = new StateWriter();
     harts.save(state);
-    state.putBoolean(atCheckpoint).putLong(uartSendsAt).putLong(worksAt);
+    state.putBoolean(atCheckpoint).putLong(uartSendsAt).putLong(worksAt).putLong(stepEnd);
     state(board.save()).save(state);
     collectChanges();
     byte[][] pages = checkpoints.save();
@@ -618,6 +631,7 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
     atCheckpoint = in.get() != 0;
     uartSendsAt = in.getLong();
     worksAt = in.getLong();
+    stepEnd = in.getLong();
     MachineState state = MachineState.restore(in, harts.number());
     board.reset();
     harts.load(state.harts(), engine::returnTo);
@@ -679,6 +693,11 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
   /** Number of the hart whose turn it is. */
   public int running() {
     return harts.current();
+  }
+
+  /** The count at which another hart runs; {@link Long#MAX_VALUE} if none is ready. */
+  public long turnEnd() {
+    return harts.turnEnd();
   }
 
   public GuestMemory memory() {

@@ -9,6 +9,8 @@ import vmft.log.LogEntry;
 import vmft.log.LogEntry.Command;
 import vmft.log.LogEntry.DiskData;
 import vmft.log.LogEntry.DiskDone;
+import vmft.log.LogEntry.FrameReceived;
+import vmft.net.LargeFrame;
 
 /**
  * Input that has arrived from outside and waits until the guest stops. Every queue is bounded, like
@@ -86,6 +88,13 @@ public final class InputQueue {
     diskAnswers.remove();
     diskBytesTaken = 0;
     return new DiskDone(count, answer.request(), answer.ok());
+  }
+
+  /** Takes the next frame, with those that continue its TCP stream if the guest wants that. */
+  FrameReceived takeFrame(long count, ReplayableMachine machine) {
+    int room = frames.size() > 1 ? machine.largeFrameRoom() : 0;
+    LargeFrame taken = LargeFrame.takeFrom(frames, room);
+    return new FrameReceived(count, taken.frame(), taken.segmentBytes());
   }
 
   boolean hasDiskEvent() {

@@ -10,7 +10,6 @@ import vmft.log.LogEntry.ClockRead;
 import vmft.log.LogEntry.Command;
 import vmft.log.LogEntry.ConsoleInput;
 import vmft.log.LogEntry.Control;
-import vmft.log.LogEntry.FrameReceived;
 import vmft.log.LogEntry.RandomBytes;
 import vmft.log.LogEntry.SeedRead;
 import vmft.log.LogEntry.StateDigested;
@@ -129,7 +128,7 @@ public final class Recorder implements EventSource {
       return disk;
     }
     if (!inputs.frames.isEmpty() && machine.acceptsFrame()) {
-      return new FrameReceived(count, inputs.frames.remove());
+      return inputs.takeFrame(count, machine);
     }
     if (!inputs.console.isEmpty() && machine.acceptsConsoleInput()) {
       return new ConsoleInput(count, inputs.console.remove() & 0xff);

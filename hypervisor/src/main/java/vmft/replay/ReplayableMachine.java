@@ -101,6 +101,11 @@ public interface ReplayableMachine {
   /** Whether the guest has a receive buffer for a frame. */
   boolean acceptsFrame();
 
+  /** Size of the largest {@link vmft.net.LargeFrame} that the guest can take; 0 for none. */
+  default int largeFrameRoom() {
+    return 0;
+  }
+
   /** Whether the console device has room for another byte. */
   boolean acceptsConsoleInput();
 

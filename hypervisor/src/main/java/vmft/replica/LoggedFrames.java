@@ -23,7 +23,8 @@ final class LoggedFrames {
   private long expiresAt = Long.MAX_VALUE;
 
   void observe(LogEntry entry) {
-    if (entry instanceof FrameReceived received) {
+    // A large frame is TCP, which drops repeated data itself.
+    if (entry instanceof FrameReceived received && received.segmentBytes() == 0) {
       if (frames.size() == MAX_FRAMES) {
         frames.removeFirst();
       }

@@ -31,6 +31,13 @@ class LoggedFramesTest {
     assertThat(frames.take(new byte[] {1}, 2 * SECOND)).isFalse();
   }
 
+  @Test
+  void largeFramesAreLeftToTcp() {
+    frames.observe(new FrameReceived(0, new byte[] {1}, 1448));
+    frames.onTakeover(SECOND);
+    assertThat(frames.take(new byte[] {1}, SECOND)).isFalse();
+  }
+
   private static LogEntry received(int content) {
     return new FrameReceived(0, new byte[] {(byte) content});
   }

@@ -29,15 +29,16 @@ public final class EntryCodec {
   public static final int MAX_DISK_DATA_BYTES = 32_768;
 
   /** Upper bound on the packed size of an entry: type, count, length and payload. */
-  public static final int MAX_ENTRY_BYTES = 1 + 10 + 3 + MAX_FRAME_BYTES;
+  public static final int MAX_ENTRY_BYTES = 1 + 10 + 3 + 3 + MAX_FRAME_BYTES;
 
   /** Flags of a control entry are an index into this list, so it may only grow at the end. */
   static final List<Command> COMMANDS =
-      List.of(Command.POWER_OFF, Command.RESET, Command.CHECKPOINT, Command.NEXT_HART);
+      List.of(
+          Command.POWER_OFF, Command.RESET, Command.CHECKPOINT, Command.NEXT_HART, Command.STEP);
 
   /** Flags of an output entry are an index into this list, so it may only grow at the end. */
   static final List<OutputKind> OUTPUT_KINDS =
-      List.of(OutputKind.FRAME, OutputKind.CONSOLE, OutputKind.DISK);
+      List.of(OutputKind.FRAME, OutputKind.CONSOLE, OutputKind.DISK, OutputKind.LARGE_FRAME);
 
   private EntryCodec() {}
 

@@ -55,7 +55,7 @@ public final class EntryDecoder {
     return switch (type) {
       case CONTROL -> EntryCodec.COMMANDS.size() - 1;
       case OUTPUT -> EntryCodec.OUTPUT_KINDS.size() - 1;
-      case DIGEST, DISK_DONE -> 1;
+      case DIGEST, DISK_DONE, FRAME -> 1;
       default -> 0;
     };
   }
@@ -69,7 +69,10 @@ public final class EntryDecoder {
       }
       case SEED -> new SeedRead(count, (int) getFixed(Short.BYTES, "seed bits"));
       case CONSOLE -> new ConsoleInput(count, getByte("console byte"));
-      case FRAME -> new FrameReceived(count, getBytes(EntryCodec.MAX_FRAME_BYTES, "frame"));
+      case FRAME -> {
+        int segmentBytes = flags == 0 ? 0 : (int) getVarint(EntryCodec.MAX_FRAME_BYTES, "segment");
+        yield new FrameReceived(count, getBytes(EntryCodec.MAX_FRAME_BYTES, "frame"), segmentBytes);
+      }
       case RANDOM -> new RandomBytes(count, getBytes(EntryCodec.MAX_RANDOM_BYTES, "random bytes"));
       case CONTROL -> new Control(count, EntryCodec.COMMANDS.get(flags));
       case OUTPUT ->

@@ -62,6 +62,7 @@ public final class EntryEncoder {
       case OUTPUT -> EntryCodec.OUTPUT_KINDS.indexOf(((OutputProduced) entry).kind());
       case DIGEST -> ((StateDigested) entry).full() ? 1 : 0;
       case DISK_DONE -> ((DiskDone) entry).ok() ? 1 : 0;
+      case FRAME -> ((FrameReceived) entry).segmentBytes() > 0 ? 1 : 0;
       default -> 0;
     };
   }
@@ -79,7 +80,13 @@ public final class EntryEncoder {
         putFixed(bits, Short.BYTES);
       }
       case CONSOLE -> putByte(((ConsoleInput) entry).value());
-      case FRAME -> putBytes(((FrameReceived) entry).frame(), EntryCodec.MAX_FRAME_BYTES);
+      case FRAME -> {
+        FrameReceived received = (FrameReceived) entry;
+        if (received.segmentBytes() > 0) {
+          putVarint(received.segmentBytes());
+        }
+        putBytes(received.frame(), EntryCodec.MAX_FRAME_BYTES);
+      }
       case RANDOM -> putBytes(((RandomBytes) entry).bytes(), EntryCodec.MAX_RANDOM_BYTES);
       case OUTPUT -> {
         OutputProduced output = (OutputProduced) entry;

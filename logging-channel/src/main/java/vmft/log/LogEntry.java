@@ -44,10 +44,18 @@ public sealed interface LogEntry {
     }
   }
 
-  /** An Ethernet frame arrived. It is copied to a receive buffer and raises an interrupt. */
-  record FrameReceived(long count, byte[] frame) implements Event {
+  /**
+   * An Ethernet frame arrived. It is copied to the receive buffers and raises an interrupt.
+   *
+   * @param segmentBytes TCP data in each frame that this one was joined from; 0 if it arrived alone
+   */
+  record FrameReceived(long count, byte[] frame, int segmentBytes) implements Event {
     public FrameReceived {
       Objects.requireNonNull(frame, "frame");
+    }
+
+    public FrameReceived(long count, byte[] frame) {
+      this(count, frame, 0);
     }
 
     @Override
@@ -117,7 +125,9 @@ public sealed interface LogEntry {
      */
     CHECKPOINT,
     /** End the turn of the hart that runs, if another one has something to do. */
-    NEXT_HART
+    NEXT_HART,
+    /** Run one instruction and stop behind it, even if the machine cannot stop there otherwise. */
+    STEP
   }
 
   /**
@@ -152,7 +162,9 @@ public sealed interface LogEntry {
     /** Bytes to the console. */
     CONSOLE,
     /** A write to a remote disk. */
-    DISK
+    DISK,
+    /** Up to 64 KiB of a TCP stream, which leave as several Ethernet frames. */
+    LARGE_FRAME
   }
 
   /**

@@ -23,7 +23,9 @@ public final class Entries {
 
   private static boolean isSame(LogEntry a, LogEntry b) {
     if (a instanceof FrameReceived one && b instanceof FrameReceived other) {
-      return one.count() == other.count() && Arrays.equals(one.frame(), other.frame());
+      return one.count() == other.count()
+          && one.segmentBytes() == other.segmentBytes()
+          && Arrays.equals(one.frame(), other.frame());
     }
     if (a instanceof RandomBytes one && b instanceof RandomBytes other) {
       return one.count() == other.count() && Arrays.equals(one.bytes(), other.bytes());

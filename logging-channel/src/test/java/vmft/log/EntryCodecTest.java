@@ -68,7 +68,8 @@ class EntryCodecTest {
 
   @Test
   void longestEntryStaysWithinDocumentedBound() {
-    LogEntry frame = new FrameReceived(Long.MAX_VALUE, new byte[EntryCodec.MAX_FRAME_BYTES]);
+    byte[] longest = new byte[EntryCodec.MAX_FRAME_BYTES];
+    LogEntry frame = new FrameReceived(Long.MAX_VALUE, longest, longest.length);
     assertThat(EntryCodec.pack(List.of(frame)).length)
         .isLessThanOrEqualTo(EntryCodec.MAX_ENTRY_BYTES);
   }

@@ -46,7 +46,11 @@ public final class RandomEntries {
       case CLOCK -> new ClockRead(count, random.nextLong() >> random.nextInt(64));
       case SEED -> new SeedRead(count, random.nextInt(1 << 16));
       case CONSOLE -> new ConsoleInput(count, random.nextInt(256));
-      case FRAME -> new FrameReceived(count, bytes(EntryCodec.MAX_FRAME_BYTES));
+      case FRAME ->
+          new FrameReceived(
+              count,
+              bytes(EntryCodec.MAX_FRAME_BYTES),
+              random.nextInt(2) * random.nextInt(EntryCodec.MAX_FRAME_BYTES));
       case RANDOM -> new RandomBytes(count, bytes(EntryCodec.MAX_RANDOM_BYTES));
       case CONTROL -> new Control(count, oneOf(Command.values()));
       case OUTPUT ->

@@ -25,7 +25,7 @@ public record IcmpEcho(Kind kind, int identifier, int sequence, byte[] payload) 
     byte[] bytes = packet.payload();
     if (packet.protocol() != Ipv4Packet.ICMP
         || bytes.length < HEADER_BYTES
-        || Ipv4Packet.checksum(bytes, bytes.length) != 0) {
+        || InternetChecksum.of(bytes) != 0) {
       return Optional.empty();
     }
     ByteBuffer in = ByteBuffer.wrap(bytes);
@@ -52,7 +52,7 @@ public record IcmpEcho(Kind kind, int identifier, int sequence, byte[] payload) 
     out.put((byte) (kind == Kind.REQUEST ? REQUEST_TYPE : REPLY_TYPE)).put((byte) 0);
     out.putShort((short) 0);
     out.putShort((short) identifier).putShort((short) sequence).put(payload);
-    out.putShort(2, (short) Ipv4Packet.checksum(out.array(), out.capacity()));
+    out.putShort(2, (short) InternetChecksum.of(out.array()));
     return new Ipv4Packet(source, destination, Ipv4Packet.ICMP, out.array());
   }
 }

@@ -18,7 +18,6 @@ public record Ipv4Packet(
   public static final int MAX_PAYLOAD = 65_515;
 
   private static final int HEADER_BYTES = 20;
-  private static final int PSEUDO_HEADER_BYTES = 12;
   private static final int TIME_TO_LIVE = 64;
   private static final int DO_NOT_FRAGMENT = 0x4000;
   private static final int FRAGMENT_MASK = 0x3fff;
@@ -42,7 +41,9 @@ public record Ipv4Packet(
     int totalBytes = Short.toUnsignedInt(in.getShort(2));
     boolean complete =
         headerBytes >= HEADER_BYTES && totalBytes >= headerBytes && totalBytes <= bytes.length;
-    if (!complete || (in.getShort(6) & FRAGMENT_MASK) != 0 || checksum(bytes, headerBytes) != 0) {
+    if (!complete
+        || (in.getShort(6) & FRAGMENT_MASK) != 0
+        || InternetChecksum.of(InternetChecksum.sum(bytes, 0, headerBytes)) != 0) {
       return Optional.empty();
     }
     return Optional.of(
@@ -60,27 +61,9 @@ public record Ipv4Packet(
     out.putShort((short) 0).putShort((short) DO_NOT_FRAGMENT);
     out.put((byte) TIME_TO_LIVE).put((byte) protocol).putShort((short) 0);
     out.putInt(source.bits()).putInt(destination.bits()).put(payload);
-    out.putShort(10, (short) checksum(out.array(), HEADER_BYTES));
+    long header = InternetChecksum.sum(out.array(), 0, HEADER_BYTES);
+    out.putShort(10, (short) InternetChecksum.of(header));
     return new EthernetFrame(to, from, EthernetFrame.IPV4, out.array());
-  }
-
-  /**
-   * The Internet checksum (RFC 1071) of the first {@code length} bytes. It is 0 over data that
-   * includes its own valid checksum.
-   */
-  static int checksum(byte[] bytes, int length) {
-    ByteBuffer in = ByteBuffer.wrap(bytes, 0, length);
-    long sum = 0;
-    while (in.remaining() >= 2) {
-      sum += Short.toUnsignedInt(in.getShort());
-    }
-    if (in.hasRemaining()) {
-      sum += Byte.toUnsignedInt(in.get()) << 8;
-    }
-    while (sum > 0xffff) {
-      sum = (sum & 0xffff) + (sum >>> 16);
-    }
-    return (int) (~sum & 0xffff);
   }
 
   /**
@@ -88,10 +71,9 @@ public record Ipv4Packet(
    * preceded by the addresses, the protocol and the length.
    */
   int transportChecksum(int length) {
-    ByteBuffer all = ByteBuffer.allocate(PSEUDO_HEADER_BYTES + length);
-    all.putInt(source.bits()).putInt(destination.bits());
-    all.putShort((short) protocol).putShort((short) length);
-    all.put(payload, 0, length);
-    return checksum(all.array(), all.capacity());
+    long addresses =
+        Integer.toUnsignedLong(source.bits()) + Integer.toUnsignedLong(destination.bits());
+    return InternetChecksum.of(
+        addresses + protocol + length + InternetChecksum.sum(payload, 0, length));
   }
 }

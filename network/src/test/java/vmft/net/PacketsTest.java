@@ -78,10 +78,10 @@ class PacketsTest {
   void checksumMatchesPublishedExample() {
     // Wikipedia's example for the IPv4 header checksum
     byte[] header = HexFormat.of().parseHex("45000073000040004011b861c0a80001c0a800c7");
-    assertThat(Ipv4Packet.checksum(header, header.length)).isZero();
+    assertThat(InternetChecksum.of(header)).isZero();
     header[10] = 0;
     header[11] = 0;
-    assertThat(Ipv4Packet.checksum(header, header.length)).isEqualTo(0xb861);
+    assertThat(InternetChecksum.of(header)).isEqualTo(0xb861);
   }
 
   @Test
@@ -187,7 +187,7 @@ class PacketsTest {
     if (frame.length >= header + 20 && frame[header] == 0x45) {
       ByteBuffer out = ByteBuffer.wrap(frame).putShort(header + 10, (short) 0);
       byte[] start = Arrays.copyOfRange(frame, header, header + 20);
-      out.putShort(header + 10, (short) Ipv4Packet.checksum(start, start.length));
+      out.putShort(header + 10, (short) InternetChecksum.of(start));
     }
   }
 

@@ -58,6 +58,7 @@ public abstract class VirtioDevice implements Device {
   private static final int USED_BUFFER = 1;
   private static final int CONFIGURATION_CHANGE = 2;
 
+  private static final long FEATURE_INDIRECT_DESCRIPTORS = 1L << 28;
   private static final long FEATURE_VERSION_1 = 1L << 32;
   private static final int DEFAULT_QUEUE_ALIGNMENT = 4096;
 
@@ -110,16 +111,20 @@ public abstract class VirtioDevice implements Device {
   private boolean broken;
 
   /**
-   * @param features offered in addition to {@code VIRTIO_F_VERSION_1}
+   * @param features offered in addition to those of the transport
    */
   VirtioDevice(int deviceId, long features, Slot slot, int queueCount) {
     this.memory = slot.memory;
     this.deviceId = deviceId;
-    this.offeredFeatures = slot.legacy ? features : features | FEATURE_VERSION_1;
+    this.offeredFeatures =
+        features | FEATURE_INDIRECT_DESCRIPTORS | (slot.legacy ? 0 : FEATURE_VERSION_1);
     this.interrupt = slot.interrupt;
     this.legacy = slot.legacy;
     this.notes = slot.notes;
-    this.queues = Stream.generate(() -> new Virtqueue(memory)).limit(queueCount).toList();
+    this.queues =
+        Stream.generate(() -> new Virtqueue(memory, () -> accepted(FEATURE_INDIRECT_DESCRIPTORS)))
+            .limit(queueCount)
+            .toList();
   }
 
   /** Processes the requests in a queue that the driver has notified. */

@@ -1,6 +1,8 @@
 package vmft.device.virtio;
 
-import java.util.Optional;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntConsumer;
 import vmft.device.virtio.Virtqueue.Chain;
 
 /** A device with one queue for what the guest receives, and one for what it transmits. */
@@ -18,21 +20,46 @@ abstract class VirtioStream extends VirtioDevice {
   }
 
   /**
-   * Copies data into the oldest receive buffer and uses it up. Drops data that does not fit.
+   * The oldest receive buffers, as many as it takes for so many bytes.
    *
+   * @param most how many the data may span
+   */
+  final List<Chain> receiveBuffers(long bytes, int most) throws MalformedQueueException {
+    int available = Math.min(queue(RECEIVE).available(), most);
+    List<Chain> buffers = new ArrayList<>();
+    for (long room = 0; room < bytes && buffers.size() < available; ) {
+      Chain buffer = queue(RECEIVE).peekWritable(buffers.size());
+      buffers.add(buffer);
+      room += buffer.writableBytes();
+    }
+    return buffers;
+  }
+
+  /**
+   * Copies data into the oldest receive buffers and uses them up. Drops data that does not fit.
+   *
+   * @param most how many buffers the data may span
+   * @param addNumber writes the number of buffers into the data
    * @throws IllegalStateException if there is no receive buffer
    */
-  final void fillReceiveBuffer(byte... data) {
+  final void fillReceiveBuffers(byte[] data, int most, IntConsumer addNumber) {
     if (!hasReceiveBuffer()) {
       throw new IllegalStateException("expected a receive buffer, found none");
     }
     perform(
         () -> {
-          Optional<Chain> buffer = queue(RECEIVE).peekWritable();
-          if (buffer.isPresent() && data.length <= buffer.get().writableBytes()) {
-            buffer.get().write(memory, 0, data);
+          List<Chain> buffers = receiveBuffers(data.length, most);
+          if (data.length > buffers.stream().mapToLong(Chain::writableBytes).sum()) {
+            return;
+          }
+          addNumber.accept(buffers.size());
+          int done = 0;
+          for (Chain buffer : buffers) {
+            int length = (int) Math.min(buffer.writableBytes(), data.length - done);
+            buffer.write(memory, 0, data, done, length);
             queue(RECEIVE).take();
-            queue(RECEIVE).putUsed(buffer.get(), data.length);
+            queue(RECEIVE).putUsed(buffer, length);
+            done += length;
           }
         });
   }

@@ -4,14 +4,12 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import vmft.device.Device;
 import vmft.device.StateWriter;
 import vmft.engine.GuestMemory;
 
-/**
- * The device's side of a split virtqueue (§2.7). Offers neither indirect descriptors nor event
- * indexes.
- */
+/** The device's side of a split virtqueue (§2.7), without event indexes. */
 final class Virtqueue {
   /** QEMU's limit, which some drivers count on. */
   static final int MAX_SIZE = 1024;
@@ -38,6 +36,10 @@ final class Virtqueue {
   private static final int POSTPONED = 2;
 
   private final GuestMemory memory;
+
+  /** Whether the driver may use indirect descriptors. */
+  private final BooleanSupplier indirect;
+
   private int size = MAX_SIZE;
   private boolean ready;
   private boolean postponed;
@@ -48,8 +50,9 @@ final class Virtqueue {
   private int nextUsed;
   private boolean interruptDue;
 
-  Virtqueue(GuestMemory memory) {
+  Virtqueue(GuestMemory memory, BooleanSupplier indirect) {
     this.memory = memory;
+    this.indirect = indirect;
   }
 
   boolean ready() {
@@ -164,8 +167,12 @@ final class Virtqueue {
 
   /** Like {@link #peek}, for a device that only fills buffers. */
   Optional<Chain> peekWritable() throws MalformedQueueException {
-    Optional<Chain> chain = peek();
-    if (chain.isPresent() && !chain.get().readable().isEmpty()) {
+    return available() == 0 ? Optional.empty() : Optional.of(peekWritable(0));
+  }
+
+  Chain peekWritable(int position) throws MalformedQueueException {
+    Chain chain = peek(position);
+    if (!chain.readable().isEmpty()) {
       throw new MalformedQueueException("request: expected writable buffers, found readable ones");
     }
     return chain;
@@ -174,16 +181,26 @@ final class Virtqueue {
   private Chain chainFrom(int head) throws MalformedQueueException {
     List<Buffer> readable = new ArrayList<>();
     List<Buffer> writable = new ArrayList<>();
+    long table = descriptorTable;
+    int entries = size;
     int index = head;
     for (int length = 1; ; length++) {
-      if (index >= size || length > size) {
+      if (index >= entries || length > entries) {
         throw new MalformedQueueException(
             "descriptor chain: expected at most %d descriptors below %d, found index %d",
-            size, size, index);
+            entries, entries, index);
       }
-      long descriptor = descriptorTable + (long) DESCRIPTOR_BYTES * index;
+      long descriptor = table + (long) DESCRIPTOR_BYTES * index;
       int flags = memory.getShort(descriptor + 12);
-      Buffer buffer = bufferOf(descriptor, flags);
+      Buffer buffer = bufferOf(descriptor);
+      if ((flags & INDIRECT) != 0) {
+        checkIndirect(buffer, flags, table != descriptorTable);
+        table = buffer.address();
+        entries = buffer.length() / DESCRIPTOR_BYTES;
+        index = 0;
+        length = 0;
+        continue;
+      }
       if ((flags & WRITE) != 0) {
         writable.add(buffer);
       } else if (writable.isEmpty()) {
@@ -198,12 +215,26 @@ final class Virtqueue {
     }
   }
 
-  private Buffer bufferOf(long descriptor, int flags) throws MalformedQueueException {
-    long address = memory.getLong(descriptor);
-    long length = Integer.toUnsignedLong(memory.getInt(descriptor + 8));
-    if ((flags & INDIRECT) != 0) {
+  /** The rest of a chain may stand in a table of its own, which ends it (§2.7.5.3). */
+  private void checkIndirect(Buffer table, int flags, boolean nested)
+      throws MalformedQueueException {
+    if (!indirect.getAsBoolean()) {
       throw new MalformedQueueException("descriptor: indirect, which was not negotiated");
     }
+    if (nested || (flags & NEXT) != 0) {
+      throw new MalformedQueueException(
+          "indirect descriptor: expected the last one of the queue's");
+    }
+    if (table.length() % DESCRIPTOR_BYTES != 0 || table.length() > MAX_SIZE * DESCRIPTOR_BYTES) {
+      throw new MalformedQueueException(
+          "indirect table: expected 1 to %d descriptors of %d bytes, found %d bytes",
+          MAX_SIZE, DESCRIPTOR_BYTES, table.length());
+    }
+  }
+
+  private Buffer bufferOf(long descriptor) throws MalformedQueueException {
+    long address = memory.getLong(descriptor);
+    long length = Integer.toUnsignedLong(memory.getInt(descriptor + 8));
     if (length == 0 || !memory.contains(address, length)) {
       throw new MalformedQueueException(
           "buffer: expected at least one byte in RAM, found %d bytes at 0x%x", length, address);
@@ -309,11 +340,16 @@ final class Virtqueue {
 
     /** Writes data to the writable bytes, starting at an offset into them. Drops what overflows. */
     void write(GuestMemory memory, long offset, byte[] data) {
+      write(memory, offset, data, 0, data.length);
+    }
+
+    /** The same for a part of the data. */
+    void write(GuestMemory memory, long offset, byte[] data, int from, int length) {
       forEachPart(
           writable,
           offset,
-          data.length,
-          (address, at, count) -> memory.write(address, data, at, count));
+          length,
+          (address, at, count) -> memory.write(address, data, from + at, count));
     }
 
     private interface Part {

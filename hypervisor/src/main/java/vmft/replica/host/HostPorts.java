@@ -7,6 +7,7 @@ import vmft.channel.Heartbeat;
 import vmft.channel.Message;
 import vmft.device.disk.DiskRequest;
 import vmft.log.LogEntry.OutputKind;
+import vmft.net.LargeFrame;
 import vmft.protocol.Action.AskArbiter;
 import vmft.replay.MachineSnapshot;
 import vmft.replay.Output;
@@ -115,6 +116,7 @@ final class HostPorts implements ReplicaPorts, AutoCloseable {
   public void transmit(Output output) {
     switch (output.kind()) {
       case FRAME -> world.uplink().send(output.data());
+      case LARGE_FRAME -> LargeFrame.parse(output.data()).sendTo(world.uplink());
       case CONSOLE -> world.console().write(output.data());
       case DISK -> throw new IllegalStateException("disk requests are submitted: " + output);
     }

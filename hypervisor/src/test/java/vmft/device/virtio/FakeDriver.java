@@ -11,6 +11,7 @@ final class FakeDriver {
   static final int NEXT = 1;
   static final int WRITE = 2;
   static final int INDIRECT = 4;
+  static final long INDIRECT_DESCRIPTORS = 1L << 28;
 
   private static final long QUEUE_STRIDE = 0x1000;
   private static final long DRIVER_RING = 0x400;

@@ -28,6 +28,9 @@ class HostileDriverTest {
   private static final int SEEDS = Integer.getInteger("vmft.hostileSeeds", 60);
   private static final int STEPS = 120;
 
+  /** Those of the network card, and indirect descriptors. */
+  private static final int ALL_OFFLOADS = 1 << 28 | 0x9983;
+
   private enum Kind {
     NET,
     BLOCK,
@@ -55,7 +58,7 @@ class HostileDriverTest {
           input =
               () -> {
                 if (net.acceptsFrame()) {
-                  net.receive(new byte[14 + inputs.nextInt(3000)]);
+                  net.receive(new byte[14 + inputs.nextInt(3000 + net.largeFrameRoom())], 0);
                 }
               };
         }
@@ -122,7 +125,10 @@ class HostileDriverTest {
 
     void misuse(Random random) {
       switch (random.nextInt(12)) {
-        case 0 -> driver.start(2);
+        case 0 -> {
+          driver.features = random.nextBoolean() ? 0 : random.nextInt() & ALL_OFFLOADS;
+          driver.start(2);
+        }
         case 1 -> driver.negotiate();
         case 2, 3 -> pokeRegister(random);
         case 4 -> driver.setAddresses(random.nextInt(4), sizeFrom(random), addressFrom(random));

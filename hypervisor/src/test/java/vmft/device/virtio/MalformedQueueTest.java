@@ -54,6 +54,13 @@ class MalformedQueueTest {
         broken("a buffer at the end of addresses", d -> offer(d, -40, 80, 0, 0)),
         broken("a negative address", d -> offer(d, Long.MIN_VALUE, 80, 0, 0)),
         broken("an indirect descriptor", d -> offer(d, BUFFER, 80, INDIRECT, 0)),
+        broken("an indirect table of a fraction", d -> offerIndirect(d, BUFFER, 24, 0, 0)),
+        broken("an indirect table of no entries", d -> offerIndirect(d, BUFFER, 0, 0, 0)),
+        broken("a huge indirect table", d -> offerIndirect(d, BUFFER, 1025 * 16, 0, 0)),
+        broken("an indirect table outside RAM", d -> offerIndirect(d, RAM - 16, 16, 0, 0)),
+        broken("an indirect table with a successor", d -> offerIndirect(d, BUFFER, 16, NEXT, 0)),
+        broken("an indirect table in another", d -> offerIndirect(d, BUFFER, 16, 0, INDIRECT)),
+        broken("an indirect table that is a loop", d -> offerIndirect(d, BUFFER, 16, 0, NEXT)),
         broken("a packet shorter than its header", d -> offer(d, BUFFER, 11, 0, 0)),
         broken("a writable packet", d -> offer(d, BUFFER, 80, WRITE, 0)),
         broken("a readable buffer behind a writable one", MalformedQueueTest::offerMixed),
@@ -68,6 +75,27 @@ class MalformedQueueTest {
   private static void offer(FakeDriver driver, long address, long length, int flags, int next) {
     driver.descriptor(TRANSMIT, 0, address, length, flags, next);
     driver.makeAvailable(TRANSMIT, 0);
+  }
+
+  /** The first entry of the table names 80 bytes. */
+  private static void offerIndirect(
+      FakeDriver driver, long table, long length, int flags, int flagsOfEntry) {
+    driver.features = FakeDriver.INDIRECT_DESCRIPTORS;
+    driver.start(2);
+    driver.memory.putLong(BUFFER, BUFFER + 0x1000);
+    driver.memory.putInt(BUFFER + 8, 80);
+    driver.memory.putShort(BUFFER + 12, flagsOfEntry);
+    offer(driver, table, length, INDIRECT | flags, 0);
+  }
+
+  @Test
+  void indirectTableEndsChain() {
+    offerIndirect(driver, BUFFER, 16, 0, 0);
+    driver.descriptor(TRANSMIT, 1, BUFFER + 0x2000, 10, NEXT, 0);
+    driver.makeAvailable(TRANSMIT, 1);
+    driver.kick(TRANSMIT);
+    assertThat(driver.needsReset()).isFalse();
+    assertThat(sent).extracting(frame -> frame.length).containsExactly(80 - 12, 90 - 12);
   }
 
   private static void offerMixed(FakeDriver driver) {
@@ -169,7 +197,7 @@ class MalformedQueueTest {
     driver.descriptor(0, 0, BUFFER, 2000, 0, 0);
     driver.makeAvailable(0, 0);
     assertThat(net.acceptsFrame()).isTrue();
-    net.receive(new byte[60]);
+    net.receive(new byte[60], 0);
     assertThat(driver.needsReset()).isTrue();
   }
 
@@ -196,7 +224,7 @@ class MalformedQueueTest {
       driver.makeAvailable(queue, random.nextInt(8));
       driver.kick(queue);
       if (net.acceptsFrame()) {
-        net.receive(new byte[14 + random.nextInt(1500)]);
+        net.receive(new byte[14 + random.nextInt(1500)], 0);
       }
       if (driver.needsReset() && random.nextBoolean()) {
         driver.start(2);

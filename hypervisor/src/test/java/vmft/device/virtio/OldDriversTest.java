@@ -13,6 +13,7 @@ import vmft.device.virtio.VirtioDevice.Slot;
 
 /** Drivers that QEMU accepts although they do not follow virtio 1.0. */
 class OldDriversTest {
+  private static final int MAC = 1 << 5;
   private static final int TRANSMIT = 1;
   private static final int HEADER = 10;
   private static final long QUEUE = FakeDriver.RAM + 0x10000;
@@ -33,12 +34,12 @@ class OldDriversTest {
         new Slot(high -> {}, driver.dma, legacy), (kind, data) -> sent.add(data), new byte[6]);
   }
 
-  /** As xv6 does, which reads and writes only the lower half of the features. */
+  /** As xv6 does, which writes only the lower half of the features. */
   @Test
   void driverMayLeaveOutVersionOne() {
     VirtioNet net = plugIn(false);
     driver.register(VirtioDevice.STATUS, 3);
-    driver.register(VirtioDevice.DRIVER_FEATURES, driver.register(VirtioDevice.DEVICE_FEATURES));
+    driver.register(VirtioDevice.DRIVER_FEATURES, MAC);
     driver.register(VirtioDevice.STATUS, 0x0b);
     assertThat(driver.register(VirtioDevice.STATUS)).isEqualTo(0x0b);
     driver.setUp(0);
@@ -52,7 +53,7 @@ class OldDriversTest {
 
     driver.descriptor(0, 0, BUFFER, 100, FakeDriver.WRITE, 0);
     driver.makeAvailable(0, 0);
-    net.receive(new byte[] {7, 8, 9});
+    net.receive(new byte[] {7, 8, 9}, 0);
     assertThat(driver.usedLength(0, 0)).isEqualTo(HEADER + 3);
     assertThat(driver.memory.getByte(BUFFER + HEADER)).isEqualTo(7);
   }

@@ -45,9 +45,9 @@ class VirtioDeviceTest {
   }
 
   @Test
-  void offersVersionOneMacAndStatus() {
+  void offersVersionOneIndirectDescriptorsAndThoseOfTheCard() {
     driver.register(VirtioDevice.DEVICE_FEATURES_SELECT, 0);
-    assertThat(driver.register(VirtioDevice.DEVICE_FEATURES)).isEqualTo(1 << 5 | 1 << 16);
+    assertThat(driver.register(VirtioDevice.DEVICE_FEATURES)).isEqualTo(0x1001_99a3);
     driver.register(VirtioDevice.DEVICE_FEATURES_SELECT, 1);
     assertThat(driver.register(VirtioDevice.DEVICE_FEATURES)).isEqualTo(1);
     driver.register(VirtioDevice.DEVICE_FEATURES_SELECT, 2);
@@ -59,7 +59,7 @@ class VirtioDeviceTest {
     driver.register(VirtioDevice.DRIVER_FEATURES_SELECT, 1);
     driver.register(VirtioDevice.DRIVER_FEATURES, 1);
     driver.register(VirtioDevice.DRIVER_FEATURES_SELECT, 0);
-    driver.register(VirtioDevice.DRIVER_FEATURES, 1);
+    driver.register(VirtioDevice.DRIVER_FEATURES, 1 << 2);
     driver.register(VirtioDevice.STATUS, 0x0b);
     assertThat(driver.register(VirtioDevice.STATUS)).isEqualTo(3);
   }

@@ -53,7 +53,8 @@ class VirtioImageDiskTest {
     assertThat(driver.register(VirtioDevice.CONFIG + 12)).as("seg_max").isEqualTo(126);
     assertThat(driver.register(VirtioDevice.CONFIG + 20)).as("blk_size").isEqualTo(512);
     assertThat(driver.register(VirtioDevice.CONFIG + 24)).isZero();
-    assertThat(driver.register(VirtioDevice.DEVICE_FEATURES)).isEqualTo(1 << 2 | 1 << 6 | 1 << 9);
+    assertThat(driver.register(VirtioDevice.DEVICE_FEATURES))
+        .isEqualTo(1 << 2 | 1 << 6 | 1 << 9 | 1 << 28);
   }
 
   @Test

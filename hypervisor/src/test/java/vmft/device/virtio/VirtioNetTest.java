@@ -6,18 +6,24 @@ import static vmft.device.virtio.FakeDriver.NEXT;
 import static vmft.device.virtio.FakeDriver.RAM;
 import static vmft.device.virtio.FakeDriver.WRITE;
 
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import vmft.device.virtio.VirtioDevice.Slot;
+import vmft.net.LargeFrame;
 
 class VirtioNetTest {
   private static final int RECEIVE = 0;
   private static final int TRANSMIT = 1;
   private static final int HEADER = 12;
   private static final long BUFFER = RAM + 0x8000;
+
+  /** CSUM, GUEST_CSUM, GUEST_TSO4, GUEST_TSO6, HOST_TSO4, HOST_TSO6, MRG_RXBUF */
+  private static final long OFFLOADS = 0x9983;
 
   private final FakeDriver driver = new FakeDriver();
   private final List<byte[]> sent = new ArrayList<>();
@@ -133,10 +139,11 @@ class VirtioNetTest {
   @Test
   void acceptsFrameOnlyWithReceiveBuffer() {
     assertThat(net.acceptsFrame()).isFalse();
-    assertThatThrownBy(() -> net.receive(frame(60, 1))).isInstanceOf(IllegalStateException.class);
+    assertThatThrownBy(() -> net.receive(frame(60, 1), 0))
+        .isInstanceOf(IllegalStateException.class);
     offerReceiveBuffer(0, 1526);
     assertThat(net.acceptsFrame()).isTrue();
-    net.receive(frame(60, 1));
+    net.receive(frame(60, 1), 0);
     assertThat(net.acceptsFrame()).isFalse();
   }
 
@@ -144,7 +151,7 @@ class VirtioNetTest {
   void receivedFrameFollowsHeaderAndRaisesInterrupt() {
     byte[] frame = frame(77, 9);
     offerReceiveBuffer(5, 1526);
-    net.receive(frame);
+    net.receive(frame, 0);
     byte[] packet = new byte[HEADER + frame.length];
     driver.memory.read(BUFFER, packet, 0, packet.length);
     assertThat(Arrays.copyOf(packet, HEADER)).containsExactly(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0);
@@ -157,7 +164,7 @@ class VirtioNetTest {
   @Test
   void reportsEveryByteOfDma() {
     offerReceiveBuffer(0, 1526);
-    net.receive(frame(60, 1));
+    net.receive(frame(60, 1), 0);
     int usedRing = 4 + 4 + 2;
     assertThat(driver.bytesReportedWritten).isEqualTo(HEADER + 60 + usedRing);
   }
@@ -165,7 +172,7 @@ class VirtioNetTest {
   @Test
   void dropsFrameLargerThanBufferAndKeepsBuffer() {
     offerReceiveBuffer(0, 64);
-    net.receive(frame(60, 1));
+    net.receive(frame(60, 1), 0);
     assertThat(driver.usedIndex(RECEIVE)).isZero();
     assertThat(net.acceptsFrame()).isTrue();
     assertThat(driver.needsReset()).isFalse();
@@ -192,6 +199,113 @@ class VirtioNetTest {
     driver.register(VirtioDevice.STATUS, 0x0f);
     net.service();
     assertThat(sent).hasSize(1);
+  }
+
+  @Test
+  void largeFrameSpansReceiveBuffers() {
+    startWith(OFFLOADS);
+    byte[] large = tcp(5_000);
+    assertThat(net.largeFrameRoom()).isZero();
+    for (int i = 0; i < 6; i++) {
+      driver.descriptor(RECEIVE, i, BUFFER + 0x1000L * i, 1536, WRITE, 0);
+      driver.makeAvailable(RECEIVE, i);
+    }
+    assertThat(net.largeFrameRoom()).isEqualTo(6 * 1536 - HEADER);
+
+    net.receive(large, 1448);
+    assertThat(driver.usedIndex(RECEIVE)).isEqualTo(4);
+    byte[] found = new byte[4 * 1536];
+    for (int i = 0; i < 4; i++) {
+      driver.memory.read(BUFFER + 0x1000L * i, found, i * 1536, 1536);
+    }
+    // needs a checksum, IPv4, headers of 54 bytes, segments of 1448, sum from 34 into 34 + 16
+    assertThat(Arrays.copyOf(found, HEADER))
+        .containsExactly(1, 1, 54, 0, 1448 & 0xff, 1448 >> 8, 34, 0, 16, 0, 4, 0);
+    assertThat(Arrays.copyOfRange(found, HEADER, HEADER + large.length)).isEqualTo(large);
+  }
+
+  @Test
+  void guestWithoutOffloadsGetsNoLargeFrame() {
+    offerReceiveBuffer(0, 65_536);
+    assertThat(net.largeFrameRoom()).isZero();
+    assertThatThrownBy(() -> net.receive(tcp(5_000), 1448))
+        .isInstanceOf(IllegalStateException.class);
+  }
+
+  @Test
+  void largeFrameLeavesAsOneOutput() {
+    startWith(OFFLOADS);
+    send(header(1, 1, 1448, 34, 16), tcp(60_000));
+    assertThat(sent).hasSize(1);
+    List<byte[]> segments = new ArrayList<>();
+    LargeFrame.parse(sent.get(0)).sendTo(segments::add);
+    assertThat(segments).hasSize(42);
+  }
+
+  @Test
+  void missingChecksumIsAdded() {
+    startWith(OFFLOADS);
+    byte[] frame = new byte[60];
+    frame[20] = 0x12;
+    frame[21] = 0x34;
+    send(header(1, 0, 0, 20, 4), frame);
+    assertThat(sent.get(0)[24]).isEqualTo((byte) ~0x12);
+    assertThat(sent.get(0)[25]).isEqualTo((byte) ~0x34);
+  }
+
+  /** A guest without these features need not clear the header. */
+  @Test
+  void headerMeansNothingWithoutFeatures() {
+    send(header(-1, -1, -1, -1, -1), new byte[60]);
+    assertThat(sent).containsExactly(new byte[60]);
+  }
+
+  @Test
+  void dropsFramesWhoseHeaderMakesNoSense() {
+    startWith(OFFLOADS);
+    byte[] large = tcp(5_000);
+    send(header(1, 0, 0, 4_000, 5_000), large); // a checksum outside the frame
+    send(header(1, 0, 0, 0xffff, 0xffff), large);
+    send(header(0, 1, 1448, 34, 16), large); // segments without checksums
+    send(header(1, 1, 0, 34, 16), large);
+    send(header(1, 1, 47, 34, 16), large);
+    send(header(1, 4, 1448, 34, 16), large); // IPv6
+    send(header(1, 3, 1448, 34, 16), large); // UDP
+    send(header(1, 0x81, 1448, 34, 16), large); // congestion notification, which is not offered
+    send(header(1, 1, 1448, 34, 16), new byte[5_000]);
+    large[14] = 0x4f; // IPv4 options
+    large[17] = 60; // and a length that ends before them
+    large[16] = 0;
+    send(header(1, 1, 1448, 34, 16), large);
+    assertThat(sent).isEmpty();
+    assertThat(driver.usedIndex(TRANSMIT)).isEqualTo(10);
+    assertThat(driver.needsReset()).isFalse();
+  }
+
+  private void startWith(long features) {
+    driver.features = features;
+    driver.start(2);
+  }
+
+  private void send(byte[] header, byte[] frame) {
+    driver.memory.write(BUFFER, header, 0, header.length);
+    driver.memory.write(BUFFER + HEADER, frame, 0, frame.length);
+    driver.descriptor(TRANSMIT, 0, BUFFER, HEADER + frame.length, 0, 0);
+    driver.makeAvailable(TRANSMIT, 0);
+    driver.kick(TRANSMIT);
+  }
+
+  private static byte[] header(int flags, int type, int segment, int start, int offset) {
+    ByteBuffer header = ByteBuffer.allocate(HEADER).order(ByteOrder.LITTLE_ENDIAN);
+    header.put((byte) flags).put((byte) type).putShort((short) 54).putShort((short) segment);
+    return header.putShort((short) start).putShort((short) offset).array();
+  }
+
+  /** A frame with so many bytes of TCP data. */
+  private static byte[] tcp(int bytes) {
+    ByteBuffer out = ByteBuffer.allocate(54 + bytes);
+    out.putShort(12, (short) 0x0800).put(14, (byte) 0x45).putShort(16, (short) (40 + bytes));
+    return out.put(23, (byte) 6).put(46, (byte) 0x50).array();
   }
 
   private void offerReceiveBuffer(int index, int length) {

@@ -216,7 +216,7 @@ class VirtioRemoteDiskTest {
     driver.drive(block);
     driver.start(1);
     assertThat(driver.register(VirtioDevice.DEVICE_FEATURES))
-        .isEqualTo(1 << 2 | 1 << 5 | 1 << 6 | 1 << 9);
+        .isEqualTo(1 << 2 | 1 << 5 | 1 << 6 | 1 << 9 | 1 << 28);
     ask(0, VirtioBlock.OUT, 0, SECTOR);
     assertThat(status(0)).isEqualTo(IO_ERROR);
     assertThat(outputs).isEmpty();
