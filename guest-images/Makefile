@@ -51,6 +51,14 @@ $(BUILD)/$(1).elf: $(call objects,lib,lib) $(4) $(call objects,$(1),$(2)) $(2) l
 	@$$(CC) $$(LDFLAGS) -T lib/link.ld $$(filter %.o,$$^) -lgcc -o $$@
 endef
 
+# $(call measured,NAME,FOLDER,SCALE): an image, and the same program for this machine, with which 'vmft bench' compares it.
+define measured
+$(call image,$(1),$(2),-DSCALE=$(3))
+$(BUILD)/native/$(1): $(2)/$(2).c lib/print.c lib/memory.c
+	@mkdir -p $$(@D)
+	@cc $$(filter-out $$(ARCH),$$(CFLAGS)) -no-pie -DSCALE=$(3) -Duart_put=putchar -Dpower_off=exit $$^ -o $$@
+endef
+
 # $(call privileged,NAME,FOLDER,OPTIONS): an image that checks the privileged architecture from within.
 privileged = $(call image,$(1),$(2),$(3) $(runtime_options),$(call objects,privileged-runtime,privileged/runtime))
 runtime_options := -Iprivileged/runtime -Wno-missing-field-initializers
@@ -78,22 +86,24 @@ $(eval $(call compile,sbi-runtime,sbi/runtime,-Iprivileged/runtime))
 # Guests with options: a long and a short version of each.
 $(eval $(call image,torture,torture,-DROUNDS=44000))
 $(eval $(call image,torture-short,torture,-DROUNDS=660))
-$(eval $(call image,spin,spin,-DSCALE=600))
-$(eval $(call image,spin-short,spin,-DSCALE=20))
-$(eval $(call image,memory,memory,-DSCALE=6))
-$(eval $(call image,memory-short,memory,-DSCALE=1))
+$(eval $(call measured,spin,spin,600))
+$(eval $(call measured,spin-short,spin,20))
+$(eval $(call measured,memory,memory,6))
+$(eval $(call measured,memory-short,memory,1))
 $(eval $(call image,harts,harts,-DROUNDS=40 -DREWRITES=50))
 $(eval $(call image,harts-short,harts,-DROUNDS=1 -DREWRITES=5))
 $(eval $(call privileged,torture-privileged,privileged/torture,-DROUNDS=50000 -DUNFENCED=0))
 $(eval $(call privileged,torture-privileged-short,privileged/torture,-DROUNDS=1000 -DUNFENCED=0))
 $(eval $(call privileged,torture-accessed,privileged/torture,-DROUNDS=2000 -DUNFENCED=1))
 $(eval $(call image,wakeup,wakeup,-g -Og))
+$(eval $(call image,mailbox,mailbox,-g -Og,$(BUILD)/harts/other_hart.o))
+$(eval $(call image,philosophers,philosophers,-g -Og,$(BUILD)/harts/other_hart.o))
 $(eval $(call kernel,sbi,sbi/checks,check.o space.o))
 $(eval $(call kernel,monitor,sbi/monitor))
 
 # All other folders with C files.
 folders = $(patsubst %/,%,$(sort $(dir $(wildcard $(1)/*.c))))
-$(foreach f,$(filter-out lib torture spin memory harts wakeup,$(patsubst ./%,%,$(call folders,./*))),$(eval $(call image,$(f),$(f))))
+$(foreach f,$(filter-out lib torture spin memory harts wakeup mailbox philosophers,$(patsubst ./%,%,$(call folders,./*))),$(eval $(call image,$(f),$(f))))
 $(foreach f,$(filter-out %/runtime %/torture,$(call folders,privileged/*)),$(eval $(call privileged,$(subst /,-,$(f)),$(f))))
 
 # Test programs for the conformance command, one per file.

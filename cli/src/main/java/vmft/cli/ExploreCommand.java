@@ -32,9 +32,9 @@ import vmft.trace.TraceWriter;
     description = {
       "Run a guest with other moments for interrupts, until a run goes wrong.",
       "",
-      "Each run lets timer interrupts come between other instructions. It goes wrong if the guest"
-          + " prints the text of --until, crashes, powers off with an error, or hangs. That run"
-          + " becomes a trace, and the exit code is 1."
+      "Each run lets timer interrupts come, and harts take turns, between other instructions. It"
+          + " goes wrong if the guest prints the text of --until, crashes, powers off with an"
+          + " error, or hangs. That run becomes a trace, and the exit code is 1."
     },
     mixinStandardHelpOptions = true)
 final class ExploreCommand implements Callable<Integer> {
@@ -80,7 +80,7 @@ final class ExploreCommand implements Callable<Integer> {
       defaultValue = "60",
       description =
           "A run that takes longer on the guest's clock hangs (default ${DEFAULT-VALUE}).")
-  private int seconds;
+  private double seconds;
 
   @Option(
       names = "--seeds",
@@ -102,7 +102,9 @@ final class ExploreCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    CommandException.requireRange("--seconds", seconds, 1, Integer.MAX_VALUE);
+    if (!(seconds > 0)) {
+      throw CommandException.usage("--seconds: expected more than 0, found %s", seconds);
+    }
     CommandException.requireRange("--jobs", jobs, 1, 1024);
     Seeds range = seeds == null ? Seeds.random(DEFAULT_RUNS) : seeds;
     Seeds.Progress progress = new Seeds.Progress(range);

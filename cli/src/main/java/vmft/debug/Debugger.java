@@ -74,6 +74,7 @@ public final class Debugger implements AutoCloseable {
   private DebugStops stops = DebugStops.NONE;
   private boolean running = true; // whether the log goes on
   private String difference = ""; // from the log, if that has ended the replay
+  private AddressRange touched; // watched, and accessed since the last stop
   private BooleanSupplier interrupted = () -> false;
 
   /**
@@ -158,7 +159,7 @@ public final class Debugger implements AutoCloseable {
     if (!stepWith(stepping(until))) {
       return noFurther();
     }
-    AddressRange watched = machine.takeWatched();
+    AddressRange watched = takeWatched();
     while (watched == null) {
       if (interrupted.getAsBoolean()) {
         return Stop.of(Reason.INTERRUPTED);
@@ -170,7 +171,7 @@ public final class Debugger implements AutoCloseable {
       }
       stopAt(until);
       boolean more = run(next == null ? machine.count() + STRETCH : next.count());
-      watched = machine.takeWatched();
+      watched = takeWatched();
       if (watched == null && machine.observed()) {
         return Stop.of(Reason.BREAKPOINT);
       }
@@ -281,7 +282,7 @@ public final class Debugger implements AutoCloseable {
   }
 
   private Hit watched(Position end, Hit otherwise) {
-    AddressRange range = machine.takeWatched();
+    AddressRange range = takeWatched();
     return range != null && !end.isBefore(position()) ? new Hit(position(), range) : otherwise;
   }
 
@@ -320,7 +321,7 @@ public final class Debugger implements AutoCloseable {
     boolean stopped = false;
     while (running && !stopped && machine.count() < count) {
       running = turn(count);
-      stopped = machine.observed() || replay.starved();
+      stopped = machine.observed() || touched != null || replay.starved();
     }
     return running;
   }
@@ -328,16 +329,25 @@ public final class Debugger implements AutoCloseable {
   /** A difference from the recording ends it, and gdb can look at what led there. */
   private boolean turn(long bound) throws IOException {
     try {
-      return replay.turn(bound);
+      boolean more = replay.turn(bound);
+      touched = touched == null ? machine.takeWatched() : touched;
+      return more;
     } catch (DivergenceException e) {
       difference = "; " + e.getMessage();
       return false;
     }
   }
 
+  private AddressRange takeWatched() {
+    AddressRange taken = touched;
+    touched = null;
+    return taken;
+  }
+
   private void returnTo(MachineCheckpoint checkpoint) throws IOException {
     replay = OfflineReplay.resume(machine, checkpoint, recording);
     machine.takeWatched();
+    touched = null;
     last = checkpoint;
     running = true;
     difference = "";

@@ -27,15 +27,19 @@ final class ChosenClock extends GuestClock {
   /**
    * @param ticks that the guest has seen
    * @param count where it has seen them
+   * @param jumps whether it does
    */
-  ChosenClock(long ticks, long count, Random random) {
+  ChosenClock(long ticks, long count, Random random, boolean jumps) {
     super(ticks, 0);
     resume(ticks, count);
     this.random = random;
     this.ticks = ticks;
     this.count = count;
     distance = MIN_DISTANCE * Math.pow(MAX_DISTANCE / MIN_DISTANCE, random.nextDouble());
-    chooseJump();
+    jumpsAt = Long.MAX_VALUE;
+    if (jumps) {
+      chooseJump();
+    }
   }
 
   private void chooseJump() {
@@ -58,6 +62,11 @@ final class ChosenClock extends GuestClock {
   @Override
   public long ticksAt(long nowNanos) {
     return seenTicks();
+  }
+
+  /** Whether {@link #steer} will jump. */
+  boolean isJumpDue() {
+    return count >= jumpsAt;
   }
 
   /**

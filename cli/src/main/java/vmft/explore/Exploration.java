@@ -57,7 +57,8 @@ public final class Exploration {
    * @return whether it has
    */
   public static boolean boot(Machine machine, String ready, double maxSeconds) {
-    boolean booted = new Run(machine, 0, new Goal(ready, "", "", maxSeconds)).toEnd() == End.FOUND;
+    boolean booted =
+        Run.undisturbed(machine, new Goal(ready, "", "", maxSeconds)).toEnd() == End.FOUND;
     if (booted) {
       forgetPast(machine);
     }
@@ -103,7 +104,7 @@ public final class Exploration {
       long seed = next.getAndIncrement();
       while (seed <= lastSeed && found.get() == null) {
         restart(machine);
-        Run run = new Run(machine, seed, goal);
+        Run run = Run.disturbed(machine, goal, seed);
         End end = run.toEnd();
         onRun.run();
         if (end != End.GOOD) {

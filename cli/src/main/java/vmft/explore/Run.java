@@ -27,9 +27,16 @@ final class Run {
 
   private static final int SHOWN_LINES = 8;
 
-  // Mean length of a hart's turns in a run, in instructions.
-  private static final double MIN_TURN = 100;
-  private static final double MAX_TURN = 100_000;
+  // The longest turn of a hart in a run, in instructions. Others are shorter by any factor, so some
+  // harts stand still while others get far.
+  private static final double MIN_LONGEST = 100;
+  private static final double MAX_LONGEST = 1_000_000;
+
+  /** No turn is shorter than this part of the run so far, or a guest that hangs would take long. */
+  private static final int SHORTEST_PART = 10_000;
+
+  /** Most instructions between two places where an engine can stop, except in unusual code. */
+  private static final int MAX_STEPS = 64;
 
   private final Machine machine;
   private final Goal goal;
@@ -41,17 +48,30 @@ final class Run {
   private final StringBuilder console = new StringBuilder();
   private int searched; // in the console
   private final Random random;
-  private final double turn;
-  private long turnEnd = Long.MAX_VALUE;
+  private final int harts;
+  private final long start;
+  private final double longestTurn;
+  private final boolean choosesTurns;
+  private int hart;
+  private long turnEnd;
+
+  /** A run in which interrupts and turns of harts come when the seed wants them to. */
+  static Run disturbed(Machine machine, Goal goal, long seed) {
+    return new Run(machine, goal, new Random(seed), true);
+  }
+
+  static Run undisturbed(Machine machine, Goal goal) {
+    return new Run(machine, goal, new Random(0), false);
+  }
 
   /**
    * @param machine at its start; answers live from now on
    */
-  Run(Machine machine, long seed, Goal goal) {
+  private Run(Machine machine, Goal goal, Random random, boolean disturbed) {
     this.machine = machine;
     this.goal = goal;
-    random = new Random(seed);
-    clock = new ChosenClock(machine.guestTicks(), machine.count(), random);
+    this.random = random;
+    clock = new ChosenClock(machine.guestTicks(), machine.count(), random, disturbed);
     recorder =
         new Recorder(
             inputs,
@@ -66,14 +86,46 @@ final class Run {
             machine.count());
     loop = new RunLoop(machine, recorder, (output, entry) -> show(output));
     machine.answerLive(clock);
-    turn = MIN_TURN * Math.pow(MAX_TURN / MIN_TURN, random.nextDouble());
-    if (machine.harts().size() > 1) {
-      chooseTurn();
+    harts = machine.harts().size();
+    start = machine.count();
+    longestTurn = between(MIN_LONGEST, MAX_LONGEST);
+    choosesTurns = disturbed && harts > 1;
+    turnEnd = choosesTurns ? start : Long.MAX_VALUE;
+  }
+
+  /** All orders of magnitude are equally likely. */
+  private double between(double min, double max) {
+    return min * Math.pow(max / min, random.nextDouble());
+  }
+
+  private void command(Command command, long bound) {
+    inputs.addCommand(command);
+    loop.turn(0, bound);
+  }
+
+  /** Goes on to any instruction, because engines stop only behind jumps and the like. */
+  private void leavePossibleStop() {
+    int steps = random.nextInt((int) between(1, MAX_STEPS + 1));
+    for (int i = 0; i < steps && !machine.poweredOff() && !machine.waiting(); i++) {
+      command(Command.STEP, machine.count() + 1);
     }
   }
 
   private void chooseTurn() {
-    turnEnd = machine.count() + 1 + (long) (-turn * Math.log(1 - random.nextDouble()));
+    for (int i = random.nextInt(harts - 1); i >= 0; i--) {
+      command(Command.NEXT_HART, machine.count());
+    }
+    hart = machine.running();
+    long shortest = (machine.count() - start) / SHORTEST_PART;
+    turnEnd = machine.count() + shortest + (long) between(1, longestTurn);
+  }
+
+  /** The machine ends turns, too. This continues the chosen one, unless its hart waits. */
+  private void continueTurn() {
+    for (int i = 0; i < harts && machine.running() != hart; i++) {
+      command(Command.NEXT_HART, machine.count());
+    }
+    hart = machine.running();
   }
 
   private LogPosition append(LogEntry entry) {
@@ -92,13 +144,19 @@ final class Run {
     inputs.addConsoleBytes(goal.typed().getBytes(ISO_8859_1));
     while (true) {
       long deadline = machine.timerDeadline();
+      if (machine.count() >= turnEnd || deadline >= 0 && clock.isJumpDue()) {
+        leavePossibleStop();
+      }
       long next = deadline < 0 ? Long.MAX_VALUE : clock.steer(deadline);
       if (machine.count() >= turnEnd) {
-        inputs.addCommand(Command.NEXT_HART);
         chooseTurn();
       }
+      if (choosesTurns) {
+        continueTurn();
+        next = Math.min(next, Math.min(turnEnd, machine.turnEnd()));
+      }
       RunLoop.Turn turn =
-          loop.turn(0, Math.min(Math.min(next, turnEnd), machine.count() + STRETCH));
+          loop.turn(0, Math.max(machine.count() + 1, Math.min(next, machine.count() + STRETCH)));
       boolean found = newlyContains(goal.until());
       boolean done = newlyContains(goal.done());
       searched = console.length();

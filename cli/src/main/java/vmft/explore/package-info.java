@@ -1,2 +1,2 @@
-/** Runs a guest again and again, each time with other moments for its timer interrupts. */
+/** Runs a guest again and again, each time with other moments for interrupts and turns of harts. */
 package vmft.explore;

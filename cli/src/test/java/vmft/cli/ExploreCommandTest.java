@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.image.ElfFile;
 import vmft.inspect.Guests;
 import vmft.inspect.Recordings;
 import vmft.log.LogEntry.Command;
@@ -65,6 +66,33 @@ class ExploreCommandTest {
     assertThat(out.toString()).contains("No run went wrong: 20 of 20 seeds");
     assertThat(explore("hello", "none", "--after", "nonsense")).isEqualTo(2);
     assertThat(err.toString()).contains("--after: ").hasLineCount(1);
+  }
+
+  /** No engine can stop between the two stores of {@code send}. */
+  @Test
+  void findsRaceBetweenNeighbouringStores() throws Exception {
+    assertThat(explore("mailbox", "trace", "--smp", "2", "--seeds", "36..999"))
+        .as(err.toString())
+        .isEqualTo(1);
+    assertThat(out.toString()).contains("has the text of an older one").contains(" crashed after ");
+    String trace = folder.resolve("trace").toString();
+    assertThat(vmft("replay", trace)).as(err.toString()).isZero();
+    assertThat(vmft("replay", trace, "--engine", "unicorn")).isNotZero();
+
+    byte[] program = Files.readAllBytes(Guests.path("mailbox"));
+    long number = ElfFile.find("number", "mailbox", program).getAsLong();
+    assertThat(vmft("replay", trace, "--last-write", "0x" + Long.toHexString(number)))
+        .as(err.toString())
+        .isZero();
+    assertThat(out.toString()).contains("in send+0x");
+  }
+
+  @Test
+  void findsDeadlockOfTwoLocks() {
+    String[] options = {"--smp", "2", "--seeds", "0..999", "--seconds", "0.05"};
+    assertThat(explore("philosophers", "trace", options)).as(err.toString()).isEqualTo(1);
+    assertThat(out.toString()).contains(" hangs after 0.05");
+    assertThat(vmft("replay", folder.resolve("trace").toString())).as(err.toString()).isZero();
   }
 
   @Test
