@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -44,6 +45,8 @@ public final class BenchCommand implements Callable<Integer> {
     LINUX,
     /** The network disk of the same guest. */
     DISK,
+    /** A TCP connection of the same guest; needs passt. */
+    STREAM,
     /** The disk server next to nbdkit; needs fio and nbdkit. */
     NBD;
 
@@ -60,6 +63,7 @@ public final class BenchCommand implements Callable<Integer> {
         "LATENCY: delay that the output rule adds",
         "LINUX: a complete Linux, compared with QEMU",
         "DISK: a network disk, alone and protected",
+        "STREAM: a TCP connection, alone and protected",
         "NBD: the disk server, compared with nbdkit",
         "(default: the first four)"
       })
@@ -80,7 +84,8 @@ public final class BenchCommand implements Callable<Integer> {
       paramLabel = "NAME",
       defaultValue = "linux",
       description =
-          "Guest for LINUX and DISK, built by 'vmft image linux' (default ${DEFAULT-VALUE}).")
+          "Guest for LINUX, DISK and STREAM, built by 'vmft image linux' (default"
+              + " ${DEFAULT-VALUE}).")
   private String guest;
 
   @Option(names = "--json", description = "Print the results as JSON.")
@@ -96,7 +101,7 @@ public final class BenchCommand implements Callable<Integer> {
     CommandException.requireRange("--repetitions", repetitions, 1, Long.MAX_VALUE);
     Set<Topic> chosen = topics.isEmpty() ? Topic.COMMON : EnumSet.copyOf(topics);
     images = images();
-    if (chosen.contains(Topic.LINUX) || chosen.contains(Topic.DISK)) {
+    if (!Collections.disjoint(chosen, EnumSet.of(Topic.LINUX, Topic.DISK, Topic.STREAM))) {
       linux = GuestFolder.read(LinuxBoot.guest("linux", guest));
     }
     List<Section> sections = new ArrayList<>();
@@ -132,6 +137,11 @@ public final class BenchCommand implements Callable<Integer> {
       case LINUX ->
           new SpeedBenchmark(bench, Guest.linux(linux, quick ? 1 : 8)).measure(repetitions, !quick);
       case DISK -> new DiskBenchmark(bench, linux, quick ? 1 : 4).measure(repetitions);
+      case STREAM -> {
+        try (StreamBenchmark stream = new StreamBenchmark(bench, linux, quick ? 16 : 128)) {
+          yield stream.measure(repetitions);
+        }
+      }
       case NBD -> List.of(new NbdBenchmark(bench, quick).measure(repetitions));
     };
   }

@@ -1,7 +1,9 @@
 package vmft.bench;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import vmft.cli.GuestFolder;
 
@@ -59,6 +61,26 @@ record Guest(
         phases);
   }
 
+  /** Compiles the guest's program for this machine, if the guest is a single program. */
+  Optional<Path> nativeProgram() {
+    String name = image.getFileName().toString().replace(".elf", "");
+    Path folder = image.toAbsolutePath().getParent();
+    try {
+      Process make =
+          new ProcessBuilder("make", "-s", "-C", folder + "/..", "build/native/" + name)
+              .redirectErrorStream(true)
+              .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+              .start();
+      boolean built = make.waitFor() == 0;
+      return built ? Optional.of(folder.resolve("native").resolve(name)) : Optional.empty();
+    } catch (IOException e) {
+      return Optional.empty();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return Optional.empty();
+    }
+  }
+
   /** The Linux guest with its CPU workloads, {@code factor} times the smallest amount of work. */
   static Guest linux(GuestFolder guest, int factor) {
     return linux(
@@ -80,6 +102,14 @@ record Guest(
         Stream.of("sequential-write", "sequential-read", "random-write", "random-read")
             .map(name -> Phase.workload(name))
             .toList());
+  }
+
+  /** The Linux guest that sends and receives so many MiB. The ports are on this computer. */
+  static Guest linuxStream(GuestFolder guest, int sendPort, int receivePort, int mib) {
+    return linux(
+        guest,
+        "stream %d %d %d".formatted(sendPort, receivePort, mib),
+        List.of(Phase.workload("send"), Phase.workload("receive")));
   }
 
   private static Guest linux(GuestFolder guest, String workload, List<Phase> phases) {

@@ -1,6 +1,7 @@
 package vmft.bench;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -9,9 +10,10 @@ import java.util.stream.Stream;
 import vmft.bench.Guest.Phase;
 import vmft.bench.Section.Figure;
 
-/** How fast a guest computes: alone, recording, protected, and in QEMU. */
+/** How fast a guest computes: alone, recording, protected, in QEMU, and without a machine. */
 final class SpeedBenchmark {
   private static final double GOAL_PROTECTED = 0.97;
+  private static final double GOAL_NATIVE = 1.5;
 
   /** By phase: the share of QEMU's CPU time that the guest's thread may need. */
   private static final Map<String, Double> GOALS = Map.of("spin", 0.5, "memory", 0.5);
@@ -26,6 +28,7 @@ final class SpeedBenchmark {
   private final Row recording;
   private final Row guarded;
   private final List<Row> qemu;
+  private final List<Row> host;
   private final List<Row> rows;
 
   SpeedBenchmark(Workbench bench, Guest guest) {
@@ -38,7 +41,15 @@ final class SpeedBenchmark {
         Qemu.isInstalled()
             ? Stream.of(Qemu.values()).map(mode -> mode.row(bench, guest)).toList()
             : List.of();
-    rows = Stream.concat(Stream.of(alone, recording, guarded), qemu.stream()).toList();
+    host = guest.nativeProgram().map(this::onHost).stream().toList();
+    rows = Stream.of(List.of(alone, recording, guarded), qemu, host).flatMap(List::stream).toList();
+  }
+
+  private Row onHost(Path program) {
+    // Each line has to arrive when it is printed.
+    List<String> command = List.of("stdbuf", "-oL", program.toString());
+    String thread = program.getFileName().toString();
+    return new Row("native", () -> bench.time("native", thread, command, guest.phases(), () -> 0));
   }
 
   /** One section for each phase. */
@@ -83,6 +94,12 @@ final class SpeedBenchmark {
       figures.add(overQemu(counting, phase, COUNTING_GOALS.get(phase.name())));
       double[] processes = alone.timeOver(plain, phase, Lap::processNanos);
       figures.add(Figure.of("alone / QEMU, CPU time of the process", "", processes).atMost(1));
+    }
+    for (Row row : host) {
+      double[] times = alone.timeOver(row, phase, Lap::cpuNanos);
+      figures.add(
+          Figure.of("alone / native, CPU time of the guest's thread", "", times)
+              .atMost(GOAL_NATIVE));
     }
     return figures;
   }
