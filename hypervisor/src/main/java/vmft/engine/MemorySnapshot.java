@@ -10,7 +10,10 @@ public interface MemorySnapshot extends AutoCloseable {
   /** Number of pages. */
   int pages();
 
-  /** Whether a page may have changed since the earlier snapshot that was named. */
+  /**
+   * Whether a page may have changed since the earlier snapshot that was named, or else since RAM
+   * was full of zeros.
+   */
   default boolean isChanged(int page) {
     return true;
   }

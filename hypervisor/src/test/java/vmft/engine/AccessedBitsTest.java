@@ -94,7 +94,11 @@ class AccessedBitsTest extends EveryEngineTest {
   }
 
   static Guest paged(Pages pages) {
-    Guest guest = new Guest(toucher(pages));
+    return paged(toucher(pages));
+  }
+
+  private static Guest paged(Assembler program) {
+    Guest guest = new Guest(program);
     guest.pte(ROOT, 2, LEVEL1, 1).pte(LEVEL1, 0, Guest.RAM, 0xcf).pte(LEVEL1, 1, LEVEL0, 1);
     for (int page = 0; page < 512; page++) {
       guest.pte(LEVEL0, page, Guest.RAM + 0x20_0000 + page * 4096L, SRW);
@@ -190,8 +194,31 @@ class AccessedBitsTest extends EveryEngineTest {
   /** The log does not record where a run stops, so a stop must not affect the TLB. */
   @Test
   void accessedBitsDoNotDependOnStops() {
-    try (Guest straight = paged(Pages.AT_ONE_PLACE);
-        Guest halting = paged(Pages.AT_ONE_PLACE)) {
+    assertStopsChangeNothing(toucher(Pages.AT_ONE_PLACE));
+  }
+
+  /** Two other pages take the places of a page in both parts of the TLB, while a loop uses it. */
+  @Test
+  void hotLoopRemembersNoPageThatTlbHasLost() {
+    long page = Pages.AT_ONE_PLACE.virtual + 5 * 4096;
+    Assembler program = new Assembler().li(S1, LEVEL1_OF_ALIASES);
+    program.li(A0, page).li(A1, page + 1024 * 4096).li(A2, page + 2050 * 4096);
+    program.label("again").sfence().ld(T0, 0, A1).ld(T0, 0, A0).ld(T0, 0, A2);
+    program.ld(T0, 0, S1).addi(T0, T0, -0x40).sd(T0, 0, S1).addi(S0, ZERO, 100).j("loop");
+    program
+        .label("loop")
+        .ld(T0, 0, A0)
+        .add(T1, A1, ZERO)
+        .ld(T0, 0, T1)
+        .ld(T0, 0, S1)
+        .add(SEEN, SEEN, T0);
+    program.addi(S0, S0, -1).bne(S0, ZERO, "loop").j("again");
+    assertStopsChangeNothing(program);
+  }
+
+  private static void assertStopsChangeNothing(Assembler program) {
+    try (Guest straight = paged(program);
+        Guest halting = paged(program)) {
       long end = 3_000_000;
       straight.run(end);
       Random random = new Random(1);

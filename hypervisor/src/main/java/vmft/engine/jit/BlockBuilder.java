@@ -107,9 +107,14 @@ final class BlockBuilder {
       }
     }
     if (enter) {
-      with.steadyBases.stream()
-          .forEach(base -> x.storeWord(RBP, Stubs.field(Hart.PAGES + 32 * base + 16), 0));
+      forgetPages(with);
     }
+  }
+
+  /** Required whenever the TLB may change: a loop must not remember a page that the TLB lacks. */
+  private void forgetPages(Loop of) {
+    of.steadyBases.stream()
+        .forEach(base -> x.storeWord(RBP, Stubs.field(Hart.PAGES + 32 * base + 16), 0));
   }
 
   // Guest registers
@@ -220,6 +225,7 @@ final class BlockBuilder {
       boolean store = leaving.exit == Exit.STORE || leaving.exit == Exit.STORE_GROUP;
       if (leaving.loop != null) {
         if (load || store) {
+          forgetPages(leaving.loop);
           x.call(load ? stubs.refillLoad : stubs.refillStore);
           x.jumpIf(EQUAL, leaving.code);
         }

@@ -31,6 +31,9 @@ final class CodeCache {
   /** Writes to data beside code are slow, so after so many a page has to earn its code again. */
   private static final int MAX_HARMLESS_WRITES = 256;
 
+  /** A page that does gets twice as many writes the next time, so many times at most. */
+  private static final int MAX_PATIENCE = 6;
+
   /** Room for the words that redirect a block. */
   private static final int MIN_CODE = 16;
 
@@ -71,6 +74,7 @@ final class CodeCache {
   private final NativeMemory tables;
   private final Page[] pages;
   private final int[] tableOf;
+  private final byte[] patience;
   private int tablesUsed;
   private int drops;
 
@@ -94,6 +98,7 @@ final class CodeCache {
     this.observer = observer;
     pages = new Page[(int) (ram.size / PAGE)];
     tableOf = new int[pages.length];
+    patience = new byte[pages.length];
     tables = NativeMemory.data(Math.min(pages.length + 3, MAX_TABLES) * TABLE_BYTES);
     clear();
   }
@@ -109,6 +114,7 @@ final class CodeCache {
     drops++;
     Arrays.fill(pages, null);
     Arrays.fill(tableOf, 0);
+    Arrays.fill(patience, (byte) 0);
     tables.discard(); // to zeros
     tablesUsed = 1; // a table of 0 means none
     x.position(stubs.end);
@@ -228,7 +234,11 @@ final class CodeCache {
       cover(at, instruction.length());
       at += instruction.length();
       Op op = instruction.op();
-      boolean interpreted = op == Op.ILLEGAL || op == Op.SYSTEM && !StatusCode.knows(instruction);
+      boolean interpreted =
+          op == Op.ILLEGAL
+              || op == Op.SYSTEM
+                  && !StatusCode.knows(instruction)
+                  && !RoundingCode.knows(instruction);
       if (op == Op.JAL || op == Op.JALR || interpreted || at - ram.base >= ram.size) {
         break;
       }
@@ -281,7 +291,10 @@ final class CodeCache {
     for (int slot = slot(physical); slot <= slot(physical + size - 1) && !hit; slot++) {
       hit = (page.covered[slot >> 6] >>> slot & 1) != 0;
     }
-    if (hit || ++page.harmlessWrites == MAX_HARMLESS_WRITES) {
+    if (hit) {
+      drop(page);
+    } else if (++page.harmlessWrites == MAX_HARMLESS_WRITES << patience[page.number]) {
+      patience[page.number] = (byte) Math.min(patience[page.number] + 1, MAX_PATIENCE);
       drop(page);
     }
   }

@@ -20,6 +20,7 @@ final class CodeGenerator {
   private final BlockBuilder b;
   private final MemoryCode memory;
   private final FloatCode floats;
+  private final RoundingCode rounding;
   private final StatusCode status;
   private final BitCode bits;
   private int page; // any offset in the page of the block
@@ -44,7 +45,8 @@ final class CodeGenerator {
     this.stubs = stubs;
     b = new BlockBuilder(x, stubs);
     memory = new MemoryCode(b);
-    floats = new FloatCode(b);
+    rounding = new RoundingCode(b);
+    floats = new FloatCode(b, rounding);
     status = new StatusCode(b);
     bits = new BitCode(b);
   }
@@ -126,11 +128,10 @@ final class CodeGenerator {
       b.startSegment(i);
       memory.begin(segment.instructions(), true, loop);
       cache.cover(ram.physical(segment.offset()), segment.end() - segment.offset());
-      boolean last = i + 1 == loop.segments.size();
       if (!generate(segment.instructions())) {
         continue;
       }
-      if (last || loop.segments.get(i + 1).offset() != segment.end()) {
+      if (!loop.continuesInNext(i)) {
         exits.add(new LoopExit(x.jump(), b.count, b.offset, false));
       } else if (b.count > 0) {
         x.immediate(SUB_I, R15, b.count);
@@ -340,7 +341,7 @@ final class CodeGenerator {
         return floats.generate(i) || left();
       }
       case SYSTEM -> {
-        return status.generate(i) || left();
+        return RoundingCode.knows(i) ? rounding.access(i) : status.generate(i) || left();
       }
       default -> {
         return left();

@@ -26,9 +26,9 @@ final class Csrs {
   static final int MEPC = 0x341;
   static final int MCAUSE = 0x342;
   static final int MTVAL = 0x343;
-  private static final int FFLAGS = 0x001;
-  private static final int FRM = 0x002;
-  private static final int FCSR = 0x003;
+  static final int FFLAGS = 0x001;
+  static final int FRM = 0x002;
+  static final int FCSR = 0x003;
   private static final int SEED = 0x015;
   private static final int SIE_REGISTER = 0x104;
   private static final int SCOUNTEREN = 0x106;
@@ -151,8 +151,6 @@ final class Csrs {
   private long virtualLines; // SEIP, if software has set it. Without extensions, mip alone has it
   private long cycleOffset;
   private long instretOffset;
-  private int floatFlags;
-  private int roundingMode;
 
   Csrs(int number, Hart hart, AddressSpaces spaces, AnswerQueue answers, Bus bus) {
     this.hart = hart;
@@ -296,12 +294,12 @@ final class Csrs {
 
   /** As {@link Hart#FLOAT_MODE} has it. x86 cannot round to nearest away from zero. */
   int floatMode() {
-    return (hart.get(Hart.MSTATUS) & FS) == FS && roundingMode < 4 ? roundingMode + 1 : 0;
+    return (hart.get(Hart.MSTATUS) & FS) == FS && roundingMode() < 4 ? roundingMode() + 1 : 0;
   }
 
   void raiseFloatFlags(int flags) {
-    if ((flags & ~floatFlags) != 0) {
-      floatFlags |= flags;
+    if ((flags & ~hart.get(Hart.FCSR)) != 0) {
+      addCollectedFlags(flags);
       markFloatDirty();
     }
   }
@@ -311,11 +309,11 @@ final class Csrs {
    * have been switched off since.
    */
   void addCollectedFlags(int flags) {
-    floatFlags |= flags;
+    hart.set(Hart.FCSR, hart.get(Hart.FCSR) | flags);
   }
 
   int roundingMode() {
-    return roundingMode;
+    return (int) hart.get(Hart.FCSR) >> 5;
   }
 
   // Instructions
@@ -402,9 +400,9 @@ final class Csrs {
 
   private long read(int csr) {
     return switch (csr) {
-      case FFLAGS -> floatFlags;
-      case FRM -> roundingMode;
-      case FCSR -> floatFlags | roundingMode << 5;
+      case FFLAGS -> hart.get(Hart.FCSR) & 31;
+      case FRM -> roundingMode();
+      case FCSR -> hart.get(Hart.FCSR);
       case SEED -> answers.seed(hart.count());
       case TIME -> answers.time(hart.count());
       case CYCLE, MCYCLE -> hart.count() + cycleOffset;
@@ -509,12 +507,9 @@ final class Csrs {
   }
 
   private void writeFloat(int csr, long value) {
-    if (csr != FRM) {
-      floatFlags = (int) value & 31;
-    }
-    if (csr != FFLAGS) {
-      roundingMode = (int) (csr == FRM ? value : value >>> 5) & 7;
-    }
+    long flags = csr == FRM ? hart.get(Hart.FCSR) : value;
+    long mode = csr == FFLAGS ? roundingMode() : csr == FRM ? value : value >>> 5;
+    hart.set(Hart.FCSR, flags & 31 | (mode & 7) << 5);
     markFloatDirty();
   }
 
@@ -587,10 +582,7 @@ final class Csrs {
   private void restore(int csr, long saved) {
     long value = legal(csr, saved, 0);
     switch (csr) {
-      case FCSR -> {
-        floatFlags = (int) value & 31;
-        roundingMode = (int) value >>> 5 & 7;
-      }
+      case FCSR -> hart.set(Hart.FCSR, value & 0xff);
       case SATP -> satp = value;
       case MSTATUS -> hart.set(Hart.MSTATUS, value);
       case MEDELEG -> medeleg = value;

@@ -20,11 +20,6 @@ final class Executor {
   /** Exits without a retired instruction that no guest causes. An instruction needs a few. */
   private static final int MAX_IDLE_EXITS = 1000;
 
-  private static final long DEFAULT_MXCSR = 0x1f80; // round to nearest, no exceptions
-
-  /** Bits of MXCSR, by RISC-V's rounding mode: nearest, to zero, down, up. */
-  private static final int[] ROUNDING = {0, 3 << 13, 1 << 13, 2 << 13};
-
   private final Hart hart;
   private final Ram ram;
   private final Csrs csrs;
@@ -74,7 +69,8 @@ final class Executor {
     this.generator = generator;
     this.observer = observer;
     this.atExit = atExit;
-    hart.set(Hart.JAVA_MXCSR, DEFAULT_MXCSR);
+    hart.set(Hart.JAVA_MXCSR, RoundingCode.mxcsr(0));
+    RoundingCode.fillTables(hart);
     hart.set(Hart.CODE_BASE, code.address());
     hart.set(Hart.RELINK_COUNTDOWN, RELINK_AFTER);
   }
@@ -95,6 +91,7 @@ final class Executor {
   /** Forgets everything that depends on the past. The caller clears the cache. */
   void reset() {
     forgetContinuation();
+    mmu.reset();
     hart.set(Hart.RELINK_COUNTDOWN, RELINK_AFTER);
   }
 
@@ -149,14 +146,9 @@ final class Executor {
   private int enter(int position) {
     hart.set(Hart.PENDING, csrs.pending());
     hart.set(Hart.FLOAT_MODE, csrs.floatMode());
-    hart.set(Hart.MXCSR, DEFAULT_MXCSR | ROUNDING[csrs.roundingMode() & 3]);
+    hart.set(Hart.MXCSR, RoundingCode.mxcsr(csrs.roundingMode()));
     NativeCall.enter(hart.address + Hart.RBP, code.address() + position, code.address());
-    int flags = (int) hart.get(Hart.MXCSR) & 0x3f;
-    if (flags != 0) {
-      // Invalid, divide by zero, overflow, underflow, inexact. RISC-V has no flag for denormals.
-      csrs.addCollectedFlags(
-          (flags & 1) << 4 | (flags & 4) << 1 | (flags & 8) >> 1 | (flags & 16) >> 3 | flags >> 5);
-    }
+    csrs.addCollectedFlags(RoundingCode.guestFlags((int) hart.get(Hart.MXCSR)));
     return (int) (hart.get(Hart.EXIT) - code.address());
   }
 

@@ -6,9 +6,8 @@ import static vmft.engine.jit.X86Assembler.*;
  * Floating-point instructions. x86 accrues the same exception flags, and rounds as {@code frm} says
  * because MXCSR holds the same mode. Results that are NaN become RISC-V's only one.
  *
- * <p>The interpreter does what is rare: rounding to the nearest value away from zero, a mode in the
- * instruction other than that in {@code frm}, operands that are not boxed, and conversions out of
- * range.
+ * <p>The interpreter does what is rare: rounding to the nearest value away from zero, operands that
+ * are not boxed, and conversions out of range.
  */
 final class FloatCode {
   private static final int LOAD = 0x10;
@@ -36,9 +35,13 @@ final class FloatCode {
 
   private final BlockBuilder b;
   private final X86Assembler x;
+  private final RoundingCode rounding;
   private boolean wide; // double instead of single precision
 
-  FloatCode(BlockBuilder b) {
+  private int roundsIn; // the mode that the present instruction names
+
+  FloatCode(BlockBuilder b, RoundingCode rounding) {
+    this.rounding = rounding;
     this.b = b;
     this.x = b.x;
   }
@@ -49,6 +52,15 @@ final class FloatCode {
 
   /** Returns false for what the interpreter has to do. */
   boolean generate(Instruction i) {
+    roundsIn = DYNAMIC;
+    boolean generated = operation(i);
+    if (roundsIn != DYNAMIC) {
+      rounding.restore(roundsIn);
+    }
+    return generated;
+  }
+
+  private boolean operation(Instruction i) {
     int w = i.imm();
     int rd = i.rd();
     int rs1 = i.rs1();
@@ -83,11 +95,11 @@ final class FloatCode {
     };
   }
 
-  /** Checks that MXCSR holds the rounding mode of the instruction. */
+  /** Gives MXCSR the rounding mode of the instruction. Returns false if x86 lacks it. */
   private boolean round(int mode) {
     if (mode != DYNAMIC && mode <= UP) {
-      x.memoryImmediate(CMP_I, true, RBP, Stubs.field(Hart.FLOAT_MODE), 1 + mode);
-      b.interpretIf(NOT_EQUAL);
+      rounding.override(mode);
+      roundsIn = mode;
     }
     return mode == DYNAMIC || mode <= UP;
   }

@@ -64,6 +64,9 @@ final class Hart {
   /** Whether the hart has executed WFI, and no interrupt has ended it. */
   static final int WAITING = 1200;
 
+  /** The guest's rounding mode and exception flags; see {@link RoundingCode}. */
+  static final int FCSR = 1208;
+
   /** By base register: host address that a group of accesses has checked. */
   static final int GROUPS = 1280;
 
@@ -72,6 +75,12 @@ final class Hart {
    * address, and {@link Loop#room}, or 0 if it remembers none.
    */
   static final int PAGES = 1536;
+
+  /** By the flags of MXCSR: a byte with those of RISC-V. */
+  static final int GUEST_FLAGS = 2560;
+
+  /** By rounding mode, 32 bytes each: MXCSR and {@link #FLOAT_MODE}. */
+  static final int MODES = 2624;
 
   /** CSRs without a special representation, by address. */
   static final int CSRS = 4096;

@@ -193,7 +193,8 @@ final class Loop {
     for (int i = 0; i < code.size(); i++) {
       Instruction instruction = code.get(i);
       boolean returns = isReturn(instruction);
-      if (instruction.registers()[0] == 1 || isLeftTo(instruction) && !returns) {
+      boolean calls = instruction.op() == Op.JAL && instruction.rd() != 0;
+      if (calls || instruction.registers()[0] == 1 || isLeftTo(instruction) && !returns) {
         return List.of();
       }
       end = Math.max(end, jumps(instruction) ? at + instruction.imm() : 0);
@@ -213,26 +214,20 @@ final class Loop {
         if (jumps(i)
             && i.rd() == 0
             && !part.contains(at + i.imm())
-            && find(parts, at + i.imm()) != null) {
+            && anyContains(parts, at + i.imm())) {
           return false;
         }
         at += i.length();
       }
-      if (find(parts, part.offset) != part) {
+      if (parts.stream().filter(other -> other.contains(part.offset)).count() > 1) {
         return false;
       }
     }
     return true;
   }
 
-  /** The first part that contains the offset, or null. */
-  private static Segment find(List<Segment> parts, int offset) {
-    for (Segment part : parts) {
-      if (part.contains(offset)) {
-        return part;
-      }
-    }
-    return null;
+  private static boolean anyContains(List<Segment> parts, int offset) {
+    return parts.stream().anyMatch(part -> part.contains(offset));
   }
 
   private static int lengthOf(List<Instruction> code) {
@@ -249,7 +244,7 @@ final class Loop {
 
   /** Whether the loop has to be left before this instruction. */
   static boolean isLeftTo(Instruction i) {
-    return i.op() == Op.JALR || i.op() == Op.SYSTEM;
+    return i.op() == Op.JALR || i.op() == Op.SYSTEM && !RoundingCode.knows(i);
   }
 
   private static boolean jumps(Instruction i) {
@@ -362,6 +357,11 @@ final class Loop {
 
   boolean changes(int register) {
     return changed[register];
+  }
+
+  /** Whether the next segment follows this one. Only its call leads into a function. */
+  boolean continuesInNext(int index) {
+    return index + 1 < segments.size() && segments.get(index + 1).back == segments.get(index).back;
   }
 
   /** Index of the segment that starts at this offset in RAM, or -1. */

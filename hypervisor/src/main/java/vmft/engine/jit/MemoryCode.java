@@ -171,6 +171,7 @@ final class MemoryCode {
     if (!shared && !steady) {
       return single(i, size, store);
     }
+    held = remembers[base] ? held : 0; // rdx has the address of a group, not the distance of a page
     remembers[base] = steady;
     low[base] = from;
     high[base] = to;
@@ -226,7 +227,7 @@ final class MemoryCode {
       b.count = search.count;
       b.offset = search.offset;
       x.memory(LEA, RAX, search.pointer, search.from);
-      findEntry(search.miss, search.size);
+      findInBothParts(search.miss, search.size);
       int page = page(search.base);
       boolean store = search.miss == Exit.STORE || search.miss == Exit.STORE_GROUP;
       x.memory(MOV, RDX, RCX, store ? 8 : 0);
@@ -246,6 +247,20 @@ final class MemoryCode {
       x.jump(search.site + 4);
     }
     searches.clear();
+  }
+
+  /**
+   * As {@link #findEntry}, but leaves an entry of the TLB's second part where it is. The host
+   * decides when a loop forgets its pages, so looking for them again must not change the TLB.
+   */
+  private void findInBothParts(Exit miss, int size) {
+    int retry = x.position();
+    Stubs.secondEntry(x);
+    x.immediate(ADD_I, RCX, Hart.TLB_SECOND);
+    compareEntry(miss, size);
+    int found = x.jumpIf(BELOW_EQUAL);
+    findEntry(miss, size, retry);
+    x.bind(found);
   }
 
   private void hold(int base) {
@@ -280,16 +295,23 @@ final class MemoryCode {
    * Leaves the TLB entry for the guest address in rax in rcx, and the offset in its page in rdx.
    */
   private void findEntry(Exit miss, int size) {
-    int retry = x.position();
-    int tag = miss == Exit.STORE || miss == Exit.STORE_GROUP ? 8 : 0;
+    findEntry(miss, size, x.position());
+  }
+
+  private void findEntry(Exit miss, int size, int retry) {
     x.registers(MOV, false, RCX, RAX);
     x.shift(SHR, false, RCX, 7);
     x.immediate(AND_I, false, RCX, Hart.TLB_MASK);
     x.memory(ADD, RCX, RBP, Stubs.field(Hart.TLB));
-    x.move(RDX, RAX);
-    x.memory(SUB, RDX, RCX, tag);
-    x.immediate(CMP_I, RDX, PAGE - size);
+    compareEntry(miss, size);
     b.miss(x.jumpIf(ABOVE), miss, size, retry);
+  }
+
+  /** "Above" unless the entry at rcx allows the access. */
+  private void compareEntry(Exit miss, int size) {
+    x.move(RDX, RAX);
+    x.memory(SUB, RDX, RCX, miss == Exit.STORE || miss == Exit.STORE_GROUP ? 8 : 0);
+    x.immediate(CMP_I, RDX, PAGE - size);
   }
 
   /**

@@ -37,6 +37,9 @@ final class Mmu {
   private final List<AddressRange> windows;
   private boolean dirty; // whether the page translated last may be written without a walk
 
+  /** Where the last access was that the interpreter had to perform. The next one saves a walk. */
+  private long uncached;
+
   Mmu(
       Hart hart,
       Ram ram,
@@ -53,6 +56,11 @@ final class Mmu {
     this.bus = bus;
     this.observer = observer;
     this.windows = List.copyOf(bus.windows());
+  }
+
+  /** Forgets everything that depends on the past. */
+  void reset() {
+    uncached = 0;
   }
 
   // Page faults are frequent, and exceptions are slow. So methods that return a physical address,
@@ -232,6 +240,9 @@ final class Mmu {
       ram.changing(host - ram.address + ram.base, 1);
       return 0;
     }
+    if (virtual == uncached) {
+      return UNCACHED;
+    }
     long physical = find(virtual, size, type);
     if (physical < 0) {
       return physical;
@@ -239,6 +250,7 @@ final class Mmu {
     if (!ram.contains(physical)
         || type == Access.STORE && isGuarded(physical)
         || observer.watchesPage(physical, type)) {
+      uncached = virtual;
       return UNCACHED;
     }
     int allowed = csrs.pmp.pagePermissions(physical, Csrs.dataPrivilege(hart));

@@ -95,8 +95,9 @@ final class Ram {
    * @param since see {@link vmft.engine.CpuEngine#snapshotMemory}
    */
   MemorySnapshot snapshot(int since) {
-    BitSet pages = new BitSet(changedAfter.length);
-    for (int page = 0; page < changedAfter.length; page++) {
+    BitSet pages = (BitSet) used.clone();
+    pages.or(changed);
+    for (int page = 0; page < changedAfter.length && since > 0; page++) {
       pages.set(page, changedAfter[page] >= since);
     }
     NativeMemory.Large copies = unused.isEmpty() ? NativeMemory.Large.data(size) : unused.pop();

@@ -255,15 +255,20 @@ final class Stubs {
     return start;
   }
 
-  /** Pushes the entry's address. What it returns is a jump that leaves it there. */
-  private int copyEntry(int tag) {
-    x.push(RCX);
+  /** Sets rcx to the second TLB entry for the address in rax, less {@link Hart#TLB_SECOND}. */
+  static void secondEntry(X86Assembler x) {
     x.move(RCX, RAX);
     x.shift(SHR, true, RCX, 10);
     x.registers(XOR, RCX, RAX);
     x.shift(SHR, true, RCX, 7);
     x.immediate(AND_I, false, RCX, Hart.TLB_SECOND_MASK);
     x.memory(ADD, RCX, RBP, field(Hart.TLB));
+  }
+
+  /** Pushes the entry's address. What it returns is a jump that leaves it there. */
+  private int copyEntry(int tag) {
+    x.push(RCX);
+    secondEntry(x);
     x.memory(CMP, RDX, RCX, Hart.TLB_SECOND + tag);
     int miss = x.jumpIf(NOT_EQUAL);
     x.pop(RDX);
