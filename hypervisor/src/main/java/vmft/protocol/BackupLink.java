@@ -412,7 +412,7 @@ final class BackupLink {
     boolean behind = hasState && lag.lag(now) > 0;
     standstill = behind ? standstill + Math.min(now - lastTurnAt, MAX_TURN) : 0;
     lastTurnAt = now;
-    throttle.onTurn(now, behind && !isStuck() ? lag(now) : 0);
+    throttle.onTurn(now, behind && !isStuck() ? lag(now) : 0, lastHorizon, executed);
   }
 
   void onGuestRan() {

@@ -15,8 +15,12 @@ final class Throttle {
 
   private static final long LOW_LAG = TimeUnit.MILLISECONDS.toNanos(150);
 
-  /** A new share must show its effect on the lag before the next adjustment. */
+  /** A new share must show its effect before the next adjustment. */
   private static final long ADJUSTMENT_INTERVAL = TimeUnit.MILLISECONDS.toNanos(100);
+
+  // The guest's speed while the backup catches up, as a part of the backup's.
+  private static final double MIN_PACE = 0.6;
+  private static final double MAX_PACE = 0.8;
 
   private static final double SLOWER = 0.85;
   private static final double FASTER = 1.2;
@@ -27,7 +31,8 @@ final class Throttle {
 
   private double share = 1;
   private long adjustedAt;
-  private long lastLag;
+  private long lastLogged;
+  private long lastReplayed;
   private long turnStart;
   private boolean ran;
   private long restsUntil = Long.MIN_VALUE;
@@ -36,12 +41,15 @@ final class Throttle {
    * Starts a turn.
    *
    * @param lag how far the backup is behind, in nanoseconds
+   * @param logged instructions that the backup may replay
+   * @param replayed those that it has
    */
-  void onTurn(long now, long lag) {
+  void onTurn(long now, long lag, long logged, long replayed) {
     if (now - adjustedAt >= ADJUSTMENT_INTERVAL) {
-      adjust(lag);
+      adjust(lag, logged - lastLogged, replayed - lastReplayed);
       adjustedAt = now;
-      lastLag = lag;
+      lastLogged = logged;
+      lastReplayed = replayed;
     }
     if (ran && share < 1) {
       restsUntil = now + Math.min(MAX_REST, (long) ((now - turnStart) * (1 / share - 1)));
@@ -50,10 +58,11 @@ final class Throttle {
     turnStart = now;
   }
 
-  private void adjust(long lag) {
-    if (lag > HIGH_LAG && lag >= lastLag) {
+  /** Compares speeds, because the lag shows a new share only once the backup has got that far. */
+  private void adjust(long lag, long logged, long replayed) {
+    if (lag > HIGH_LAG && logged > MAX_PACE * replayed) {
       share = Math.max(MIN_SHARE, share * SLOWER);
-    } else if (lag < LOW_LAG) {
+    } else if (lag < LOW_LAG || logged < MIN_PACE * replayed) {
       share = Math.min(1, share * FASTER);
     }
   }

@@ -27,7 +27,7 @@ class ThrottleTest {
     long nextBatch = now;
     long waiting = 0;
     while (now < end) {
-      throttle.onTurn(now, lag.lag(now));
+      throttle.onTurn(now, lag.lag(now), produced, (long) executed);
       long step = throttle.rests() ? Math.min(throttle.restsUntil() - now, MS) : RUN;
       if (throttle.rests()) {
         waiting += step;
@@ -75,6 +75,18 @@ class ThrottleTest {
     long before = produced;
     passSeconds(30, 0.5);
     assertThat((produced - before) / 30e9).isBetween(0.42, 0.52);
+  }
+
+  /** As after a long state transfer. */
+  @Test
+  void guestKeepsMuchOfItsSpeedWhileBackupCatchesUp() {
+    for (; now < 4000 * MS; now += BATCH) {
+      produced += BATCH;
+      lag.onHorizon(produced, now);
+    }
+    passSeconds(30, 0.9);
+    assertThat(leastShare).isGreaterThan(0.5);
+    assertThat(lag.lag(now)).isLessThan(500 * MS);
   }
 
   @Test
