@@ -26,13 +26,16 @@ import vmft.tls.TlsSettings;
  * drops everything.
  */
 final class PartnerConnection implements AutoCloseable {
-  /** Some tenths of a second of a busy log. Beyond it the channel is not read. */
-  private static final int MAX_WAITING_MESSAGES = 1024;
+  /** Some tenths of a second of a busy log or a snapshot. Beyond it the channel is not read. */
+  private static final int MAX_WAITING_BYTES = 16 << 20;
+
+  /** A smaller message counts as this much, because it takes time, too. */
+  private static final int MIN_MESSAGE_BYTES = MAX_WAITING_BYTES / 1024;
 
   private final ReplicaAgent agent;
   private final Function<Join, Optional<String>> joins;
   private Answers answers = Answers.NONE;
-  private final AtomicInteger waitingMessages = new AtomicInteger();
+  private final AtomicInteger waitingBytes = new AtomicInteger();
   private ChannelServer server;
   private volatile HostAndPort address;
   private ChannelClient client;
@@ -144,18 +147,28 @@ final class PartnerConnection implements AutoCloseable {
 
     @Override
     public void onMessage(Message message) {
-      if (waitingMessages.incrementAndGet() == MAX_WAITING_MESSAGES) {
+      int bytes = Math.max(MIN_MESSAGE_BYTES, payloadBytes(message));
+      if (waitingBytes.addAndGet(bytes) >= MAX_WAITING_BYTES && channel != null) {
         channel.pauseReading();
       }
       agent.deposit(
           (to, now) -> {
-            if (waitingMessages.decrementAndGet() == MAX_WAITING_MESSAGES / 2 && reading) {
+            if (waitingBytes.addAndGet(-bytes) <= MAX_WAITING_BYTES / 2
+                && reading
+                && channel != null) {
               channel.resumeReading();
             }
             if (isCurrent() || admits(message, to)) {
               to.onMessage(message, now);
             }
           });
+    }
+
+    private static int payloadBytes(Message message) {
+      if (message instanceof Message.SnapshotPart part) {
+        return part.data().length;
+      }
+      return message instanceof Message.Batch batch ? batch.entries().length : 0;
     }
 
     /** Whether the replica talks to this partner; decided on its thread. */
