@@ -2,6 +2,7 @@ package vmft.cli;
 
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -19,9 +20,14 @@ import vmft.channel.Pairing;
 import vmft.explore.Exploration;
 import vmft.explore.Exploration.Found;
 import vmft.explore.Goal;
+import vmft.explore.Strategy;
 import vmft.image.GuestFiles;
 import vmft.log.LogEntry;
 import vmft.machine.Machine;
+import vmft.machine.MachineConfig;
+import vmft.net.EthernetFrame;
+import vmft.net.MacAddress;
+import vmft.net.PcapFile;
 import vmft.trace.TraceHeader;
 import vmft.trace.TraceHeader.Role;
 import vmft.trace.TraceWriter;
@@ -39,6 +45,7 @@ import vmft.trace.TraceWriter;
     mixinStandardHelpOptions = true)
 final class ExploreCommand implements Callable<Integer> {
   private static final long DEFAULT_RUNS = 1000;
+  private static final long MAX_CAPTURE_BYTES = 64 << 20;
 
   /** On the guest's clock. */
   private static final int BOOT_SECONDS = 600;
@@ -66,6 +73,21 @@ final class ExploreCommand implements Callable<Integer> {
       paramLabel = "LINE",
       description = "Type this line when a run starts. Can be repeated.")
   private List<String> typed = List.of();
+
+  @Option(
+      names = "--frames",
+      paramLabel = "FILE",
+      description =
+          "Send the guest the frames of this pcap file, except its own. Without --done, a good run"
+              + " ends when the guest waits after the last one.")
+  private Path frames;
+
+  @Option(
+      names = "--strategy",
+      paramLabel = "NAME",
+      description =
+          "How harts take turns: chaos, at random; or pct, by priorities (default chaos).")
+  private Strategy strategy = Strategy.CHAOS;
 
   @Option(
       names = "--done",
@@ -113,6 +135,7 @@ final class ExploreCommand implements Callable<Integer> {
         throw CommandException.usage("--disk must be an image file here");
       }
       Pairing identity = options.pairing("explored", machine);
+      List<byte[]> sent = framesFor(MachineConfig.parse(identity.configuration()).mac());
       machine.powerOn(identity.powerOnEpochNanos());
       if (!after.isEmpty() && !Exploration.boot(machine, after, BOOT_SECONDS)) {
         throw CommandException.usage(
@@ -122,7 +145,11 @@ final class ExploreCommand implements Callable<Integer> {
       String lines = String.join("", typed.stream().map(line -> line + "\n").toList());
       Exploration exploration =
           new Exploration(
-              options::machine, machine, new Goal(until, done, lines, seconds), progress::seedDone);
+              options::machine,
+              machine,
+              new Goal(until, done, lines, sent, seconds),
+              strategy,
+              progress::seedDone);
       Optional<Found> found = exploration.search(range.first(), range.last(), jobs);
       progress.clear();
       if (found.isEmpty()) {
@@ -130,9 +157,37 @@ final class ExploreCommand implements Callable<Integer> {
         return ExitStatus.OK.code();
       }
       Path file = trace == null ? defaultFile(found.get()) : trace;
-      save(found.get(), exploration, machine, identity, file);
-      report(found.get(), progress, file);
+      report(found.get(), progress);
+      Found shortest = exploration.shorten(found.get(), machine);
+      save(shortest, exploration, machine, identity, file);
+      explain(shortest, file);
       return ExitStatus.FAILED.code();
+    }
+  }
+
+  private List<byte[]> framesFor(MacAddress guest) {
+    if (frames == null) {
+      return List.of();
+    }
+    try {
+      if (Files.size(frames) > MAX_CAPTURE_BYTES) {
+        throw new IllegalArgumentException("expected at most 64 MiB; capture fewer frames");
+      }
+      List<byte[]> others =
+          PcapFile.read(Files.readAllBytes(frames)).stream()
+              .map(PcapFile.CapturedFrame::frame)
+              .filter(
+                  frame ->
+                      EthernetFrame.isFrame(frame) && !EthernetFrame.sourceOf(frame).equals(guest))
+              .toList();
+      if (others.isEmpty()) {
+        throw new IllegalArgumentException("expected frames of other hosts, found none");
+      }
+      return others;
+    } catch (IOException e) {
+      throw CommandException.usage("--frames: cannot read %s; expected a pcap file", frames);
+    } catch (IllegalArgumentException e) {
+      throw CommandException.usage("--frames %s: %s", frames, e.getMessage());
     }
   }
 
@@ -140,7 +195,7 @@ final class ExploreCommand implements Callable<Integer> {
     return Path.of(options.guestName() + "-" + found.seed() + ".trace");
   }
 
-  private void report(Found found, Seeds.Progress progress, Path file) {
+  private void report(Found found, Seeds.Progress progress) {
     PrintWriter out = spec.commandLine().getOut();
     found.lastLines().forEach(line -> out.println("  " + line));
     out.printf(
@@ -150,6 +205,17 @@ final class ExploreCommand implements Callable<Integer> {
         found.end(),
         found.seconds(),
         progress);
+    out.flush();
+  }
+
+  private void explain(Found shortest, Path file) {
+    PrintWriter out = spec.commandLine().getOut();
+    out.println(
+        shortest.disturbances() == 0
+            ? "It also goes wrong if nothing disturbs it."
+            : "The last interrupt, turn or frame that it takes comes at count "
+                + shortest.disturbedAt()
+                + ".");
     out.printf("To look at this run: vmft replay %s --gdb 1234%n", file);
     out.flush();
   }

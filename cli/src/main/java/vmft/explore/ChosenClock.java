@@ -27,19 +27,19 @@ final class ChosenClock extends GuestClock {
   /**
    * @param ticks that the guest has seen
    * @param count where it has seen them
-   * @param jumps whether it does
    */
-  ChosenClock(long ticks, long count, Random random, boolean jumps) {
+  ChosenClock(long ticks, long count, Random random) {
     super(ticks, 0);
     resume(ticks, count);
     this.random = random;
     this.ticks = ticks;
     this.count = count;
-    distance = MIN_DISTANCE * Math.pow(MAX_DISTANCE / MIN_DISTANCE, random.nextDouble());
+    distance = Run.between(MIN_DISTANCE, MAX_DISTANCE, random);
+    chooseJump();
+  }
+
+  void stopJumping() {
     jumpsAt = Long.MAX_VALUE;
-    if (jumps) {
-      chooseJump();
-    }
   }
 
   private void chooseJump() {

@@ -26,14 +26,24 @@ public final class Exploration {
    * A run that went wrong.
    *
    * @param seconds of guest time since the start
+   * @param disturbances interrupts, turns and frames whose moments the seed has chosen
+   * @param disturbedAt the count at the last of them
    * @param log from the start to the end
    */
   public record Found(
-      long seed, End end, double seconds, List<String> lastLines, List<LogEntry> log) {}
+      long seed,
+      End end,
+      double seconds,
+      int disturbances,
+      long disturbedAt,
+      List<String> lastLines,
+      List<LogEntry> log) {}
 
   private final Supplier<Machine> machines;
   private final Goal goal;
   private final MachineCheckpoint start;
+  private final Strategy strategy;
+  private final long usualLength;
 
   /** Called after each run, on any thread. */
   private final Runnable onRun;
@@ -42,11 +52,18 @@ public final class Exploration {
    * @param machines creates equal machines
    * @param booted one of them, which stands where all runs start
    */
-  public Exploration(Supplier<Machine> machines, Machine booted, Goal goal, Runnable onRun) {
+  public Exploration(
+      Supplier<Machine> machines, Machine booted, Goal goal, Strategy strategy, Runnable onRun) {
     this.machines = machines;
     this.goal = goal;
     this.start = booted.checkpoint(null);
     this.onRun = onRun;
+    this.strategy = strategy;
+    if (strategy == Strategy.PCT) {
+      restart(booted);
+      new Run(booted, goal, Run.Plan.UNDISTURBED).toEnd();
+    }
+    usualLength = booted.count() - start.count();
   }
 
   /**
@@ -58,7 +75,9 @@ public final class Exploration {
    */
   public static boolean boot(Machine machine, String ready, double maxSeconds) {
     boolean booted =
-        Run.undisturbed(machine, new Goal(ready, "", "", maxSeconds)).toEnd() == End.FOUND;
+        new Run(machine, new Goal(ready, "", "", List.of(), maxSeconds), Run.Plan.UNDISTURBED)
+                .toEnd()
+            == End.FOUND;
     if (booted) {
       forgetPast(machine);
     }
@@ -103,16 +122,45 @@ public final class Exploration {
     try (Machine machine = machines.get()) {
       long seed = next.getAndIncrement();
       while (seed <= lastSeed && found.get() == null) {
-        restart(machine);
-        Run run = Run.disturbed(machine, goal, seed);
-        End end = run.toEnd();
+        run(machine, seed, Integer.MAX_VALUE).ifPresent(wrong -> found.compareAndSet(null, wrong));
         onRun.run();
-        if (end != End.GOOD) {
-          found.compareAndSet(
-              null, new Found(seed, end, run.seconds(), run.lastLines(), run.log()));
-        }
         seed = next.getAndIncrement();
       }
     }
+  }
+
+  /**
+   * Leaves out the disturbances at the end of a run that it does not need. Without the last one
+   * that remains, it would not go wrong in the same way.
+   */
+  public Found shorten(Found found, Machine machine) {
+    Found shortest = found;
+    int tooFew = -1;
+    while (tooFew + 1 < shortest.disturbances) {
+      int middle = (tooFew + shortest.disturbances) / 2;
+      Optional<Found> shorter =
+          run(machine, found.seed, middle).filter(run -> run.end == found.end);
+      shortest = shorter.orElse(shortest);
+      tooFew = shorter.isPresent() ? tooFew : middle;
+    }
+    return shortest;
+  }
+
+  /** Empty if the run goes well. */
+  private Optional<Found> run(Machine machine, long seed, int maxDisturbances) {
+    restart(machine);
+    Run run = new Run(machine, goal, new Run.Plan(seed, strategy, usualLength, maxDisturbances));
+    End end = run.toEnd();
+    return end == End.GOOD
+        ? Optional.empty()
+        : Optional.of(
+            new Found(
+                seed,
+                end,
+                run.seconds(),
+                run.disturbances(),
+                run.disturbedAt(),
+                run.lastLines(),
+                run.log()));
   }
 }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.SplittableRandom;
 import vmft.log.LogEntry;
 import vmft.log.LogEntry.Command;
 import vmft.log.LogEntry.Control;
@@ -26,14 +27,10 @@ final class Run {
   private static final long STRETCH = 10_000_000;
 
   private static final int SHOWN_LINES = 8;
+  private static final long NEVER = Long.MAX_VALUE;
 
-  // The longest turn of a hart in a run, in instructions. Others are shorter by any factor, so some
-  // harts stand still while others get far.
-  private static final double MIN_LONGEST = 100;
-  private static final double MAX_LONGEST = 1_000_000;
-
-  /** No turn is shorter than this part of the run so far, or a guest that hangs would take long. */
-  private static final int SHORTEST_PART = 10_000;
+  /** Most instructions between two frames. A guest that waits gets the next one at once. */
+  private static final double MAX_FRAME_DISTANCE = 1_000_000;
 
   /** Most instructions between two places where an engine can stop, except in unusual code. */
   private static final int MAX_STEPS = 64;
@@ -48,30 +45,35 @@ final class Run {
   private final StringBuilder console = new StringBuilder();
   private int searched; // in the console
   private final Random random;
-  private final int harts;
   private final long start;
-  private final double longestTurn;
-  private final boolean choosesTurns;
-  private int hart;
+  private final Turns turns;
+  private final int maxDisturbances;
+  private int disturbances;
+  private long disturbedAt;
   private long turnEnd;
+  private int framesSent;
+  private long frameAt;
 
-  /** A run in which interrupts and turns of harts come when the seed wants them to. */
-  static Run disturbed(Machine machine, Goal goal, long seed) {
-    return new Run(machine, goal, new Random(seed), true);
-  }
-
-  static Run undisturbed(Machine machine, Goal goal) {
-    return new Run(machine, goal, new Random(0), false);
+  /**
+   * What decides about a run.
+   *
+   * @param usualLength see {@link Turns}
+   * @param maxDisturbances after so many chosen interrupts, turns and frames, they come as they do
+   *     on a quiet host
+   */
+  record Plan(long seed, Strategy strategy, long usualLength, int maxDisturbances) {
+    static final Plan UNDISTURBED = new Plan(0, Strategy.CHAOS, 0, 0);
   }
 
   /**
    * @param machine at its start; answers live from now on
    */
-  private Run(Machine machine, Goal goal, Random random, boolean disturbed) {
+  Run(Machine machine, Goal goal, Plan plan) {
     this.machine = machine;
     this.goal = goal;
-    this.random = random;
-    clock = new ChosenClock(machine.guestTicks(), machine.count(), random, disturbed);
+    // The first numbers of Random hardly differ between neighbouring seeds.
+    random = new Random(new SplittableRandom(plan.seed).nextLong());
+    clock = new ChosenClock(machine.guestTicks(), machine.count(), random);
     recorder =
         new Recorder(
             inputs,
@@ -86,15 +88,16 @@ final class Run {
             machine.count());
     loop = new RunLoop(machine, recorder, (output, entry) -> show(output));
     machine.answerLive(clock);
-    harts = machine.harts().size();
+    int harts = machine.harts().size();
     start = machine.count();
-    longestTurn = between(MIN_LONGEST, MAX_LONGEST);
-    choosesTurns = disturbed && harts > 1;
-    turnEnd = choosesTurns ? start : Long.MAX_VALUE;
+    turns = new Turns(plan.strategy, harts, plan.usualLength, random);
+    maxDisturbances = plan.maxDisturbances;
+    turnEnd = harts > 1 ? start : NEVER;
+    frameAt = goal.frames().isEmpty() ? NEVER : start;
   }
 
   /** All orders of magnitude are equally likely. */
-  private double between(double min, double max) {
+  static double between(double min, double max, Random random) {
     return min * Math.pow(max / min, random.nextDouble());
   }
 
@@ -105,27 +108,56 @@ final class Run {
 
   /** Goes on to any instruction, because engines stop only behind jumps and the like. */
   private void leavePossibleStop() {
-    int steps = random.nextInt((int) between(1, MAX_STEPS + 1));
+    int steps = random.nextInt((int) between(1, MAX_STEPS + 1, random));
     for (int i = 0; i < steps && !machine.poweredOff() && !machine.waiting(); i++) {
       command(Command.STEP, machine.count() + 1);
     }
   }
 
-  private void chooseTurn() {
-    for (int i = random.nextInt(harts - 1); i >= 0; i--) {
+  /** Lets happen what is due, and returns the count up to which the guest may run. */
+  private long steer() {
+    boolean jumps = machine.timerDeadline() >= 0 && clock.isJumpDue();
+    if (jumps || machine.count() >= Math.min(turnEnd, frameAt)) {
+      disturb();
+    }
+    long deadline = machine.timerDeadline();
+    long next = Math.min(frameAt, deadline < 0 ? NEVER : clock.steer(deadline));
+    if (turnEnd == NEVER) {
+      return next;
+    }
+    // The machine ends turns, too.
+    while (!machine.poweredOff()
+        && machine.running() != turns.choose(machine::isReady, machine.running())) {
       command(Command.NEXT_HART, machine.count());
     }
-    hart = machine.running();
-    long shortest = (machine.count() - start) / SHORTEST_PART;
-    turnEnd = machine.count() + shortest + (long) between(1, longestTurn);
+    return Math.min(next, Math.min(turnEnd, machine.turnEnd()));
   }
 
-  /** The machine ends turns, too. This continues the chosen one, unless its hart waits. */
-  private void continueTurn() {
-    for (int i = 0; i < harts && machine.running() != hart; i++) {
-      command(Command.NEXT_HART, machine.count());
+  private void disturb() {
+    if (disturbances == maxDisturbances) {
+      clock.stopJumping();
+      turnEnd = NEVER;
+      frameAt = NEVER;
+      return;
     }
-    hart = machine.running();
+    leavePossibleStop();
+    disturbances++;
+    disturbedAt = machine.count();
+    if (disturbedAt >= turnEnd) {
+      turnEnd = start + turns.change(machine.running(), disturbedAt - start);
+    }
+    if (disturbedAt >= frameAt) {
+      sendFrame();
+    }
+  }
+
+  /** Only to a guest that has room, so that none is lost. */
+  private void sendFrame() {
+    if (machine.acceptsFrame()) {
+      inputs.addFrame(goal.frames().get(framesSent++));
+    }
+    boolean chosen = frameAt != NEVER && framesSent < goal.frames().size();
+    frameAt = chosen ? machine.count() + (long) between(1, MAX_FRAME_DISTANCE, random) : NEVER;
   }
 
   private LogPosition append(LogEntry entry) {
@@ -143,18 +175,7 @@ final class Run {
   End toEnd() {
     inputs.addConsoleBytes(goal.typed().getBytes(ISO_8859_1));
     while (true) {
-      long deadline = machine.timerDeadline();
-      if (machine.count() >= turnEnd || deadline >= 0 && clock.isJumpDue()) {
-        leavePossibleStop();
-      }
-      long next = deadline < 0 ? Long.MAX_VALUE : clock.steer(deadline);
-      if (machine.count() >= turnEnd) {
-        chooseTurn();
-      }
-      if (choosesTurns) {
-        continueTurn();
-        next = Math.min(next, Math.min(turnEnd, machine.turnEnd()));
-      }
+      long next = steer();
       RunLoop.Turn turn =
           loop.turn(0, Math.max(machine.count() + 1, Math.min(next, machine.count() + STRETCH)));
       boolean found = newlyContains(goal.until());
@@ -175,8 +196,14 @@ final class Run {
       if (clock.seconds() > goal.maxSeconds()) {
         return End.HANGS;
       }
-      if (turn == RunLoop.Turn.IDLE) {
-        deadline = machine.timerDeadline();
+      boolean framesLeft = framesSent < goal.frames().size();
+      if (turn == RunLoop.Turn.IDLE && framesLeft && machine.acceptsFrame()) {
+        sendFrame();
+      } else if (turn == RunLoop.Turn.IDLE) {
+        if (framesSent > 0 && !framesLeft && goal.done().isEmpty()) {
+          return End.GOOD; // a server has served them all
+        }
+        long deadline = machine.timerDeadline();
         if (deadline < 0) {
           return End.HANGS;
         }
@@ -193,6 +220,15 @@ final class Run {
   List<String> lastLines() {
     List<String> lines = console.toString().lines().toList();
     return lines.subList(Math.max(0, lines.size() - SHOWN_LINES), lines.size());
+  }
+
+  int disturbances() {
+    return disturbances;
+  }
+
+  /** The count at the last disturbance. */
+  long disturbedAt() {
+    return disturbedAt;
   }
 
   /** Guest time since the start. */

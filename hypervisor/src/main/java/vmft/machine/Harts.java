@@ -148,7 +148,7 @@ final class Harts {
     return false;
   }
 
-  private boolean isReady(int hart) {
+  boolean isReady(int hart) {
     return !harts[hart].stopped && (!harts[hart].suspended || interruptPending(hart));
   }
 

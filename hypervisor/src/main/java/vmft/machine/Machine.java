@@ -700,6 +700,11 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
     return harts.turnEnd();
   }
 
+  /** Whether a hart has something to do. */
+  public boolean isReady(int hart) {
+    return harts.isReady(hart);
+  }
+
   public GuestMemory memory() {
     return engine.memory();
   }

@@ -15,6 +15,7 @@ import java.util.List;
  */
 public final class PcapFile implements Closeable {
   private static final int MAGIC_NANOSECONDS = 0xa1b23c4d;
+  private static final int MAGIC_MICROSECONDS = 0xa1b2c3d4;
   private static final int LINK_TYPE_ETHERNET = 1;
   private static final int FILE_HEADER_BYTES = 24;
   private static final int RECORD_HEADER_BYTES = 16;
@@ -70,17 +71,18 @@ public final class PcapFile implements Closeable {
   public static List<CapturedFrame> read(byte[] file) {
     ByteBuffer in = ByteBuffer.wrap(file).order(ByteOrder.LITTLE_ENDIAN);
     if (file.length < FILE_HEADER_BYTES
-        || in.getInt(0) != MAGIC_NANOSECONDS
+        || (in.getInt(0) != MAGIC_NANOSECONDS && in.getInt(0) != MAGIC_MICROSECONDS)
         || in.getInt(20) != LINK_TYPE_ETHERNET) {
       throw new IllegalArgumentException(
-          "capture: expected a little-endian nanosecond pcap file of Ethernet frames, found "
+          "capture: expected a little-endian pcap file of Ethernet frames, found "
               + file.length
               + " bytes in another format");
     }
+    long unit = in.getInt(0) == MAGIC_NANOSECONDS ? 1 : 1000;
     in.position(FILE_HEADER_BYTES);
     List<CapturedFrame> frames = new ArrayList<>();
     while (in.remaining() >= RECORD_HEADER_BYTES) {
-      long epochNanos = Integer.toUnsignedLong(in.getInt()) * NANOS_PER_SECOND + in.getInt();
+      long epochNanos = Integer.toUnsignedLong(in.getInt()) * NANOS_PER_SECOND + unit * in.getInt();
       int length = in.getInt();
       in.getInt(); // length on the wire: the same, because frames are never truncated
       if (length < 0 || length > in.remaining()) {

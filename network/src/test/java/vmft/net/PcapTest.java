@@ -34,7 +34,7 @@ class PcapTest {
   @Test
   void rejectsOtherFileFormats() {
     assertThatThrownBy(() -> PcapFile.read(new byte[100]))
-        .hasMessageStartingWith("capture: expected a little-endian nanosecond pcap file");
+        .hasMessageStartingWith("capture: expected a little-endian pcap file");
   }
 
   private static byte[] capture() throws IOException {
