@@ -40,6 +40,7 @@ public final class PoweredHosts implements AutoCloseable {
   private final HostAndPort diskAddress = Cluster.freePort();
   private final Map<String, VmftProcess> processes = new LinkedHashMap<>();
   private UnaryOperator<List<String>> release = laterRelease(0);
+  private final List<String> options = new ArrayList<>();
   private boolean known;
 
   /**
@@ -78,6 +79,7 @@ public final class PoweredHosts implements AutoCloseable {
       List<String> up = new ArrayList<>(List.of("up", guest));
       if (!known) { // later the hosts know how to run it
         up.addAll(List.of("--disk", "nbd://" + diskAddress + "/data", "--publish", publish));
+        up.addAll(options);
       }
       start(host, up);
     }
@@ -111,6 +113,11 @@ public final class PoweredHosts implements AutoCloseable {
   public static UnaryOperator<List<String>> laterRelease(int later) {
     List<String> options = List.of("-Xmx256m", "-Dvmft.later=" + later);
     return arguments -> VmftProcess.commandLine(options, arguments);
+  }
+
+  /** Describes the machine further, before its first start. */
+  void addOptions(String... more) {
+    options.addAll(List.of(more));
   }
 
   /** Chooses the release of all processes that start from now on. */

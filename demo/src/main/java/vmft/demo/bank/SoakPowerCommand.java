@@ -64,6 +64,12 @@ public final class SoakPowerCommand extends Demo {
               + " that gives guests other results.")
   private String upgrade;
 
+  @Option(
+      names = "--fill",
+      paramLabel = "MIB",
+      description = "With --postgres: keep so much random data in the guest's memory, up to 1792.")
+  private int fillMiB;
+
   private Path guest;
 
   /** How long the machine did not answer after the power came back, in seconds. */
@@ -72,6 +78,7 @@ public final class SoakPowerCommand extends Demo {
   @Override
   protected void checkOptions() {
     CommandException.requireRange("--times", times, 1, 100_000);
+    CommandException.requireRange("--fill", fillMiB, 0, database ? 1792 : 0);
     guest = database ? DemoDebianCommand.requireGuest() : Path.of("bank");
   }
 
@@ -86,7 +93,10 @@ public final class SoakPowerCommand extends Demo {
     String publish = published + (database ? ":5432" : ":7001/udp");
     try (PoweredHosts hosts = new PoweredHosts(folder(), guest.toString(), disk);
         LastingClients clients =
-            database ? new LastingDatabase(published) : new LastingBank(disk)) {
+            database ? new LastingDatabase(published, fillMiB) : new LastingBank(disk)) {
+      if (fillMiB > 0) { // a file in memory may take half of it
+        hosts.addOptions("--memory", Integer.toString(512 + 2 * fillMiB));
+      }
       return run(hosts, publish, clients);
     }
   }
@@ -104,14 +114,17 @@ public final class SoakPowerCommand extends Demo {
   private void upgrade(
       PoweredHosts hosts, UnaryOperator<List<String>> release, String name, ClientThreads clients)
       throws IOException, InterruptedException {
-    clients.takeLongestWaitMillis();
+    clients.takeDelays();
     hosts.upgrade(release);
-    double wait = clients.takeLongestWaitMillis();
+    ClientThreads.Delays delays = clients.takeDelays();
     if (!clients.broken().isEmpty()) {
       throw new ClusterException(
           "the change to %s broke a connection: %s".formatted(name, clients.broken()));
     }
-    screen().line("       runs on %s; no client waited longer than %.0f ms".formatted(name, wait));
+    screen()
+        .line(
+            "       runs on %s; longest pause %.0f ms, no client waited longer than %.0f ms"
+                .formatted(name, delays.pauseMillis(), delays.waitMillis()));
   }
 
   private Totals run(PoweredHosts hosts, String publish, LastingClients clients)

@@ -15,10 +15,14 @@ public final class LastingDatabase implements LastingClients {
   private static final int TRANSFERS_PER_SECOND = 5;
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
+  /** Takes much less than the timeout. */
+  private static final int FILL_STEP_MIB = 128;
+
   /** The hosts start, wait for the old holder of the machine, and boot Debian. */
   private static final Duration START_TIMEOUT = Duration.ofMinutes(15);
 
   private final HostAndPort postgres;
+  private final int fillMiB;
 
   /** Each works until the next power cut. */
   private final List<Banker> bankers = new ArrayList<>();
@@ -29,14 +33,21 @@ public final class LastingDatabase implements LastingClients {
 
   /**
    * @param postgres where the guest's server can be reached
+   * @param fillMiB random data for the guest's memory
    */
-  public LastingDatabase(HostAndPort postgres) {
+  public LastingDatabase(HostAndPort postgres, int fillMiB) {
+    this.fillMiB = fillMiB;
     this.postgres = postgres;
   }
 
   @Override
   public List<String> connect(HostAndPort network) throws IOException, InterruptedException {
     auditor = GuestConnection.connect(START_TIMEOUT, this::newClient);
+    for (int left = fillMiB; left > 0; left -= FILL_STEP_MIB) {
+      auditor.query(
+          "copy (select where false) to program 'head -c %dM /dev/urandom >>/dev/shm/fill'"
+              .formatted(Math.min(left, FILL_STEP_MIB)));
+    }
     if (bankers.isEmpty()) {
       Banker.createAccounts(auditor);
       return List.of();

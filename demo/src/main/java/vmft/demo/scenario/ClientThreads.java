@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Client threads that each send one request after another until they are stopped, or until their
@@ -21,7 +20,9 @@ public final class ClientThreads implements AutoCloseable {
 
   private final List<Thread> threads = new ArrayList<>();
   private final CountDownLatch stopping = new CountDownLatch(1);
-  private final AtomicLong longestWait = new AtomicLong();
+  private long longestWait;
+  private long longestPause;
+  private long lastAnswerAt = System.nanoTime();
   private volatile Throwable failure;
   private volatile String broken = "";
 
@@ -41,7 +42,7 @@ public final class ClientThreads implements AutoCloseable {
       while (!stopping.await(due - System.nanoTime(), TimeUnit.NANOSECONDS)) {
         long sent = System.nanoTime();
         requester.request();
-        longestWait.accumulateAndGet(System.nanoTime() - sent, Math::max);
+        onAnswer(sent);
         // After a pause of the guest, clients do not catch up on missed requests.
         due = Math.max(due + periodNanos, System.nanoTime());
       }
@@ -57,9 +58,25 @@ public final class ClientThreads implements AutoCloseable {
     return broken;
   }
 
-  /** The longest time that a client has waited for an answer since the last call. */
-  public double takeLongestWaitMillis() {
-    return longestWait.getAndSet(0) / 1e6;
+  private synchronized void onAnswer(long sent) {
+    long now = System.nanoTime();
+    longestWait = Math.max(longestWait, now - sent);
+    longestPause = Math.max(longestPause, now - Math.max(sent, lastAnswerAt));
+    lastAnswerAt = now;
+  }
+
+  /**
+   * @param pauseMillis the longest time in which clients waited and none got an answer
+   * @param waitMillis the longest time that one client waited, also behind the others
+   */
+  public record Delays(double pauseMillis, double waitMillis) {}
+
+  /** The delays since the last call. */
+  public synchronized Delays takeDelays() {
+    Delays delays = new Delays(longestPause / 1e6, longestWait / 1e6);
+    longestPause = 0;
+    longestWait = 0;
+    return delays;
   }
 
   /** Lets every client finish its request; interrupts those that take longer than the timeout. */
