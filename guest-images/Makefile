@@ -90,6 +90,8 @@ $(eval $(call measured,spin,spin,600))
 $(eval $(call measured,spin-short,spin,20))
 $(eval $(call measured,memory,memory,6))
 $(eval $(call measured,memory-short,memory,1))
+$(eval $(call image,corners,corners,-DSCALE=100))
+$(eval $(call image,corners-short,corners,-DSCALE=5))
 $(eval $(call image,harts,harts,-DROUNDS=40 -DREWRITES=50))
 $(eval $(call image,harts-short,harts,-DROUNDS=1 -DREWRITES=5))
 $(eval $(call privileged,torture-privileged,privileged/torture,-DROUNDS=50000 -DUNFENCED=0))
@@ -103,7 +105,7 @@ $(eval $(call kernel,monitor,sbi/monitor))
 
 # All other folders with C files.
 folders = $(patsubst %/,%,$(sort $(dir $(wildcard $(1)/*.c))))
-$(foreach f,$(filter-out lib torture spin memory harts wakeup mailbox philosophers,$(patsubst ./%,%,$(call folders,./*))),$(eval $(call image,$(f),$(f))))
+$(foreach f,$(filter-out lib torture spin memory corners harts wakeup mailbox philosophers,$(patsubst ./%,%,$(call folders,./*))),$(eval $(call image,$(f),$(f))))
 $(foreach f,$(filter-out %/runtime %/torture,$(call folders,privileged/*)),$(eval $(call privileged,$(subst /,-,$(f)),$(f))))
 
 # Test programs for the conformance command, one per file.

@@ -91,5 +91,6 @@ int main(void) {
     hash = hash_mix(hash, checksum);
   }
   print("memory: checksum %016lx\n", hash);
-  return 0;
+  /* The benchmark reads its clocks meanwhile. */
+  return memory_chase(SCALE) == 0;
 }

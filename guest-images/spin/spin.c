@@ -198,5 +198,6 @@ int main(void) {
     hash = hash_mix(hash, checksum);
   }
   print("spin: checksum %016lx\n", hash);
-  return 0;
+  /* The benchmark reads its clocks meanwhile. */
+  return spin_collatz(1300 * SCALE) == 0;
 }

@@ -92,14 +92,17 @@ ensure_guest_for() {
   case " ${*,,} " in # the topics of bench are case-insensitive
     *" --help "* | *" -h "*) ;;
     " demo linux-disk "*) ensure_linux_guest ;;
-    " demo debian "*) ensure_guest debian --name debian-demo --package postgresql --package nginx ;;
+    " demo debian "* | " soak power"*" --postgres "*) ensure_guest debian --name debian-demo --package postgresql --package nginx ;;
     " demo linux "*) ensure_demo_guest ;;
-    " soak disk "* | *" --guest"*) ;;
+    " bench"*" programs "*)
+      ensure_linux_guest --name linux-bench --memory 1024 --package gcc --package python3-minimal --package sqlite3 --package nodejs
+      ;;&
+    " soak disk "* | " soak power "* | *" --guest"*) ;;
     " soak compilers "*)
       ensure_guest debian --name debian-compilers --memory 1536 --size 8G --package openjdk-21-jdk-headless \
         --package nodejs --package gcc --package libc6-dev
       ;;
-    " soak "* | " bench"*" linux "* | " bench"*" disk "*) ensure_linux_guest ;;
+    " soak "* | " bench"*" linux "* | " bench"*" disk "* | " bench"*" stream "*) ensure_linux_guest ;;
   esac
 }
 

@@ -97,7 +97,7 @@ extra_needs() {
   ! needs_unicorn "$@" || echo unicorn
   case "$* " in
     "switch "*--passt* | "switch "*--publish* | "run "*--passt* | "run "*--publish* | "qemu "*-netdev* | "protect "*--publish* | \
-      "demo linux "*) echo passt ;;
+      "demo linux "* | "soak power "*) echo passt ;;
     "demo linux-disk "*) echo passt e2fsprogs cpio ;;
     "demo debian "* | "soak compilers "*) echo passt e2fsprogs ssh ;;
     # Without apt-get the tests that want these tools are skipped.

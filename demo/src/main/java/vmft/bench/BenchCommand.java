@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -37,6 +38,8 @@ public final class BenchCommand implements Callable<Integer> {
     SPIN,
     /** Speed of a guest that loads and stores. */
     MEMORY,
+    /** Speed of a guest that does what translators find hard. */
+    CORNERS,
     /** Traffic on the logging channel of an idle guest. */
     IDLE,
     /** Latency that the output rule adds. */
@@ -47,6 +50,8 @@ public final class BenchCommand implements Callable<Integer> {
     DISK,
     /** A TCP connection of the same guest; needs passt. */
     STREAM,
+    /** A compiler, an interpreter, a database and a JIT in a Linux guest of their own. */
+    PROGRAMS,
     /** The disk server next to nbdkit; needs fio and nbdkit. */
     NBD;
 
@@ -61,6 +66,8 @@ public final class BenchCommand implements Callable<Integer> {
         "SPIN, MEMORY: speed of a computing guest",
         "IDLE: traffic on the logging channel",
         "LATENCY: delay that the output rule adds",
+        "CORNERS: rounding modes, and stores beside code",
+        "PROGRAMS: gcc, Python, SQLite and Node.js",
         "LINUX: a complete Linux, compared with QEMU",
         "DISK: a network disk, alone and protected",
         "STREAM: a TCP connection, alone and protected",
@@ -123,9 +130,10 @@ public final class BenchCommand implements Callable<Integer> {
   private List<Section> measure(Topic topic, Workbench bench)
       throws IOException, InterruptedException {
     return switch (topic) {
-      case SPIN -> new SpeedBenchmark(bench, Guest.spin(images, quick)).measure(repetitions, false);
-      case MEMORY ->
-          new SpeedBenchmark(bench, Guest.memory(images, quick)).measure(repetitions, false);
+      case SPIN -> bare(bench, Guest.spin(images, quick));
+      case MEMORY -> bare(bench, Guest.memory(images, quick));
+      case CORNERS -> bare(bench, Guest.corners(images, quick));
+      case PROGRAMS -> programs(bench, quick ? 1 : 4);
       case IDLE ->
           List.of(
               new IdleBenchmark(bench, Guest.service(images, "idle"))
@@ -135,7 +143,8 @@ public final class BenchCommand implements Callable<Integer> {
               new LatencyBenchmark(bench, Guest.service(images, "kv"))
                   .measure(quick ? 2000 : 5000));
       case LINUX ->
-          new SpeedBenchmark(bench, Guest.linux(linux, quick ? 1 : 8)).measure(repetitions, !quick);
+          new SpeedBenchmark(bench, Guest.linux(linux, quick ? 1 : 8), Optional.empty())
+              .measure(repetitions, !quick);
       case DISK -> new DiskBenchmark(bench, linux, quick ? 1 : 4).measure(repetitions);
       case STREAM -> {
         try (StreamBenchmark stream = new StreamBenchmark(bench, linux, quick ? 16 : 128)) {
@@ -144,6 +153,19 @@ public final class BenchCommand implements Callable<Integer> {
       }
       case NBD -> List.of(new NbdBenchmark(bench, quick).measure(repetitions));
     };
+  }
+
+  private List<Section> bare(Workbench bench, Guest bare) throws IOException, InterruptedException {
+    return new SpeedBenchmark(bench, bare, Rivals.compiled(bench, bare))
+        .measure(repetitions, false);
+  }
+
+  private List<Section> programs(Workbench bench, int factor)
+      throws IOException, InterruptedException {
+    Guest programs =
+        Guest.linuxPrograms(GuestFolder.read(LinuxBoot.guest("linux", "linux-bench")), factor);
+    return new SpeedBenchmark(bench, programs, Rivals.programs(bench, programs, images, factor))
+        .measure(repetitions, false);
   }
 
   private static Path images() {

@@ -1,9 +1,7 @@
 package vmft.bench;
 
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 import vmft.cli.GuestFolder;
 
@@ -34,12 +32,22 @@ record Guest(
 
   /** Computes: hashes, sorts, multiplies matrices. */
   static Guest spin(Path images, boolean quick) {
-    return bare(images, "spin", quick, "matrix");
+    return bare(images, "spin", quick);
   }
 
   /** Loads from and stores to 4 MiB of memory. */
   static Guest memory(Path images, boolean quick) {
-    return bare(images, "memory", quick, "strides");
+    return bare(images, "memory", quick);
+  }
+
+  /** Changes rounding modes and reads flags; stores to the page of its code. */
+  static Guest corners(Path images, boolean quick) {
+    return bare(
+        images,
+        quick ? "corners-short" : "corners",
+        List.of(
+            new Phase("flags", "corners: scale", "corners: flags"),
+            new Phase("own-page", "corners: flags", "corners: own-page")));
   }
 
   /** Runs until it is stopped, without phases. */
@@ -47,8 +55,8 @@ record Guest(
     return bare(images, name, List.of());
   }
 
-  private static Guest bare(Path images, String name, boolean quick, String last) {
-    Phase phase = new Phase(name, "", name + ": " + last);
+  private static Guest bare(Path images, String name, boolean quick) {
+    Phase phase = new Phase(name, "", name + ": checksum");
     return bare(images, quick ? name + "-short" : name, List.of(phase));
   }
 
@@ -61,24 +69,17 @@ record Guest(
         phases);
   }
 
-  /** Compiles the guest's program for this machine, if the guest is a single program. */
-  Optional<Path> nativeProgram() {
-    String name = image.getFileName().toString().replace(".elf", "");
-    Path folder = image.toAbsolutePath().getParent();
-    try {
-      Process make =
-          new ProcessBuilder("make", "-s", "-C", folder + "/..", "build/native/" + name)
-              .redirectErrorStream(true)
-              .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-              .start();
-      boolean built = make.waitFor() == 0;
-      return built ? Optional.of(folder.resolve("native").resolve(name)) : Optional.empty();
-    } catch (IOException e) {
-      return Optional.empty();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return Optional.empty();
-    }
+  /** Whether it needs no firmware. */
+  boolean isBare() {
+    return image.toString().endsWith(".elf");
+  }
+
+  /** The Linux guest that runs real programs, {@code factor} times the smallest amount of work. */
+  static Guest linuxPrograms(GuestFolder guest, int factor) {
+    return linux(
+        guest,
+        "programs " + factor,
+        Stream.of("gcc", "python", "sqlite", "node").map(Phase::workload).toList());
   }
 
   /** The Linux guest with its CPU workloads, {@code factor} times the smallest amount of work. */

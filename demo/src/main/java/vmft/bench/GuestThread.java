@@ -3,6 +3,7 @@ package vmft.bench;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
@@ -14,10 +15,14 @@ import vmft.cluster.ClusterException;
  * @param folder of the thread in {@code /proc}
  */
 record GuestThread(Path folder) {
+  /** In place of a name: all threads of the process, and the children that it has waited for. */
+  static final String ALL = "*";
+
   /** Fields of /proc/PID/stat, counted from the one after the name. */
   private static final int UTIME = 11;
 
   private static final int STIME = 12;
+  private static final int CHILDREN_STIME = 14;
   private static final long NANOS_PER_TICK = 10_000_000;
 
   /** The first thread whose name contains {@code name}. */
@@ -34,6 +39,9 @@ record GuestThread(Path folder) {
 
   /** Reads a thread's CPU time. Looks the thread up at the first reading, when the guest runs. */
   static LongSupplier cpuNanos(long process, String name) {
+    if (name.equals(ALL)) {
+      return () -> new GuestThread(Path.of("/proc/" + process)).coarseCpuNanos(CHILDREN_STIME);
+    }
     return new LongSupplier() {
       private GuestThread thread;
 
@@ -51,17 +59,17 @@ record GuestThread(Path folder) {
 
   long cpuNanos() {
     String exact = read(folder.resolve("schedstat"));
-    return exact.isEmpty() ? coarseCpuNanos() : Long.parseLong(exact.split(" ", 2)[0]);
+    return exact.isEmpty() ? coarseCpuNanos(STIME) : Long.parseLong(exact.split(" ", 2)[0]);
   }
 
-  /** For kernels without schedstat: user and system time in ticks. */
-  private long coarseCpuNanos() {
+  /** The sum of the times in ticks, up to this field. */
+  private long coarseCpuNanos(int last) {
     String stat = read(folder.resolve("stat"));
     if (stat.isEmpty()) {
       throw new ClusterException("the thread that runs the guest ended too early");
     }
     String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
-    return (Long.parseLong(fields[UTIME]) + Long.parseLong(fields[STIME])) * NANOS_PER_TICK;
+    return Arrays.stream(fields, UTIME, last + 1).mapToLong(Long::parseLong).sum() * NANOS_PER_TICK;
   }
 
   private static String read(Path file) {

@@ -22,7 +22,7 @@ import vmft.net.netty.SwitchServer;
  * protected with TLS.
  */
 final class LatencyBenchmark {
-  private static final double GOAL_MICROS = 200;
+  private static final double GOAL_MICROS = 100;
   private static final int PINGS_PER_TURN = 100;
 
   private final Workbench bench;

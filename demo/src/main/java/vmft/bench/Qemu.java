@@ -1,10 +1,8 @@
 package vmft.bench;
 
-import java.io.File;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 
 /** QEMU in the modes that compare with running and recording in vmft. */
 enum Qemu {
@@ -27,8 +25,7 @@ enum Qemu {
   }
 
   static boolean isInstalled() {
-    return Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator))
-        .anyMatch(folder -> Path.of(folder, PROGRAM).toFile().canExecute());
+    return Rivals.isInstalled(PROGRAM);
   }
 
   Row row(Workbench bench, Guest guest) {

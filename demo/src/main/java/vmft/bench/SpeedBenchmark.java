@@ -1,10 +1,10 @@
 package vmft.bench;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import vmft.bench.Guest.Phase;
@@ -16,7 +16,8 @@ final class SpeedBenchmark {
   private static final double GOAL_NATIVE = 1.5;
 
   /** By phase: the share of QEMU's CPU time that the guest's thread may need. */
-  private static final Map<String, Double> GOALS = Map.of("spin", 0.5, "memory", 0.5);
+  private static final Map<String, Double> GOALS =
+      Map.of("spin", 0.5, "memory", 0.5, "flags", 0.5, "own-page", 1.0);
 
   /** The same for QEMU when it counts instructions, as vmft always does. */
   private static final Map<String, Double> COUNTING_GOALS =
@@ -28,10 +29,14 @@ final class SpeedBenchmark {
   private final Row recording;
   private final Row guarded;
   private final List<Row> qemu;
+  private final List<Row> rvvm;
   private final List<Row> host;
   private final List<Row> rows;
 
-  SpeedBenchmark(Workbench bench, Guest guest) {
+  /**
+   * @param onHost the same work without a machine
+   */
+  SpeedBenchmark(Workbench bench, Guest guest, Optional<Row> onHost) {
     this.bench = bench;
     this.guest = guest;
     alone = new Row("alone", () -> bench.run("alone", guest, List.of()));
@@ -41,15 +46,12 @@ final class SpeedBenchmark {
         Qemu.isInstalled()
             ? Stream.of(Qemu.values()).map(mode -> mode.row(bench, guest)).toList()
             : List.of();
-    host = guest.nativeProgram().map(this::onHost).stream().toList();
-    rows = Stream.of(List.of(alone, recording, guarded), qemu, host).flatMap(List::stream).toList();
-  }
-
-  private Row onHost(Path program) {
-    // Each line has to arrive when it is printed.
-    List<String> command = List.of("stdbuf", "-oL", program.toString());
-    String thread = program.getFileName().toString();
-    return new Row("native", () -> bench.time("native", thread, command, guest.phases(), () -> 0));
+    host = onHost.stream().toList();
+    rvvm = Rivals.rvvm(bench, guest).stream().toList();
+    rows =
+        Stream.of(List.of(alone, recording, guarded), qemu, rvvm, host)
+            .flatMap(List::stream)
+            .toList();
   }
 
   /** One section for each phase. */
@@ -95,11 +97,12 @@ final class SpeedBenchmark {
       double[] processes = alone.timeOver(plain, phase, Lap::processNanos);
       figures.add(Figure.of("alone / QEMU, CPU time of the process", "", processes).atMost(1));
     }
-    for (Row row : host) {
-      double[] times = alone.timeOver(row, phase, Lap::cpuNanos);
-      figures.add(
-          Figure.of("alone / native, CPU time of the guest's thread", "", times)
-              .atMost(GOAL_NATIVE));
+    for (Row limit : host) {
+      for (Row row : Stream.of(List.of(alone), qemu, rvvm).flatMap(List::stream).toList()) {
+        String name = row.name() + " / native, CPU time of the guest's thread";
+        Figure figure = Figure.of(name, "", row.timeOver(limit, phase, Lap::cpuNanos));
+        figures.add(row == alone && guest.isBare() ? figure.atMost(GOAL_NATIVE) : figure);
+      }
     }
     return figures;
   }
