@@ -146,14 +146,44 @@ finish_stamp() {
 
 # --- vmft test ---
 
+# Reports that are newer than this file belong to the present run.
+TEST_START=$VMFT_HOME/target/test-start
+
 test_command() {
-  local part status=0 start=$VMFT_HOME/target/test-start
-  ensure_test_guest
+  case ${1-} in
+    '' | -* | *:* | clean | compile | test | package | verify | install) test_all "$@" ;; # Maven's arguments
+    *) test_one "$@" ;;
+  esac
+}
+
+prepare_tests() {
   # shellcheck disable=SC2046  # split into words
   ensure $(needs_of guests shim java) $(extra_needs test)
   lock_build
+  mkdir -p "${TEST_START%/*}"
+  : >"$TEST_START"
+}
+
+# test_one CLASS[#METHOD] [MAVEN-OPTION]...: without format check, Error Prone and jars.
+test_one() {
+  local class=${1%%#*} modules
+  modules=$(cd "$VMFT_HOME" && find ./*/src -path "*/src/test/*/${class//.//}.java" | cut -d/ -f2 | sort -u | paste -sd,)
+  [[ -n $modules ]] || fail 2 "there is no test class '$class'; expected a name such as FailoverTest or FailoverTest#METHOD"
+  [[ $modules != *demo* ]] || ensure_test_guest
+  prepare_tests
+  maven --no-transfer-progress -Dvmft.quick -pl "$modules" -am -Dsurefire.failIfNoSpecifiedTests=false test -Dtest="$1" "${@:2}" \
+    9<&- || return
+  # Maven cannot insist on a match, because the modules before this one have none.
+  [[ -n $(test_reports | xargs -0r grep -l '<testcase ') ]] || fail 2 "no test matches '$1'; check the name of the method"
+  report_skipped_tests
+}
+
+# test_all [MAVEN-OPTION]...
+test_all() {
+  local part status=0
+  ensure_test_guest
+  prepare_tests
   for part in guests shim java; do begin_stamp "$part"; done
-  : >"$start"
   # Error Prone looks only at what is compiled, so nothing may remain from a quick build.
   (($# > 0)) || rm -rf "$VMFT_HOME"/*/target/classes
   maven --no-transfer-progress -T 2 -DskipTests package "$@" 9<&- || return
@@ -170,7 +200,7 @@ test_command() {
   # archive of its classes, and every process would start without the archive.
   maven --no-transfer-progress -T 2 -Dmaven.compiler.useIncrementalCompilation=false -Dmaven.resources.skip=true verify "$@" \
     9<&- || status=$?
-  report_skipped_tests "$start" || ((status != 0)) || status=1
+  report_skipped_tests || ((status != 0)) || status=1
   return "$status"
 }
 
@@ -178,11 +208,11 @@ in_ci() {
   [[ -n ${CI-} && ${CI-} != false ]]
 }
 
-# report_skipped_tests START: lists the tests that this run skipped. In CI only classes in .ci/may-skip may skip tests:
+# Lists the tests that this run skipped. In CI only classes in .ci/may-skip may skip tests:
 # otherwise a missing tool or guest would turn a test off unnoticed.
 report_skipped_tests() {
   local skipped forbidden
-  skipped=$(skipped_tests "$1")
+  skipped=$(skipped_tests)
   [[ -n $skipped ]] || return 0
   say "$(wc -l <<<"$skipped") tests were skipped:"
   sed 's/^/  /' <<<"$skipped" >&2
@@ -192,9 +222,13 @@ report_skipped_tests() {
   return 1
 }
 
-# skipped_tests START: "CLASS#METHOD REASON" for each test skipped since the file START was written.
+test_reports() {
+  find "$VMFT_HOME" -path '*/target/surefire-reports/TEST-*.xml' -newer "$TEST_START" -print0
+}
+
+# "CLASS#METHOD REASON" for each test that this run skipped.
 skipped_tests() {
-  find "$VMFT_HOME" -path '*/target/surefire-reports/TEST-*.xml' -newer "$1" -print0 | xargs -0r awk '
+  test_reports | xargs -0r awk '
     /<testcase / {
       class = $0; sub(/.* classname="/, "", class); sub(/".*/, "", class); sub(/.*\./, "", class)
       name = $0; sub(/.*<testcase name="/, "", name); sub(/".*/, "", name)

@@ -330,6 +330,46 @@ class LauncherTest {
   }
 
   @Test
+  void namedTestRunsInItsModuleWithOneMavenRun() throws Exception {
+    addTestClass();
+    machine.tool(
+        "mvn",
+        """
+        mkdir -p "$VMFT_HOME/tls/target/surefire-reports" && cd "$_"
+        echo '<testcase name="works"/>' >TEST-SomeTest.xml
+        touch -d '1 minute' TEST-SomeTest.xml
+        """);
+
+    assertThat(machine.vmft("test", "SomeTest#works", "-Dvmft.rounds=2").exit()).isZero();
+
+    assertThat(machine.callsOf("mvn"))
+        .singleElement()
+        .asString()
+        .contains(" -pl tls -am ")
+        .endsWith(" test -Dtest=SomeTest#works -Dvmft.rounds=2");
+    assertThat(machine.vmft("test", "vmft.SomeTest").exit()).isZero();
+    assertThat(machine.tool("mvn", "exit 1").vmft("test", "SomeTest").exit()).isEqualTo(1);
+  }
+
+  @Test
+  void unknownTestGetsOneLine() throws Exception {
+    addTestClass();
+    Result noClass = machine.vmft("test", "OtherTest");
+    assertThat(noClass.exit()).isEqualTo(2);
+    assertThat(noClass.err()).contains("no test class 'OtherTest'").hasLineCount(1);
+    assertThat(machine.callsOf("mvn")).isEmpty();
+
+    Result noMethod = machine.vmft("test", "SomeTest#other");
+    assertThat(noMethod.exit()).isEqualTo(2);
+    assertThat(noMethod.err()).contains("no test matches 'SomeTest#other'").hasLineCount(1);
+  }
+
+  private void addTestClass() throws IOException {
+    Path tests = machine.withAllTools("17.0.1").clone.resolve("tls/src/test/java/vmft");
+    Files.createFile(Files.createDirectories(tests).resolve("SomeTest.java"));
+  }
+
+  @Test
   void packageHasItsOwnJavaAndBuildsNothing() throws Exception {
     machine.withJdk("17.0.1").copyIntoClone("tools/package/launcher");
     machine.bash(

@@ -25,8 +25,7 @@ import vmft.replica.Milestone;
 
 /**
  * Faults at random moments in the traffic of real processes. A failing run prints its seed; {@code
- * ./vmft test -pl demo -am -Dtest=FailoverTest -Dsurefire.failIfNoSpecifiedTests=false
- * -Dvmft.kills=100} kills a hundred times.
+ * ./vmft test FailoverTest -Dvmft.kills=100} kills a hundred times.
  */
 class FailoverTest {
   private static final int KILLS = Integer.getInteger("vmft.kills", 5);
