@@ -3,6 +3,7 @@ package vmft.protocol;
 import static vmft.protocol.ReplicaState.BACKUP;
 import static vmft.protocol.ReplicaState.CATCHING_UP;
 import static vmft.protocol.ReplicaState.CLAIMING_TO_TAKE_OVER;
+import static vmft.protocol.ReplicaState.HALTED;
 import static vmft.protocol.ReplicaState.JOINING;
 import static vmft.protocol.ReplicaState.PAIRING;
 import static vmft.protocol.ReplicaState.POWERED_OFF;
@@ -37,6 +38,7 @@ import vmft.protocol.FailureDetector.Signal;
 import vmft.replay.DivergenceException;
 import vmft.replay.Output;
 import vmft.replay.Replayer;
+import vmft.tls.Term;
 
 /**
  * The backup's half of the FT protocol. It receives and acknowledges the log. When the primary
@@ -68,13 +70,10 @@ public final class FollowerProtocol extends ReplicaProtocol {
   private final boolean takesDiskOver;
   private final LagMeter lag = new LagMeter();
 
-  /** The primary's offer; null before pairing, like {@link #primary}. */
+  private State current = new Waiting();
+
+  /** The primary's offer; null before pairing. */
   private Pairing pairing;
-
-  private Partner primary;
-
-  /** Whether this replica has asked for a machine, instead of waiting for one. */
-  private boolean joins;
 
   /** Whether it joins a machine of an older release. */
   private boolean newerRelease;
@@ -82,21 +81,9 @@ public final class FollowerProtocol extends ReplicaProtocol {
   /** See {@link Hello#takesOver}. */
   private boolean takesOver;
 
-  private long joinDeadline = Long.MAX_VALUE;
-
-  private boolean hasState;
-
-  /** Whether the primary has asked this replica to continue the machine. */
-  private boolean handedOver;
-
-  private boolean acknowledgeAtOnce;
-  private long lastAcknowledgementAt;
   private long newestTicks;
   private long newestTicksAt;
   private long receivedLogBytes;
-
-  /** Whether this replica may use the shared disk, if there is one. */
-  private boolean diskReady;
 
   /** Whether a separate disk has all data of the live replica's. */
   private boolean diskComplete = true;
@@ -113,7 +100,7 @@ public final class FollowerProtocol extends ReplicaProtocol {
       boolean takesDiskOver,
       Consumer<LogEntry> trace,
       Lifecycle.Listener listener) {
-    super(new Lifecycle(PAIRING, "waiting for a primary", listener), settings);
+    super(new Shared(new Lifecycle(PAIRING, "waiting for a primary", listener), settings));
     this.own = own;
     this.log = log;
     this.takesDiskOver = takesDiskOver;
@@ -122,9 +109,10 @@ public final class FollowerProtocol extends ReplicaProtocol {
 
   /** Asks a running machine for its state, instead of waiting for a primary. */
   public void join(long now) {
-    joins = true;
-    joinDeadline = now + JOIN_TIMEOUT;
-    act(new Action.Send(new Join(arbiter.servers(), own.machineVersion())));
+    if (current instanceof Unpaired) {
+      current = new Asking(now + JOIN_TIMEOUT);
+    }
+    act(new Action.Send(new Join(shared.arbiter().servers(), own.machineVersion())));
   }
 
   // ---- what arrives ----------------------------------------------------------------------------
@@ -134,156 +122,21 @@ public final class FollowerProtocol extends ReplicaProtocol {
     if (!(first instanceof Hello)) {
       return Optional.of("it is a backup, not a live replica");
     }
-    return lifecycle.is(PAIRING) && !joins
+    return current instanceof Waiting
         ? Optional.empty()
         : Optional.of("it already follows another primary");
   }
 
-  @Override
-  void handleMessage(Message message, long now) {
-    if (lifecycle.is(PAIRING)) {
-      if (message instanceof Hello hello) {
-        onHello(hello, now);
-      } else if (joins && message instanceof Refusal refusal) {
-        halt("cannot join the machine: " + refusal.reason());
-      } else {
-        refuse("expected Hello, found " + message.getClass().getSimpleName());
-      }
-    } else if (follows()) {
-      if (message instanceof Batch batch) {
-        onBatch(batch, now);
-      } else if (message instanceof HandOver handOver && lifecycle.is(BACKUP)) {
-        handedOver = true;
-        startPlannedClaim(
-            CLAIMING_TO_TAKE_OVER,
-            newClaim(HANDED_OVER_COURTESY, !diskReachable() || !diskComplete),
-            "its primary has handed it over: " + handOver.reason());
-      } else if (!lifecycle.is(JOINING) || !onStateMessage(message)) {
-        suspect("the primary sent an unexpected " + message.getClass().getSimpleName());
-      }
-    }
-  }
-
-  /** Whether this replica receives the log. */
-  private boolean follows() {
-    return lifecycle.is(BACKUP) || lifecycle.is(JOINING);
-  }
-
-  /**
-   * @return whether the message was expected
-   */
-  private boolean onStateMessage(Message message) {
-    boolean snapshotDue = hasState ? takesOver : log.horizon() == 0;
-    if (message instanceof Snapshot snapshot && snapshotDue) {
-      hasState = false;
-      log.startAt(snapshot.logEnd(), snapshot.count(), snapshot.guestTicks());
-      act(new Action.StartFrom(snapshot));
-      return true;
-    }
-    if (message instanceof SnapshotPart part && !hasState) {
-      act(new Action.RestorePart(part.data()));
-      return true;
-    }
-    if (message instanceof Refusal refusal) {
-      halt("cannot join the machine: " + refusal.reason());
-      return true;
-    }
-    if (message instanceof Begin begin && hasState && begin.position().equals(log.receivedEnd())) {
-      primary.setJoining(false);
-      lifecycle.transition(BACKUP, "has the machine's state and log");
-      return true;
-    }
-    return false;
-  }
-
   /** The machine's state is complete: replay may start. */
   public void onRestored() {
-    hasState = true;
-    acknowledgeAtOnce = true;
+    if (current instanceof Joining joining) {
+      joining.onRestored();
+    }
   }
 
   /** The machine's state cannot be used. */
   public void onRestoreFailed(String reason) {
     halt("cannot restore the machine's state: " + reason);
-  }
-
-  private void onHello(Hello hello, long now) {
-    newerRelease = joins && own.machineVersion() > hello.pairing().machineVersion();
-    takesOver = newerRelease && hello.takesOver();
-    Pairing machine = newerRelease ? hello.pairing().continuedBy(own) : hello.pairing();
-    List<String> differences = own.differencesFrom(machine);
-    if (!arbiter.names(hello.arbiter())) {
-      differences.add(
-          "test-and-set: primary has '%s', backup has '%s'"
-              .formatted(hello.arbiter(), arbiter.servers()));
-    }
-    if (!differences.isEmpty()) {
-      refuse(String.join("; ", differences));
-    } else {
-      accept(machine, hello.longestSilence(), now);
-    }
-  }
-
-  private void accept(Pairing machine, long longestSilence, long now) {
-    pairing = machine;
-    patience.onSilence(longestSilence, now);
-    primary = Partner.primary(pairing, settings.silence(), patience, now);
-    primary.setJoining(true);
-    lastAcknowledgementAt = now;
-    newestTicksAt = now;
-    act(new Action.Send(new Welcome()));
-    lifecycle.transition(JOINING, "receives the machine's state");
-  }
-
-  /** A backup that waits for a primary keeps waiting. One that wanted to join has failed. */
-  private void refuse(String reason) {
-    act(new Action.Send(new Refusal(reason)));
-    if (joins) {
-      halt("cannot join the machine: " + reason);
-    } else {
-      act(new Action.CloseChannel(reason));
-    }
-  }
-
-  private void onBatch(Batch batch, long now) {
-    primary.onMessage(Signal.LOG_TRAFFIC, now, now);
-    if (!batch.first().equals(log.receivedEnd()) || batch.horizon() < log.horizon()) {
-      suspect(
-          String.format(
-              "batch out of order: expected entry %s and a horizon of at least %d, found %s and %d",
-              log.receivedEnd(), log.horizon(), batch.first(), batch.horizon()));
-      return;
-    }
-    try {
-      receive(decode(batch), batch.horizon());
-    } catch (MalformedDataException e) {
-      suspect("malformed batch: " + e.getMessage());
-      return;
-    } catch (DivergenceException e) {
-      halt(e.getMessage());
-      return;
-    }
-    receivedLogBytes += batch.entries().length;
-    newestTicks = batch.guestTicks();
-    newestTicksAt = now;
-    lag.onHorizon(batch.horizon(), now);
-    discardReleased(batch.releasedEnd());
-    if (!hasState && log.waitingBytes() > settings.log().maxWaitingBytes()) {
-      halt("the log grew too long before the machine's state had arrived; use a faster network");
-    }
-  }
-
-  private static List<LogEntry> decode(Batch batch) throws MalformedDataException {
-    List<LogEntry> entries = new ArrayList<>(Math.min(batch.entryCount(), 4096));
-    EntryDecoder decoder = new EntryDecoder(batch.entries());
-    while (decoder.hasNext()) {
-      entries.add(decoder.next());
-    }
-    if (entries.size() != batch.entryCount()) {
-      throw new MalformedDataException(
-          "expected " + batch.entryCount() + " entries, found " + entries.size());
-    }
-    return entries;
   }
 
   /** See {@link Hello#takesOver}. */
@@ -300,56 +153,11 @@ public final class FollowerProtocol extends ReplicaProtocol {
     return newerRelease && !takesOver;
   }
 
-  /** Receives the whole batch or nothing of it. */
-  private void receive(List<LogEntry> entries, long horizon) throws MalformedDataException {
-    for (LogEntry entry : entries) {
-      if (entry.count() < log.horizon() || entry.count() > horizon) {
-        throw new MalformedDataException(
-            String.format("expected counts of %d to %d, found %s", log.horizon(), horizon, entry));
-      }
-    }
-    for (LogEntry entry : entries) {
-      acknowledgeAtOnce |= entry instanceof OutputProduced || entry instanceof PoweredOff;
-      log.receive(entry);
-      trace.accept(entry);
-    }
-    log.extendHorizon(horizon);
-  }
-
-  @Override
-  void handleHeartbeat(Heartbeat heartbeat, long now) {
-    if (primary != null) {
-      primary.onHeartbeat(heartbeat, now);
-    }
-  }
-
-  @Override
-  void handleChannelClosed(String reason) {
-    if (joins && lifecycle.is(PAIRING)) {
-      halt("cannot join the machine: " + reason);
-    } else if (!primaryIsDone()) {
-      suspect("logging channel closed: " + reason);
-    }
-  }
-
-  @Override
-  void handleWon(long now) {
-    lifecycle.transition(CATCHING_UP, "won test-and-set");
-    if (takesDiskOver) {
-      act(new Action.OpenDisk(claim().term()));
-    } else {
-      diskReady = true;
-    }
-  }
-
-  @Override
-  String reasonForLosing() {
-    return "lost test-and-set: the primary is still live";
-  }
-
   /** The shared disk now belongs to this replica. */
   public void onDiskOpened() {
-    diskReady |= lifecycle.is(CATCHING_UP);
+    if (current instanceof CatchingUp winner) {
+      winner.diskReady = true;
+    }
     checkInvariants();
   }
 
@@ -365,61 +173,23 @@ public final class FollowerProtocol extends ReplicaProtocol {
     halt(what);
   }
 
-  /** The primary seems dead. Before {@link Begin}, this replica must not succeed it. */
-  @Override
-  void suspect(String why) {
-    if (lifecycle.is(BACKUP)) {
-      startClaim(
-          CLAIMING_TO_TAKE_OVER,
-          newClaim(COURTESY, obstacle() != Obstacle.NONE || hasLostNetwork()),
-          why);
-    } else if (lifecycle.is(JOINING)) {
-      halt("stopped before it could protect the machine: " + why);
-    }
-  }
-
-  private Obstacle obstacle() {
-    if (!hasState) {
-      return Obstacle.STATE_INCOMPLETE;
-    }
-    if (!diskReachable()) {
-      return Obstacle.DISK_UNREACHABLE;
-    }
-    if (!diskComplete) {
-      return Obstacle.DISK_INCOMPLETE;
-    }
-    return arbiter.answers() ? Obstacle.NONE : Obstacle.ARBITER_UNREACHABLE;
-  }
-
-  /**
-   * @param courtesy how long the primary may claim first
-   * @param hampered whether it would serve clients better
-   */
-  private Claim newClaim(long courtesy, boolean hampered) {
-    Claim claim = new Claim(pairing.term().next(), settings.questions().pause().toNanos());
-    if (hampered) {
-      claim.postpone(now() + courtesy);
-    }
-    return claim;
-  }
-
   // ---- what the guest does ---------------------------------------------------------------------
 
   /** The replayed guest produced an output, whose log entry is at {@code entry}. */
   public void onOutput(Output output, LogPosition entry) {
-    outputs.hold(output, entry);
-    discardReleased(outputs.releasedEnd());
+    shared.outputs().hold(output, entry);
+    discardReleased(shared.outputs().releasedEnd());
   }
 
   private void discardReleased(LogPosition releasedEnd) {
-    for (Output output : outputs.discardReleased(releasedEnd)) {
+    for (Output output : shared.outputs().discardReleased(releasedEnd)) {
       act(new Action.Discard(output));
     }
   }
 
   /** Whether there may be something to replay. */
   public boolean mayRun() {
-    return hasState && !lifecycle.state().isFinal();
+    return current.hasState() && !state().isFinal();
   }
 
   // ---- the duty cycle --------------------------------------------------------------------------
@@ -432,35 +202,9 @@ public final class FollowerProtocol extends ReplicaProtocol {
    */
   public void onTick(long now, long count) {
     advance(now);
-    if (lifecycle.is(PAIRING) && now >= joinDeadline) {
-      halt(
-          "cannot join the machine: its replica has not answered for 10 s; does its host respond?");
-    }
-    if (follows()) {
-      if (receiveBufferFull()) {
-        primary.onSignal(Signal.LOG_TRAFFIC, now); // silent because this replica does not read
-      }
-      if (!primaryIsDone()) {
-        onSuspicion(primary.suspicion(now));
-      }
-    }
-    if (follows()) {
-      if (acknowledgeAtOnce
-          || now - lastAcknowledgementAt >= settings.log().keepAliveInterval().toNanos()) {
-        acknowledge(now, hasState ? count : 0);
-      }
-      primary.heartbeatIfDue(now).ifPresent(beat -> act(new Action.SendHeartbeat(beat)));
-    }
+    current.onTick(now, count);
     askArbiterIfDue(now);
     checkInvariants();
-  }
-
-  private void acknowledge(long now, long count) {
-    act(
-        new Action.Send(
-            new Acknowledgement(log.receivedEnd(), count, networkConnected(), obstacle().text())));
-    acknowledgeAtOnce = false;
-    lastAcknowledgementAt = now;
   }
 
   /**
@@ -473,22 +217,10 @@ public final class FollowerProtocol extends ReplicaProtocol {
    */
   public void afterRun(long now, long count, boolean replayed, boolean off) {
     lag.onExecuted(count);
-    if (lifecycle.is(BACKUP) && off && replayed && primaryIsDone()) {
-      act(new Action.CloseChannel("the machine is switched off"));
-      lifecycle.transition(POWERED_OFF, "the machine was switched off");
-    }
-    if (lifecycle.is(CATCHING_UP) && replayed && diskReady) {
-      act(new Action.ShowTerm(claim().term()));
-      act(new Action.TakeOver());
+    if (replayed) {
+      current.onReplayed(off);
     }
     checkInvariants();
-  }
-
-  /** The log has ended and every output of it has left: the primary is no longer needed. */
-  private boolean primaryIsDone() {
-    return lifecycle.is(BACKUP)
-        && log.endSeen()
-        && outputs.releasedEnd().isAtLeast(log.lastOutputEnd());
   }
 
   /**
@@ -498,11 +230,12 @@ public final class FollowerProtocol extends ReplicaProtocol {
    * @param clock the {@linkplain #continuingClock continuing clock}
    */
   public LiveProtocol takeOver(GuestClock clock, Consumer<LogEntry> liveTrace) {
-    Invariants.check(lifecycle.is(CATCHING_UP) && diskReady, "won and ready: state=%s", state());
+    Invariants.check(diskReady(), "won and ready: state=%s", state());
+    CatchingUp winner = (CatchingUp) current;
     return LiveProtocol.afterTakeover(
-        this,
-        handedOver ? claimReason() : "its primary has failed: " + claimReason(),
-        pairing.in(claim().term()),
+        shared,
+        winner.why,
+        pairing.in(winner.term),
         log.receivedEnd(),
         log.endSeen(),
         clock,
@@ -528,40 +261,24 @@ public final class FollowerProtocol extends ReplicaProtocol {
    * complete, the rest of it must be read.
    */
   public boolean receiveBufferFull() {
-    return hasState && log.waitingBytes() > settings.log().maxWaitingBytes() && !log.endSeen();
+    return current.hasState()
+        && log.waitingBytes() > shared.settings().log().maxWaitingBytes()
+        && !log.endSeen();
   }
 
   /** Whether a takeover need not wait for the shared disk. */
   public boolean diskReady() {
-    return diskReady;
+    return current instanceof CatchingUp winner && winner.diskReady;
   }
 
   /** When the next turn is due, in monotonic nanoseconds. */
   public long nextDeadline() {
-    return Math.min(nextQuestionAt(), pairsDeadline());
-  }
-
-  private long pairsDeadline() {
-    return switch (lifecycle.state()) {
-      case PAIRING -> joinDeadline;
-      case BACKUP, JOINING ->
-          Math.min(
-              primaryIsDone() ? primary.nextHeartbeatAt() : primary.nextDeadline(),
-              lastAcknowledgementAt + settings.log().keepAliveInterval().toNanos());
-      default -> Long.MAX_VALUE;
-    };
+    return Math.min(nextQuestionAt(), current.nextDeadline());
   }
 
   @Override
   void checkInvariants() {
-    Invariants.check(
-        lifecycle.is(PAIRING) || lifecycle.state().isFinal() || pairing != null,
-        "paired: state=%s",
-        state());
-    Invariants.check(
-        !diskReady || !(lifecycle.is(BACKUP) || lifecycle.is(CLAIMING_TO_TAKE_OVER)),
-        "only a winner uses the disk: state=%s",
-        state());
+    Invariants.check(current.name == state(), "one state: %s %s", current.name, state());
   }
 
   // ---- figures ---------------------------------------------------------------------------------
@@ -572,7 +289,7 @@ public final class FollowerProtocol extends ReplicaProtocol {
   }
 
   public int heldOutputs() {
-    return outputs.heldCount();
+    return shared.outputs().heldCount();
   }
 
   /** What the pair has in common; null before pairing. */
@@ -582,6 +299,468 @@ public final class FollowerProtocol extends ReplicaProtocol {
 
   /** How long ago the primary stood where this replica stands, in nanoseconds. */
   public long lagNanos(long now) {
-    return lifecycle.is(BACKUP) ? lag.lag(now) : 0;
+    return current instanceof Backup ? lag.lag(now) : 0;
+  }
+
+  // ---- the states ------------------------------------------------------------------------------
+
+  @Override
+  Handler handler() {
+    return current;
+  }
+
+  private void enter(State next, String why) {
+    current = next;
+    shared.lifecycle().transition(next.name, why);
+  }
+
+  @Override
+  void end(ReplicaState name, String why) {
+    enter(new Ended(name, current.hasState()), why);
+  }
+
+  private void cannotJoin(String reason) {
+    halt("cannot join the machine: " + reason);
+  }
+
+  /** Owns what exists only in this state, and has its part of the public methods above. */
+  private abstract static sealed class State implements Handler {
+    final ReplicaState name;
+
+    State(ReplicaState name) {
+      this.name = name;
+    }
+
+    /** Whether the machine's state has arrived completely. */
+    boolean hasState() {
+      return false;
+    }
+
+    void onTick(long now, long count) {}
+
+    /** The machine has consumed every entry received. */
+    void onReplayed(boolean off) {}
+
+    long nextDeadline() {
+      return Long.MAX_VALUE;
+    }
+  }
+
+  /** Expects a primary's {@link Hello}. */
+  private abstract sealed class Unpaired extends State {
+    Unpaired() {
+      super(PAIRING);
+    }
+
+    @Override
+    public void onMessage(Message message, long now) {
+      if (message instanceof Hello hello) {
+        onHello(hello, now);
+      } else {
+        refuse("expected Hello, found " + message.getClass().getSimpleName());
+      }
+    }
+
+    private void onHello(Hello hello, long now) {
+      newerRelease =
+          this instanceof Asking && own.machineVersion() > hello.pairing().machineVersion();
+      takesOver = newerRelease && hello.takesOver();
+      Pairing machine = newerRelease ? hello.pairing().continuedBy(own) : hello.pairing();
+      List<String> differences = own.differencesFrom(machine);
+      if (!shared.arbiter().names(hello.arbiter())) {
+        differences.add(
+            "test-and-set: primary has '%s', backup has '%s'"
+                .formatted(hello.arbiter(), shared.arbiter().servers()));
+      }
+      if (!differences.isEmpty()) {
+        refuse(String.join("; ", differences));
+      } else {
+        accept(machine, hello.longestSilence(), now);
+      }
+    }
+
+    private void accept(Pairing machine, long longestSilence, long now) {
+      pairing = machine;
+      shared.patience().onSilence(longestSilence, now);
+      Partner primary =
+          Partner.primary(pairing, shared.settings().silence(), shared.patience(), now);
+      primary.setJoining(true);
+      newestTicksAt = now;
+      act(new Action.Send(new Welcome()));
+      enter(new Joining(primary, now), "receives the machine's state");
+    }
+
+    abstract void refuse(String reason);
+  }
+
+  /** Waits for a primary, and keeps waiting after one that does not fit. */
+  private final class Waiting extends Unpaired {
+    @Override
+    void refuse(String reason) {
+      act(new Action.Send(new Refusal(reason)));
+      act(new Action.CloseChannel(reason));
+    }
+  }
+
+  /** Has asked a running machine for its state, and halts if that fails. */
+  private final class Asking extends Unpaired {
+    private final long deadline;
+
+    Asking(long deadline) {
+      this.deadline = deadline;
+    }
+
+    @Override
+    public void onMessage(Message message, long now) {
+      if (message instanceof Refusal refusal) {
+        cannotJoin(refusal.reason());
+      } else {
+        super.onMessage(message, now);
+      }
+    }
+
+    @Override
+    void refuse(String reason) {
+      act(new Action.Send(new Refusal(reason)));
+      cannotJoin(reason);
+    }
+
+    @Override
+    public void onChannelClosed(String reason) {
+      cannotJoin(reason);
+    }
+
+    @Override
+    void onTick(long now, long count) {
+      if (now >= deadline) {
+        cannotJoin("its replica has not answered for 10 s; does its host respond?");
+      }
+    }
+
+    @Override
+    long nextDeadline() {
+      return deadline;
+    }
+  }
+
+  /** Hears the primary's heartbeats. After a suspicion they show how long the silence was. */
+  private abstract static sealed class WithPrimary extends State {
+    final Partner primary;
+
+    WithPrimary(ReplicaState name, Partner primary) {
+      super(name);
+      this.primary = primary;
+    }
+
+    @Override
+    public void onHeartbeat(Heartbeat heartbeat, long now) {
+      primary.onHeartbeat(heartbeat, now);
+    }
+
+    @Override
+    boolean hasState() {
+      return true;
+    }
+  }
+
+  /** Receives and acknowledges the log. */
+  private abstract sealed class Following extends WithPrimary {
+    boolean acknowledgeAtOnce;
+    long lastAcknowledgementAt;
+
+    Following(ReplicaState name, Partner primary, long lastAcknowledgementAt) {
+      super(name, primary);
+      this.lastAcknowledgementAt = lastAcknowledgementAt;
+    }
+
+    /** Whether the primary is no longer needed. */
+    boolean primaryIsDone() {
+      return false;
+    }
+
+    @Override
+    public void onMessage(Message message, long now) {
+      if (message instanceof Batch batch) {
+        onBatch(batch, now);
+      } else {
+        suspect("the primary sent an unexpected " + message.getClass().getSimpleName());
+      }
+    }
+
+    private void onBatch(Batch batch, long now) {
+      primary.onMessage(Signal.LOG_TRAFFIC, now, now);
+      if (!batch.first().equals(log.receivedEnd()) || batch.horizon() < log.horizon()) {
+        suspect(
+            String.format(
+                "batch out of order: expected entry %s and a horizon of at least %d, found %s and %d",
+                log.receivedEnd(), log.horizon(), batch.first(), batch.horizon()));
+        return;
+      }
+      try {
+        receive(decode(batch), batch.horizon());
+      } catch (MalformedDataException e) {
+        suspect("malformed batch: " + e.getMessage());
+        return;
+      } catch (DivergenceException e) {
+        halt(e.getMessage());
+        return;
+      }
+      receivedLogBytes += batch.entries().length;
+      newestTicks = batch.guestTicks();
+      newestTicksAt = now;
+      lag.onHorizon(batch.horizon(), now);
+      discardReleased(batch.releasedEnd());
+      if (!hasState() && log.waitingBytes() > shared.settings().log().maxWaitingBytes()) {
+        halt("the log grew too long before the machine's state had arrived; use a faster network");
+      }
+    }
+
+    private static List<LogEntry> decode(Batch batch) throws MalformedDataException {
+      List<LogEntry> entries = new ArrayList<>(Math.min(batch.entryCount(), 4096));
+      EntryDecoder decoder = new EntryDecoder(batch.entries());
+      while (decoder.hasNext()) {
+        entries.add(decoder.next());
+      }
+      if (entries.size() != batch.entryCount()) {
+        throw new MalformedDataException(
+            "expected " + batch.entryCount() + " entries, found " + entries.size());
+      }
+      return entries;
+    }
+
+    /** Receives the whole batch or nothing of it. */
+    private void receive(List<LogEntry> entries, long horizon) throws MalformedDataException {
+      for (LogEntry entry : entries) {
+        if (entry.count() < log.horizon() || entry.count() > horizon) {
+          throw new MalformedDataException(
+              String.format(
+                  "expected counts of %d to %d, found %s", log.horizon(), horizon, entry));
+        }
+      }
+      for (LogEntry entry : entries) {
+        acknowledgeAtOnce |= entry instanceof OutputProduced || entry instanceof PoweredOff;
+        log.receive(entry);
+        trace.accept(entry);
+      }
+      log.extendHorizon(horizon);
+    }
+
+    @Override
+    public void onChannelClosed(String reason) {
+      if (!primaryIsDone()) {
+        suspect("logging channel closed: " + reason);
+      }
+    }
+
+    @Override
+    void onTick(long now, long count) {
+      if (receiveBufferFull()) {
+        primary.onSignal(Signal.LOG_TRAFFIC, now); // silent because this replica does not read
+      }
+      if (!primaryIsDone()) {
+        onSuspicion(primary.suspicion(now));
+      }
+      if (current == this) {
+        if (acknowledgeAtOnce || now >= keepAliveAt()) {
+          acknowledge(now, hasState() ? count : 0);
+        }
+        primary.heartbeatIfDue(now).ifPresent(beat -> act(new Action.SendHeartbeat(beat)));
+      }
+    }
+
+    private void acknowledge(long now, long count) {
+      act(
+          new Action.Send(
+              new Acknowledgement(
+                  log.receivedEnd(), count, networkConnected(), obstacle().text())));
+      acknowledgeAtOnce = false;
+      lastAcknowledgementAt = now;
+    }
+
+    final Obstacle obstacle() {
+      if (!hasState()) {
+        return Obstacle.STATE_INCOMPLETE;
+      }
+      if (!diskReachable()) {
+        return Obstacle.DISK_UNREACHABLE;
+      }
+      if (!diskComplete) {
+        return Obstacle.DISK_INCOMPLETE;
+      }
+      return shared.arbiter().answers() ? Obstacle.NONE : Obstacle.ARBITER_UNREACHABLE;
+    }
+
+    private long keepAliveAt() {
+      return lastAcknowledgementAt + shared.settings().log().keepAliveInterval().toNanos();
+    }
+
+    @Override
+    long nextDeadline() {
+      return Math.min(
+          primaryIsDone() ? primary.nextHeartbeatAt() : primary.nextDeadline(), keepAliveAt());
+    }
+  }
+
+  private final class Joining extends Following {
+    private boolean hasState;
+
+    Joining(Partner primary, long now) {
+      super(JOINING, primary, now);
+    }
+
+    @Override
+    public void onMessage(Message message, long now) {
+      boolean snapshotDue = hasState ? takesOver : log.horizon() == 0;
+      if (message instanceof Snapshot snapshot && snapshotDue) {
+        hasState = false;
+        log.startAt(snapshot.logEnd(), snapshot.count(), snapshot.guestTicks());
+        act(new Action.StartFrom(snapshot));
+      } else if (message instanceof SnapshotPart part && !hasState) {
+        act(new Action.RestorePart(part.data()));
+      } else if (message instanceof Refusal refusal) {
+        cannotJoin(refusal.reason());
+      } else if (message instanceof Begin begin
+          && hasState
+          && begin.position().equals(log.receivedEnd())) {
+        primary.setJoining(false);
+        enter(new Backup(this), "has the machine's state and log");
+      } else {
+        super.onMessage(message, now);
+      }
+    }
+
+    void onRestored() {
+      hasState = true;
+      acknowledgeAtOnce = true;
+    }
+
+    /** Before {@link Begin}, this replica must not succeed the primary. */
+    @Override
+    public void suspect(String why) {
+      halt("stopped before it could protect the machine: " + why);
+    }
+
+    @Override
+    boolean hasState() {
+      return hasState;
+    }
+  }
+
+  private final class Backup extends Following {
+    Backup(Joining before) {
+      super(BACKUP, before.primary, before.lastAcknowledgementAt);
+      acknowledgeAtOnce = before.acknowledgeAtOnce;
+    }
+
+    @Override
+    public void onMessage(Message message, long now) {
+      if (message instanceof HandOver handOver) {
+        String why = "its primary has handed it over: " + handOver.reason();
+        Claim claim = newClaim(HANDED_OVER_COURTESY, !diskReachable() || !diskComplete);
+        enter(new ClaimingToTakeOver(primary, claim, why), why);
+      } else {
+        super.onMessage(message, now);
+      }
+    }
+
+    @Override
+    public void suspect(String why) {
+      Claim claim = newClaim(COURTESY, obstacle() != Obstacle.NONE || hasLostNetwork());
+      act(new Action.CloseChannel(why));
+      enter(new ClaimingToTakeOver(primary, claim, "its primary has failed: " + why), why);
+    }
+
+    /**
+     * @param courtesy how long the primary may claim first
+     * @param hampered whether it would serve clients better
+     */
+    private Claim newClaim(long courtesy, boolean hampered) {
+      Claim claim =
+          new Claim(pairing.term().next(), shared.settings().questions().pause().toNanos());
+      if (hampered) {
+        claim.postpone(now() + courtesy);
+      }
+      return claim;
+    }
+
+    /** The log has ended, and every output of it has left. */
+    @Override
+    boolean primaryIsDone() {
+      return log.endSeen() && shared.outputs().releasedEnd().isAtLeast(log.lastOutputEnd());
+    }
+
+    @Override
+    void onReplayed(boolean off) {
+      if (off && primaryIsDone()) {
+        act(new Action.CloseChannel("the machine is switched off"));
+        end(POWERED_OFF, "the machine was switched off");
+      }
+    }
+  }
+
+  private final class ClaimingToTakeOver extends WithPrimary implements Claiming {
+    private final Claim claim;
+    private final String why;
+
+    ClaimingToTakeOver(Partner primary, Claim claim, String why) {
+      super(CLAIMING_TO_TAKE_OVER, primary);
+      this.claim = claim;
+      this.why = why;
+    }
+
+    @Override
+    public Claim claim() {
+      return claim;
+    }
+
+    @Override
+    public void onWon() {
+      enter(new CatchingUp(primary, claim.term(), why), "won test-and-set");
+      if (takesDiskOver) {
+        act(new Action.OpenDisk(claim.term()));
+      }
+    }
+
+    @Override
+    public void onLost() {
+      end(HALTED, "lost test-and-set: the primary is still live");
+    }
+  }
+
+  private final class CatchingUp extends WithPrimary {
+    private final Term term;
+    private final String why;
+
+    /** Whether this replica may use the shared disk, if there is one. */
+    private boolean diskReady = !takesDiskOver;
+
+    CatchingUp(Partner primary, Term term, String why) {
+      super(CATCHING_UP, primary);
+      this.term = term;
+      this.why = why;
+    }
+
+    @Override
+    void onReplayed(boolean off) {
+      if (diskReady) {
+        act(new Action.ShowTerm(term));
+        act(new Action.TakeOver());
+      }
+    }
+  }
+
+  /** Halted or powered off. */
+  private static final class Ended extends State {
+    private final boolean hasState;
+
+    Ended(ReplicaState name, boolean hasState) {
+      super(name);
+      this.hasState = hasState;
+    }
+
+    @Override
+    boolean hasState() {
+      return hasState;
+    }
   }
 }

@@ -40,8 +40,4 @@ public final class Lifecycle {
   String reason() {
     return reason;
   }
-
-  boolean is(ReplicaState candidate) {
-    return state == candidate;
-  }
 }

@@ -56,24 +56,20 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
   /** The primary's own plans wait for this long after one was given up. */
   private static final long REPLAN_PAUSE = TimeUnit.SECONDS.toNanos(10);
 
+  private static final String NOT_TAKEN_OVER = "the other replica has not taken over within 3 s";
+  private static final String LOST = "lost test-and-set: the backup has taken the machine over";
+
   private final GuestClock clock;
   private final Consumer<LogEntry> trace;
 
-  /** What this replica and its next backup have in common; null if the machine takes none. */
-  private Pairing nextPairing;
+  private State current = new Unprotected();
 
-  /** Null without a backup. */
-  private BackupLink backup;
+  /** What this replica and its present or next backup have in common; null if it takes none. */
+  private Pairing pairing;
 
   private LogPosition logEnd;
 
   private long sentLogBytes;
-
-  /** What shall change about a healthy pair; null if nothing. */
-  private PlannedChange change;
-
-  /** Whether the guest stands still, so that the backup can replay the rest and continue it. */
-  private boolean guestRests;
 
   private boolean completedWritesStay = true;
 
@@ -82,26 +78,15 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
 
   private long nextOwnPlanAt = Long.MIN_VALUE;
 
-  private long handOverDeadline;
-
   /** Whether the operator has turned protection off. */
   private boolean protectionOff;
 
   /** Why the machine is off; null while it is on. */
   private String offReason;
 
-  /** A machine that is switched on now. */
   private LiveProtocol(
-      Lifecycle lifecycle, ProtocolSettings settings, GuestClock clock, Consumer<LogEntry> trace) {
-    super(lifecycle, settings);
-    this.clock = clock;
-    this.trace = trace;
-    logEnd = LogPosition.START;
-  }
-
-  private LiveProtocol(
-      FollowerProtocol before, LogPosition logEnd, GuestClock clock, Consumer<LogEntry> trace) {
-    super(before);
+      Shared shared, LogPosition logEnd, GuestClock clock, Consumer<LogEntry> trace) {
+    super(shared);
     this.clock = clock;
     this.trace = trace;
     this.logEnd = logEnd;
@@ -115,14 +100,14 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
   public static LiveProtocol unprotected(
       GuestClock clock, Consumer<LogEntry> trace, Lifecycle.Listener listener) {
     Lifecycle lifecycle = new Lifecycle(UNPROTECTED, "started without a backup", listener);
-    LiveProtocol protocol = new LiveProtocol(lifecycle, ProtocolSettings.defaults(), clock, trace);
-    protocol.outputs.stopWaiting();
-    return protocol;
+    Shared shared = new Shared(lifecycle, ProtocolSettings.defaults());
+    shared.outputs().stopWaiting();
+    return new LiveProtocol(shared, LogPosition.START, clock, trace);
   }
 
   /** Lets a backup join a machine that was started without one. */
   public void acceptBackup(Pairing machine) {
-    nextPairing = machine;
+    pairing = machine;
   }
 
   /**
@@ -148,13 +133,14 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
         protectedFirst
             ? new Lifecycle(PAIRING, "contacting the backup", listener)
             : new Lifecycle(UNPROTECTED, "no backup has joined it yet", listener);
-    LiveProtocol protocol = new LiveProtocol(lifecycle, settings, clock, trace);
-    protocol.outputs.stopWaiting();
+    Shared shared = new Shared(lifecycle, settings);
+    LiveProtocol protocol = new LiveProtocol(shared, LogPosition.START, clock, trace);
+    shared.outputs().stopWaiting();
     protocol.acceptBackup(pairing);
     protocol.useArbiter(servers, clock.originNanos());
-    protocol.arbiter.onWon(pairing.term(), clock.originNanos());
+    shared.arbiter().onWon(pairing.term(), clock.originNanos());
     if (protectedFirst) {
-      protocol.greetBackup(false, clock.originNanos());
+      protocol.current = protocol.greetBackup(PAIRING, false, clock.originNanos());
     } else {
       protocol.act(new Action.ShowTerm(pairing.term()));
     }
@@ -170,28 +156,17 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
    * @param off whether that log ends with power-off
    */
   static LiveProtocol afterTakeover(
-      FollowerProtocol before,
+      Shared shared,
       String why,
       Pairing next,
       LogPosition logEnd,
       boolean off,
       GuestClock clock,
       Consumer<LogEntry> trace) {
-    LiveProtocol protocol = new LiveProtocol(before, logEnd, clock, trace);
+    LiveProtocol protocol = new LiveProtocol(shared, logEnd, clock, trace);
     protocol.offReason = off ? "the machine was switched off" : null;
     protocol.continueUnprotected(why, next);
     return protocol;
-  }
-
-  private void greetBackup(boolean takesOver, long now) {
-    backup = new BackupLink(nextPairing, takesOver, settings, clock, patience);
-    long silence = patience.longestSilence(now);
-    act(new Action.Send(new Hello(nextPairing, silence, arbiter.servers(), takesOver)));
-  }
-
-  /** Whether a backup receives the machine's state and cannot take over yet. */
-  private boolean addsBackup() {
-    return lifecycle.is(ADDING_BACKUP) || lifecycle.is(PAIRING);
   }
 
   // ---- what arrives ----------------------------------------------------------------------------
@@ -202,51 +177,23 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
       return Optional.of(
           "it already runs a machine. To protect that machine, start a backup there with --join");
     }
-    if (pairing() == null || offReason != null) {
+    if (pairing == null || offReason != null) {
       return Optional.of("its machine takes no backup");
     }
     if (protectionOff) {
       return Optional.of(
           "an operator has turned its protection off; to allow a backup again, type there:"
               + " ./vmft reprotect "
-              + pairing().machine().name());
+              + pairing.machine().name());
     }
-    return lifecycle.is(UNPROTECTED)
+    return current instanceof Unprotected
         ? Optional.empty()
         : Optional.of("its machine has a backup already, or is about to get one");
   }
 
-  @Override
-  void handleMessage(Message message, long now) {
-    if (message instanceof Join join && refusalOf(message).isEmpty()) {
-      arbiter.use(join.arbiter(), now);
-      lifecycle.transition(ADDING_BACKUP, "a new backup asks for the machine's state");
-      greetBackup(isNewerRelease(join), now);
-    } else if (backup == null) {
-      return; // left over from a closed channel
-    } else if (!backup.isPaired()) {
-      onPairingAnswer(message);
-    } else if (message instanceof Acknowledgement ack) {
-      onAcknowledgement(ack, now);
-    } else {
-      suspect("the backup sent an unexpected " + message.getClass().getSimpleName());
-    }
-  }
-
   /** Whether the new replica cannot replay this machine's log, but continue the machine. */
   public boolean isNewerRelease(Join join) {
-    return join.machineVersion() > nextPairing.machineVersion();
-  }
-
-  private void onPairingAnswer(Message message) {
-    if (message instanceof Welcome) {
-      act(new Action.TakeSnapshot(false));
-    } else if (message instanceof Refusal refusal) {
-      suspect("the backup refused to pair: " + refusal.reason());
-    } else {
-      String found = message.getClass().getSimpleName();
-      suspect("expected Welcome or Refusal from the backup, found " + found);
-    }
+    return join.machineVersion() > pairing.machineVersion();
   }
 
   /**
@@ -256,15 +203,18 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
    * @param snapshot taken at {@link #logEnd}
    */
   public void onSnapshotTaken(Snapshot snapshot, long now) {
-    Invariants.check(outputs.heldCount() == 0, "every output has left: %s", outputs.heldCount());
+    Invariants.check(
+        shared.outputs().heldCount() == 0,
+        "every output has left: %s",
+        shared.outputs().heldCount());
     Invariants.check(snapshot.logEnd().equals(logEnd), "taken now: logEnd=%s", logEnd);
-    backup.onSnapshotTaken(logEnd, snapshot.count(), now);
+    ((AddingBackup) current).backup.onSnapshotTaken(logEnd, snapshot.count(), now);
     act(new Action.Send(snapshot));
   }
 
   /** Whether the last snapshot taken is for the present backup, which may still need it. */
   public boolean sendsSnapshot() {
-    return addsBackup() && backup.isPaired();
+    return current instanceof AddingBackup adding && adding.isFollowed();
   }
 
   /** The next part of the captured state. */
@@ -272,81 +222,14 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
     act(new Action.Send(new SnapshotPart(data)));
   }
 
-  private void onAcknowledgement(Acknowledgement ack, long now) {
-    if (!backup.acknowledge(ack, now)) {
-      suspect(
-          String.format(
-              "the backup acknowledged %s entries of %s sent",
-              ack.receivedEnd(), backup.sentEnd()));
-      return;
-    }
-    outputs.acknowledge(ack.receivedEnd());
-    release();
-  }
-
-  @Override
-  void handleHeartbeat(Heartbeat heartbeat, long now) {
-    if (backup != null) {
-      backup.onHeartbeat(heartbeat, now);
-    }
-  }
-
-  @Override
-  void handleChannelClosed(String reason) {
-    if (backup != null && !backupNeedsNothing()) {
-      suspect("logging channel closed: " + reason);
-    }
-  }
-
-  @Override
-  void handleWon(long now) {
-    String why = protectionOff ? claimReason() : "its backup has failed: " + claimReason();
-    act(new Action.ShowTerm(claim().term()));
-    continueUnprotected(why, pairing().in(claim().term()));
-    release();
-  }
-
-  private void continueUnprotected(String why, Pairing next) {
-    backup = null;
-    nextPairing = next;
-    outputs.stopWaiting();
-    lifecycle.transition(UNPROTECTED, why);
-  }
-
-  @Override
-  String reasonForLosing() {
-    return "lost test-and-set: the backup has taken the machine over";
-  }
-
   /** Servers that a new backup has named may know another machine; they end only the attempt. */
   @Override
   void handleReplaced() {
-    if (lifecycle.is(ADDING_BACKUP)) {
-      suspect("test-and-set at " + arbiter.servers() + " knows another holder of the machine");
+    if (state() == ADDING_BACKUP) {
+      current.suspect(
+          "test-and-set at " + shared.arbiter().servers() + " knows another holder of the machine");
     } else {
-      halt(reasonForLosing());
-    }
-  }
-
-  /**
-   * The backup is dead or useless. If it could claim the next term, this replica must win it first.
-   */
-  @Override
-  void suspect(String why) {
-    if (lifecycle.is(PRIMARY) || lifecycle.is(HANDING_OVER)) {
-      decide(Optional.empty());
-      startClaim(CLAIMING_TO_STAY_LIVE, backup.newClaim(), why);
-    } else if (addsBackup()) {
-      act(new Action.Send(new Refusal(why)));
-      act(new Action.CloseChannel(why));
-      if (lifecycle.is(PAIRING)) {
-        lifecycle.transition(HALTED, why); // nobody has seen this machine
-      } else {
-        backup = null;
-        guestRests = false;
-        arbiter.useAgain(now());
-        lifecycle.transition(UNPROTECTED, why);
-      }
+      halt(LOST);
     }
   }
 
@@ -359,28 +242,21 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
    * @return why that is impossible, in one line; empty if it is tried
    */
   public Optional<String> handOver(String why) {
-    return plan(PlannedChange.Kind.HAND_OVER, why, false);
+    return request(PlannedChange.Kind.HAND_OVER, why);
   }
 
   /** Continues without the backup; the rest is as in {@link #handOver}. */
   public Optional<String> unprotect() {
-    return plan(PlannedChange.Kind.UNPROTECT, "protection is turned off", false);
+    return request(PlannedChange.Kind.UNPROTECT, "protection is turned off");
   }
 
-  private Optional<String> plan(PlannedChange.Kind kind, String why, boolean servesNobody) {
+  private Optional<String> request(PlannedChange.Kind kind, String why) {
     if (offReason != null) {
       return Optional.of(offReason);
     }
-    if (!lifecycle.is(PRIMARY)) {
-      return Optional.of("the machine is not protected now");
-    }
-    if (change != null) {
-      return Optional.of("it is about to change already: " + change.why());
-    }
-    change = new PlannedChange(kind, why, servesNobody, now());
-    arbiter.askAtOnce(now());
-    pursueChange(now());
-    return Optional.empty();
+    return current instanceof Primary primary
+        ? primary.plan(kind, why, false)
+        : Optional.of("the machine is not protected now");
   }
 
   /** A new backup is welcome again. It must be started by the operator or by 'vmft protect'. */
@@ -390,61 +266,6 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
     }
     protectionOff = false;
     return Optional.empty();
-  }
-
-  /** Moves the machine, or drops its backup, if the pair is healthy but serves nobody so. */
-  private void planOwnChange(long now) {
-    boolean clientsLost = backup.aloneReachesClients(networkConnected(), now);
-    diskLost = backup.aloneReachesDisk(diskReachable(), now);
-    if (change != null || offReason != null || now < nextOwnPlanAt) {
-      return;
-    }
-    if (clientsLost || diskLost) {
-      String what = clientsLost ? "the clients' network" : "the disk";
-      plan(PlannedChange.Kind.HAND_OVER, "its host has lost " + what, true);
-    } else if (backup.isStuck()) {
-      plan(PlannedChange.Kind.DROP_BACKUP, "it has replayed nothing for 10 s", false);
-    }
-  }
-
-  private void pursueChange(long now) {
-    if (change == null) {
-      return;
-    }
-    if (offReason != null) {
-      decide(Optional.of(offReason));
-      return;
-    }
-    boolean handsOver = change.kind() == PlannedChange.Kind.HAND_OVER;
-    Optional<String> obstacle =
-        change.obstacle(arbiter, backup, networkConnected(), diskReachable(), now);
-    guestRests = handsOver && obstacle.isEmpty();
-    if (obstacle.isEmpty() && !handsOver) {
-      String why = change.why();
-      decide(obstacle);
-      startPlannedClaim(CLAIMING_TO_STAY_LIVE, backup.newClaim(), why);
-    } else if (change.isOverdue(now)) {
-      nextOwnPlanAt = now + REPLAN_PAUSE;
-      decide(
-          obstacle.or(
-              () ->
-                  Optional.of(
-                      completedWritesStay
-                          ? PlannedChange.describeLag(backup, now)
-                          : "the disk server does not confirm that it keeps all writes")));
-    }
-  }
-
-  /**
-   * @param obstacle why the change is given up; empty if it begins
-   */
-  private void decide(Optional<String> obstacle) {
-    guestRests = false;
-    if (change != null) {
-      protectionOff |= obstacle.isEmpty() && change.kind() == PlannedChange.Kind.UNPROTECT;
-      change = null;
-      act(new Action.ChangeDecided(obstacle));
-    }
   }
 
   // ---- what the guest does ---------------------------------------------------------------------
@@ -462,8 +283,8 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
   public LogPosition append(LogEntry entry, LogEntry forBackup) {
     Invariants.check(offReason == null, "log is open: entry=%s", entry);
     trace.accept(entry);
-    if (backup != null && backup.isPaired()) {
-      backup.append(forBackup);
+    if (current instanceof WithBackup pair && pair.backup.isPaired()) {
+      pair.backup.append(forBackup);
     }
     LogPosition position = logEnd;
     logEnd = logEnd.plus(1);
@@ -472,7 +293,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
 
   /** The guest produced an output, whose log entry is at {@code entry}. */
   public void onOutput(Output output, LogPosition entry) {
-    outputs.hold(output, entry);
+    shared.outputs().hold(output, entry);
   }
 
   /**
@@ -489,7 +310,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
 
   /** Whether the guest stands still, because the backup shall continue it. */
   public boolean guestRests() {
-    return guestRests;
+    return current.beforeEnd().guestRests();
   }
 
   /** Whether the machine moves without a last flush of its disk, because that is impossible. */
@@ -507,19 +328,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
 
   /** Whether the guest may run now. */
   public boolean mayRun() {
-    return offReason == null
-        && !guestRests
-        && !lifecycle.is(HANDING_OVER)
-        && !lifecycle.is(PAIRING)
-        && !lifecycle.state().isFinal()
-        && !waits();
-  }
-
-  private boolean waits() {
-    return backup != null
-        && ((lifecycle.state().isLive() && backup.restsGuest())
-            || (!addsBackup()
-                && (backup.isFull() || outputs.heldBytes() > backup.maxHeldOutputBytes())));
+    return offReason == null && current.mayRun();
   }
 
   // ---- the duty cycle --------------------------------------------------------------------------
@@ -527,55 +336,12 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
   /** Once per turn, before the guest runs. */
   public void onTick(long now) {
     advance(now);
-    if (backup != null && !backup.isPaired() && backup.pairingTimedOut(now)) {
-      suspect(
-          "the backup has not answered for 30 s; is a backup running there, and its host alive?");
-    }
-    if (isFollowed()) {
-      backup.onTurn(now);
-      onSuspicion(backup.suspicion(now));
-    }
-    if (lifecycle.is(PRIMARY)) {
-      planOwnChange(now);
-      pursueChange(now);
-    }
-    if (addsBackup()) {
-      whyJoinFails(now).ifPresent(this::suspect);
-    }
-    if ((lifecycle.is(HANDING_OVER) || (addsBackup() && guestRests)) && now >= handOverDeadline) {
-      suspect("the other replica has not taken over within 3 s");
-    }
+    current.onTick(now);
     askArbiterIfDue(now);
-    if (isFollowed()) {
-      backup.heartbeatIfDue(now).ifPresent(beat -> act(new Action.SendHeartbeat(beat)));
+    if (current instanceof WithBackup pair && pair.isFollowed()) {
+      pair.backup.heartbeatIfDue(now).ifPresent(beat -> act(new Action.SendHeartbeat(beat)));
     }
     checkInvariants();
-  }
-
-  private Optional<String> whyJoinFails(long now) {
-    if (backup.isFull()) {
-      return Optional.of(
-          "the new backup cannot keep up with the log; is its host or the network too slow?");
-    }
-    if (arbiter.silence(now) >= JOIN_TIMEOUT) {
-      return Optional.of(arbiter.describeSilence());
-    }
-    if (backup.isLate(JOIN_TIMEOUT, now) && !guestRests) {
-      return Optional.of(
-          reachesClients()
-              ? "the guest's memory changes faster than the newer release can copy it"
-              : "the newer release does not reach the clients' network");
-    }
-    return backup.isStuck() || backup.isUselessFor(JOIN_TIMEOUT, now)
-        ? Optional.of("the new backup could not take over: " + backup.obstacle())
-        : Optional.empty();
-  }
-
-  /** Whether a backup receives the log of this live replica. */
-  private boolean isFollowed() {
-    return (lifecycle.state().isLive() || lifecycle.is(PAIRING))
-        && backup != null
-        && backup.isPaired();
   }
 
   /**
@@ -587,168 +353,50 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
    */
   public void afterRun(long now, long count, boolean running) {
     release();
-    if (isFollowed()) {
-      if (running) {
-        backup.onGuestRan();
-      }
-      boolean changes =
-          (guestRests ? completedWritesStay : mayBeginProtection())
-              && offReason == null
-              && backup.isCloseBehind(now);
-      if (changes || backup.flushDue(now, count, running)) {
-        flush(now, count);
-      }
-      if (changes && !guestRests && backup.takesOver()) {
-        copyChanges(now);
-      } else if (changes) {
-        changePair(now);
-      }
+    current.afterRun(now, count, running);
+    if (offReason != null && shared.outputs().heldCount() == 0) {
+      current.powerOff(now, count);
     }
-    endIfDone(now, count);
     checkInvariants();
   }
 
-  /** From then on each replica needs test-and-set to continue without the other. */
-  private boolean mayBeginProtection() {
-    return addsBackup()
-        && arbiter.answers()
-        && backup.obstacle().isEmpty()
-        && (!backup.takesOver() || reachesClients());
-  }
-
-  /** Whether the machine would not lose its clients if it moved to the backup. */
-  private boolean reachesClients() {
-    return backup.networkConnected() || !networkConnected();
-  }
-
-  /**
-   * The guest has run on since its last snapshot. It rests once the next one can be the last, so
-   * that a newer release continues exactly there.
-   */
-  private void copyChanges(long now) {
-    guestRests = backup.nextMayBeLast();
-    handOverDeadline = now + HAND_OVER_TIMEOUT;
-    act(new Action.TakeSnapshot(true));
-  }
-
-  private void changePair(long now) {
-    if (addsBackup()) {
-      beginProtection();
-    }
-    if (guestRests) {
-      leaveToBackup(now);
-    } else {
-      lifecycle.transition(PRIMARY, "the new backup has the machine's state and log");
-    }
-  }
-
-  /**
-   * Makes the new backup count. Everything logged so far has been sent before {@link Begin}, and no
-   * output logged later leaves without an acknowledgement. So whenever the backup claims the next
-   * term, it can repeat all that clients have seen.
-   */
-  private void beginProtection() {
-    act(new Action.Send(new Begin(logEnd)));
-    outputs.startWaiting();
-    backup.beginProtection();
-    act(new Action.ShowTerm(backup.pairing().term()));
-  }
-
-  /**
-   * The backup has been sent the whole log. It may claim the next term at once, because this
-   * replica releases no output any more, unless it wins the next term itself.
-   */
-  private void leaveToBackup(long now) {
-    String why = change == null ? "a newer release continues the machine" : change.why();
-    decide(Optional.empty());
-    act(new Action.Send(new HandOver(why)));
-    handOverDeadline = now + HAND_OVER_TIMEOUT;
-    lifecycle.transition(HANDING_OVER, why);
-  }
-
-  private void flush(long now, long count) {
-    Batch batch = backup.takeBatch(now, count, outputs.releasedEnd());
-    sentLogBytes += batch.entries().length;
-    act(new Action.Send(batch));
-  }
-
   private void release() {
-    if (lifecycle.state().isLive()) {
-      outputs.release(output -> act(new Action.Release(output)));
+    if (state().isLive()) {
+      shared.outputs().release(output -> act(new Action.Release(output)));
     }
-  }
-
-  private void endIfDone(long now, long count) {
-    if (offReason == null || !lifecycle.state().isLive() || outputs.heldCount() > 0) {
-      return;
-    }
-    if (lifecycle.is(PRIMARY)) {
-      if (!backupNeedsNothing()) {
-        return;
-      }
-      flush(now, count); // tells the backup that every output has left
-    }
-    decide(Optional.of(offReason));
-    if (backup != null) {
-      act(new Action.CloseChannel("the machine is switched off"));
-    }
-    lifecycle.transition(POWERED_OFF, offReason);
-  }
-
-  /** The machine is off, every output has left, and the backup holds the whole log. */
-  private boolean backupNeedsNothing() {
-    return offReason != null && outputs.heldCount() == 0 && backup.isInStep();
   }
 
   /** When the next turn is due while the guest rests, in monotonic nanoseconds. */
   public long nextDeadline() {
-    return Math.min(nextQuestionAt(), pairsDeadline());
-  }
-
-  private long pairsDeadline() {
-    return switch (lifecycle.state()) {
-      case PAIRING, ADDING_BACKUP ->
-          backup.isPaired() ? backup.nextDeadline() : backup.pairingDeadline();
-      case PRIMARY -> backup.nextDeadline();
-      case HANDING_OVER -> handOverDeadline;
-      default -> Long.MAX_VALUE;
-    };
+    return Math.min(nextQuestionAt(), current.nextDeadline());
   }
 
   /** When a running guest must stop, so that the backup learns how far it may replay. */
   public long runDeadline(long now) {
     long due = nextDeadline();
-    return backup == null ? due : Math.min(due, now + backup.flushInterval());
+    return current instanceof WithBackup pair
+        ? Math.min(due, now + pair.backup.flushInterval())
+        : due;
   }
 
   @Override
   void checkInvariants() {
-    ReplicaState state = lifecycle.state();
-    Invariants.check(
-        state.isFinal() || (backup == null) == (state == UNPROTECTED),
-        "a backup in every state but one: state=%s backup=%s",
-        state,
-        backup != null);
-    Invariants.check(
-        state.isFinal() || change == null || state == PRIMARY,
-        "only a healthy pair has plans: state=%s change=%s",
-        state,
-        change);
-    if (backup != null && backup.isPaired()) {
-      backup.checkInvariants(outputs.releasedEnd(), logEnd);
+    Invariants.check(current.name == state(), "one state: %s %s", current.name, state());
+    if (current.beforeEnd() instanceof WithBackup pair && pair.backup.isPaired()) {
+      pair.backup.checkInvariants(shared.outputs().releasedEnd(), logEnd);
     }
   }
 
   /** When the log contains digests that a backup compares. */
   public DigestSchedule digests() {
-    return settings.digests();
+    return shared.settings().digests();
   }
 
   // ---- figures ---------------------------------------------------------------------------------
 
   /** What the replicas of the machine have in common; null if it takes no backup. */
   public Pairing pairing() {
-    return backup == null ? nextPairing : backup.pairing();
+    return pairing;
   }
 
   /** Whether the operator has turned protection off. */
@@ -757,12 +405,14 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
   }
 
   public int heldOutputs() {
-    return outputs.heldCount();
+    return shared.outputs().heldCount();
   }
 
   /** Why clients get no answers, in one line; null if nothing keeps them waiting. */
   public String clientsWait(long now) {
-    return lifecycle.is(PRIMARY) && outputs.heldCount() > 0 ? backup.reasonForDelay(now) : null;
+    return current instanceof Primary primary && shared.outputs().heldCount() > 0
+        ? primary.backup.reasonForDelay(now)
+        : null;
   }
 
   /**
@@ -770,13 +420,13 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
    * null if it would.
    */
   public String weakness() {
-    if (!lifecycle.is(PRIMARY)) {
+    if (!(current instanceof Primary primary)) {
       return null;
     }
-    if (!backup.obstacle().isEmpty()) {
-      return backup.obstacle();
+    if (!primary.backup.obstacle().isEmpty()) {
+      return primary.backup.obstacle();
     }
-    return arbiter.answers() ? null : "test-and-set has no majority";
+    return shared.arbiter().answers() ? null : "test-and-set has no majority";
   }
 
   public LogPosition logEnd() {
@@ -790,7 +440,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
 
   /** Packed bytes of log entries that the backup has not acknowledged. */
   public long unacknowledgedBytes() {
-    return backup == null ? 0 : backup.unacknowledgedBytes();
+    return current.beforeEnd() instanceof WithBackup pair ? pair.backup.unacknowledgedBytes() : 0;
   }
 
   /**
@@ -798,21 +448,576 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
    * unprotected machine, so that nothing waits for it.
    */
   public long backupExecuted() {
-    return backup == null || addsBackup() ? Long.MAX_VALUE : backup.executed();
+    return current.beforeEnd() instanceof WithBackup pair && !(current instanceof AddingBackup)
+        ? pair.backup.executed()
+        : Long.MAX_VALUE;
   }
 
   /** Upper bound of the backup's lag, in nanoseconds. */
   public long lagNanos(long now) {
-    return isFollowed() ? backup.lag(now) : 0;
+    return current instanceof WithBackup pair && pair.isFollowed() ? pair.backup.lag(now) : 0;
   }
 
   /** How long outputs were held lately, in nanoseconds: until their log was acknowledged. */
   public long holdNanos() {
-    return isFollowed() ? backup.acknowledgedAfter() : 0;
+    return current instanceof WithBackup pair && pair.isFollowed()
+        ? pair.backup.acknowledgedAfter()
+        : 0;
   }
 
   /** The guest's share of its CPU, above 0 and at most 1; less while the backup is behind. */
   public double cpuShare() {
-    return isFollowed() ? backup.cpuShare() : 1;
+    return current instanceof WithBackup pair && pair.isFollowed() ? pair.backup.cpuShare() : 1;
+  }
+
+  // ---- the states ------------------------------------------------------------------------------
+
+  @Override
+  Handler handler() {
+    return current;
+  }
+
+  private void enter(State next, String why) {
+    current = next;
+    shared.lifecycle().transition(next.name, why);
+  }
+
+  @Override
+  void end(ReplicaState name, String why) {
+    enter(new Ended(name, current), why);
+  }
+
+  private void continueUnprotected(String why, Pairing next) {
+    pairing = next;
+    shared.outputs().stopWaiting();
+    enter(new Unprotected(), why);
+  }
+
+  private AddingBackup greetBackup(ReplicaState name, boolean takesOver, long now) {
+    long silence = shared.patience().longestSilence(now);
+    act(new Action.Send(new Hello(pairing, silence, shared.arbiter().servers(), takesOver)));
+    return new AddingBackup(
+        name, new BackupLink(pairing, takesOver, shared.settings(), clock, shared.patience()));
+  }
+
+  /** Owns what exists only in this state, and has its part of the public methods above. */
+  private abstract static sealed class State implements Handler {
+    final ReplicaState name;
+
+    State(ReplicaState name) {
+      this.name = name;
+    }
+
+    void onTick(long now) {}
+
+    void afterRun(long now, long count, boolean running) {}
+
+    /** The machine is off, and every output has left: ends the replica if this state may. */
+    void powerOff(long now, long count) {}
+
+    boolean mayRun() {
+      return false;
+    }
+
+    boolean guestRests() {
+      return false;
+    }
+
+    long nextDeadline() {
+      return Long.MAX_VALUE;
+    }
+
+    /** This state, or the one in which the replica ended. */
+    State beforeEnd() {
+      return this;
+    }
+  }
+
+  private final class Unprotected extends State {
+    Unprotected() {
+      super(UNPROTECTED);
+    }
+
+    /** Other messages are left over from a closed channel. */
+    @Override
+    public void onMessage(Message message, long now) {
+      if (message instanceof Join join && refusalOf(join).isEmpty()) {
+        shared.arbiter().use(join.arbiter(), now);
+        enter(
+            greetBackup(ADDING_BACKUP, isNewerRelease(join), now),
+            "a new backup asks for the machine's state");
+      }
+    }
+
+    @Override
+    void powerOff(long now, long count) {
+      end(POWERED_OFF, offReason);
+    }
+
+    @Override
+    boolean mayRun() {
+      return true;
+    }
+  }
+
+  /** What the four states with a backup have in common. */
+  private abstract sealed class WithBackup extends State {
+    final BackupLink backup;
+
+    WithBackup(ReplicaState name, BackupLink backup) {
+      super(name);
+      this.backup = backup;
+    }
+
+    /** Whether the backup receives the log. */
+    boolean isFollowed() {
+      return false;
+    }
+
+    @Override
+    public void onMessage(Message message, long now) {
+      if (message instanceof Acknowledgement ack) {
+        onAcknowledgement(ack, now);
+      } else {
+        suspect("the backup sent an unexpected " + message.getClass().getSimpleName());
+      }
+    }
+
+    private void onAcknowledgement(Acknowledgement ack, long now) {
+      if (!backup.acknowledge(ack, now)) {
+        suspect(
+            String.format(
+                "the backup acknowledged %s entries of %s sent",
+                ack.receivedEnd(), backup.sentEnd()));
+        return;
+      }
+      shared.outputs().acknowledge(ack.receivedEnd());
+      release();
+    }
+
+    @Override
+    public void onHeartbeat(Heartbeat heartbeat, long now) {
+      backup.onHeartbeat(heartbeat, now);
+    }
+
+    @Override
+    public void onChannelClosed(String reason) {
+      if (!backupNeedsNothing()) {
+        suspect("logging channel closed: " + reason);
+      }
+    }
+
+    /** The machine is off, every output has left, and the backup holds the whole log. */
+    final boolean backupNeedsNothing() {
+      return offReason != null && shared.outputs().heldCount() == 0 && backup.isInStep();
+    }
+
+    /** Whether the guest may produce more log and outputs. */
+    final boolean hasRoom() {
+      return !backup.isFull() && shared.outputs().heldBytes() <= backup.maxHeldOutputBytes();
+    }
+
+    /**
+     * Sends a batch if one is due.
+     *
+     * @param wantsChange whether the pair changes once the backup is close behind
+     * @return whether it changes now; the whole log has been sent then
+     */
+    final boolean sendLog(long now, long count, boolean running, boolean wantsChange) {
+      if (running) {
+        backup.onGuestRan();
+      }
+      boolean changes = wantsChange && offReason == null && backup.isCloseBehind(now);
+      if (changes || backup.flushDue(now, count, running)) {
+        flush(now, count);
+      }
+      return changes;
+    }
+
+    final void flush(long now, long count) {
+      Batch batch = backup.takeBatch(now, count, shared.outputs().releasedEnd());
+      sentLogBytes += batch.entries().length;
+      act(new Action.Send(batch));
+    }
+
+    /**
+     * The backup has been sent the whole log. It may claim the next term at once, because this
+     * replica releases no output any more, unless it wins the next term itself.
+     */
+    final void leaveToBackup(String why, long now) {
+      act(new Action.Send(new HandOver(why)));
+      enter(new HandingOver(backup, now + HAND_OVER_TIMEOUT), why);
+    }
+
+    /** The backup could claim the next term, so this replica must win it first. */
+    final void closeAndClaim(String why) {
+      act(new Action.CloseChannel(why));
+      enter(new ClaimingToStayLive(backup, why), why);
+    }
+
+    final void closeAndPowerOff() {
+      act(new Action.CloseChannel("the machine is switched off"));
+      end(POWERED_OFF, offReason);
+    }
+  }
+
+  /**
+   * A backup receives the machine's state and cannot take over yet. The state is called {@code
+   * PAIRING} if the guest has not started.
+   */
+  private final class AddingBackup extends WithBackup {
+    /** Whether the guest stands still, so that a newer release can continue it. */
+    private boolean guestRests;
+
+    private long handOverDeadline;
+
+    AddingBackup(ReplicaState name, BackupLink backup) {
+      super(name, backup);
+    }
+
+    @Override
+    boolean isFollowed() {
+      return backup.isPaired();
+    }
+
+    @Override
+    public void onMessage(Message message, long now) {
+      if (backup.isPaired()) {
+        super.onMessage(message, now);
+      } else if (message instanceof Welcome) {
+        act(new Action.TakeSnapshot(false));
+      } else if (message instanceof Refusal refusal) {
+        suspect("the backup refused to pair: " + refusal.reason());
+      } else {
+        String found = message.getClass().getSimpleName();
+        suspect("expected Welcome or Refusal from the backup, found " + found);
+      }
+    }
+
+    @Override
+    public void suspect(String why) {
+      act(new Action.Send(new Refusal(why)));
+      act(new Action.CloseChannel(why));
+      if (name == PAIRING) {
+        end(HALTED, why); // nobody has seen this machine
+      } else {
+        shared.arbiter().useAgain(now());
+        enter(new Unprotected(), why);
+      }
+    }
+
+    @Override
+    void onTick(long now) {
+      if (backup.isPaired()) {
+        backup.onTurn(now);
+        onSuspicion(backup.suspicion(now));
+      } else if (backup.pairingTimedOut(now)) {
+        suspect(
+            "the backup has not answered for 30 s; is a backup running there, and its host alive?");
+      }
+      if (current == this) {
+        whyJoinFails(now).ifPresent(this::suspect);
+      }
+    }
+
+    private Optional<String> whyJoinFails(long now) {
+      if (backup.isFull()) {
+        return Optional.of(
+            "the new backup cannot keep up with the log; is its host or the network too slow?");
+      }
+      if (shared.arbiter().silence(now) >= JOIN_TIMEOUT) {
+        return Optional.of(shared.arbiter().describeSilence());
+      }
+      if (backup.isLate(JOIN_TIMEOUT, now) && !guestRests) {
+        return Optional.of(
+            reachesClients()
+                ? "the guest's memory changes faster than the newer release can copy it"
+                : "the newer release does not reach the clients' network");
+      }
+      if (backup.isStuck() || backup.isUselessFor(JOIN_TIMEOUT, now)) {
+        return Optional.of("the new backup could not take over: " + backup.obstacle());
+      }
+      return guestRests && now >= handOverDeadline ? Optional.of(NOT_TAKEN_OVER) : Optional.empty();
+    }
+
+    @Override
+    void afterRun(long now, long count, boolean running) {
+      if (!backup.isPaired()
+          || !sendLog(
+              now, count, running, guestRests ? completedWritesStay : mayBeginProtection())) {
+        return;
+      }
+      if (guestRests) {
+        beginProtection();
+        leaveToBackup("a newer release continues the machine", now);
+      } else if (backup.takesOver()) {
+        copyChanges(now);
+      } else {
+        beginProtection();
+        enter(new Primary(backup), "the new backup has the machine's state and log");
+      }
+    }
+
+    /** From then on each replica needs test-and-set to continue without the other. */
+    private boolean mayBeginProtection() {
+      return shared.arbiter().answers()
+          && backup.obstacle().isEmpty()
+          && (!backup.takesOver() || reachesClients());
+    }
+
+    /** Whether the machine would not lose its clients if it moved to the backup. */
+    private boolean reachesClients() {
+      return backup.networkConnected() || !networkConnected();
+    }
+
+    /**
+     * The guest has run on since its last snapshot. It rests once the next one can be the last, so
+     * that a newer release continues exactly there.
+     */
+    private void copyChanges(long now) {
+      guestRests = backup.nextMayBeLast();
+      handOverDeadline = now + HAND_OVER_TIMEOUT;
+      act(new Action.TakeSnapshot(true));
+    }
+
+    /**
+     * Makes the new backup count. Everything logged so far has been sent before {@link Begin}, and
+     * no output logged later leaves without an acknowledgement. So whenever the backup claims the
+     * next term, it can repeat all that clients have seen.
+     */
+    private void beginProtection() {
+      act(new Action.Send(new Begin(logEnd)));
+      shared.outputs().startWaiting();
+      backup.beginProtection();
+      act(new Action.ShowTerm(backup.pairing().term()));
+    }
+
+    @Override
+    void powerOff(long now, long count) {
+      if (name.isLive()) {
+        closeAndPowerOff();
+      }
+    }
+
+    @Override
+    boolean mayRun() {
+      return name.isLive() && !guestRests && !backup.restsGuest();
+    }
+
+    @Override
+    boolean guestRests() {
+      return guestRests;
+    }
+
+    @Override
+    long nextDeadline() {
+      return backup.isPaired() ? backup.nextDeadline() : backup.pairingDeadline();
+    }
+  }
+
+  private final class Primary extends WithBackup {
+    /** What shall change about this healthy pair; null if nothing. */
+    private PlannedChange change;
+
+    /** Whether the guest stands still, so that the backup can replay the rest and continue it. */
+    private boolean guestRests;
+
+    Primary(BackupLink backup) {
+      super(PRIMARY, backup);
+    }
+
+    @Override
+    boolean isFollowed() {
+      return true;
+    }
+
+    @Override
+    public void suspect(String why) {
+      decide(Optional.empty());
+      closeAndClaim(why);
+    }
+
+    @Override
+    void onTick(long now) {
+      backup.onTurn(now);
+      onSuspicion(backup.suspicion(now));
+      if (current == this) {
+        planOwnChange(now);
+        pursueChange(now);
+      }
+    }
+
+    Optional<String> plan(PlannedChange.Kind kind, String why, boolean servesNobody) {
+      if (change != null) {
+        return Optional.of("it is about to change already: " + change.why());
+      }
+      change = new PlannedChange(kind, why, servesNobody, now());
+      shared.arbiter().askAtOnce(now());
+      pursueChange(now());
+      return Optional.empty();
+    }
+
+    /** Moves the machine, or drops its backup, if the pair is healthy but serves nobody so. */
+    private void planOwnChange(long now) {
+      boolean clientsLost = backup.aloneReachesClients(networkConnected(), now);
+      diskLost = backup.aloneReachesDisk(diskReachable(), now);
+      if (change != null || offReason != null || now < nextOwnPlanAt) {
+        return;
+      }
+      if (clientsLost || diskLost) {
+        String what = clientsLost ? "the clients' network" : "the disk";
+        plan(PlannedChange.Kind.HAND_OVER, "its host has lost " + what, true);
+      } else if (backup.isStuck()) {
+        plan(PlannedChange.Kind.DROP_BACKUP, "it has replayed nothing for 10 s", false);
+      }
+    }
+
+    private void pursueChange(long now) {
+      if (change == null) {
+        return;
+      }
+      if (offReason != null) {
+        decide(Optional.of(offReason));
+        return;
+      }
+      boolean handsOver = change.kind() == PlannedChange.Kind.HAND_OVER;
+      Optional<String> obstacle =
+          change.obstacle(shared.arbiter(), backup, networkConnected(), diskReachable(), now);
+      guestRests = handsOver && obstacle.isEmpty();
+      if (obstacle.isEmpty() && !handsOver) {
+        String why = change.why();
+        decide(obstacle);
+        enter(new ClaimingToStayLive(backup, why), why);
+      } else if (change.isOverdue(now)) {
+        nextOwnPlanAt = now + REPLAN_PAUSE;
+        decide(
+            obstacle.or(
+                () ->
+                    Optional.of(
+                        completedWritesStay
+                            ? PlannedChange.describeLag(backup, now)
+                            : "the disk server does not confirm that it keeps all writes")));
+      }
+    }
+
+    /**
+     * @param obstacle why the change is given up; empty if it begins
+     */
+    private void decide(Optional<String> obstacle) {
+      guestRests = false;
+      if (change != null) {
+        protectionOff |= obstacle.isEmpty() && change.kind() == PlannedChange.Kind.UNPROTECT;
+        change = null;
+        act(new Action.ChangeDecided(obstacle));
+      }
+    }
+
+    @Override
+    void afterRun(long now, long count, boolean running) {
+      if (sendLog(now, count, running, guestRests && completedWritesStay)) {
+        String why = change.why();
+        decide(Optional.empty());
+        leaveToBackup(why, now);
+      }
+    }
+
+    @Override
+    void powerOff(long now, long count) {
+      if (backupNeedsNothing()) {
+        flush(now, count); // tells the backup that every output has left
+        decide(Optional.of(offReason));
+        closeAndPowerOff();
+      }
+    }
+
+    @Override
+    boolean mayRun() {
+      return !guestRests && !backup.restsGuest() && hasRoom();
+    }
+
+    @Override
+    boolean guestRests() {
+      return guestRests;
+    }
+
+    @Override
+    long nextDeadline() {
+      return backup.nextDeadline();
+    }
+  }
+
+  private final class HandingOver extends WithBackup {
+    private final long deadline;
+
+    HandingOver(BackupLink backup, long deadline) {
+      super(HANDING_OVER, backup);
+      this.deadline = deadline;
+    }
+
+    @Override
+    public void suspect(String why) {
+      closeAndClaim(why);
+    }
+
+    @Override
+    void onTick(long now) {
+      if (now >= deadline) {
+        suspect(NOT_TAKEN_OVER);
+      }
+    }
+
+    @Override
+    long nextDeadline() {
+      return deadline;
+    }
+  }
+
+  private final class ClaimingToStayLive extends WithBackup implements Claiming {
+    private final Claim claim;
+    private final String why;
+
+    ClaimingToStayLive(BackupLink backup, String why) {
+      super(CLAIMING_TO_STAY_LIVE, backup);
+      this.claim = backup.newClaim();
+      this.why = why;
+    }
+
+    @Override
+    public Claim claim() {
+      return claim;
+    }
+
+    @Override
+    public void onWon() {
+      act(new Action.ShowTerm(claim.term()));
+      continueUnprotected(
+          protectionOff ? why : "its backup has failed: " + why, pairing.in(claim.term()));
+      release();
+    }
+
+    @Override
+    public void onLost() {
+      end(HALTED, LOST);
+    }
+
+    @Override
+    boolean mayRun() {
+      return hasRoom();
+    }
+  }
+
+  /** Halted or powered off. The figures stay as they were. */
+  private static final class Ended extends State {
+    private final State last;
+
+    Ended(ReplicaState name, State last) {
+      super(name);
+      this.last = last;
+    }
+
+    @Override
+    State beforeEnd() {
+      return last;
+    }
   }
 }

@@ -9,25 +9,16 @@ import vmft.log.Invariants;
 import vmft.tas.TestAndSet.Verdict;
 
 /**
- * What both halves of the FT protocol have in common: the state, the claim for the term, and the
- * list of actions.
+ * What both halves of the FT protocol have in common: they pass what arrives to their present
+ * state, ask test-and-set, and collect actions.
  *
  * <p>Handlers take messages and the time as arguments and leave {@link Action actions}. Each drops
  * what is stale, changes state, and ends by checking the invariants. Times are monotonic
  * nanoseconds and never decrease from call to call.
  */
 public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProtocol {
-  final Lifecycle lifecycle;
-  final ProtocolSettings settings;
-  final Arbiter arbiter;
-  final OutputRule outputs;
-
-  /** What it has learnt about these hosts and their network. */
-  final Patience patience;
-
+  final Shared shared;
   private final List<Action> actions = new ArrayList<>();
-  private Claim claim;
-  private String claimReason;
   private boolean networkConnected;
   private boolean everConnected;
   private boolean diskReachable = true;
@@ -37,21 +28,8 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
 
   private long now = Long.MIN_VALUE;
 
-  ReplicaProtocol(Lifecycle lifecycle, ProtocolSettings settings) {
-    this.lifecycle = lifecycle;
-    this.settings = settings;
-    arbiter = new Arbiter(settings);
-    outputs = new OutputRule();
-    patience = new Patience(settings.silence());
-  }
-
-  /** The other half of the same replica. It holds the outputs that may not have left. */
-  ReplicaProtocol(ReplicaProtocol before) {
-    lifecycle = before.lifecycle;
-    settings = before.settings;
-    arbiter = before.arbiter;
-    outputs = before.outputs;
-    patience = before.patience;
+  ReplicaProtocol(Shared shared) {
+    this.shared = shared;
   }
 
   /**
@@ -61,24 +39,40 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
    */
   public final void useArbiter(String servers, long time) {
     advance(time);
-    arbiter.use(servers, time);
+    shared.arbiter().use(servers, time);
   }
 
   // ---- the half's own part ---------------------------------------------------------------------
 
-  abstract void handleMessage(Message message, long now);
+  /** What a state does with news of the other replica. It ignores what it does not handle. */
+  interface Handler {
+    default void onMessage(Message message, long now) {}
 
-  abstract void handleHeartbeat(Heartbeat heartbeat, long now);
+    default void onHeartbeat(Heartbeat heartbeat, long now) {}
 
-  abstract void handleChannelClosed(String reason);
+    default void onChannelClosed(String reason) {}
 
-  abstract void handleWon(long now);
+    /** The other replica is dead or useless. */
+    default void suspect(String why) {}
+  }
 
-  /** The other replica is dead or useless. */
-  abstract void suspect(String why);
+  /**
+   * A state that claims the next term. If the other replica is well, the channel closes only after
+   * the verdict: that one would take a closed channel for a failure, and claim the term as well.
+   */
+  interface Claiming {
+    Claim claim();
 
-  /** Why a replica that lost the next term halts; one line. */
-  abstract String reasonForLosing();
+    void onWon();
+
+    void onLost();
+  }
+
+  /** The present state. */
+  abstract Handler handler();
+
+  /** Enters a final state. */
+  abstract void end(ReplicaState name, String why);
 
   /** Checks what must hold between two calls. */
   abstract void checkInvariants();
@@ -93,9 +87,7 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
 
   public final void onMessage(Message message, long now) {
     advance(now);
-    if (!lifecycle.state().isFinal()) {
-      handleMessage(message, now);
-    }
+    handler().onMessage(message, now);
     checkInvariants();
   }
 
@@ -112,28 +104,26 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
 
   public final void onHeartbeat(Heartbeat heartbeat, long now) {
     advance(now);
-    handleHeartbeat(heartbeat, now);
+    handler().onHeartbeat(heartbeat, now);
   }
 
   public final void onChannelClosed(String reason) {
-    if (!lifecycle.state().isFinal()) {
-      handleChannelClosed(reason);
-    }
+    handler().onChannelClosed(reason);
     checkInvariants();
   }
 
   /** Test-and-set has answered an {@link Action.ClaimTerm}. */
   public final void onVerdict(Verdict verdict, long now) {
     advance(now);
-    if (lifecycle.state().isClaiming()) {
+    if (handler() instanceof Claiming claiming) {
       switch (verdict) {
         case WON -> {
-          arbiter.onWon(claim.term(), now);
-          handleWon(now);
+          shared.arbiter().onWon(claiming.claim().term(), now);
+          claiming.onWon();
           act(new Action.CloseChannel("won test-and-set")); // still open after a planned claim
         }
-        case LOST -> lifecycle.transition(ReplicaState.HALTED, reasonForLosing());
-        case UNKNOWN -> claim.onNoAnswer(now);
+        case LOST -> claiming.onLost();
+        case UNKNOWN -> claiming.claim().onNoAnswer(now);
       }
     }
     checkInvariants();
@@ -143,7 +133,7 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
   public final void onArbiter(Action.AskArbiter question, Verdict verdict, long now) {
     advance(now);
     // While this replica claims a newer term, that claim decides.
-    if (!lifecycle.state().isClaiming() && !arbiter.onAnswer(question, verdict, now)) {
+    if (!state().isClaiming() && !shared.arbiter().onAnswer(question, verdict, now)) {
       handleReplaced();
     }
     checkInvariants();
@@ -170,50 +160,35 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
   /** See {@link FailureDetector#suspicion}. */
   final void onSuspicion(Optional<String> suspicion) {
     partnerSilent = suspicion.isPresent();
-    suspicion.ifPresent(this::suspect);
-  }
-
-  /** The other replica seems dead: stop talking to it and claim the next term. */
-  final void startClaim(ReplicaState claiming, Claim newClaim, String why) {
-    act(new Action.CloseChannel(why));
-    startPlannedClaim(claiming, newClaim, why);
-  }
-
-  /**
-   * Claims the next term although the other replica is well. The channel closes only after the
-   * verdict: the other one would take a closed channel for a failure, and claim the next term as
-   * well.
-   */
-  final void startPlannedClaim(ReplicaState claiming, Claim newClaim, String why) {
-    claim = newClaim;
-    claimReason = why;
-    lifecycle.transition(claiming, why);
+    suspicion.ifPresent(handler()::suspect);
   }
 
   /** Asks test-and-set what is due: who continues, or only whether it answers. */
   final void askArbiterIfDue(long time) {
-    if (lifecycle.state().isFinal()) {
+    if (state().isFinal()) {
       return;
     }
-    if (!lifecycle.state().isClaiming()) {
-      arbiter.questionIfDue(time).ifPresent(this::act);
-    } else if (claim.takeIfDue(time)) {
-      act(new Action.ClaimTerm(claim.term(), partnerSilent));
+    if (!(handler() instanceof Claiming claiming)) {
+      shared.arbiter().questionIfDue(time).ifPresent(this::act);
+    } else if (claiming.claim().takeIfDue(time)) {
+      act(new Action.ClaimTerm(claiming.claim().term(), partnerSilent));
     }
   }
 
   /** When {@link #askArbiterIfDue} has something to do. */
   final long nextQuestionAt() {
-    if (lifecycle.state().isFinal()) {
+    if (state().isFinal()) {
       return Long.MAX_VALUE;
     }
-    return lifecycle.state().isClaiming() ? claim.nextDeadline() : arbiter.nextDeadline();
+    return handler() instanceof Claiming claiming
+        ? claiming.claim().nextDeadline()
+        : shared.arbiter().nextDeadline();
   }
 
   final void halt(String why) {
-    if (!lifecycle.state().isFinal()) {
+    if (!state().isFinal()) {
       act(new Action.CloseChannel(why));
-      lifecycle.transition(ReplicaState.HALTED, why);
+      end(ReplicaState.HALTED, why);
     }
     checkInvariants();
   }
@@ -240,15 +215,6 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
     return now;
   }
 
-  final Claim claim() {
-    return claim;
-  }
-
-  /** Why this replica claimed the next term; one line. */
-  final String claimReason() {
-    return claimReason;
-  }
-
   // ---- what leaves -----------------------------------------------------------------------------
 
   /** The actions since the last call, to be carried out in this order. */
@@ -259,11 +225,11 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
   }
 
   public final ReplicaState state() {
-    return lifecycle.state();
+    return shared.lifecycle().state();
   }
 
   /** Why the replica is in this state; one line. */
   public final String reason() {
-    return lifecycle.reason();
+    return shared.lifecycle().reason();
   }
 }

@@ -40,6 +40,7 @@ public final class FollowerReplica extends Replica {
     // make the JVM discard it.
     initialize(LiveReplica.class);
     initialize(LiveProtocol.class);
+    initialize(FollowerProtocol.class);
     initialize(Recorder.class);
   }
 
@@ -87,6 +88,7 @@ public final class FollowerReplica extends Replica {
   private static void initialize(Class<?> type) {
     try {
       MethodHandles.lookup().ensureInitialized(type);
+      var unused = type.getNestMembers(); // loads the states
     } catch (IllegalAccessException e) {
       throw new IllegalStateException(e); // they are public
     }
