@@ -12,6 +12,7 @@ import vmft.event.Event;
 import vmft.event.EventSink;
 import vmft.host.Daemon;
 import vmft.machine.Machine;
+import vmft.protocol.HaltCause;
 import vmft.protocol.ReplicaState;
 import vmft.replica.Milestone;
 import vmft.replica.ReplicaStatus;
@@ -204,23 +205,24 @@ final class ReplicaWatch implements Consumer<Milestone>, AutoCloseable {
       return reportPowerOff(machine, events);
     }
     String reason = end.reason();
-    if (reason.startsWith("diverged")) {
+    if (end.haltCause() == HaltCause.DIVERGED) {
       throw new CommandException(ExitStatus.DIVERGED, reason);
     }
     if (end.count() == 0) { // the guest starts once the replicas have paired
       throw new CommandException(ExitStatus.UNREACHABLE, reason);
     }
-    boolean lost = reason.startsWith("lost test-and-set");
-    events.note("STOPPED: " + (lost ? reasonForLosing(reason) : reason));
+    String explanation =
+        switch (end.haltCause()) {
+          case PRIMARY_STAYS_LIVE ->
+              "the primary is still running the machine, so this backup shut itself down. The"
+                  + " machine is NOT PROTECTED.";
+          case REPLACED ->
+              "the backup has taken over, so this copy shut itself down. This is expected; no data"
+                  + " is lost.";
+          default -> reason;
+        };
+    events.note("STOPPED: " + explanation);
     return ExitStatus.UNREACHABLE.code();
-  }
-
-  private static String reasonForLosing(String reason) {
-    return reason.endsWith("the primary is still live")
-        ? "the primary is still running the machine, so this backup shut itself down. The machine"
-            + " is NOT PROTECTED."
-        : "the backup has taken over, so this copy shut itself down. This is expected; no data is"
-            + " lost.";
   }
 
   /**

@@ -201,7 +201,8 @@ final class StatusCommand implements Callable<Integer> {
         switch (status.state()) {
           case PRIMARY ->
               "runs it; the backup at %s is %d ms behind"
-                  .formatted(replica.partner(), TimeUnit.NANOSECONDS.toMillis(status.lagNanos()));
+                  .formatted(
+                      replica.partner(), TimeUnit.NANOSECONDS.toMillis(status.pace().lagNanos()));
           case BACKUP -> "is the backup; the primary is at " + replica.partner();
           case UNPROTECTED, ADDING_BACKUP -> "runs it";
           case PAIRING, JOINING -> "is starting";

@@ -2,6 +2,7 @@ package vmft.event;
 
 import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
@@ -16,6 +17,8 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.util.StdConverter;
 import java.util.Optional;
 import vmft.channel.Pairing;
+import vmft.protocol.HaltCause;
+import vmft.replica.ReplicaStatus;
 import vmft.tls.MachineId;
 import vmft.tls.Term;
 
@@ -33,6 +36,7 @@ public final class Json {
           .addMixIn(MachineId.class, NameWithoutKey.class)
           .addMixIn(Pairing.class, WithoutTerm.class)
           .addMixIn(Term.class, InPairing.class)
+          .addMixIn(ReplicaStatus.class, FlatStatus.class)
           .build();
 
   private interface NameWithoutKey {
@@ -55,6 +59,13 @@ public final class Json {
     @JsonSerialize(converter = Boxed.class)
     @JsonDeserialize(converter = Unboxed.class)
     private long number;
+  }
+
+  private abstract static class FlatStatus {
+    @JsonIgnore private HaltCause haltCause;
+    @JsonUnwrapped private ReplicaStatus.Pace pace;
+    @JsonUnwrapped private ReplicaStatus.Log log;
+    @JsonUnwrapped private ReplicaStatus.Pending pending;
   }
 
   private record Generation(long number) {}

@@ -69,7 +69,7 @@ final class LivePicture {
         replica.place(),
         !live ? "backup" : first ? "live" : "lost",
         status.count(),
-        live ? status.heldOutputs() : null);
+        live ? status.pending().heldOutputs() : null);
   }
 
   /** The last message of the other replica is the best guess of when it failed. */

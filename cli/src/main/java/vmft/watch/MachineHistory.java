@@ -100,7 +100,7 @@ public final class MachineHistory {
     boolean begins =
         sampled == null
             || !sampled.isSameAs(live)
-            || sampled.status().entries() > live.status().entries();
+            || sampled.status().log().entries() > live.status().log().entries();
     if (!begins && live.atMicros() - sampled.atMicros() < SAMPLE_MICROS) {
       return;
     }
@@ -113,11 +113,11 @@ public final class MachineHistory {
           new Sample(
               live.atMicros() / 1000,
               (status.count() - sampled.status().count()) / seconds,
-              (status.entries() - sampled.status().entries()) / seconds,
+              (status.log().entries() - sampled.status().log().entries()) / seconds,
               null,
               null,
-              status.isProtected() ? status.holdNanos() / 1e3 : null,
-              status.isProtected() ? status.lagNanos() / 1e3 : null));
+              status.isProtected() ? status.pace().holdNanos() / 1e3 : null,
+              status.isProtected() ? status.pace().lagNanos() / 1e3 : null));
     }
     sampled = live;
   }

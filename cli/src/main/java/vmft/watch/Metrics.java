@@ -32,22 +32,22 @@ final class Metrics {
               "vmft_log_entries_total",
               "counter",
               "Log entries that the live replica has written.",
-              ReplicaStatus::entries),
+              status -> status.log().entries()),
           new Series(
               "vmft_log_bytes_total",
               "counter",
               "Packed bytes of log that the live replica has sent.",
-              ReplicaStatus::logBytes),
+              status -> status.log().logBytes()),
           new Series(
               "vmft_backup_lag_seconds",
               "gauge",
               "How far the backup is behind, at most.",
-              status -> status.lagNanos() / 1e9),
+              status -> status.pace().lagNanos() / 1e9),
           new Series(
               "vmft_output_hold_seconds",
               "gauge",
               "How long outputs waited lately until the backup acknowledged their log.",
-              status -> status.holdNanos() / 1e9));
+              status -> status.pace().holdNanos() / 1e9));
 
   private Metrics() {}
 

@@ -27,7 +27,19 @@ class NextStepTest {
   private static Optional<ReplicaReport> holder(ReplicaState state, boolean protectionOff) {
     ReplicaStatus status =
         new ReplicaStatus(
-            state, "", false, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, "kv", 3, protectionOff, null, null, 0);
+            state,
+            "",
+            null,
+            false,
+            0,
+            new ReplicaStatus.Pace(0, 0, 1, 0),
+            new ReplicaStatus.Log(0, 0, 0),
+            new ReplicaStatus.Pending(0, 0, 0),
+            "kv",
+            3,
+            protectionOff,
+            null,
+            null);
     return Optional.of(
         new ReplicaReport(null, 0, "kv", 1, "a:7200", null, null, false, 0, null, status));
   }

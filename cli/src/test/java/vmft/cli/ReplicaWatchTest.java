@@ -1,12 +1,15 @@
 package vmft.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static vmft.protocol.ReplicaState.HALTED;
 
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import vmft.event.Event;
+import vmft.event.Json;
 import vmft.image.BadImageException;
 import vmft.image.GuestImage;
 import vmft.inspect.Guests;
@@ -14,8 +17,10 @@ import vmft.log.LogEntry.Command;
 import vmft.log.LogEntry.Control;
 import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
+import vmft.protocol.HaltCause;
 import vmft.replica.Milestone;
 import vmft.replica.Milestone.Kind;
+import vmft.replica.ReplicaStatus;
 
 /** What users read about their machine while it runs and when it ends. */
 class ReplicaWatchTest {
@@ -91,6 +96,26 @@ class ReplicaWatchTest {
       assertThat(ReplicaWatch.reportPowerOff(machine, events::add)).isZero();
       assertThat(events).isEmpty();
     }
+  }
+
+  @Test
+  void causeOfAHaltChoosesExitCodeAndMessage() {
+    assertThatThrownBy(() -> reportHalt(HaltCause.DIVERGED))
+        .isInstanceOfSatisfying(
+            CommandException.class, e -> assertThat(e.status()).isEqualTo(ExitStatus.DIVERGED));
+    assertThat(reportHalt(HaltCause.REPLACED)).contains("the backup has taken over");
+    assertThat(reportHalt(HaltCause.PRIMARY_STAYS_LIVE)).contains("the primary is still running");
+    assertThat(reportHalt(HaltCause.FAULT)).isEqualTo("STOPPED: why");
+  }
+
+  private String reportHalt(HaltCause cause) {
+    ReplicaStatus end =
+        new ReplicaStatus(
+            HALTED, "why", cause, false, 1, null, null, null, "kv", 1, false, null, null);
+    assertThat(Json.line(end)).doesNotContain("haltCause");
+    assertThat(ReplicaWatch.reportEnd(end, null, events::add))
+        .isEqualTo(ExitStatus.UNREACHABLE.code());
+    return events.remove(0).detail();
   }
 
   private static void takeOver(ReplicaWatch watch) {

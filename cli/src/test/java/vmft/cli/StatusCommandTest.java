@@ -196,23 +196,17 @@ class StatusCommandTest {
         new ReplicaStatus(
             state,
             "the reason",
+            null,
             state == ReplicaState.PRIMARY,
             1,
-            2,
-            3,
-            1,
-            4,
-            logBytes,
-            6,
-            7,
-            8,
-            9,
+            new ReplicaStatus.Pace(2, 3, 1, 0),
+            new ReplicaStatus.Log(4, logBytes, 8),
+            new ReplicaStatus.Pending(6, 7, 9),
             machine,
             1,
             false,
             clientsWait,
-            weakness,
-            0);
+            weakness);
     return new ReplicaReport(
         obstacle,
         0,

@@ -12,29 +12,38 @@ final class EventTest {
       new ReplicaStatus(
           ReplicaState.HALTED,
           "why",
+          null,
           true,
           1,
-          2,
-          3,
-          0.5,
-          4,
-          5,
-          6,
-          7,
-          8,
-          9,
+          new ReplicaStatus.Pace(2, 3, 0.5, 10),
+          new ReplicaStatus.Log(4, 5, 8),
+          new ReplicaStatus.Pending(6, 7, 9),
           "kv-1",
           1,
           false,
           null,
-          "weak",
-          10);
+          "weak");
 
   @Test
   void survivesJson() {
     Event event = Event.status(STATUS, 10, 11);
     assertThat(Event.parse(event.toJson())).contains(event);
     assertThat(event.toJson()).contains("\"isProtected\":true").doesNotContain("\n");
+  }
+
+  @Test
+  void statusHasTheReleasedFields() throws Exception {
+    String released =
+        """
+        {"state":"HALTED","reason":"why","isProtected":true,"count":1,"lagInstructions":2,
+         "lagNanos":3,"cpuShare":0.5,"entries":4,"logBytes":5,"heldOutputs":6,
+         "unacknowledgedBytes":7,"digestsCompared":8,"diskRequests":9,"machine":"kv-1",
+         "generation":1,"protectionOff":false,"weakness":"weak","holdNanos":10}
+        """;
+    assertThat(Json.MAPPER.readTree(Json.line(STATUS))).isEqualTo(Json.MAPPER.readTree(released));
+    assertThat(Json.read(released.replace("{", "{\"ofALaterRelease\":{},"), ReplicaStatus.class))
+        .contains(STATUS);
+    assertThat(Json.read("{}", ReplicaStatus.class).orElseThrow().pace().holdNanos()).isZero();
   }
 
   @Test

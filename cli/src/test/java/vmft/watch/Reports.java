@@ -16,23 +16,17 @@ final class Reports {
         new ReplicaStatus(
             state,
             "the reason",
+            null,
             isProtected,
             1_000,
-            2,
-            3_000_000,
-            1,
-            4_000,
-            5_000,
-            6,
-            7,
-            8,
-            9,
+            new ReplicaStatus.Pace(2, 3_000_000, 1, 120_000),
+            new ReplicaStatus.Log(4_000, 5_000, 8),
+            new ReplicaStatus.Pending(6, 7, 9),
             "kv-1",
             term,
             false,
             null,
-            null,
-            120_000);
+            null);
     return new ReplicaReport(null, 0, "kv-1", 1, address, null, null, false, 0, null, status);
   }
 

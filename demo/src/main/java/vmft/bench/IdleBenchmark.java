@@ -77,8 +77,8 @@ final class IdleBenchmark {
 
   private static Section section(Event start, Event end) {
     double seconds = (end.atMicros() - start.atMicros()) / 1e6;
-    long entries = end.status().entries() - start.status().entries();
-    double entryBytes = end.status().logBytes() - start.status().logBytes();
+    long entries = end.status().log().entries() - start.status().log().entries();
+    double entryBytes = end.status().log().logBytes() - start.status().log().logBytes();
     double sent = kbit(end.channelBytesSent() - start.channelBytesSent(), seconds);
     double both = kbit(end.channelBytes() - start.channelBytes(), seconds);
     return new Section(

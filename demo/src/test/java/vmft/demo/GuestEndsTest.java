@@ -75,11 +75,11 @@ class GuestEndsTest {
       ask(console, "one", first);
       ask(console, "two", "monitor: line 2 is two");
       assertThat(pair.isProtected()).isTrue();
-      long compared = pair.backup().status().orElseThrow().digestsCompared();
+      long compared = pair.backup().status().orElseThrow().log().digestsCompared();
       ask(console, "three", "monitor: line 3 is three");
       TestCluster.await(
           "digests are compared after the reboot",
-          () -> pair.backup().status().orElseThrow().digestsCompared() > compared);
+          () -> pair.backup().status().orElseThrow().log().digestsCompared() > compared);
 
       pair.primary().kill();
       assertThat(pair.backup().await(Milestone.Kind.LIVE, TIMEOUT)).isPresent();

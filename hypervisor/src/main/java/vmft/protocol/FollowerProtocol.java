@@ -3,7 +3,6 @@ package vmft.protocol;
 import static vmft.protocol.ReplicaState.BACKUP;
 import static vmft.protocol.ReplicaState.CATCHING_UP;
 import static vmft.protocol.ReplicaState.CLAIMING_TO_TAKE_OVER;
-import static vmft.protocol.ReplicaState.HALTED;
 import static vmft.protocol.ReplicaState.JOINING;
 import static vmft.protocol.ReplicaState.PAIRING;
 import static vmft.protocol.ReplicaState.POWERED_OFF;
@@ -136,7 +135,7 @@ public final class FollowerProtocol extends ReplicaProtocol {
 
   /** The machine's state cannot be used. */
   public void onRestoreFailed(String reason) {
-    halt("cannot restore the machine's state: " + reason);
+    halt(HaltCause.FAULT, "cannot restore the machine's state: " + reason);
   }
 
   /** See {@link Hello#takesOver}. */
@@ -170,7 +169,7 @@ public final class FollowerProtocol extends ReplicaProtocol {
 
   /** Machine and log disagree: this replica must never go live. */
   public void onDivergence(String what) {
-    halt(what);
+    halt(HaltCause.DIVERGED, what);
   }
 
   // ---- what the guest does ---------------------------------------------------------------------
@@ -320,7 +319,7 @@ public final class FollowerProtocol extends ReplicaProtocol {
   }
 
   private void cannotJoin(String reason) {
-    halt("cannot join the machine: " + reason);
+    halt(HaltCause.FAULT, "cannot join the machine: " + reason);
   }
 
   /** Owns what exists only in this state, and has its part of the public methods above. */
@@ -502,7 +501,7 @@ public final class FollowerProtocol extends ReplicaProtocol {
         suspect("malformed batch: " + e.getMessage());
         return;
       } catch (DivergenceException e) {
-        halt(e.getMessage());
+        onDivergence(e.getMessage());
         return;
       }
       receivedLogBytes += batch.entries().length;
@@ -511,7 +510,9 @@ public final class FollowerProtocol extends ReplicaProtocol {
       lag.onHorizon(batch.horizon(), now);
       discardReleased(batch.releasedEnd());
       if (!hasState() && log.waitingBytes() > shared.settings().log().maxWaitingBytes()) {
-        halt("the log grew too long before the machine's state had arrived; use a faster network");
+        halt(
+            HaltCause.FAULT,
+            "the log grew too long before the machine's state had arrived; use a faster network");
       }
     }
 
@@ -637,7 +638,7 @@ public final class FollowerProtocol extends ReplicaProtocol {
     /** Before {@link Begin}, this replica must not succeed the primary. */
     @Override
     public void suspect(String why) {
-      halt("stopped before it could protect the machine: " + why);
+      halt(HaltCause.FAULT, "stopped before it could protect the machine: " + why);
     }
 
     @Override
@@ -723,7 +724,7 @@ public final class FollowerProtocol extends ReplicaProtocol {
 
     @Override
     public void onLost() {
-      end(HALTED, "lost test-and-set: the primary is still live");
+      enterHalted(HaltCause.PRIMARY_STAYS_LIVE, "lost test-and-set: the primary is still live");
     }
   }
 

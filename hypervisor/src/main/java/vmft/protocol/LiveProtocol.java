@@ -2,7 +2,6 @@ package vmft.protocol;
 
 import static vmft.protocol.ReplicaState.ADDING_BACKUP;
 import static vmft.protocol.ReplicaState.CLAIMING_TO_STAY_LIVE;
-import static vmft.protocol.ReplicaState.HALTED;
 import static vmft.protocol.ReplicaState.HANDING_OVER;
 import static vmft.protocol.ReplicaState.PAIRING;
 import static vmft.protocol.ReplicaState.POWERED_OFF;
@@ -229,7 +228,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
       current.suspect(
           "test-and-set at " + shared.arbiter().servers() + " knows another holder of the machine");
     } else {
-      halt(LOST);
+      halt(HaltCause.REPLACED, LOST);
     }
   }
 
@@ -699,7 +698,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
       act(new Action.Send(new Refusal(why)));
       act(new Action.CloseChannel(why));
       if (name == PAIRING) {
-        end(HALTED, why); // nobody has seen this machine
+        enterHalted(HaltCause.FAULT, why); // nobody has seen this machine
       } else {
         shared.arbiter().useAgain(now());
         enter(new Unprotected(), why);
@@ -997,7 +996,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
 
     @Override
     public void onLost() {
-      end(HALTED, LOST);
+      enterHalted(HaltCause.REPLACED, LOST);
     }
 
     @Override

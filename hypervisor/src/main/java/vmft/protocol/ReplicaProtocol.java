@@ -26,6 +26,7 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
   /** Whether the other replica is suspected because of silence, not of a broken connection. */
   private boolean partnerSilent;
 
+  private HaltCause haltCause;
   private long now = Long.MIN_VALUE;
 
   ReplicaProtocol(Shared shared) {
@@ -141,12 +142,12 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
 
   /** Another replica holds the term that this one had won. */
   void handleReplaced() {
-    halt("lost test-and-set: the machine runs on another replica");
+    halt(HaltCause.REPLACED, "lost test-and-set: the machine runs on another replica");
   }
 
   /** The disk server has accepted a later term, so another replica is live. */
   public final void onDiskLost(String reason) {
-    halt(reason);
+    halt(HaltCause.FAULT, reason);
   }
 
   // ---- shared steps ----------------------------------------------------------------------------
@@ -185,12 +186,18 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
         : shared.arbiter().nextDeadline();
   }
 
-  final void halt(String why) {
+  final void halt(HaltCause cause, String why) {
     if (!state().isFinal()) {
       act(new Action.CloseChannel(why));
-      end(ReplicaState.HALTED, why);
+      enterHalted(cause, why);
     }
     checkInvariants();
+  }
+
+  /** Like {@link #halt}, but leaves the channel as it is. */
+  final void enterHalted(HaltCause cause, String why) {
+    haltCause = cause;
+    end(ReplicaState.HALTED, why);
   }
 
   final void act(Action action) {
@@ -226,6 +233,11 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
 
   public final ReplicaState state() {
     return shared.lifecycle().state();
+  }
+
+  /** Null unless the replica has halted. */
+  public final HaltCause haltCause() {
+    return haltCause;
   }
 
   /** Why the replica is in this state; one line. */

@@ -283,22 +283,18 @@ public final class FollowerReplica extends Replica {
     return new ReplicaStatus(
         state(),
         reason(),
+        protocol.haltCause(),
         state() == ReplicaState.BACKUP,
         machine.count(),
-        Math.max(0, log.horizon() - machine.count()),
-        protocol.lagNanos(now),
-        1,
-        log.receivedEnd().value(),
-        protocol.receivedLogBytes(),
-        protocol.heldOutputs(),
-        0,
-        digestsCompared,
-        machine.diskRequests().size(),
+        new ReplicaStatus.Pace(
+            Math.max(0, log.horizon() - machine.count()), protocol.lagNanos(now), 1, 0),
+        new ReplicaStatus.Log(
+            log.receivedEnd().value(), protocol.receivedLogBytes(), digestsCompared),
+        new ReplicaStatus.Pending(protocol.heldOutputs(), 0, machine.diskRequests().size()),
         pairing() == null ? null : pairing().machine().name(),
         pairing() == null ? 0 : pairing().term().number(),
         false,
         null,
-        null,
-        0);
+        null);
   }
 }

@@ -605,22 +605,21 @@ public final class LiveReplica extends Replica {
     return new ReplicaStatus(
         state(),
         reason(),
+        protocol.haltCause(),
         isProtected,
         machine.count(),
-        isProtected ? machine.count() - protocol.backupExecuted() : 0,
-        protocol.lagNanos(now),
-        protocol.cpuShare(),
-        protocol.logEnd().value(),
-        protocol.sentLogBytes(),
-        protocol.heldOutputs(),
-        protocol.unacknowledgedBytes(),
-        0,
-        machine.diskRequests().size(),
+        new ReplicaStatus.Pace(
+            isProtected ? machine.count() - protocol.backupExecuted() : 0,
+            protocol.lagNanos(now),
+            protocol.cpuShare(),
+            protocol.holdNanos()),
+        new ReplicaStatus.Log(protocol.logEnd().value(), protocol.sentLogBytes(), 0),
+        new ReplicaStatus.Pending(
+            protocol.heldOutputs(), protocol.unacknowledgedBytes(), machine.diskRequests().size()),
         pairing == null ? null : pairing.machine().name(),
         pairing == null ? 0 : pairing.term().number(),
         protocol.protectionOff(),
         protocol.clientsWait(now),
-        protocol.weakness(),
-        protocol.holdNanos());
+        protocol.weakness());
   }
 }

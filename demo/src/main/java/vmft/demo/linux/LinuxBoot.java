@@ -15,7 +15,6 @@ import vmft.cluster.ConsoleSession;
 import vmft.cluster.Pair;
 import vmft.cluster.VmftProcess;
 import vmft.demo.scenario.Screen;
-import vmft.replica.ReplicaStatus;
 
 /** Finds Linux guests, and waits for them to boot. */
 public final class LinuxBoot {
@@ -98,6 +97,7 @@ public final class LinuxBoot {
   }
 
   private static long lagMillis(Pair pair) {
-    return pair.primary().status().map(ReplicaStatus::lagNanos).orElse(Long.MAX_VALUE) / 1_000_000;
+    return pair.primary().status().map(status -> status.pace().lagNanos()).orElse(Long.MAX_VALUE)
+        / 1_000_000;
   }
 }

@@ -103,9 +103,9 @@ public final class LiveView {
 
   /** How far the backup is behind, and whether the guest is slowed down for it. */
   private static String lag(ReplicaStatus status) {
-    String lag = "backup %d ms behind".formatted(status.lagNanos() / 1_000_000);
-    return status.cpuShare() < 1
-        ? lag + ", guest at %.0f %%".formatted(100 * status.cpuShare())
+    String lag = "backup %d ms behind".formatted(status.pace().lagNanos() / 1_000_000);
+    return status.pace().cpuShare() < 1
+        ? lag + ", guest at %.0f %%".formatted(100 * status.pace().cpuShare())
         : lag;
   }
 

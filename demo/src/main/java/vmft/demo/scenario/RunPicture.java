@@ -160,11 +160,11 @@ final class RunPicture {
     return new Sample(
         after.atMicros() / 1000,
         sameReplica ? (status.count() - old.count()) / seconds : null,
-        sameReplica ? (status.entries() - old.entries()) / seconds : null,
+        sameReplica ? (status.log().entries() - old.log().entries()) / seconds : null,
         null,
         (answersUntil(after.atMicros()) - answersUntil(before.atMicros())) / seconds,
-        status.isProtected() ? status.holdNanos() / 1e3 : null,
-        status.isProtected() ? status.lagNanos() / 1e3 : null);
+        status.isProtected() ? status.pace().holdNanos() / 1e3 : null,
+        status.isProtected() ? status.pace().lagNanos() / 1e3 : null);
   }
 
   private int answersUntil(long micros) {

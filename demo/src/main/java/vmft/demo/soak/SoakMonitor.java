@@ -38,8 +38,8 @@ final class SoakMonitor {
     primary = pair.primary().status().orElse(primary);
     backup = pair.backup().status().orElse(backup);
     if (primary != null) {
-      lineMaxLagNanos = Math.max(lineMaxLagNanos, primary.lagNanos());
-      maxLagNanos = Math.max(maxLagNanos, primary.lagNanos());
+      lineMaxLagNanos = Math.max(lineMaxLagNanos, primary.pace().lagNanos());
+      maxLagNanos = Math.max(maxLagNanos, primary.pace().lagNanos());
     }
     console.read(pair.console("primary"));
   }
@@ -73,12 +73,12 @@ final class SoakMonitor {
   }
 
   long logBytes() {
-    return primary == null ? 0 : primary.logBytes();
+    return primary == null ? 0 : primary.log().logBytes();
   }
 
   /** Digests that the backup compared and found equal. */
   long digests() {
-    return backup == null ? 0 : backup.digestsCompared();
+    return backup == null ? 0 : backup.log().digestsCompared();
   }
 
   double seconds() {
