@@ -21,7 +21,7 @@ import java.util.function.Consumer;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 import vmft.channel.Pairing;
-import vmft.channel.netty.Answers;
+import vmft.channel.netty.Responder;
 import vmft.cli.MachineOffer.Services;
 import vmft.control.ControlSocket;
 import vmft.control.ControlSocket.Request;
@@ -41,7 +41,7 @@ import vmft.trace.TraceException;
 /**
  * Answers {@code vmft status} and other commands about one replica, and questions of other hosts.
  */
-final class ReplicaControl implements Answers, AutoCloseable {
+final class ReplicaControl implements Responder, AutoCloseable {
   /** Longer than a change takes while test-and-set answers. */
   private static final long CHANGE_SECONDS = 10;
 

@@ -222,7 +222,7 @@ public final class Cluster implements AutoCloseable {
   }
 
   /** Attaches a terminal to a pair's console. */
-  public ConsoleSession openConsole(Pair pair) throws IOException {
+  public ConsoleProcess openConsole(Pair pair) throws IOException {
     String addresses =
         pair.consoles().stream().map(HostAndPort::toString).collect(Collectors.joining(","));
     List<String> arguments = List.of("console", addresses, "--linger", "1");
@@ -235,10 +235,10 @@ public final class Cluster implements AutoCloseable {
    *
    * @param log for its error messages
    */
-  public synchronized ConsoleSession openTerminal(List<String> command, Path log)
+  public synchronized ConsoleProcess openTerminal(List<String> command, Path log)
       throws IOException {
     requireOpen(command.get(0));
-    ConsoleSession session = new ConsoleSession(command, log);
+    ConsoleProcess session = new ConsoleProcess(command, log);
     children.push(session);
     return session;
   }

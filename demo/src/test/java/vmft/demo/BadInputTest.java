@@ -107,7 +107,8 @@ class BadInputTest {
   private void assertFails(
       int exitCode, Map<String, String> environment, List<String> arguments, String named)
       throws Exception {
-    try (Command command = Command.start(folder, environment, arguments.toArray(String[]::new))) {
+    try (UserCommand command =
+        UserCommand.start(folder, environment, arguments.toArray(String[]::new))) {
       int found = command.await();
       assertThat(command.err().lines().filter(line -> line.startsWith("vmft: ")))
           .as("%s", arguments)

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import vmft.cluster.ConsoleSession;
+import vmft.cluster.ConsoleProcess;
 import vmft.cluster.Pair;
 import vmft.cluster.VmftProcess;
 import vmft.event.Event;
@@ -66,7 +66,7 @@ class GuestEndsTest {
   @Test
   void rebootedGuestStaysProtectedAndCanFailOver() throws Exception {
     try (Pair pair = pair();
-        ConsoleSession console = open(pair)) {
+        ConsoleProcess console = open(pair)) {
       String first = "monitor: line 1 is one";
       ask(console, "one", first);
       long before = console.count();
@@ -102,28 +102,28 @@ class GuestEndsTest {
     return cluster.startPair("monitor", OPTIONS);
   }
 
-  private static ConsoleSession open(Pair pair) throws Exception {
-    ConsoleSession console = cluster.cluster().openConsole(pair);
+  private static ConsoleProcess open(Pair pair) throws Exception {
+    ConsoleProcess console = cluster.cluster().openConsole(pair);
     expect(console, 0, "monitor: up");
     return console;
   }
 
   private static void tellMonitor(Pair pair, String command) throws Exception {
-    try (ConsoleSession console = open(pair)) {
+    try (ConsoleProcess console = open(pair)) {
       console.type(command);
       pair.primary().awaitExit(TIMEOUT);
     }
   }
 
-  private static void ask(ConsoleSession console, String line, String answer) throws Exception {
+  private static void ask(ConsoleProcess console, String line, String answer) throws Exception {
     long before = console.count();
     console.type(line);
     expect(console, before, answer);
   }
 
-  private static void expect(ConsoleSession console, long from, String line)
+  private static void expect(ConsoleProcess console, long from, String line)
       throws IOException, InterruptedException {
-    Optional<ConsoleSession.Line> found = console.await(from, line::equals, TIMEOUT);
+    Optional<ConsoleProcess.Line> found = console.await(from, line::equals, TIMEOUT);
     assertThat(found).as("%s, after %s", line, console.last()).isPresent();
   }
 

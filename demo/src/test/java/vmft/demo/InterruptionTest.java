@@ -23,7 +23,7 @@ class InterruptionTest {
 
   private void assertNothingSurvives(String signal) throws Exception {
     String run = folder.resolve("run").toString();
-    try (Command demo = Command.start(folder, "demo", "--seconds", "60", "--dir", run)) {
+    try (UserCommand demo = UserCommand.start(folder, "demo", "--seconds", "60", "--dir", run)) {
       TestCluster.await("the machine is protected", () -> demo.out().contains("PROTECTED"));
       List<ProcessHandle> children = demo.handle().descendants().toList();
       assertThat(children)

@@ -86,8 +86,8 @@ class LinuxGuestTest {
   void brokenInitramfsMakesTheKernelPanicVisibly() throws Exception {
     Path broken = folder.resolve("initramfs.cpio");
     Files.write(broken, new byte[] {'0', '7', '0', '7', '0', '1', 'x', 'y'});
-    try (Command run =
-        Command.start(folder, "run", GUEST.toString(), "--initrd", broken.toString())) {
+    try (UserCommand run =
+        UserCommand.start(folder, "run", GUEST.toString(), "--initrd", broken.toString())) {
       TestCluster.await(
           "the kernel panics", () -> run.out().contains("Kernel panic - not syncing"));
       assertThat(run.handle().isAlive())
@@ -104,7 +104,7 @@ class LinuxGuestTest {
 
   /** Runs a command that must succeed; returns its output without carriage returns. */
   private String vmft(String... arguments) throws Exception {
-    try (Command command = Command.start(folder, arguments)) {
+    try (UserCommand command = UserCommand.start(folder, arguments)) {
       assertThat(command.await()).as(command.err() + command.out()).isZero();
       return command.out().replace("\r", "");
     }

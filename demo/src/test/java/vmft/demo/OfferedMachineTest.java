@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import vmft.channel.HostAndPort;
 import vmft.cli.MachineOptions;
 import vmft.cluster.Cluster;
-import vmft.cluster.ConsoleSession;
+import vmft.cluster.ConsoleProcess;
 import vmft.cluster.VmftProcess;
 
 /** New backups that know only what the live replica prints, and lack the files of its guest. */
@@ -36,14 +36,14 @@ class OfferedMachineTest {
   @Test
   void machineMovesFromHostToHostAndRebootsOnEach() throws Exception {
     try (TestCluster services = new TestCluster(folder);
-        Command first = start(0, runCommand(services))) {
+        UserCommand first = start(0, runCommand(services))) {
       List<String> join = awaitAdvice(first);
       for (String file : FILES) { // the live replica has them open
         Files.delete(folder.resolve(file));
       }
       join.set(join.indexOf("--tas") + 1, services.cluster().arbiterGroup());
-      try (Command second = start(1, join);
-          ConsoleSession console = console(services)) {
+      try (UserCommand second = start(1, join);
+          ConsoleProcess console = console(services)) {
         awaitProtection(second);
         ask(console, "one", "monitor: line 1 is one");
         first.signal("KILL");
@@ -51,7 +51,7 @@ class OfferedMachineTest {
         assertThat(joinAgain).hasSize(3); // backup --join HOST:PORT
         ask(console, "two", "monitor: line 2 is two");
         ask(console, "reboot", "monitor: up");
-        try (Command third = start(2, joinAgain)) {
+        try (UserCommand third = start(2, joinAgain)) {
           awaitProtection(third);
           second.signal("KILL");
           awaitAdvice(third);
@@ -81,28 +81,28 @@ class OfferedMachineTest {
   }
 
   /** Each replica has a cache of its own, as on a host of its own. */
-  private Command start(int replica, List<String> command) throws IOException {
+  private UserCommand start(int replica, List<String> command) throws IOException {
     List<String> arguments = new ArrayList<>(command);
     arguments.addAll(List.of("--console-listen", consoles.get(replica).toString()));
-    return Command.start(
+    return UserCommand.start(
         folder,
         Map.of("XDG_CACHE_HOME", folder.resolve("host-" + replica).toString()),
         arguments.toArray(String[]::new));
   }
 
   /** Waits until a replica says how to protect its machine, and returns that command. */
-  private static List<String> awaitAdvice(Command live) throws InterruptedException {
+  private static List<String> awaitAdvice(UserCommand live) throws InterruptedException {
     awaitLine(live, ADVICE);
     Matcher advice = ADVICE.matcher(live.err());
     assertThat(advice.find()).isTrue();
     return new ArrayList<>(List.of(advice.group(1).split(" ")));
   }
 
-  private static void awaitProtection(Command backup) throws InterruptedException {
+  private static void awaitProtection(UserCommand backup) throws InterruptedException {
     awaitLine(backup, PROTECTED);
   }
 
-  private static void awaitLine(Command replica, Pattern wanted) throws InterruptedException {
+  private static void awaitLine(UserCommand replica, Pattern wanted) throws InterruptedException {
     long deadline = System.nanoTime() + TIMEOUT.toNanos();
     while (!wanted.matcher(replica.err()).find()) {
       assertThat(System.nanoTime()).as("%s, after %s", wanted, replica.err()).isLessThan(deadline);
@@ -110,7 +110,7 @@ class OfferedMachineTest {
     }
   }
 
-  private ConsoleSession console(TestCluster services) throws IOException {
+  private ConsoleProcess console(TestCluster services) throws IOException {
     String addresses = String.join(",", consoles.stream().map(HostAndPort::toString).toList());
     List<String> arguments = List.of("console", addresses, "--linger", "1");
     return services
@@ -118,7 +118,7 @@ class OfferedMachineTest {
         .openTerminal(VmftProcess.commandLine(List.of(), arguments), folder.resolve("console.log"));
   }
 
-  private static void ask(ConsoleSession console, String line, String answer)
+  private static void ask(ConsoleProcess console, String line, String answer)
       throws IOException, InterruptedException {
     long before = console.count();
     console.type(line);

@@ -27,9 +27,10 @@ class ProtectTest {
   void protectionReturnsAfterEachFailure() throws Exception {
     String run = folder.resolve("run").toString();
     Map<String, String> withoutList = Map.of("VMFT_CERTS", folder.resolve("none").toString());
-    try (Command protect = Command.start(folder, "protect", "kv", "--memory", "64M", "--dir", run);
-        Command host =
-            Command.start(folder, withoutList, "host", "--http", "0", "--on-event", ALARM);
+    try (UserCommand protect =
+            UserCommand.start(folder, "protect", "kv", "--memory", "64M", "--dir", run);
+        UserCommand host =
+            UserCommand.start(folder, withoutList, "host", "--http", "0", "--on-event", ALARM);
         WatchedPage page = WatchedPage.open(() -> PAGE.matcher(host.err()))) {
       TestCluster.await("the guest runs", () -> protect.out().contains("ready"));
       TestCluster.await("it is protected", () -> livePids(protect).size() == 1);
@@ -74,7 +75,7 @@ class ProtectTest {
   }
 
   /** The process that runs the machine, each time that it became protected. */
-  private static List<Long> livePids(Command protect) {
+  private static List<Long> livePids(UserCommand protect) {
     return PROTECTED
         .matcher(protect.err())
         .results()

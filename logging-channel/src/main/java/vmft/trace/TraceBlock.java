@@ -43,19 +43,20 @@ public record TraceBlock(
   /**
    * @param packed the entries, packed by {@link vmft.log.EntryEncoder}
    */
-  Section toSection(byte[] packed) {
+  TraceSection toSection(byte[] packed) {
     byte[] compressed = Zstd.compress(packed);
     ByteBuffer body = ByteBuffer.allocate(BODY_HEADER_BYTES + compressed.length);
     putFields(body);
-    return new Section(Section.Kind.BLOCK, body.putInt(packed.length).put(compressed).flip());
+    return new TraceSection(
+        TraceSection.Kind.BLOCK, body.putInt(packed.length).put(compressed).flip());
   }
 
-  static TraceBlock fromSection(Section section, long offset) throws MalformedDataException {
+  static TraceBlock fromSection(TraceSection section, long offset) throws MalformedDataException {
     return getFields(section.body().duplicate(), offset);
   }
 
   /** Unpacks the entries of this block's section. */
-  List<LogEntry> entries(Section section) throws MalformedDataException {
+  List<LogEntry> entries(TraceSection section) throws MalformedDataException {
     ByteBuffer body = section.body().duplicate();
     if (!getFields(body, offset).equals(this)) {
       throw new MalformedDataException("block differs from its description in the index");

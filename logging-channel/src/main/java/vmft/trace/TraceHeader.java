@@ -56,7 +56,7 @@ public record TraceHeader(
     }
   }
 
-  Section toSection() {
+  TraceSection toSection() {
     byte[] body =
         TraceProto.TraceHeader.newBuilder()
             .setVmftVersion(vmftVersion)
@@ -66,10 +66,10 @@ public record TraceHeader(
             .setKernelHint(kernelHint)
             .build()
             .toByteArray();
-    return new Section(Section.Kind.HEADER, ByteBuffer.wrap(body));
+    return new TraceSection(TraceSection.Kind.HEADER, ByteBuffer.wrap(body));
   }
 
-  static TraceHeader fromSection(Section section) throws MalformedDataException {
+  static TraceHeader fromSection(TraceSection section) throws MalformedDataException {
     TraceProto.TraceHeader header;
     try {
       header = TraceProto.TraceHeader.parseFrom(section.body().duplicate());

@@ -36,7 +36,7 @@ public final class TraceReader implements AutoCloseable {
     this.file = file;
     this.fileSize = file.size();
     TraceHeader.checkPreamble(read(0, (int) Math.min(fileSize, TraceHeader.PREAMBLE_BYTES)));
-    Section section = readSection(TraceHeader.PREAMBLE_BYTES, Section.Kind.HEADER);
+    TraceSection section = readSection(TraceHeader.PREAMBLE_BYTES, TraceSection.Kind.HEADER);
     this.header = TraceHeader.fromSection(section);
     this.ending =
         readIndex()
@@ -77,9 +77,9 @@ public final class TraceReader implements AutoCloseable {
   /** Finds the blocks through the index; false if the file has no valid one. */
   private boolean readIndex() throws IOException {
     try {
-      long footerOffset = fileSize - Section.HEADER_BYTES - Long.BYTES;
-      long indexOffset = readSection(footerOffset, Section.Kind.FOOTER).body().getLong();
-      ByteBuffer index = readSection(indexOffset, Section.Kind.INDEX).body();
+      long footerOffset = fileSize - TraceSection.HEADER_BYTES - Long.BYTES;
+      long indexOffset = readSection(footerOffset, TraceSection.Kind.FOOTER).body().getLong();
+      ByteBuffer index = readSection(indexOffset, TraceSection.Kind.INDEX).body();
       while (index.hasRemaining()) {
         blocks.add(TraceBlock.getFrom(index));
       }
@@ -95,8 +95,8 @@ public final class TraceReader implements AutoCloseable {
     long offset = firstBlock;
     try {
       LogPosition next = LogPosition.START;
-      Section section = readSection(offset);
-      while (section.kind() == Section.Kind.BLOCK) {
+      TraceSection section = readSection(offset);
+      while (section.kind() == TraceSection.Kind.BLOCK) {
         TraceBlock block = TraceBlock.fromSection(section, offset);
         if (!block.first().equals(next)) {
           throw new MalformedDataException(
@@ -107,8 +107,8 @@ public final class TraceReader implements AutoCloseable {
         offset += section.sizeInFile();
         section = readSection(offset);
       }
-      offset += readSection(offset, Section.Kind.INDEX).sizeInFile();
-      offset += readSection(offset, Section.Kind.FOOTER).sizeInFile();
+      offset += readSection(offset, TraceSection.Kind.INDEX).sizeInFile();
+      offset += readSection(offset, TraceSection.Kind.FOOTER).sizeInFile();
       throw new MalformedDataException("expected the end of the file, found more");
     } catch (EOFException e) {
       return new TraceEnding(Kind.UNFINISHED, offset, e.getMessage());
@@ -138,7 +138,7 @@ public final class TraceReader implements AutoCloseable {
   /** Reads the entries of one block. */
   public List<LogEntry> entries(TraceBlock block) throws IOException {
     try {
-      return block.entries(readSection(block.offset(), Section.Kind.BLOCK));
+      return block.entries(readSection(block.offset(), TraceSection.Kind.BLOCK));
     } catch (EOFException | MalformedDataException e) {
       throw damaged(new TraceEnding(Kind.DAMAGED, block.offset(), e.getMessage()));
     }
@@ -183,9 +183,9 @@ public final class TraceReader implements AutoCloseable {
     file.close();
   }
 
-  private Section readSection(long offset, Section.Kind kind)
+  private TraceSection readSection(long offset, TraceSection.Kind kind)
       throws IOException, MalformedDataException {
-    Section section = readSection(offset);
+    TraceSection section = readSection(offset);
     if (section.kind() != kind) {
       throw new MalformedDataException("expected the " + kind + ", found the " + section.kind());
     }
@@ -195,9 +195,9 @@ public final class TraceReader implements AutoCloseable {
   /**
    * @throws EOFException if the file ends before the section does
    */
-  private Section readSection(long offset) throws IOException, MalformedDataException {
-    ByteBuffer start = read(offset, Section.HEADER_BYTES);
-    Section.Kind kind = Section.Kind.ofCode(start.get());
+  private TraceSection readSection(long offset) throws IOException, MalformedDataException {
+    ByteBuffer start = read(offset, TraceSection.HEADER_BYTES);
+    TraceSection.Kind kind = TraceSection.Kind.ofCode(start.get());
     if (kind == null) {
       throw new MalformedDataException("expected a section, found something else");
     }
@@ -208,7 +208,7 @@ public final class TraceReader implements AutoCloseable {
               "expected a %s of at most %d bytes, found %s",
               kind, kind.maxBodyBytes, Integer.toUnsignedString(length)));
     }
-    Section section = new Section(kind, read(offset + Section.HEADER_BYTES, length));
+    TraceSection section = new TraceSection(kind, read(offset + TraceSection.HEADER_BYTES, length));
     int checksum = start.getInt();
     if (section.checksum() != checksum) {
       throw new MalformedDataException(

@@ -216,9 +216,9 @@ public final class TraceWriter implements AutoCloseable {
     ByteBuffer blocks =
         ByteBuffer.allocate(Math.multiplyExact(index.size(), TraceBlock.INDEX_ENTRY_BYTES));
     index.forEach(block -> block.putTo(blocks));
-    write(new Section(Section.Kind.INDEX, blocks.flip()).encode());
+    write(new TraceSection(TraceSection.Kind.INDEX, blocks.flip()).encode());
     ByteBuffer footer = ByteBuffer.allocate(Long.BYTES).putLong(indexOffset).flip();
-    write(new Section(Section.Kind.FOOTER, footer).encode());
+    write(new TraceSection(TraceSection.Kind.FOOTER, footer).encode());
   }
 
   private void write(ByteBuffer bytes) throws IOException {

@@ -23,7 +23,7 @@ import vmft.testing.HostileInput;
 class TraceDamageTest {
   private static final int BLOCKS = 3;
   private static final int ENTRIES_PER_BLOCK = 10;
-  private static final int FOOTER_BYTES = Section.HEADER_BYTES + Long.BYTES;
+  private static final int FOOTER_BYTES = TraceSection.HEADER_BYTES + Long.BYTES;
 
   @TempDir private Path folder;
   private Path file;
@@ -149,13 +149,14 @@ class TraceDamageTest {
   private static byte[] withValidChecksums(byte[] bytes) {
     ByteBuffer file = ByteBuffer.wrap(bytes);
     int at = TraceHeader.PREAMBLE_BYTES;
-    while (at + Section.HEADER_BYTES <= bytes.length) {
-      Section.Kind kind = Section.Kind.ofCode(file.get(at));
+    while (at + TraceSection.HEADER_BYTES <= bytes.length) {
+      TraceSection.Kind kind = TraceSection.Kind.ofCode(file.get(at));
       int length = file.getInt(at + 1);
-      if (kind == null || length < 0 || length > bytes.length - at - Section.HEADER_BYTES) {
+      if (kind == null || length < 0 || length > bytes.length - at - TraceSection.HEADER_BYTES) {
         break;
       }
-      Section section = new Section(kind, file.slice(at + Section.HEADER_BYTES, length));
+      TraceSection section =
+          new TraceSection(kind, file.slice(at + TraceSection.HEADER_BYTES, length));
       file.putInt(at + 1 + Integer.BYTES, section.checksum());
       at += section.sizeInFile();
     }
@@ -190,6 +191,6 @@ class TraceDamageTest {
   }
 
   private static long indexBytes() {
-    return Section.HEADER_BYTES + (long) BLOCKS * TraceBlock.INDEX_ENTRY_BYTES;
+    return TraceSection.HEADER_BYTES + (long) BLOCKS * TraceBlock.INDEX_ENTRY_BYTES;
   }
 }

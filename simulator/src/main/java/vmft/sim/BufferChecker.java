@@ -33,9 +33,9 @@ final class BufferChecker {
   /** The replica that sends the log; null between a takeover and the next snapshot. */
   private Role sender = Role.PRIMARY;
 
-  private final World world;
+  private final SimWorld world;
 
-  BufferChecker(World world) {
+  BufferChecker(SimWorld world) {
     this.world = world;
     this.settings = world.settings;
   }

@@ -72,7 +72,7 @@ class Checkers {
   /** Whether the live replica leaves the machine to its backup; its guest then stands still. */
   private boolean handedOver;
 
-  Checkers(World world) {
+  Checkers(SimWorld world) {
     log = world.log;
     outputs = new OutputChecker(log);
     buffers = new BufferChecker(world);

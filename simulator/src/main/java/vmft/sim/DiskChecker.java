@@ -24,7 +24,7 @@ final class DiskChecker {
   private record Snapshot(
       long request, boolean ok, int dataHash, List<Optional<BlockContent>> blocks) {}
 
-  private final World world;
+  private final SimWorld world;
   private final Map<Role, SimStorage> storage = new EnumMap<>(Role.class);
   private final Map<Role, DiskModel> models = new EnumMap<>(Role.class);
 
@@ -46,7 +46,7 @@ final class DiskChecker {
   /** Whether a power failure has coincided with a takeover; see {@link #takenOver}. */
   private boolean doubleFault;
 
-  DiskChecker(World world) {
+  DiskChecker(SimWorld world) {
     this.world = world;
     WriteChecker first = new WriteChecker(world, !separate());
     writes.put(Role.PRIMARY, first);

@@ -54,7 +54,7 @@ final class Faults {
 
   private record Injection(long at, String name, Runnable begin, long until, Runnable end) {}
 
-  private final World world;
+  private final SimWorld world;
 
   /** Faults of the same kind may overlap, so they are counted. */
   private final Map<Fault, Integer> active = new EnumMap<>(Fault.class);
@@ -65,7 +65,7 @@ final class Faults {
   private boolean lasting;
   private SimRandom random;
 
-  Faults(World world) {
+  Faults(SimWorld world) {
     this.world = world;
   }
 

@@ -17,13 +17,13 @@ import vmft.replica.Input;
 final class Network {
   private static final int FIRST_CLIENT_PORT = Role.values().length;
 
-  private final World world;
+  private final SimWorld world;
   private final SimRandom datagrams;
   private final SimRandom random;
   private final SwitchCore core = new SwitchCore();
   private final Map<Role, Stream> fromHosts = new EnumMap<>(Role.class);
 
-  Network(World world, SimRandom datagrams, SimRandom random) {
+  Network(SimWorld world, SimRandom datagrams, SimRandom random) {
     this.world = world;
     this.datagrams = datagrams;
     this.random = random;

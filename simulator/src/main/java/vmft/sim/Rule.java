@@ -8,46 +8,46 @@ import java.util.stream.Stream;
 /** A rule of the protocol that {@link Story} can switch off, named after the paper's words. */
 public enum Rule {
   OUTPUT_RULE(
-      Workload.COUNTER,
+      StoryWorkload.COUNTER,
       "the primary answers before the backup has the log",
       BrokenRules::outputsIgnoreAcknowledgements),
   TEST_AND_SET(
-      Workload.COUNTER,
+      StoryWorkload.COUNTER,
       "a replica that loses its partner goes live at once",
       BrokenRules::goesLiveWithoutTestAndSet),
   REPLAY_BEFORE_LIVE(
-      Workload.COUNTER,
+      StoryWorkload.COUNTER,
       "the backup goes live before it has replayed the whole log",
       BrokenRules::goesLiveBeforeReplayEnds),
   DISCARD_DUPLICATES(
-      Workload.COUNTER,
+      StoryWorkload.COUNTER,
       "a client takes a repeated answer for a new one",
       BrokenRules::clientsTakeRepeats),
   DETERMINISTIC_REPLAY(
-      Workload.RANDOM_NUMBER,
+      StoryWorkload.RANDOM_NUMBER,
       "the backup's guest draws random numbers of its own",
       BrokenRules::backupDrawsOwnNumbers),
   BOUNCE_BUFFER(
-      Workload.INSTRUCTION_COUNT,
+      StoryWorkload.INSTRUCTION_COUNT,
       "data gets into memory while the guest runs",
       BrokenRules::backupCopiesPacketsLate),
   REISSUE_PENDING_IOS(
-      Workload.FILE,
+      StoryWorkload.FILE,
       "the backup assumes that pending disk writes are done",
       BrokenRules::diskRequestsAreNotReissued);
 
-  private final Workload workload;
+  private final StoryWorkload workload;
   private final String broken;
   private final Supplier<PlantedBug> bug;
 
-  Rule(Workload workload, String broken, Supplier<PlantedBug> bug) {
+  Rule(StoryWorkload workload, String broken, Supplier<PlantedBug> bug) {
     this.workload = workload;
     this.broken = broken;
     this.bug = bug;
   }
 
   /** What clients do to notice that the rule is broken. */
-  Workload workload() {
+  StoryWorkload workload() {
     return workload;
   }
 

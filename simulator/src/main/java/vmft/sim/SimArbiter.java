@@ -29,7 +29,7 @@ final class SimArbiter {
 
   private record Won(Term term, SimHost host) {}
 
-  private final World world;
+  private final SimWorld world;
   private final SimRandom random;
 
   /** The newest term of the machine, by group. */
@@ -41,7 +41,7 @@ final class SimArbiter {
   /** Whom each host has asked last. */
   private final Map<SimHost, String> asked = new HashMap<>();
 
-  SimArbiter(World world, SimRandom random) {
+  SimArbiter(SimWorld world, SimRandom random) {
     this.world = world;
     this.random = random;
   }

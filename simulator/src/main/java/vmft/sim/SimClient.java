@@ -108,7 +108,7 @@ final class SimClient {
         .map(packet -> ByteBuffer.wrap(packet.payload()));
   }
 
-  private final World world;
+  private final SimWorld world;
   private final int number;
   private final SimRandom random;
   private int requestsLeft;
@@ -118,7 +118,7 @@ final class SimClient {
   private long invokedAt;
   private int retries;
 
-  SimClient(World world, int number, SimRandom random) {
+  SimClient(SimWorld world, int number, SimRandom random) {
     this.world = world;
     this.number = number;
     this.random = random;

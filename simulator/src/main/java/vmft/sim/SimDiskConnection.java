@@ -34,7 +34,7 @@ final class SimDiskConnection {
   /** Whether another holder has opened the disk. */
   boolean shutOut;
 
-  private final World world;
+  private final SimWorld world;
   private final SimRandom random;
   private final SimHost host;
   private final Stream toServer;

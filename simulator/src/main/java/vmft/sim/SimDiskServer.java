@@ -50,7 +50,7 @@ final class SimDiskServer {
     }
   }
 
-  private final World world;
+  private final SimWorld world;
   private final SimRandom random;
   private final SimRandom ofConnections;
   private final SimRandom ofRequests;
@@ -84,7 +84,7 @@ final class SimDiskServer {
   /** Whether the owner has flushed since the last start, after repeating what had been lost. */
   private boolean flushed;
 
-  SimDiskServer(World world, SimRandom random) {
+  SimDiskServer(SimWorld world, SimRandom random) {
     this.world = world;
     this.random = random;
     ofConnections = random.fork();

@@ -34,7 +34,7 @@ final class SimHost {
   }
 
   final Role role;
-  final World world;
+  final SimWorld world;
   private final EventQueue time;
   private final SimRandom random;
 
@@ -70,7 +70,7 @@ final class SimHost {
   private int slowness = 1;
   private long nanosPerInstruction = NANOS_PER_INSTRUCTION;
 
-  SimHost(World world, Role role, SimRandom random) {
+  SimHost(SimWorld world, Role role, SimRandom random) {
     this.world = world;
     this.role = role;
     this.time = world.time;

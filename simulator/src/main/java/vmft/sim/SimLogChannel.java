@@ -22,12 +22,12 @@ final class SimLogChannel {
 
   private static final int MESSAGE_OVERHEAD = 32;
 
-  private final World world;
+  private final SimWorld world;
   private final SimRandom random;
   private final Map<Role, Direction> towards = new EnumMap<>(Role.class);
   private boolean broken;
 
-  SimLogChannel(World world, SimRandom worldRandom) {
+  SimLogChannel(SimWorld world, SimRandom worldRandom) {
     this.world = world;
     random = worldRandom.fork();
     boolean encoded = worldRandom.chance(10);

@@ -18,7 +18,7 @@ import vmft.tls.Term;
 class SimPorts implements ReplicaPorts {
   private final SimHost host;
   private final Role role;
-  private final World world;
+  private final SimWorld world;
   private final SimRandom random;
 
   /** Asked last; claims go there, too. */

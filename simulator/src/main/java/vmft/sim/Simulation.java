@@ -30,7 +30,7 @@ public final class Simulation {
   private static final long MAX_STEPS = 3_000_000;
 
   private final long seed;
-  private final World world;
+  private final SimWorld world;
   private final SimRandom random;
   private long steps;
 
@@ -38,7 +38,7 @@ public final class Simulation {
     this.seed = seed;
     random = new SimRandom(SimRandom.mix(seed));
     SimRandom replacements = new SimRandom(SimRandom.mix(~seed));
-    world = new World(random.fork(), replacements, listener, bug);
+    world = new SimWorld(random.fork(), replacements, listener, bug);
     world.faults.draw(random.fork());
   }
 

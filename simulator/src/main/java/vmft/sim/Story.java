@@ -61,9 +61,9 @@ public record Story(Rule without, List<String> lines, String truth) {
     private static final long TIMEOUT = 5 * SECOND;
 
     private final Rule rule;
-    private final Workload workload;
+    private final StoryWorkload workload;
     private final SimRandom random;
-    private final World world;
+    private final SimWorld world;
     private final List<String> lines = new ArrayList<>();
 
     private Runnable onOutput = () -> {};
@@ -75,7 +75,7 @@ public record Story(Rule without, List<String> lines, String truth) {
       this.rule = rule;
       random = new SimRandom(SimRandom.mix(seed));
       workload = rule.workload();
-      world = new World(random.fork(), bug, new World.Quiet(workload, Narrator::new));
+      world = new SimWorld(random.fork(), bug, new SimWorld.Quiet(workload, Narrator::new));
     }
 
     /** Ends with the first lie; returns empty if there is none. */
@@ -176,7 +176,7 @@ public record Story(Rule without, List<String> lines, String truth) {
 
     /** Only clients judge, so nothing is checked. */
     private final class Narrator extends Checkers {
-      Narrator(World world) {
+      Narrator(SimWorld world) {
         super(world);
       }
 

@@ -22,7 +22,7 @@ final class WriteChecker {
   /** Position of writes that did not have to wait for the present backup. */
   private static final int FREE = -1;
 
-  private final World world;
+  private final SimWorld world;
   private final boolean shared;
   private SimDiskConnection newest;
 
@@ -44,7 +44,7 @@ final class WriteChecker {
 
   private final Map<Role, Long> lastReleased = new EnumMap<>(Role.class);
 
-  WriteChecker(World world, boolean shared) {
+  WriteChecker(SimWorld world, boolean shared) {
     this.world = world;
     this.shared = shared;
   }

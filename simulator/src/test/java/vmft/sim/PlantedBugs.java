@@ -214,7 +214,7 @@ final class PlantedBugs {
 
       @Override
       public SimPorts ports(SimHost host, SimRandom random) {
-        World world = host.world;
+        SimWorld world = host.world;
         boolean losesPower =
             world.hasDisk()
                 && world.diskUse() == Use.SHARED
@@ -262,7 +262,7 @@ final class PlantedBugs {
   /** The backup reads the shared disk while it replays, instead of taking the data from the log. */
   static PlantedBug backupReadsDiskDuringReplay() {
     return new PlantedBug() {
-      private World world;
+      private SimWorld world;
 
       @Override
       public SimPorts ports(SimHost host, SimRandom random) {

@@ -17,12 +17,12 @@ import vmft.cluster.Relay;
 import vmft.cluster.VmftProcess;
 import vmft.demo.scenario.AnswerTimes;
 import vmft.demo.scenario.Fault;
+import vmft.demo.scenario.FaultTimeline;
 import vmft.demo.scenario.Incident;
 import vmft.demo.scenario.LiveView;
 import vmft.demo.scenario.Proof;
 import vmft.demo.scenario.Scenario;
 import vmft.demo.scenario.Screen;
-import vmft.demo.scenario.Timeline;
 import vmft.demo.scenario.Workload;
 import vmft.event.Event;
 import vmft.nbd.server.ServerEvent.Kind;
@@ -219,7 +219,7 @@ final class DiskFailover implements Workload {
   }
 
   @Override
-  public void addSteps(Timeline timeline) {
+  public void addSteps(FaultTimeline timeline) {
     diskEvents().stream()
         .filter(event -> DISK_STEPS.containsKey(event.name()))
         .forEach(event -> timeline.add(event.atMicros(), "disk", DISK_STEPS.get(event.name())));

@@ -14,7 +14,7 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.regex.Pattern;
 import vmft.cluster.Cluster;
 import vmft.cluster.ClusterException;
-import vmft.cluster.ConsoleSession;
+import vmft.cluster.ConsoleProcess;
 import vmft.demo.scenario.AnswerTimes;
 import vmft.demo.scenario.ClientThreads;
 import vmft.demo.scenario.Incident;
@@ -52,11 +52,11 @@ final class CompilerWorkload implements Workload {
 
   /** A shell that stays open, and what became of its commands. */
   private static final class Shell {
-    final ConsoleSession session;
+    final ConsoleProcess session;
     int answers;
     volatile String failure = "";
 
-    Shell(ConsoleSession session) {
+    Shell(ConsoleProcess session) {
       this.session = session;
     }
 

@@ -9,7 +9,7 @@ import java.util.Locale;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
-import vmft.cluster.ConsoleSession;
+import vmft.cluster.ConsoleProcess;
 import vmft.demo.linux.LinuxProof.ClockSample;
 import vmft.demo.scenario.AnswerTimes;
 import vmft.demo.scenario.ClientThreads;
@@ -55,7 +55,7 @@ final class CounterWorkload implements Workload {
   CounterWorkload(
       LinuxServer server,
       InetSocketAddress address,
-      ConsoleSession console,
+      ConsoleProcess console,
       Path captures,
       long seed)
       throws IOException, InterruptedException {

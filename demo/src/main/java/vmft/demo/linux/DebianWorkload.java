@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.regex.Pattern;
-import vmft.cluster.ConsoleSession;
+import vmft.cluster.ConsoleProcess;
 import vmft.demo.scenario.AnswerTimes;
 import vmft.demo.scenario.ClientThreads;
 import vmft.demo.scenario.Incident;
@@ -35,7 +35,7 @@ final class DebianWorkload implements Workload {
       "su postgres -c '/usr/lib/postgresql/*/bin/pg_amcheck --all --install-missing"
           + " --heapallindexed'; echo amcheck=$?";
 
-  private final ConsoleSession terminal;
+  private final ConsoleProcess terminal;
   private final Ext4Image disk;
   private final ShellProbe shell;
   private final ClientThreads threads = new ClientThreads();
@@ -66,7 +66,7 @@ final class DebianWorkload implements Workload {
    * @param terminal an ssh session with a shell
    * @param disk of the guest
    */
-  DebianWorkload(DemoDebianCommand.Ports ports, ConsoleSession terminal, Ext4Image disk, long seed)
+  DebianWorkload(DemoDebianCommand.Ports ports, ConsoleProcess terminal, Ext4Image disk, long seed)
       throws IOException, InterruptedException {
     this.terminal = terminal;
     this.disk = disk;

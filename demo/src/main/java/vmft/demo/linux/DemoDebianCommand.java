@@ -6,7 +6,7 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import vmft.channel.HostAndPort;
 import vmft.cluster.Cluster;
-import vmft.cluster.ConsoleSession;
+import vmft.cluster.ConsoleProcess;
 import vmft.cluster.DiskServer;
 import vmft.cluster.Pair;
 import vmft.demo.scenario.RepeatableDemo;
@@ -76,11 +76,11 @@ public final class DemoDebianCommand extends RepeatableDemo {
       DiskServer disk = cluster.startDiskServer("disk", image.file());
       disk.awaitReady();
       try (Pair pair = startPair(cluster, pairSettings(disk), screen);
-          ConsoleSession console = cluster.openConsole(pair)) {
+          ConsoleProcess console = cluster.openConsole(pair)) {
         screen.line("  primary and backup are in step; Debian boots on both");
         LinuxBoot.await(LOGIN, console, pair, screen);
         DebianWorkload.awaitServers(ports);
-        try (ConsoleSession terminal =
+        try (ConsoleProcess terminal =
                 cluster.openTerminal(
                     SshAccess.command(folder, ports.ssh()), folder.resolve("ssh.log"));
             DebianWorkload workload = new DebianWorkload(ports, terminal, image, seed)) {

@@ -10,7 +10,7 @@ import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
 import vmft.cli.CommandException;
 import vmft.cluster.Cluster;
-import vmft.cluster.ConsoleSession;
+import vmft.cluster.ConsoleProcess;
 import vmft.cluster.Pair;
 import vmft.demo.scenario.Demo;
 import vmft.demo.scenario.Fault;
@@ -71,7 +71,7 @@ public final class DemoLinuxCommand extends Demo {
       HostAndPort published = cluster.publish(server.port);
       cluster.startServices(true);
       try (Pair pair = startPair(cluster, pairSettings(), screen());
-          ConsoleSession console = cluster.openConsole(pair)) {
+          ConsoleProcess console = cluster.openConsole(pair)) {
         printProtected("primary and backup are in step; Linux boots on both");
         LinuxBoot.await(console, pair, screen());
         try (CounterWorkload workload =

@@ -10,7 +10,7 @@ import vmft.channel.HostAndPort;
 import vmft.cli.CommandException;
 import vmft.cli.GuestFolder;
 import vmft.cluster.Cluster;
-import vmft.cluster.ConsoleSession;
+import vmft.cluster.ConsoleProcess;
 import vmft.cluster.DiskServer;
 import vmft.cluster.Pair;
 import vmft.demo.scenario.RepeatableDemo;
@@ -91,7 +91,7 @@ public final class DemoLinuxDiskCommand extends RepeatableDemo {
       DiskServer disk = cluster.startDiskServer("disk", image);
       disk.awaitReady();
       try (Pair pair = startPair(cluster, pairSettings(disk), screen);
-          ConsoleSession console = cluster.openConsole(pair)) {
+          ConsoleProcess console = cluster.openConsole(pair)) {
         screen.line("  primary and backup are in step; Linux boots on both");
         LinuxBoot.await(console, pair, screen);
         RecordWorkload.Settings settings =

@@ -11,7 +11,7 @@ import vmft.cli.ExitStatus;
 import vmft.cli.GuestFolder;
 import vmft.cli.MachineOptions;
 import vmft.cluster.ClusterException;
-import vmft.cluster.ConsoleSession;
+import vmft.cluster.ConsoleProcess;
 import vmft.cluster.Pair;
 import vmft.cluster.VmftProcess;
 import vmft.demo.scenario.Screen;
@@ -48,7 +48,7 @@ public final class LinuxBoot {
   }
 
   /** Waits until a guest of {@code vmft image linux} is ready and the backup has caught up. */
-  static void await(ConsoleSession console, Pair pair, Screen screen) throws InterruptedException {
+  static void await(ConsoleProcess console, Pair pair, Screen screen) throws InterruptedException {
     await(READY, console, pair, screen);
   }
 
@@ -57,10 +57,10 @@ public final class LinuxBoot {
    *
    * @throws ClusterException after ten minutes, or if a replica exits
    */
-  static void await(String text, ConsoleSession console, Pair pair, Screen screen)
+  static void await(String text, ConsoleProcess console, Pair pair, Screen screen)
       throws InterruptedException {
     long start = System.nanoTime();
-    Optional<ConsoleSession.Line> ready = Optional.empty();
+    Optional<ConsoleProcess.Line> ready = Optional.empty();
     for (long from = 0; ready.isEmpty(); ) {
       if (System.nanoTime() - start > BOOT_TIMEOUT.toNanos()) {
         throw new ClusterException(

@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
-import vmft.cluster.ConsoleSession;
+import vmft.cluster.ConsoleProcess;
 import vmft.cluster.DiskServer;
 import vmft.cluster.Pair;
 import vmft.demo.linux.RecordClient.Progress;
@@ -44,7 +44,7 @@ final class RecordWorkload implements Workload {
 
   private final Pair pair;
   private final DiskServer disk;
-  private final ConsoleSession console;
+  private final ConsoleProcess console;
   private final Settings settings;
   private final Duration answerTimeout;
   private final AnswerTimes answers = new AnswerTimes();
@@ -71,7 +71,7 @@ final class RecordWorkload implements Workload {
   RecordWorkload(
       Pair pair,
       DiskServer disk,
-      ConsoleSession console,
+      ConsoleProcess console,
       InetSocketAddress address,
       Settings settings)
       throws InterruptedException {

@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import vmft.cluster.ClusterException;
-import vmft.cluster.ConsoleSession;
+import vmft.cluster.ConsoleProcess;
 import vmft.demo.linux.LinuxProof.ClockSample;
 import vmft.host.Daemon;
 
@@ -52,7 +52,7 @@ final class ShellProbe implements AutoCloseable {
     }
   }
 
-  private final ConsoleSession console;
+  private final ConsoleProcess console;
   private final String kept = Long.toString(ThreadLocalRandom.current().nextLong(1L << 50), 36);
   private final long firstLine;
   private final ScheduledExecutorService timer =
@@ -63,7 +63,7 @@ final class ShellProbe implements AutoCloseable {
    *
    * @throws ClusterException if there is none
    */
-  ShellProbe(ConsoleSession console) throws IOException, InterruptedException {
+  ShellProbe(ConsoleProcess console) throws IOException, InterruptedException {
     this.console = console;
     this.firstLine = console.count();
     console.type(define(kept));

@@ -8,7 +8,7 @@ import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
 import vmft.cli.CommandException;
 import vmft.cluster.Cluster;
-import vmft.cluster.ConsoleSession;
+import vmft.cluster.ConsoleProcess;
 import vmft.cluster.DiskServer;
 import vmft.cluster.Pair;
 import vmft.demo.scenario.Demo;
@@ -74,7 +74,7 @@ public final class SoakCompilersCommand extends Demo {
       disk.awaitReady();
       Pair.Settings settings = new Pair.Settings(guest.toString(), "--disk", disk.uri());
       try (Pair pair = startPair(cluster, settings, screen());
-          ConsoleSession console = cluster.openConsole(pair)) {
+          ConsoleProcess console = cluster.openConsole(pair)) {
         printProtected("primary and backup are in step; Debian boots on both");
         LinuxBoot.await(GUEST + " ttyS0", console, pair, screen());
         try (CompilerWorkload workload =

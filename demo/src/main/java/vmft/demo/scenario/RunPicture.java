@@ -44,7 +44,8 @@ final class RunPicture {
   }
 
   /** The machine after one fault. */
-  Machine machine(Timeline timeline, Proof proof, double longestPauseMillis) throws IOException {
+  Machine machine(FaultTimeline timeline, Proof proof, double longestPauseMillis)
+      throws IOException {
     String claim =
         String.format(
             Locale.ROOT,
@@ -87,7 +88,7 @@ final class RunPicture {
     return new Replica(process.name(), role, instructions, null);
   }
 
-  private Takeover takeover(Timeline timeline) {
+  private Takeover takeover(FaultTimeline timeline) {
     List<Step> steps =
         timeline.steps().stream()
             .map(step -> new Step(step.millis(), step.who() + " " + step.what()))

@@ -50,7 +50,7 @@ public final class Scenario {
       double longestPauseBeforeMillis,
       int answers,
       Map<String, Number> figures,
-      List<Timeline.Step> timeline,
+      List<FaultTimeline.Step> timeline,
       List<Check> checks,
       @JsonIgnore List<Machine> picture)
       implements Demo.Result {}
@@ -104,7 +104,7 @@ public final class Scenario {
     long pairStart = pair.backup().events().get(0).atMicros();
     SwitchCapture capture = SwitchCapture.read(cluster.captures(), pairStart);
     proof.checkFailover(incident, firstAnswer, capture);
-    Timeline timeline = new Timeline(incident, firstAnswer);
+    FaultTimeline timeline = new FaultTimeline(incident, firstAnswer);
     workload.addSteps(timeline);
     double longestPause = answers.longestPauseMillis(incident.atNanos(), Long.MAX_VALUE);
     RunPicture picture = new RunPicture(incident, pair, answers);

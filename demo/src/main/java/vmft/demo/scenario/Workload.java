@@ -35,7 +35,7 @@ public interface Workload extends AutoCloseable {
   void finish(Incident incident, Proof proof) throws IOException, InterruptedException;
 
   /** Adds steps to the timeline that replicas do not know about. */
-  default void addSteps(Timeline timeline) {}
+  default void addSteps(FaultTimeline timeline) {}
 
   /** More to show on the status line. */
   default String status() {

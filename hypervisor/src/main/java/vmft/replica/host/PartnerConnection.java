@@ -11,11 +11,11 @@ import vmft.channel.HostAndPort;
 import vmft.channel.Message;
 import vmft.channel.Message.Join;
 import vmft.channel.Message.Refusal;
-import vmft.channel.netty.Answers;
 import vmft.channel.netty.ChannelClient;
 import vmft.channel.netty.ChannelServer;
 import vmft.channel.netty.HeartbeatSocket;
 import vmft.channel.netty.LogChannel;
+import vmft.channel.netty.Responder;
 import vmft.replica.Replica;
 import vmft.tls.TlsSettings;
 
@@ -34,7 +34,7 @@ final class PartnerConnection implements AutoCloseable {
 
   private final ReplicaAgent agent;
   private final Function<Join, Optional<String>> joins;
-  private Answers answers = Answers.NONE;
+  private Responder answers = Responder.NONE;
   private final AtomicInteger waitingBytes = new AtomicInteger();
   private ChannelServer server;
   private volatile HostAndPort address;
@@ -80,7 +80,7 @@ final class PartnerConnection implements AutoCloseable {
   }
 
   /** Lets hosts that are no partners ask questions; {@link #listen} comes later. */
-  void answerWith(Answers toOthers) {
+  void answerWith(Responder toOthers) {
     answers = toOthers;
   }
 

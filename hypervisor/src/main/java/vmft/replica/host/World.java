@@ -2,7 +2,7 @@ package vmft.replica.host;
 
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
-import vmft.channel.netty.Answers;
+import vmft.channel.netty.Responder;
 import vmft.console.GuestConsole;
 import vmft.net.FrameSink;
 
@@ -22,9 +22,9 @@ public record World(
     Optional<DiskLink> disk,
     BooleanSupplier keepsUp,
     BooleanSupplier held,
-    Answers answers) {
+    Responder answers) {
   public World(FrameSink uplink, GuestConsole console) {
-    this(uplink, console, Optional.empty(), () -> true, () -> false, Answers.NONE);
+    this(uplink, console, Optional.empty(), () -> true, () -> false, Responder.NONE);
   }
 
   public static World withoutNetwork(GuestConsole console) {
@@ -44,7 +44,7 @@ public record World(
     return new World(uplink, console, disk, keepsUp, debuggerHolds, answers);
   }
 
-  public World answering(Answers questions) {
+  public World answering(Responder questions) {
     return new World(uplink, console, disk, keepsUp, held, questions);
   }
 }

@@ -40,7 +40,7 @@ public final class ChannelServer implements AutoCloseable {
   private ChannelServer(
       Consumer<Channel> encryption,
       Duration helloTimeout,
-      Answers answers,
+      Responder answers,
       Function<LogChannel, LogChannel.Listener> onPartner) {
     this.encryption = encryption;
     this.newcomers = new Newcomers(helloTimeout);
@@ -60,7 +60,7 @@ public final class ChannelServer implements AutoCloseable {
   public static ChannelServer listen(
       HostAndPort address,
       TlsSettings tls,
-      Answers answers,
+      Responder answers,
       Function<LogChannel, LogChannel.Listener> onPartner)
       throws IOException {
     return listen(address, tls, Newcomers.TIMEOUT, answers, onPartner);
@@ -70,7 +70,7 @@ public final class ChannelServer implements AutoCloseable {
       HostAndPort address,
       TlsSettings tls,
       Duration helloTimeout,
-      Answers answers,
+      Responder answers,
       Function<LogChannel, LogChannel.Listener> onPartner)
       throws IOException {
     InetSocketAddress socketAddress = address.toListenAddress();

@@ -31,7 +31,7 @@ final class Visitors implements AutoCloseable {
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
   private static final long STALLED_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  private final Answers answers;
+  private final Responder answers;
   private final ExecutorService threads =
       new ThreadPoolExecutor(
           0,
@@ -41,7 +41,7 @@ final class Visitors implements AutoCloseable {
           new SynchronousQueue<>(),
           new DefaultThreadFactory("visitor", true));
 
-  Visitors(Answers answers) {
+  Visitors(Responder answers) {
     this.answers = answers;
   }
 

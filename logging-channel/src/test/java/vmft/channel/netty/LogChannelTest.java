@@ -58,7 +58,7 @@ class LogChannelTest {
 
   @BeforeEach
   void listen() throws IOException {
-    server = ChannelServer.listen(FREE_PORT, TlsSettings.LOCAL_ONLY, Answers.NONE, this::accept);
+    server = ChannelServer.listen(FREE_PORT, TlsSettings.LOCAL_ONLY, Responder.NONE, this::accept);
   }
 
   @AfterEach
@@ -113,7 +113,7 @@ class LogChannelTest {
         ChannelServer.listen(
             FREE_PORT,
             TlsSettings.LOCAL_ONLY,
-            Answers.NONE,
+            Responder.NONE,
             channel -> {
               backups.add(channel);
               return new Echo(channel);
@@ -308,7 +308,7 @@ class LogChannelTest {
     server.close();
     server =
         ChannelServer.listen(
-            FREE_PORT, TlsSettings.LOCAL_ONLY, Duration.ofMillis(50), Answers.NONE, this::accept);
+            FREE_PORT, TlsSettings.LOCAL_ONLY, Duration.ofMillis(50), Responder.NONE, this::accept);
     try (Socket stranger = stranger()) {
       assertEnds(stranger);
     }
@@ -319,7 +319,7 @@ class LogChannelTest {
     server.close();
     server =
         ChannelServer.listen(
-            FREE_PORT, TlsSettings.LOCAL_ONLY, Duration.ofHours(1), Answers.NONE, this::accept);
+            FREE_PORT, TlsSettings.LOCAL_ONLY, Duration.ofHours(1), Responder.NONE, this::accept);
     List<Socket> strangers = new ArrayList<>();
     for (int i = 0; i <= Newcomers.MAX; i++) {
       strangers.add(stranger());
@@ -336,7 +336,7 @@ class LogChannelTest {
   void reportsPortInUse() {
     HostAndPort taken = address();
     assertThatThrownBy(
-            () -> ChannelServer.listen(taken, TlsSettings.LOCAL_ONLY, Answers.NONE, this::accept))
+            () -> ChannelServer.listen(taken, TlsSettings.LOCAL_ONLY, Responder.NONE, this::accept))
         .isInstanceOf(IOException.class)
         .message()
         .matches(
@@ -348,7 +348,7 @@ class LogChannelTest {
   void reportsUnknownHost() {
     HostAndPort unknown = new HostAndPort("no-such-host.invalid", 0);
     assertThatThrownBy(
-            () -> ChannelServer.listen(unknown, TlsSettings.INSECURE, Answers.NONE, this::accept))
+            () -> ChannelServer.listen(unknown, TlsSettings.INSECURE, Responder.NONE, this::accept))
         .isInstanceOf(IOException.class)
         .hasMessage("cannot listen on no-such-host.invalid:0: unknown host");
   }
@@ -378,7 +378,7 @@ class LogChannelTest {
                     ChannelServer.listen(
                         new HostAndPort("127.0.0.1", port),
                         TlsSettings.LOCAL_ONLY,
-                        Answers.NONE,
+                        Responder.NONE,
                         this::accept);
               } catch (IOException e) {
                 throw new AssertionError(e);

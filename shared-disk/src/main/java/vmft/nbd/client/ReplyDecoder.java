@@ -20,7 +20,7 @@ import vmft.nbd.wire.ReplyHeader;
 public final class ReplyDecoder {
   private static final byte[] NO_DATA = {};
 
-  private final Handshake.Agreement agreement;
+  private final ClientHandshake.Agreement agreement;
   private final LongFunction<Optional<ClientRequest>> inFlight;
   private final Answers answers;
 
@@ -63,7 +63,7 @@ public final class ReplyDecoder {
    * @param inFlight finds the request with a given cookie
    */
   public ReplyDecoder(
-      Handshake.Agreement agreement,
+      ClientHandshake.Agreement agreement,
       LongFunction<Optional<ClientRequest>> inFlight,
       Answers answers) {
     this.agreement = agreement;

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
-import vmft.nbd.server.Handshake.Agreement;
+import vmft.nbd.server.ServerHandshake.Agreement;
 import vmft.nbd.store.BlockStore;
 import vmft.nbd.store.BlockStore.StorageFullException;
 import vmft.nbd.store.FrozenViews;

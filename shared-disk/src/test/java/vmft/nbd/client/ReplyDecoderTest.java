@@ -38,7 +38,7 @@ final class ReplyDecoderTest {
 
   private static ReplyDecoder decoder(boolean structured, ReplyDecoder.Answers answers) {
     return new ReplyDecoder(
-        new Handshake.Agreement(INFO, structured, Map.of()),
+        new ClientHandshake.Agreement(INFO, structured, Map.of()),
         cookie -> cookie == COOKIE ? Optional.of(READ) : Optional.empty(),
         answers);
   }

@@ -69,7 +69,7 @@ final class ExportTest {
   }
 
   private static RequestRunner runner(Session session) {
-    return new RequestRunner(session, new Handshake.Agreement(false, List.of()));
+    return new RequestRunner(session, new ServerHandshake.Agreement(false, List.of()));
   }
 
   private List<ServerEvent.Kind> kinds() {

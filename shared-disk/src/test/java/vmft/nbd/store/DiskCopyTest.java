@@ -21,8 +21,8 @@ import vmft.nbd.BlockDigest;
 import vmft.nbd.NbdUri;
 import vmft.nbd.client.BlockClient;
 import vmft.nbd.client.ClientSettings;
+import vmft.nbd.client.netty.CuttingRelay;
 import vmft.nbd.client.netty.NbdClient;
-import vmft.nbd.client.netty.Relay;
 import vmft.nbd.client.netty.TestServer;
 import vmft.nbd.sparse.Allocated;
 import vmft.nbd.store.DiskCopy.Progress;
@@ -139,7 +139,7 @@ final class DiskCopyTest {
     Path served = folder.resolve("served");
     Files.copy(original, served);
     try (TestServer server = TestServer.of(served, BYTES);
-        Relay relay = Relay.to(server.address(), () -> Long.MAX_VALUE);
+        CuttingRelay relay = CuttingRelay.to(server.address(), () -> Long.MAX_VALUE);
         BlockStore from = FileStore.open(original, true);
         BlockStore to = open(behind(relay), COMPARE)) {
       assertThat(DiskCopy.level(from, to, Progress.NONE)).isZero();
@@ -201,7 +201,7 @@ final class DiskCopyTest {
     Path copy = folder.resolve("copy");
     Files.copy(original, served);
     try (TestServer server = TestServer.of(served, BYTES);
-        Relay relay = Relay.to(server.address(), () -> BYTES / 4)) {
+        CuttingRelay relay = CuttingRelay.to(server.address(), () -> BYTES / 4)) {
       try (BlockStore from = RemoteStore.openFrozen(behind(relay), COPY);
           BlockStore to = FileStore.create(copy, BYTES)) {
         assertThatThrownBy(() -> DiskCopy.copy(from, to, Progress.NONE))
@@ -216,7 +216,7 @@ final class DiskCopyTest {
     assertThat(copy).hasSameBinaryContentAs(original);
   }
 
-  private static NbdUri behind(Relay relay) {
+  private static NbdUri behind(CuttingRelay relay) {
     return new NbdUri("127.0.0.1", relay.port(), "disk", false);
   }
 

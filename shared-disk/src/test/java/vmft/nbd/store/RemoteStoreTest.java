@@ -21,8 +21,8 @@ import vmft.nbd.NbdUri;
 import vmft.nbd.client.BlockClient;
 import vmft.nbd.client.ClientSettings;
 import vmft.nbd.client.ClientState;
+import vmft.nbd.client.netty.CuttingRelay;
 import vmft.nbd.client.netty.NbdClient;
-import vmft.nbd.client.netty.Relay;
 import vmft.nbd.client.netty.TestServer;
 import vmft.nbd.server.Export;
 import vmft.nbd.server.Exports;
@@ -90,7 +90,7 @@ final class RemoteStoreTest {
   @Test
   void closingFailsRequestsThatWaitForTheServer() throws Exception {
     try (TestServer other = TestServer.of(folder.resolve("image"), BYTES);
-        Relay relay = Relay.to(other.address(), () -> 600)) {
+        CuttingRelay relay = CuttingRelay.to(other.address(), () -> 600)) {
       RemoteStore store = open(new NbdUri("127.0.0.1", relay.port(), "disk", false));
       relay.close();
       CompletableFuture<Void> write =

@@ -12,8 +12,8 @@ import vmft.nbd.NbdException;
 import vmft.nbd.NbdException.Reason;
 import vmft.nbd.NbdUri;
 import vmft.nbd.client.ClientCore;
+import vmft.nbd.client.ClientHandshake;
 import vmft.nbd.client.ClientSettings;
-import vmft.nbd.client.Handshake;
 import vmft.nbd.client.ReplyDecoder;
 import vmft.tls.Sockets;
 
@@ -141,7 +141,8 @@ final class Connector {
    *
    * @return the decoder for its replies; empty if the connection was given up
    */
-  Optional<ReplyDecoder> onAgreed(ServerConnection connection, Handshake.Agreement agreement) {
+  Optional<ReplyDecoder> onAgreed(
+      ServerConnection connection, ClientHandshake.Agreement agreement) {
     Optional<String> mismatch = core.onOpened(connection, agreement.info(), System.nanoTime());
     if (mismatch.isPresent()) {
       connection.giveUp(new NbdException(Reason.UNFIT, uri + ": " + mismatch.get()));

@@ -26,8 +26,8 @@ import vmft.nbd.NbdException;
 import vmft.nbd.NbdException.Reason;
 import vmft.nbd.NbdUri;
 import vmft.nbd.client.ClientCore;
+import vmft.nbd.client.ClientHandshake;
 import vmft.nbd.client.ClientRequest;
-import vmft.nbd.client.Handshake;
 import vmft.nbd.client.ReplyDecoder;
 import vmft.nbd.wire.Request;
 import vmft.tls.Sockets;
@@ -35,13 +35,13 @@ import vmft.tls.Sockets;
 /** One connection to the server, from the handshake to its end. Runs on the network thread. */
 @SuppressWarnings("FutureReturnValueIgnored") // a failed write or close ends the connection
 final class ServerConnection extends ByteToMessageDecoder
-    implements Handshake.Line, ClientCore.Link {
+    implements ClientHandshake.Line, ClientCore.Link {
   private static final Logger LOG = LoggerFactory.getLogger(ServerConnection.class);
 
   private final NbdUri uri;
   private final Optional<SslContext> tls;
   private final Connector owner;
-  private final Handshake handshake;
+  private final ClientHandshake handshake;
   private Channel channel;
   private ReplyDecoder replies;
   private NbdException fault;
@@ -56,7 +56,7 @@ final class ServerConnection extends ByteToMessageDecoder
     this.uri = uri;
     this.tls = tls;
     this.owner = owner;
-    this.handshake = new Handshake(uri, export, contexts, this);
+    this.handshake = new ClientHandshake(uri, export, contexts, this);
   }
 
   @Override

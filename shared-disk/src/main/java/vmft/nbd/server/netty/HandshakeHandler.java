@@ -11,8 +11,8 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import vmft.nbd.NbdException;
-import vmft.nbd.server.Handshake;
-import vmft.nbd.server.Handshake.Step;
+import vmft.nbd.server.ServerHandshake;
+import vmft.nbd.server.ServerHandshake.Step;
 import vmft.nbd.server.Session;
 import vmft.tls.TlsSettings;
 
@@ -20,7 +20,7 @@ import vmft.tls.TlsSettings;
 @SuppressWarnings("FutureReturnValueIgnored") // a failed write or close ends the connection
 final class HandshakeHandler extends ByteToMessageDecoder {
   private final NbdServer server;
-  private final Handshake handshake;
+  private final ServerHandshake handshake;
 
   /** Whether input must wait, because an export is being opened or the connection ends. */
   private boolean busy;
@@ -28,12 +28,13 @@ final class HandshakeHandler extends ByteToMessageDecoder {
   HandshakeHandler(NbdServer server) {
     this.server = server;
     this.handshake =
-        new Handshake(server.exports(), server.tls().isPresent(), server.settings().plainClients());
+        new ServerHandshake(
+            server.exports(), server.tls().isPresent(), server.settings().plainClients());
   }
 
   @Override
   public void channelActive(ChannelHandlerContext context) {
-    reply(context, Handshake.greeting());
+    reply(context, ServerHandshake.greeting());
   }
 
   @Override

@@ -38,7 +38,7 @@ final class CutConnectionTest {
       Path image = folder.resolve("disk-" + seed);
       byte[] wanted = new byte[BYTES];
       try (TestServer server = TestServer.of(image, BYTES);
-          Relay relay = Relay.to(server.address(), () -> random.nextInt(1_000_000));
+          CuttingRelay relay = CuttingRelay.to(server.address(), () -> random.nextInt(1_000_000));
           BlockClient client = open(relay.port())) {
         writeMuch(client, new Random(seed), wanted);
         assertThat(new Calls(client).flush()).as("seed %d", seed).isEqualTo(NbdError.OK);

@@ -5,8 +5,8 @@ import java.io.InputStream;
 
 /** What a replica tells other hosts that are no partners. */
 @FunctionalInterface
-public interface Answers {
-  Answers NONE =
+public interface Responder {
+  Responder NONE =
       subject -> {
         throw new IOException("this replica answers no questions");
       };

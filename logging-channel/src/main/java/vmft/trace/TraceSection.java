@@ -13,7 +13,7 @@ import vmft.host.Checksum;
  *   kind (1 byte) | length of body (4) | CRC32C of kind, length and body (4) | body
  * </pre>
  */
-record Section(Kind kind, ByteBuffer body) {
+record TraceSection(Kind kind, ByteBuffer body) {
   static final int HEADER_BYTES = 1 + Integer.BYTES + Integer.BYTES;
 
   /** The content of a section, with its code in the file and the maximum length of its body. */

@@ -29,7 +29,7 @@ import vmft.tls.Term;
  * Everything that exists in one run: two hosts with their replicas, the networks, test-and-set, the
  * disks and the clients. The parts find each other here.
  */
-final class World {
+final class SimWorld {
   private static final int QUIET_CLIENTS = 2;
 
   /**
@@ -38,7 +38,7 @@ final class World {
    *
    * @param workload of the clients
    */
-  record Quiet(Workload workload, Function<World, Checkers> checkers) {}
+  record Quiet(StoryWorkload workload, Function<SimWorld, Checkers> checkers) {}
 
   final EventQueue time = new EventQueue();
   final Faults faults = new Faults(this);
@@ -83,15 +83,15 @@ final class World {
   private int answerQueue;
 
   /** The order of all random draws is part of what a seed means. */
-  World(SimRandom random, SimRandom replacements, Consumer<String> listener, PlantedBug bug) {
+  SimWorld(SimRandom random, SimRandom replacements, Consumer<String> listener, PlantedBug bug) {
     this(random, replacements.chance(30) ? replacements : null, listener, bug, null);
   }
 
-  World(SimRandom random, PlantedBug bug, Quiet quiet) {
+  SimWorld(SimRandom random, PlantedBug bug, Quiet quiet) {
     this(random, null, null, bug, quiet);
   }
 
-  private World(
+  private SimWorld(
       SimRandom random,
       SimRandom replacements,
       Consumer<String> listener,

@@ -26,7 +26,7 @@ import vmft.nbd.wire.TransmissionFlags;
  * ExportName#FENCE_CONTEXT}. Other servers would take the name for another export, and some accept
  * any name.
  */
-public final class Handshake {
+public final class ClientHandshake {
   private static final int MAX_MIN_BLOCK = 1 << 16;
 
   private final NbdUri uri;
@@ -80,7 +80,7 @@ public final class Handshake {
   /**
    * @param wantedContexts metadata contexts to select, as far as the server knows them
    */
-  public Handshake(NbdUri uri, ExportName export, List<String> wantedContexts, Line line) {
+  public ClientHandshake(NbdUri uri, ExportName export, List<String> wantedContexts, Line line) {
     this.uri = uri;
     this.export = export;
     this.wantedContexts = wantedContexts;

@@ -15,7 +15,7 @@ import vmft.nbd.wire.Request;
 import vmft.nbd.wire.TransmissionFlags;
 
 /** The server's side of the fixed newstyle handshake. */
-public final class Handshake {
+public final class ServerHandshake {
   /** Limit for a client's options, of which it needs about a dozen. */
   private static final int MAX_OPTIONS = 1000;
 
@@ -65,7 +65,7 @@ public final class Handshake {
    * @param tls whether clients can use TLS
    * @param plainClients whether they can also do without
    */
-  public Handshake(Exports exports, boolean tls, boolean plainClients) {
+  public ServerHandshake(Exports exports, boolean tls, boolean plainClients) {
     this.exports = exports;
     this.tls = tls;
     this.plainClients = plainClients;

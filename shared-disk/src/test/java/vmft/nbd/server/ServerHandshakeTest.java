@@ -23,10 +23,10 @@ import vmft.nbd.wire.OptionReply;
 import vmft.nbd.wire.TransmissionFlags;
 import vmft.testing.HostileInput;
 
-final class HandshakeTest {
+final class ServerHandshakeTest {
   @TempDir private Path folder;
   private Exports exports;
-  private Handshake handshake;
+  private ServerHandshake handshake;
 
   @BeforeEach
   void serveTwoExports() throws Exception {
@@ -39,18 +39,18 @@ final class HandshakeTest {
         name, new MemoryStore(512, readOnly), new OwnerFile(folder.resolve(name)), event -> {});
   }
 
-  private Handshake greeted(boolean tls) throws ProtocolException {
-    Handshake fresh = new Handshake(exports, tls, false);
+  private ServerHandshake greeted(boolean tls) throws ProtocolException {
+    ServerHandshake fresh = new ServerHandshake(exports, tls, false);
     assertThat(fresh.next(Greeting.encodeClient(Greeting.FIXED_NEWSTYLE))).isEmpty();
     return fresh;
   }
 
-  private Handshake.Step step(Option option) throws ProtocolException {
+  private ServerHandshake.Step step(Option option) throws ProtocolException {
     return handshake.next(option.encode()).orElseThrow();
   }
 
   private List<OptionReply> ask(Option option) throws ProtocolException {
-    return decode(((Handshake.Step.Reply) step(option)).bytes());
+    return decode(((ServerHandshake.Step.Reply) step(option)).bytes());
   }
 
   private static List<OptionReply> decode(ByteBuffer bytes) throws ProtocolException {
@@ -96,11 +96,12 @@ final class HandshakeTest {
   void goOpensExport() throws Exception {
     ask(new Option.Plain(Option.STRUCTURED_REPLY));
     ask(new Option.MetaContexts(true, "a", List.of("base:allocation", "x-other:thing")));
-    Handshake.Step.Open open = (Handshake.Step.Open) step(new Option.Open(true, "a", List.of()));
+    ServerHandshake.Step.Open open =
+        (ServerHandshake.Step.Open) step(new Option.Open(true, "a", List.of()));
     Session session = handshake.open(open, "me", () -> {});
     List<OptionReply> replies = decode(handshake.opened(open, session));
     assertThat(handshake.agreement(open))
-        .isEqualTo(new Handshake.Agreement(true, List.of("base:allocation")));
+        .isEqualTo(new ServerHandshake.Agreement(true, List.of("base:allocation")));
     Info.Export info = (Info.Export) ((OptionReply.Information) replies.get(0)).info();
     assertThat(info.bytes()).isEqualTo(512);
     assertThat(info.flags().has(TransmissionFlags.SEND_DF | TransmissionFlags.SEND_FLUSH)).isTrue();
@@ -111,7 +112,8 @@ final class HandshakeTest {
   void ignoresContextsSelectedForAnotherExport() throws ProtocolException {
     ask(new Option.Plain(Option.STRUCTURED_REPLY));
     ask(new Option.MetaContexts(true, "b", List.of("base:allocation")));
-    Handshake.Step.Open open = (Handshake.Step.Open) step(new Option.Open(true, "a", List.of()));
+    ServerHandshake.Step.Open open =
+        (ServerHandshake.Step.Open) step(new Option.Open(true, "a", List.of()));
     assertThat(handshake.agreement(open).contexts()).isEmpty();
   }
 
@@ -126,16 +128,18 @@ final class HandshakeTest {
 
   @Test
   void exportNameOpensExportOrClosesConnection() throws Exception {
-    Handshake.Step.Open open = (Handshake.Step.Open) step(new Option.OpenByName("a"));
+    ServerHandshake.Step.Open open = (ServerHandshake.Step.Open) step(new Option.OpenByName("a"));
     Session session = handshake.open(open, "me", () -> {});
     assertThat(Greeting.decodeExport(handshake.opened(open, session), false))
         .map(Info.Export::bytes)
         .contains(512L);
-    Handshake.Step.Open bad = (Handshake.Step.Open) step(new Option.OpenByName("zzz"));
+    ServerHandshake.Step.Open bad = (ServerHandshake.Step.Open) step(new Option.OpenByName("zzz"));
     assertThatThrownBy(() -> handshake.open(bad, "me", () -> {}))
         .isInstanceOfSatisfying(
             NbdException.class,
-            e -> assertThat(handshake.refused(bad, e)).isInstanceOf(Handshake.Step.Close.class));
+            e ->
+                assertThat(handshake.refused(bad, e))
+                    .isInstanceOf(ServerHandshake.Step.Close.class));
   }
 
   @Test
@@ -143,9 +147,9 @@ final class HandshakeTest {
     expectRefusal(ask(new Option.Unknown(77)), OptionReply.ERR_UNSUP);
     ByteBuffer list = new Option.Plain(Option.LIST).encode();
     ByteBuffer withData = ByteBuffer.allocate(17).put(list).put((byte) 0).putInt(12, 1).flip();
-    Handshake.Step refused = handshake.next(withData).orElseThrow();
-    expectRefusal(decode(((Handshake.Step.Reply) refused).bytes()), OptionReply.ERR_INVALID);
-    assertThat(step(new Option.Plain(Option.ABORT))).isInstanceOf(Handshake.Step.Close.class);
+    ServerHandshake.Step refused = handshake.next(withData).orElseThrow();
+    expectRefusal(decode(((ServerHandshake.Step.Reply) refused).bytes()), OptionReply.ERR_INVALID);
+    assertThat(step(new Option.Plain(Option.ABORT))).isInstanceOf(ServerHandshake.Step.Close.class);
   }
 
   @Test
@@ -153,8 +157,9 @@ final class HandshakeTest {
     handshake = greeted(true);
     expectRefusal(ask(new Option.Plain(Option.LIST)), OptionReply.ERR_TLS_REQD);
     expectRefusal(ask(new Option.Open(true, "a", List.of())), OptionReply.ERR_TLS_REQD);
-    assertThat(step(new Option.OpenByName("a"))).isInstanceOf(Handshake.Step.Close.class);
-    assertThat(step(new Option.Plain(Option.STARTTLS))).isInstanceOf(Handshake.Step.StartTls.class);
+    assertThat(step(new Option.OpenByName("a"))).isInstanceOf(ServerHandshake.Step.Close.class);
+    assertThat(step(new Option.Plain(Option.STARTTLS)))
+        .isInstanceOf(ServerHandshake.Step.StartTls.class);
     assertThat(ask(new Option.Plain(Option.LIST))).hasSize(3);
     expectRefusal(ask(new Option.Plain(Option.STARTTLS)), OptionReply.ERR_INVALID);
   }
@@ -164,8 +169,10 @@ final class HandshakeTest {
     handshake = greeted(true);
     ask(new Option.Plain(Option.STRUCTURED_REPLY));
     step(new Option.Plain(Option.STARTTLS));
-    Handshake.Step.Open open = (Handshake.Step.Open) step(new Option.Open(true, "a", List.of()));
-    assertThat(handshake.agreement(open)).isEqualTo(new Handshake.Agreement(false, List.of()));
+    ServerHandshake.Step.Open open =
+        (ServerHandshake.Step.Open) step(new Option.Open(true, "a", List.of()));
+    assertThat(handshake.agreement(open))
+        .isEqualTo(new ServerHandshake.Agreement(false, List.of()));
   }
 
   @Test
@@ -203,7 +210,7 @@ final class HandshakeTest {
         .refusedWith(ProtocolException.class)
         .feedTo(
             bytes -> {
-              Handshake fresh = new Handshake(exports, false, true);
+              ServerHandshake fresh = new ServerHandshake(exports, false, true);
               ByteBuffer in = ByteBuffer.wrap(bytes);
               for (boolean more = true; more; ) {
                 more = fresh.next(in).isPresent();

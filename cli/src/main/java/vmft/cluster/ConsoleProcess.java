@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
  * A terminal of a machine: a {@code vmft console} process, which survives a failover of the
  * machine, or another program that connects to a shell. Thread-safe.
  */
-public final class ConsoleSession extends ChildProcess {
+public final class ConsoleProcess extends ChildProcess {
   /** Bounds memory; the console file has everything. */
   private static final int MAX_LINES = 20_000;
 
@@ -37,7 +37,7 @@ public final class ConsoleSession extends ChildProcess {
   private final Deque<Line> lines = new ArrayDeque<>();
   private long count;
 
-  ConsoleSession(List<String> command, Path log) throws IOException {
+  ConsoleProcess(List<String> command, Path log) throws IOException {
     super("console", command, log);
     read(line -> add(CONTROL_SEQUENCES.matcher(line).replaceAll("")), () -> {});
   }

@@ -3,7 +3,7 @@ package vmft.sim;
 import vmft.sim.SimClient.Command;
 
 /** What the clients of a {@link Story} do: one of them changes a value, and all of them read it. */
-enum Workload {
+enum StoryWorkload {
   COUNTER(Command.ADD, "adds 1 to x", Command.GET, "reads x"),
   RANDOM_NUMBER(Command.TOKEN, "sets x to a random number", Command.GET, "reads x"),
   INSTRUCTION_COUNT(
@@ -15,7 +15,7 @@ enum Workload {
   private final Command read;
   private final String readText;
 
-  Workload(Command change, String changeText, Command read, String readText) {
+  StoryWorkload(Command change, String changeText, Command read, String readText) {
     this.change = change;
     this.changeText = changeText;
     this.read = read;

@@ -9,7 +9,7 @@ import vmft.cluster.VmftProcess;
 import vmft.event.Event;
 
 /** What happened around a fault, in milliseconds after it. */
-public final class Timeline {
+public final class FaultTimeline {
   /**
    * An entry of the timeline.
    *
@@ -26,7 +26,7 @@ public final class Timeline {
   private final List<Step> steps = new ArrayList<>();
   private final long faultMicros;
 
-  Timeline(Incident incident, OptionalLong firstAnswerMicros) {
+  FaultTimeline(Incident incident, OptionalLong firstAnswerMicros) {
     faultMicros = incident.atMicros();
     add(faultMicros, "demo", incident.fault().action());
     addAll(incident.survivor());

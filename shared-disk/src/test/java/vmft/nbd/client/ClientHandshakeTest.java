@@ -26,23 +26,23 @@ import vmft.testing.HostileInput;
 import vmft.tls.Term;
 
 /** The client's handshake with servers of different abilities. */
-final class HandshakeTest {
+final class ClientHandshakeTest {
   private static final Info.Export EXPORT =
       new Info.Export(1 << 20, new TransmissionFlags(TransmissionFlags.HAS_FLAGS));
 
   private final Deque<ByteBuffer> sent = new ArrayDeque<>();
-  private final Handshake handshake = handshake("nbd://h/disk");
+  private final ClientHandshake handshake = handshake("nbd://h/disk");
 
-  private Handshake handshake(String uri) {
+  private ClientHandshake handshake(String uri) {
     return handshake(uri, List.of());
   }
 
-  private Handshake handshake(String uri, List<String> contexts) {
-    return new Handshake(
+  private ClientHandshake handshake(String uri, List<String> contexts) {
+    return new ClientHandshake(
         NbdUri.parse(uri),
         ExportName.of("disk", Optional.of(new Holder(new Term("m", 1), true))),
         contexts,
-        new Handshake.Line() {
+        new ClientHandshake.Line() {
           @Override
           public void send(ByteBuffer bytes) {
             sent.add(bytes);
@@ -75,7 +75,7 @@ final class HandshakeTest {
     answer(refusal(Option.GO, OptionReply.ERR_UNSUP));
     assertThat(asked()).isEqualTo(new Option.OpenByName("disk"));
     handshake.take(Greeting.encodeExport(EXPORT, false));
-    Handshake.Agreement agreement = handshake.agreement().orElseThrow();
+    ClientHandshake.Agreement agreement = handshake.agreement().orElseThrow();
     assertThat(agreement.structured()).isFalse();
     assertThat(agreement.info().bytes()).isEqualTo(1 << 20);
     assertThat(agreement.info().canFlush()).isFalse();
@@ -113,7 +113,7 @@ final class HandshakeTest {
         List.of(
             List.of(ack, refusal(Option.STRUCTURED_REPLY, OptionReply.ERR_UNSUP)),
             List.of(new OptionReply.Information(Option.STARTTLS, EXPORT), ack))) {
-      Handshake one = handshake("nbds://h/disk");
+      ClientHandshake one = handshake("nbds://h/disk");
       one.take(Greeting.encodeServer(Greeting.FIXED_NEWSTYLE));
       ByteBuffer all = ByteBuffer.allocate(1000);
       injected.forEach(reply -> all.put(reply.encode()));
@@ -123,7 +123,7 @@ final class HandshakeTest {
 
   @Test
   void contextsOfARefusedSelectionDoNotCount() throws Exception {
-    Handshake one = handshake("nbd://h/disk", List.of("base:allocation"));
+    ClientHandshake one = handshake("nbd://h/disk", List.of("base:allocation"));
     one.take(Greeting.encodeServer(Greeting.FIXED_NEWSTYLE));
     for (OptionReply reply :
         List.of(

@@ -11,23 +11,23 @@ import java.util.concurrent.TimeUnit;
 import vmft.cluster.VmftProcess;
 
 /** A vmft command in a process of its own, as a user starts it. */
-final class Command implements AutoCloseable {
+final class UserCommand implements AutoCloseable {
   private final Process process;
   private final Path out;
   private final Path err;
 
-  private Command(Process process, Path out, Path err) {
+  private UserCommand(Process process, Path out, Path err) {
     this.process = process;
     this.out = out;
     this.err = err;
   }
 
-  static Command start(Path folder, String... arguments) throws IOException {
+  static UserCommand start(Path folder, String... arguments) throws IOException {
     return start(folder, Map.of(), arguments);
   }
 
   /** Its stdin is empty, as with {@code </dev/null}. */
-  static Command start(Path folder, Map<String, String> environment, String... arguments)
+  static UserCommand start(Path folder, Map<String, String> environment, String... arguments)
       throws IOException {
     List<String> line = VmftProcess.commandLine(List.of(), List.of(arguments));
     // Background jobs of a shell ignore SIGINT, and their children inherit that.
@@ -40,7 +40,7 @@ final class Command implements AutoCloseable {
             .redirectOutput(out.toFile())
             .redirectError(err.toFile());
     builder.environment().putAll(environment);
-    return new Command(builder.start(), out, err);
+    return new UserCommand(builder.start(), out, err);
   }
 
   /** Its exit code. */

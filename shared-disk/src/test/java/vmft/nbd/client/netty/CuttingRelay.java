@@ -11,14 +11,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /** Forwards connections to a server, counts the bytes, and cuts connections. */
-public final class Relay implements AutoCloseable {
+public final class CuttingRelay implements AutoCloseable {
   private final ServerSocket listener;
   private final InetSocketAddress server;
   private final LongSupplier cutAfter;
   private final AtomicLong bytes = new AtomicLong();
   private final AtomicLong cuts = new AtomicLong();
 
-  private Relay(InetSocketAddress server, LongSupplier cutAfter) throws IOException {
+  private CuttingRelay(InetSocketAddress server, LongSupplier cutAfter) throws IOException {
     this.listener = new ServerSocket(0, 16, InetAddress.getLoopbackAddress());
     this.server = server;
     this.cutAfter = cutAfter;
@@ -27,8 +27,9 @@ public final class Relay implements AutoCloseable {
   /**
    * @param cutAfter supplies the number of bytes after which each connection is cut
    */
-  public static Relay to(InetSocketAddress server, LongSupplier cutAfter) throws IOException {
-    Relay relay = new Relay(server, cutAfter);
+  public static CuttingRelay to(InetSocketAddress server, LongSupplier cutAfter)
+      throws IOException {
+    CuttingRelay relay = new CuttingRelay(server, cutAfter);
     start(relay::accept);
     return relay;
   }
