@@ -9,7 +9,7 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>vmft-demo</artifactId>
-  <name>vmft: demos, soak tests, benchmarks</name>
+  <name>vmft: demos and commands for developers</name>
 
   <dependencies>
     <dependency>

@@ -22,7 +22,7 @@ run_java() {
   exec "$VMFT_JAVA" $VMFT_JAVA_OPTS -cp "$VMFT_CLASSPATH" vmft.cli.Main "$@"
 }
 
-# export_java_command COMMAND...: what runs machines for a long time gets no simulator, demos and benchmarks.
+# export_java_command COMMAND...: what runs machines for a long time gets no simulator, fuzzer, demos and benchmarks.
 export_java_command() {
   java_options "$CLASS_ARCHIVE"
   class_path
@@ -82,7 +82,7 @@ class_path() {
   CLASS_PATH=''
   for jar in "$JARS"/lib/*.jar "$JARS"/vmft-demo-*.jar; do
     case ${jar##*/} in
-      vmft-demo-* | vmft-simulator-*) WORKSHOP+=:$jar ;;
+      vmft-demo-* | vmft-simulator-* | HdrHistogram-*) WORKSHOP+=:$jar ;;
       vmft-*) CLASS_PATH+=:$jar ;;
       picocli-*) ;;
       *) LIBRARIES+=:$jar ;;

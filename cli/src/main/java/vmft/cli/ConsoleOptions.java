@@ -25,7 +25,7 @@ import vmft.tls.TlsSettings;
 import vmft.trace.TraceException;
 
 /** Where the guest's console output goes and its input comes from. */
-final class ConsoleOptions {
+public final class ConsoleOptions {
   /** Ctrl-A, as in QEMU. */
   private static final int ESCAPE_KEY = 1;
 
@@ -55,7 +55,7 @@ final class ConsoleOptions {
   /**
    * @param stdoutTaken whether stdout carries events instead of console output
    */
-  Console open(TlsSettings tls, boolean stdoutTaken, EventSink events) {
+  public Console open(TlsSettings tls, boolean stdoutTaken, EventSink events) {
     ConsoleHistory history = new ConsoleHistory();
     ConsoleServer server = null;
     if (listen != null) {
@@ -125,7 +125,7 @@ final class ConsoleOptions {
    * @param history kept even without a server, because a joining backup gets it
    * @param server null without {@code --console-listen}
    */
-  record Console(
+  public record Console(
       ConsoleWriter out,
       TerminalQueries queries,
       Terminal terminal,

@@ -6,7 +6,7 @@ import vmft.event.EventSink;
 import vmft.replica.host.World;
 
 /** The connection to a machine's disk, if the disk is not part of the machine's state. */
-interface DiskAttachment extends AutoCloseable {
+public interface DiskAttachment extends AutoCloseable {
   DiskAttachment NONE = world -> world;
 
   World addTo(World world);

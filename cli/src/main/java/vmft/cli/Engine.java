@@ -9,18 +9,18 @@ import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
 
 /** The CPU engines that users can choose. Each can replay what another has recorded. */
-enum Engine {
+public enum Engine {
   UNICORN,
   JIT;
 
-  static final Engine DEFAULT = JitEngine.isSupported() ? JIT : UNICORN;
+  public static final Engine DEFAULT = JitEngine.isSupported() ? JIT : UNICORN;
 
-  CpuEngine.Factory factory() {
+  public CpuEngine.Factory factory() {
     return this == JIT ? JitEngine::create : UnicornEngine::create;
   }
 
   /** The largest instruction set that it has. */
-  MachineConfig.Cpu cpu() {
+  public MachineConfig.Cpu cpu() {
     return this == JIT ? MachineConfig.Cpu.FULL : MachineConfig.Cpu.RV64GC;
   }
 

@@ -234,7 +234,7 @@ public final class MachineOptions {
     mac = mac == null ? address.toString() : mac;
   }
 
-  MachineConfig config() {
+  public MachineConfig config() {
     devices.useDisk(folder().files().disk());
     try {
       MachineConfig config =
@@ -257,11 +257,11 @@ public final class MachineOptions {
   }
 
   /** The guest's files with absolute paths, for the header of a trace. */
-  String hint() {
+  public String hint() {
     return files().withDisk(devices.diskPath()).map(Path::toAbsolutePath).text();
   }
 
-  Machine machine() {
+  public Machine machine() {
     return engine.machine(config(), image(), devices.diskImage());
   }
 
@@ -278,17 +278,17 @@ public final class MachineOptions {
     }
   }
 
-  Engine engine() {
+  public Engine engine() {
     return engine;
   }
 
   /** Leaves out the extensions that some engines lack. */
-  void useCommonInstructions() {
+  public void useCommonInstructions() {
     cpu = "rv64gc";
   }
 
   /** Creates a machine with the instruction set that every engine has. */
-  Machine machine(CpuEngine.Factory engines) {
+  public Machine machine(CpuEngine.Factory engines) {
     return new Machine(config().withCpu(Cpu.RV64GC), image(), devices.diskImage(), engines);
   }
 
@@ -298,11 +298,11 @@ public final class MachineOptions {
   }
 
   /** The remote disk, once {@link #machine} has been called. The caller closes it. */
-  DiskAttachment disk() {
+  public DiskAttachment disk() {
     return devices.attachment();
   }
 
-  GuestImage image() {
+  public GuestImage image() {
     if (loaded == null) {
       loaded = load(files(), config());
     }
@@ -322,7 +322,7 @@ public final class MachineOptions {
    *
    * @param name display name, to which a unique suffix is added; null for the guest's name
    */
-  Pairing pairing(String name, Machine machine) {
+  public Pairing pairing(String name, Machine machine) {
     return new Pairing(
         new Term(MachineId.create(name == null ? guestName() : name), 1),
         image().sha256(),

@@ -40,8 +40,6 @@ public final class Main implements Callable<Integer> {
           entry("primary", PrimaryCommand.class),
           entry("backup", BackupCommand.class),
           entry("console", ConsoleCommand.class),
-          entry("count-check", CountCheckCommand.class),
-          entry("conformance", ConformanceCommand.class),
           entry("status", StatusCommand.class),
           entry("suspend", ChangeCommand.Suspend.class),
           entry("snapshot", ChangeCommand.Snapshot.class),
@@ -57,11 +55,7 @@ public final class Main implements Callable<Integer> {
           entry("replay", ReplayCommand.class),
           entry("bisect", BisectCommand.class),
           entry("explore", ExploreCommand.class),
-          entry("determinism", DeterminismCommand.class),
-          entry("lockstep", LockstepCommand.class),
-          entry("fuzz", FuzzCommand.class),
           entry("doctor", DoctorCommand.class),
-          entry("dev", DevCommand.class),
           entry("warm-up", WarmUpCommand.class),
           entry("help", HelpCommand.class));
 

@@ -30,7 +30,7 @@ import vmft.trace.TraceReader;
     name = "replay",
     description = "Replay a trace and report the first difference, if there is one.",
     mixinStandardHelpOptions = true)
-final class ReplayCommand implements Callable<Integer> {
+public final class ReplayCommand implements Callable<Integer> {
   private static final int MAX_JOBS = 1024;
 
   @Spec private CommandSpec spec;
@@ -187,7 +187,7 @@ final class ReplayCommand implements Callable<Integer> {
   }
 
   /** Prints the first instruction on which the other engine differs from the recording's. */
-  static void explain(
+  public static void explain(
       TracedMachine machine, Engine other, TraceReader trace, ReplayResult result, PrintWriter out)
       throws IOException {
     Lockstep lockstep =

@@ -32,7 +32,7 @@ import vmft.trace.TraceReader;
     description = "Show what is in a trace file.",
     mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "COMMAND")
-final class TraceCommand implements Runnable {
+public final class TraceCommand implements Runnable {
   @Spec private CommandSpec spec;
 
   @Override
@@ -159,12 +159,12 @@ final class TraceCommand implements Runnable {
 
   /** Reads a trace and returns an exit code. */
   @FunctionalInterface
-  interface Use {
+  public interface Use {
     int apply(TraceReader trace) throws IOException, InterruptedException;
   }
 
   /** Opens a trace for a command, and tells the user if it has no end mark or cannot be read. */
-  static int read(Path file, PrintWriter err, Use use) throws InterruptedException {
+  public static int read(Path file, PrintWriter err, Use use) throws InterruptedException {
     try (TraceReader trace = TraceReader.open(file)) {
       if (trace.ending().kind() == TraceEnding.Kind.UNFINISHED) {
         err.printf(

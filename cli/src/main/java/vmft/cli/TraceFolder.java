@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 
 /** The folder for recordings: one chosen by the user, or a temporary one that is deleted. */
-final class TraceFolder implements AutoCloseable {
+public final class TraceFolder implements AutoCloseable {
   private final Path folder;
   private boolean delete;
 
@@ -18,7 +18,7 @@ final class TraceFolder implements AutoCloseable {
   /**
    * @param chosen created if missing; null for a temporary folder
    */
-  static TraceFolder of(Path chosen) {
+  public static TraceFolder of(Path chosen) {
     try {
       return chosen == null
           ? new TraceFolder(Files.createTempDirectory("vmft-traces"), true)
@@ -30,12 +30,12 @@ final class TraceFolder implements AutoCloseable {
   }
 
   /** The trace file for this name. */
-  Path file(String name) {
+  public Path file(String name) {
     return folder.resolve(name.replace('/', '_') + ".trace");
   }
 
   /** Keeps the folder even if it is temporary. */
-  void keep() {
+  public void keep() {
     delete = false;
   }
 

@@ -107,7 +107,7 @@ public final class TracedMachine {
    *
    * @param chosen null for the one that recorded the trace
    */
-  Machine start(Engine chosen) {
+  public Machine start(Engine chosen) {
     String expected = header.pairing().engine();
     Engine recorded = Engine.of(expected);
     Engine engine = chosen == null ? recorded : chosen;

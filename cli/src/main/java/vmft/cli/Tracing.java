@@ -22,7 +22,7 @@ import vmft.trace.TraceWriter;
  * Writes the trace file of a replica, if the user asked for one. The file starts once the machine
  * is known; for a backup, that is after pairing. Ctrl-C completes it.
  */
-final class Tracing implements AutoCloseable {
+public final class Tracing implements AutoCloseable {
   private final Path path;
   private final EventSink events;
   private final Thread onExit = new Thread(this::finish, "trace-closer");
@@ -41,7 +41,7 @@ final class Tracing implements AutoCloseable {
   /**
    * @param path null for no trace
    */
-  static Tracing to(Path path, EventSink events) {
+  public static Tracing to(Path path, EventSink events) {
     return new Tracing(path, events);
   }
 
@@ -51,7 +51,7 @@ final class Tracing implements AutoCloseable {
    * @param guestFiles where a replay can find the guest; see {@link vmft.image.GuestFiles#text}
    * @return receives the log entries
    */
-  Consumer<LogEntry> begin(Pairing pairing, Role role, String guestFiles) {
+  public Consumer<LogEntry> begin(Pairing pairing, Role role, String guestFiles) {
     if (path == null) {
       return entry -> {};
     }

@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 import picocli.CommandLine.IVersionProvider;
 
 /** Prints the version and the JVM, for bug reports. */
-final class Version implements IVersionProvider {
+public final class Version implements IVersionProvider {
   private static final Pattern COMMIT =
       Pattern.compile("[\\w.-]{1,50}\\+([0-9a-f]{40})(\\.modified)?");
 
@@ -27,7 +27,7 @@ final class Version implements IVersionProvider {
    * The release, followed by the commit that was built if the sources were a clone: {@code
    * 1.2.0+COMMIT}, or {@code 1.2.0+COMMIT.modified} if they had changed.
    */
-  static String ofTheBuild() {
+  public static String ofTheBuild() {
     Properties properties = new Properties();
     try (InputStream in = Version.class.getResourceAsStream("version.properties")) {
       properties.load(in);

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -41,14 +40,5 @@ class EnginesTest {
         .isZero();
     assertThat(vmft("replay", trace, "--engine", replayer)).as(out.toString()).isZero();
     assertThat(out.toString()).contains("The log ends with power-off.");
-  }
-
-  /** Infinity times 0 plus a quiet NaN is invalid, but Unicorn does not say so. */
-  @Test
-  void lockstepNamesFirstInstructionWithDifferentResult() {
-    assertThat(vmft("lockstep", Guests.path("privileged-float").toString())).isEqualTo(5);
-    assertThat(out.toString())
-        .contains("differs: pc 0x", "float", "* fcsr")
-        .containsPattern("x10/a0 +[0-9a-f]{16} \\| [0-9a-f]{16}");
   }
 }

@@ -273,18 +273,6 @@ class InspectCommandsTest {
         .hasLineCount(1);
   }
 
-  @Test
-  void determinismPassesForRealGuest() {
-    String image = Guests.path("torture-short").toString();
-    assertThat(vmft("determinism", image, "--runs", "2", "--memory", "8", "--json"))
-        .as(err.toString())
-        .isZero();
-    JsonNode report = Json.read(out.toString(), JsonNode.class).orElseThrow();
-    assertThat(report.get("same").asBoolean()).isTrue();
-    assertThat(report.get("comparedCounts").asInt()).isGreaterThanOrEqualTo(100);
-    assertThat(report.get("runs")).hasSize(2);
-  }
-
   private int vmft(String... arguments) {
     return Main.commandLine()
         .setOut(new PrintWriter(out, true))

@@ -28,12 +28,6 @@ class MainTest {
   }
 
   @Test
-  void commandsForDevelopersHaveAListOfTheirOwn() {
-    assertThat(vmft.execute("dev")).isZero();
-    assertThat(out.toString()).contains("./vmft dev COMMAND", "  fuzz  ");
-  }
-
-  @Test
   void unknownCommandSuggestsASimilarOne() {
     assertThat(vmft.execute("prinary")).isEqualTo(ExitStatus.USAGE.code());
     assertThat(err.toString())

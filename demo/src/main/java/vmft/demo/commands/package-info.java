@@ -1,2 +1,2 @@
-/** The {@code vmft} commands for demos, soak tests, benchmarks and the simulator. */
+/** The {@code vmft} commands that production processes lack: demos and {@code vmft dev}. */
 package vmft.demo.commands;

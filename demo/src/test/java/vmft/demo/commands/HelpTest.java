@@ -33,4 +33,11 @@ class HelpTest {
       }
     }
   }
+
+  @Test
+  void commandsForDevelopersHaveAListOfTheirOwn() {
+    StringWriter out = new StringWriter();
+    assertThat(vmft.setOut(new PrintWriter(out)).execute("dev")).isZero();
+    assertThat(out.toString()).contains("./vmft dev COMMAND", "  fuzz  ");
+  }
 }

@@ -1,4 +1,4 @@
-package vmft.cli;
+package vmft.demo.commands;
 
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -16,6 +16,13 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 import vmft.channel.Pairing;
+import vmft.cli.CommandException;
+import vmft.cli.ExitStatus;
+import vmft.cli.MachineOptions;
+import vmft.cli.TraceCommand;
+import vmft.cli.TraceFolder;
+import vmft.cli.TracedMachine;
+import vmft.cli.Tracing;
 import vmft.event.EventSink;
 import vmft.image.GuestFiles;
 import vmft.inspect.DeterminismReport;

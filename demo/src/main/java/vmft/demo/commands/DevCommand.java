@@ -1,4 +1,4 @@
-package vmft.cli;
+package vmft.demo.commands;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;

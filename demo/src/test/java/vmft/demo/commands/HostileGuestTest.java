@@ -1,4 +1,4 @@
-package vmft.cli;
+package vmft.demo.commands;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,7 +9,8 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
-import vmft.inspect.Guests;
+import vmft.cli.MachineOptions;
+import vmft.cli.Main;
 
 /** A real guest with a driver that knows no rules, recorded and replayed. */
 class HostileGuestTest {
@@ -24,7 +25,7 @@ class HostileGuestTest {
     int status =
         vmft.execute(
             "determinism",
-            Guests.path("badqueue").toString(),
+            MachineOptions.resolve("badqueue").toString(),
             "--runs",
             "1",
             "--disk",

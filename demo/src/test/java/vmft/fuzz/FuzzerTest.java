@@ -1,4 +1,4 @@
-package vmft.engine.fuzz;
+package vmft.fuzz;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -42,6 +42,16 @@ class FuzzerTest {
               .orElseThrow();
       assertThat(difference).startsWith("interpreter and jit differ").contains("csr 0x344");
       assertThat(difference.lines().count()).as(difference).isLessThan(60);
+    }
+  }
+
+  @Test
+  void randomProgramsGiveSameResultsOnEveryEngine() {
+    try (Fuzzer fuzzer = new Fuzzer(1)) {
+      for (long seed = 1; seed <= 40; seed++) {
+        assertThat(fuzzer.run(seed)).as("seed %d", seed).isEmpty();
+      }
+      assertThat(fuzzer.executed()).isGreaterThan(500_000);
     }
   }
 }

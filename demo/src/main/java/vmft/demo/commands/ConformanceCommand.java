@@ -1,4 +1,4 @@
-package vmft.cli;
+package vmft.demo.commands;
 
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -12,6 +12,11 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
+import vmft.cli.CommandException;
+import vmft.cli.Engine;
+import vmft.cli.ExitStatus;
+import vmft.cli.TraceFolder;
+import vmft.cli.Version;
 import vmft.conformance.TestProgram;
 import vmft.conformance.TestResult;
 import vmft.conformance.TestResult.Verdict;

@@ -1,4 +1,4 @@
-package vmft.engine.fuzz;
+package vmft.fuzz;
 
 import static java.util.stream.Collectors.joining;
 
@@ -11,11 +11,11 @@ import vmft.engine.CpuEngine;
 import vmft.engine.GuestClock;
 import vmft.engine.HartState;
 import vmft.engine.StopReason;
-import vmft.engine.fuzz.RandomInstructions.Mix;
-import vmft.engine.fuzz.RandomProgram.Step;
-import vmft.engine.fuzz.RandomProgram.Unit;
 import vmft.engine.jit.JitEngine;
 import vmft.engine.unicorn.UnicornEngine;
+import vmft.fuzz.RandomInstructions.Mix;
+import vmft.fuzz.RandomProgram.Step;
+import vmft.fuzz.RandomProgram.Unit;
 
 /**
  * Runs random programs on the interpreter, on generated code and on Unicorn, and compares registers

@@ -1,4 +1,4 @@
-package vmft.engine.fuzz;
+package vmft.fuzz;
 
 import java.util.Random;
 

@@ -1,4 +1,4 @@
-package vmft.cli;
+package vmft.demo.commands;
 
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -6,6 +6,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 import vmft.channel.Pairing;
+import vmft.cli.ConsoleOptions;
+import vmft.cli.DiskAttachment;
+import vmft.cli.ExitStatus;
+import vmft.cli.MachineOptions;
 import vmft.engine.Bus;
 import vmft.engine.unicorn.UnicornEngine;
 import vmft.engine.unicorn.UnicornEngine.Hooks;

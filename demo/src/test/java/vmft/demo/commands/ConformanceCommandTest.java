@@ -1,4 +1,4 @@
-package vmft.cli;
+package vmft.demo.commands;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -15,12 +15,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import vmft.cli.MachineOptions;
+import vmft.cli.Main;
 import vmft.event.Json;
-import vmft.inspect.Guests;
 
 /** Covers every possible result of a test program. */
 class ConformanceCommandTest {
-  private static final Path PROGRAMS = Guests.path("hello").resolveSibling("conformance");
+  private static final Path PROGRAMS =
+      MachineOptions.resolve("hello").resolveSibling("conformance");
   private static final String LIMIT = "--limit=200000";
 
   private final StringWriter out = new StringWriter();
@@ -98,14 +100,14 @@ class ConformanceCommandTest {
 
   @Test
   void explainsWhyFolderHasNoTests() throws IOException {
-    Files.copy(Guests.path("hello"), folder.resolve("hello.elf"));
+    Files.copy(MachineOptions.resolve("hello"), folder.resolve("hello.elf"));
     assertThat(conformance(folder.toString())).isEqualTo(2);
     assertOneLine("hello.elf", "expected a symbol or section 'tohost'");
   }
 
   @Test
   void rejectsProgramThatIsNoTest() throws IOException {
-    assertThat(conformance(Guests.path("hello").toString())).isEqualTo(2);
+    assertThat(conformance(MachineOptions.resolve("hello").toString())).isEqualTo(2);
     assertOneLine("expected a symbol or section 'tohost'", "found none");
   }
 

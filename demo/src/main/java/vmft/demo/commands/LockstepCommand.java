@@ -1,4 +1,4 @@
-package vmft.cli;
+package vmft.demo.commands;
 
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -11,6 +11,13 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
+import vmft.cli.Engine;
+import vmft.cli.ExitStatus;
+import vmft.cli.MachineOptions;
+import vmft.cli.ReplayCommand;
+import vmft.cli.TraceCommand;
+import vmft.cli.TraceFolder;
+import vmft.cli.TracedMachine;
 import vmft.image.GuestFiles;
 import vmft.inspect.OfflineReplay;
 import vmft.inspect.ReplayResult;

@@ -1,4 +1,4 @@
-package vmft.cli;
+package vmft.demo.commands;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,6 +8,8 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
+import vmft.cli.ExitStatus;
+import vmft.cli.Main;
 
 class CountCheckCommandTest {
 

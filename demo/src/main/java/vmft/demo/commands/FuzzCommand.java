@@ -1,4 +1,4 @@
-package vmft.cli;
+package vmft.demo.commands;
 
 import java.io.PrintWriter;
 import java.util.Locale;
@@ -8,7 +8,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
-import vmft.engine.fuzz.Fuzzer;
+import vmft.cli.ExitStatus;
+import vmft.fuzz.Fuzzer;
 
 @Command(
     name = "fuzz",

@@ -1,6 +1,6 @@
-package vmft.engine.fuzz;
+package vmft.fuzz;
 
-import static vmft.engine.fuzz.RandomInstructions.*;
+import static vmft.fuzz.RandomInstructions.*;
 
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import vmft.engine.HartState;
-import vmft.engine.fuzz.RandomInstructions.Mix;
+import vmft.fuzz.RandomInstructions.Mix;
 
 /**
  * A random guest: code, data, page tables, registers, and events from outside. Every exception and
