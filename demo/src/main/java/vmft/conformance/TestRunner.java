@@ -16,7 +16,6 @@ import vmft.conformance.TestResult.Verdict;
 import vmft.engine.Bus;
 import vmft.engine.CpuEngine;
 import vmft.engine.GuestClock;
-import vmft.engine.unicorn.UnicornEngine;
 import vmft.inspect.OfflineReplay;
 import vmft.inspect.ReplayResult;
 import vmft.log.LogEntry;
@@ -49,26 +48,19 @@ public final class TestRunner {
   private final long maxInstructions;
   private final Duration timeout;
   private final CpuEngine.Factory engines;
-  private final boolean countTwice;
   private CpuEngine engine;
 
   /**
    * @param maxInstructions after which a program counts as hung
    * @param timeout in wall-clock time, which also covers programs that sleep
-   * @param countTwice whether to check the instruction count against a second, slower method, which
-   *     needs a {@link UnicornEngine} that counts both ways
+   * @param engines with a {@link CountCheck}, the counts must agree at the end of each program
    */
   public TestRunner(
-      MachineConfig config,
-      long maxInstructions,
-      Duration timeout,
-      CpuEngine.Factory engines,
-      boolean countTwice) {
+      MachineConfig config, long maxInstructions, Duration timeout, CpuEngine.Factory engines) {
     this.config = config;
     this.maxInstructions = maxInstructions;
     this.timeout = timeout;
     this.engines = engines;
-    this.countTwice = countTwice;
   }
 
   private Machine machine(TestProgram program) {
@@ -152,13 +144,9 @@ public final class TestRunner {
       TestProgram program, Machine machine, long epochNanos, Consumer<LogEntry> log) {
     machine.powerOn(epochNanos);
     TestResult result = new Run(program, machine, log).run();
-    if (countTwice
-        && engine instanceof UnicornEngine checked
-        && checked.count() != checked.checkedCount()) {
-      String difference =
-          "expected %d instructions, counted individually, found %d counted by blocks"
-              .formatted(checked.checkedCount(), checked.count());
-      return result.with(Verdict.MISCOUNTED, difference);
+    if (engines instanceof CountCheck counts) {
+      counts.compare();
+      return counts.holds() ? result : result.with(Verdict.MISCOUNTED, counts.verdict());
     }
     return result;
   }

@@ -17,13 +17,12 @@ import vmft.cli.Engine;
 import vmft.cli.ExitStatus;
 import vmft.cli.TraceFolder;
 import vmft.cli.Version;
+import vmft.conformance.CountCheck;
 import vmft.conformance.TestProgram;
 import vmft.conformance.TestResult;
 import vmft.conformance.TestResult.Verdict;
 import vmft.conformance.TestRunner;
 import vmft.engine.CpuEngine;
-import vmft.engine.unicorn.UnicornEngine;
-import vmft.engine.unicorn.UnicornEngine.Hooks;
 import vmft.image.BadImageException;
 import vmft.machine.MachineConfig;
 
@@ -124,8 +123,7 @@ final class ConformanceCommand implements Callable<Integer> {
       MachineConfig config =
           MachineConfig.DEFAULT.withMemoryMiB(memory).withCpu(chosenEngine().cpu());
       List<TestProgram> programs = TestProgram.find(places, filter, config, this::reportSkipped);
-      TestRunner runner =
-          new TestRunner(config, limit, Duration.ofSeconds(timeout), factory(), countCheck);
+      TestRunner runner = new TestRunner(config, limit, Duration.ofSeconds(timeout), factory());
       String format = TestResult.rowFormat(programs);
       show(TestResult.header(format));
       List<TestResult> results = new ArrayList<>();
@@ -151,9 +149,7 @@ final class ConformanceCommand implements Callable<Integer> {
   }
 
   private CpuEngine.Factory factory() {
-    return countCheck
-        ? (base, bytes, bus) -> UnicornEngine.create(base, bytes, bus, Hooks.CHECKED)
-        : chosenEngine().factory();
+    return countCheck ? new CountCheck() : chosenEngine().factory();
   }
 
   private void show(String line) {

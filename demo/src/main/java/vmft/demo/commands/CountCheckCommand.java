@@ -10,9 +10,7 @@ import vmft.cli.ConsoleOptions;
 import vmft.cli.DiskAttachment;
 import vmft.cli.ExitStatus;
 import vmft.cli.MachineOptions;
-import vmft.engine.Bus;
-import vmft.engine.unicorn.UnicornEngine;
-import vmft.engine.unicorn.UnicornEngine.Hooks;
+import vmft.conformance.CountCheck;
 import vmft.event.EventSink;
 import vmft.machine.Machine;
 import vmft.replay.DigestSchedule;
@@ -36,9 +34,9 @@ final class CountCheckCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    CountComparison comparison = new CountComparison();
+    CountCheck comparison = new CountCheck();
     EventSink events = EventSink.human(System.err);
-    try (Machine machine = options.machine(comparison::engine);
+    try (Machine machine = options.machine(comparison);
         DiskAttachment disk = options.disk().tell(events);
         ConsoleOptions.Console console =
             consoleOptions.open(TlsSettings.LOCAL_ONLY, false, events)) {
@@ -50,7 +48,7 @@ final class CountCheckCommand implements Callable<Integer> {
     return (comparison.holds() ? ExitStatus.OK : ExitStatus.DIVERGED).code();
   }
 
-  private void run(Machine machine, Pairing own, World world, CountComparison comparison)
+  private void run(Machine machine, Pairing own, World world, CountCheck comparison)
       throws InterruptedException {
     try (RunningReplica replica =
         RunningReplica.unprotected(
@@ -62,41 +60,6 @@ final class CountCheckCommand implements Callable<Integer> {
             DigestSchedule.OFF,
             milestone -> {})) {
       replica.awaitEnd();
-    }
-  }
-
-  /** Compares both counts of an engine, on the thread that runs it. */
-  private static final class CountComparison {
-    private UnicornEngine engine;
-    private long comparisons;
-    private long count;
-    private String difference = "";
-
-    UnicornEngine engine(long ramBase, long ramBytes, Bus bus) {
-      engine = UnicornEngine.create(ramBase, ramBytes, bus, Hooks.CHECKED);
-      return engine;
-    }
-
-    /** Called for every log entry, while the hart is stopped. */
-    void compare() {
-      comparisons++;
-      count = engine.count();
-      if (count != engine.checkedCount() && holds()) {
-        difference =
-            "expected %d instructions, counted individually, found %d counted by blocks"
-                .formatted(engine.checkedCount(), count);
-      }
-    }
-
-    boolean holds() {
-      return difference.isEmpty();
-    }
-
-    String verdict() {
-      return holds()
-          ? "%d instructions, counted by blocks and individually: equal at each of %d log entries"
-              .formatted(count, comparisons)
-          : difference;
     }
   }
 }

@@ -1,0 +1,47 @@
+package vmft.conformance;
+
+import vmft.engine.Bus;
+import vmft.engine.CpuEngine;
+import vmft.engine.unicorn.UnicornEngine;
+import vmft.engine.unicorn.UnicornEngine.Hooks;
+
+/**
+ * Creates engines that count instructions by blocks and individually, and compares both counts of
+ * the newest one.
+ */
+public final class CountCheck implements CpuEngine.Factory {
+  private UnicornEngine engine;
+  private long comparisons;
+  private long count;
+  private String difference = "";
+
+  @Override
+  public CpuEngine create(long ramBase, long ramBytes, Bus bus) {
+    engine = UnicornEngine.create(ramBase, ramBytes, bus, Hooks.CHECKED);
+    comparisons = 0;
+    difference = "";
+    return engine;
+  }
+
+  /** Call this on the engine's thread, while the hart is stopped. */
+  public void compare() {
+    comparisons++;
+    count = engine.count();
+    if (count != engine.checkedCount() && holds()) {
+      difference =
+          "expected %d instructions, counted individually, found %d counted by blocks"
+              .formatted(engine.checkedCount(), count);
+    }
+  }
+
+  public boolean holds() {
+    return difference.isEmpty();
+  }
+
+  public String verdict() {
+    return holds()
+        ? "%d instructions, counted by blocks and individually: equal at each of %d log entries"
+            .formatted(count, comparisons)
+        : difference;
+  }
+}
