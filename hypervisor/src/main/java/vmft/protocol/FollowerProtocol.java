@@ -106,11 +106,11 @@ public final class FollowerProtocol extends ReplicaProtocol {
     this.trace = trace;
   }
 
-  /** Asks a running machine for its state, instead of waiting for a primary. */
+  /**
+   * Asks a running machine for its state, instead of waiting for a primary; before the first turn.
+   */
   public void join(long now) {
-    if (current instanceof Unpaired) {
-      current = new Asking(now + JOIN_TIMEOUT);
-    }
+    current = new Asking(now + JOIN_TIMEOUT);
     act(new Action.Send(new Join(shared.arbiter().servers(), own.machineVersion())));
   }
 

@@ -220,6 +220,7 @@ class FollowerProtocolTest {
     backup.onVerdict(Verdict.LOST, now);
     assertThat(backup.state()).isEqualTo(HALTED);
     assertThat(backup.reason()).contains("the primary is still live");
+    assertThat(backup.haltCause()).isEqualTo(HaltCause.PRIMARY_STAYS_LIVE);
     assertThat(backup.mayRun()).isFalse();
   }
 
@@ -362,6 +363,7 @@ class FollowerProtocolTest {
     turn();
     assertThat(backup.state()).isEqualTo(HALTED);
     assertThat(backup.reason()).isEqualTo("diverged at count 7");
+    assertThat(backup.haltCause()).isEqualTo(HaltCause.DIVERGED);
   }
 
   @Test

@@ -398,6 +398,7 @@ class LiveProtocolTest {
     turn();
     assertThat(primary.state()).isEqualTo(HALTED);
     assertThat(primary.reason()).contains("lost test-and-set");
+    assertThat(primary.haltCause()).isEqualTo(HaltCause.REPLACED);
     assertThat(primary.mayRun()).isFalse();
     assertThat(released()).isEmpty();
   }
