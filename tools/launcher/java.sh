@@ -1,6 +1,5 @@
 # Finds the JDK and runs vmft.cli.Main. Processes that vmft starts use the exported variables too:
 #   VMFT_HOME       root of the clone or package
-#   VMFT_JAVA       the java command
 #   VMFT_JAVA_OPTS  its options, separated by blanks
 #   VMFT_CLASSPATH  the class path
 #   VMFT_NATIVE     folder of libvmft.so
@@ -19,7 +18,7 @@ run_java() {
   # A test-and-set replica is idle until clients wait for its answer. Compile its code quickly and after a few calls.
   [[ ${1-} != tas ]] || VMFT_JAVA_OPTS+=" -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=0.1"
   # shellcheck disable=SC2086  # options are words
-  exec "$VMFT_JAVA" $VMFT_JAVA_OPTS -cp "$VMFT_CLASSPATH" vmft.cli.Main "$@"
+  exec "$JAVA_HOME/bin/java" $VMFT_JAVA_OPTS -cp "$VMFT_CLASSPATH" vmft.cli.Main "$@"
 }
 
 # export_java_command COMMAND...: what runs machines for a long time gets no simulator, fuzzer, demos and benchmarks.
@@ -30,7 +29,6 @@ export_java_command() {
     run | up | qemu | protect | primary | backup | host | tas | switch | disk | console | status) ;;
     *) CLASS_PATH+=$WORKSHOP ;;
   esac
-  export VMFT_JAVA=$JAVA_HOME/bin/java
   export VMFT_JAVA_OPTS=$JAVA_OPTIONS
   export VMFT_CLASSPATH=$CLASS_PATH
 }

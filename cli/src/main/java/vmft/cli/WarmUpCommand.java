@@ -4,7 +4,6 @@ import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,6 +18,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import vmft.channel.HostAndPort;
+import vmft.cluster.Cluster;
 import vmft.net.Ipv4Address;
 import vmft.net.MacAddress;
 import vmft.net.netty.AttachedHost;
@@ -30,7 +30,8 @@ import vmft.tls.TlsSettings;
 /**
  * Runs a small guest, first alone and then through a failover, so that the launcher can record
  * which classes vmft loads. Its class data archive makes starts and takeovers faster (see
- * tools/launcher/java.sh).
+ * tools/launcher/java.sh). All parts run in this process, unlike those of a {@link Cluster},
+ * because the JVM records only its own classes.
  */
 @Command(name = "warm-up", hidden = true, description = "Load vmft's classes, for the launcher.")
 final class WarmUpCommand implements Callable<Integer> {
@@ -45,8 +46,8 @@ final class WarmUpCommand implements Callable<Integer> {
         SwitchServer.start(anyPort, TlsSettings.LOCAL_ONLY, Optional.empty())) {
       ping(ethernet);
       String group =
-          freePorts(3).stream()
-              .map("t%1$d=127.0.0.1:%1$d"::formatted)
+          Stream.of("t1=", "t2=", "t3=")
+              .map(id -> id + freeAddress())
               .collect(Collectors.joining(","));
       List<ArbiterServer> arbiter = startArbiter(ArbiterGroup.parse(group), folder);
       try {
@@ -77,7 +78,7 @@ final class WarmUpCommand implements Callable<Integer> {
 
   /** Ends the primary while the guest runs. */
   private static int failOver(String group, String ethernet, Path folder) throws Exception {
-    String address = "127.0.0.1:" + freePorts(1).get(0);
+    String address = freeAddress();
     List<String> pair =
         List.of(GUEST, "--tas", group, "--switch", ethernet, "--silence-limit", "60000");
     FutureTask<Integer> backup = start(pair, "backup", "--listen", address, folder);
@@ -115,16 +116,9 @@ final class WarmUpCommand implements Callable<Integer> {
     return replicas;
   }
 
-  /** All are open at the same time, so they differ. */
-  private static List<Integer> freePorts(int count) throws IOException {
-    List<ServerSocket> sockets = new ArrayList<>();
-    for (int i = 0; i < count; i++) {
-      sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
-    }
-    for (ServerSocket socket : sockets) {
-      socket.close();
-    }
-    return sockets.stream().map(ServerSocket::getLocalPort).toList();
+  /** On this computer, also in tools/lab. */
+  private static String freeAddress() {
+    return "127.0.0.1:" + Cluster.freePort().port();
   }
 
   private static void delete(Path folder) throws IOException {

@@ -5,8 +5,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.OptionalLong;
+import vmft.cluster.VmftProcess;
 
 /**
  * Replays a trace several times, each time in a new process, so that no address, no translated code
@@ -55,27 +55,10 @@ public record ReplayRuns(Path trace, long seed) {
   }
 
   private Process start(OptionalLong shakeSeed) throws IOException {
-    List<String> command = commandLine("replay", trace.toString(), "--json");
+    List<String> command =
+        VmftProcess.commandLine(List.of(), List.of("replay", trace.toString(), "--json"));
     shakeSeed.ifPresent(value -> command.addAll(List.of("--shake", Long.toString(value))));
     return new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
-  }
-
-  /** How to run a command of vmft in a process of its own. */
-  public static List<String> commandLine(String... arguments) {
-    // The launcher says how to start Java; without it, do as for this process.
-    Map<String, String> environment = System.getenv();
-    Path java = Path.of(System.getProperty("java.home"), "bin", "java");
-    List<String> command = new ArrayList<>();
-    command.add(environment.getOrDefault("VMFT_JAVA", java.toString()));
-    String options = environment.getOrDefault("VMFT_JAVA_OPTS", "").strip();
-    if (!options.isEmpty()) {
-      command.addAll(List.of(options.split("\\s+")));
-    }
-    command.add("-cp");
-    command.add(environment.getOrDefault("VMFT_CLASSPATH", System.getProperty("java.class.path")));
-    command.add("vmft.cli.Main");
-    command.addAll(List.of(arguments));
-    return command;
   }
 
   private static ReplayResult await(Process process) throws IOException, InterruptedException {

@@ -10,13 +10,14 @@ import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import vmft.inspect.ReplayRuns;
+import vmft.cluster.VmftProcess;
 
 /**
  * What earlier releases have written stays usable. The files lie beside the clone, because the
@@ -65,7 +66,7 @@ class ReleasedDataTest {
   }
 
   private static Process vmft(String... arguments) throws IOException {
-    return new ProcessBuilder(ReplayRuns.commandLine(arguments))
+    return new ProcessBuilder(VmftProcess.commandLine(List.of(), List.of(arguments)))
         .redirectError(ProcessBuilder.Redirect.INHERIT)
         .start();
   }

@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import picocli.CommandLine;
+import vmft.cluster.Cluster;
 import vmft.tls.CertificateAuthority;
 import vmft.tls.Hosts;
 import vmft.tls.Hosts.Host;
@@ -38,7 +37,7 @@ final class TestHosts implements AutoCloseable {
     Path certificate = CertificateAuthority.in(folder).certify(List.of("host"));
     List<Host> members = new ArrayList<>();
     for (String name : names) {
-      members.add(new Host(name, "127.0.0.1:" + freePort()));
+      members.add(new Host(name, Cluster.freePort().toString()));
     }
     list = Hosts.create(names[0], members);
     for (String name : names) {
@@ -47,12 +46,6 @@ final class TestHosts implements AutoCloseable {
         Files.copy(certificate.resolve(file), certs.resolve(file));
       }
       list.with(name, members).write(certs);
-    }
-  }
-
-  private static int freePort() throws IOException {
-    try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return probe.getLocalPort();
     }
   }
 

@@ -5,8 +5,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import vmft.cluster.Await;
 import vmft.cluster.Cluster;
 import vmft.cluster.Pair;
 import vmft.demo.kv.KvWorkload;
@@ -86,13 +86,7 @@ public final class TestCluster implements AutoCloseable {
 
   /** Waits for a condition, at most a minute. */
   public static void await(String what, BooleanSupplier condition) throws InterruptedException {
-    long deadline = System.nanoTime() + Duration.ofMinutes(1).toNanos();
-    while (!condition.getAsBoolean()) {
-      if (System.nanoTime() > deadline) {
-        throw new AssertionError("waited a minute in vain until " + what);
-      }
-      TimeUnit.MILLISECONDS.sleep(10);
-    }
+    Await.until(condition::getAsBoolean, Duration.ofMinutes(1), () -> "expected that " + what);
   }
 
   @Override
