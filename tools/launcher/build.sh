@@ -198,8 +198,8 @@ test_all() {
   # Modules that do not depend on each other are tested at the same time: their tests mostly wait. The compiler plugin would
   # compile each module again, because the jars of the others are new. The resources plugin would make a jar newer than the
   # archive of its classes, and every process would start without the archive.
-  maven --no-transfer-progress -T 2 -Dmaven.compiler.useIncrementalCompilation=false -Dmaven.resources.skip=true verify "$@" \
-    9<&- || status=$?
+  maven --no-transfer-progress -T 2 -Dmaven.compiler.useIncrementalCompilation=false -Dmaven.resources.skip=true \
+    -Dspotless.check.skip=true verify "$@" 9<&- || status=$?
   report_skipped_tests || ((status != 0)) || status=1
   return "$status"
 }

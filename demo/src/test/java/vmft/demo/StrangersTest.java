@@ -8,6 +8,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.channel.HostAndPort;
@@ -35,44 +37,53 @@ import vmft.tls.Term;
 class StrangersTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
-  @TempDir private Path folder;
+  @TempDir private static Path folder;
+  private static TestCluster test;
+
+  @BeforeAll
+  static void startCluster() throws Exception {
+    test = new TestCluster(folder);
+  }
+
+  @AfterAll
+  static void closeCluster() {
+    test.close();
+  }
 
   /** A host that may connect, and knows the machine's name, but is no replica. */
   @Test
   void hostThatIsNoReplicaCannotActForAMachine() throws Exception {
-    try (TestCluster test = new TestCluster(folder)) {
-      Cluster cluster = test.cluster();
-      DiskServer disk =
-          cluster.startDiskServer("disk", DiskServer.createImage(folder.resolve("disk.img"), 1));
-      disk.awaitReady();
-      try (Pair pair = test.startPair("kv", "--disk", disk.uri());
-          KvWorkload clients = test.attachClients(4, 4);
-          SwitchClient cable =
-              SwitchClient.connect(
-                  cluster.switchAddress().toSocketAddress(), TlsOptions.usual(), frame -> {})) {
-        clients.start();
-        TestCluster.await("the primary reports its status", () -> pair.isProtected());
-        String machine = pair.primary().status().orElseThrow().machine();
+    Cluster cluster = test.cluster();
+    DiskServer disk =
+        cluster.startDiskServer("disk", DiskServer.createImage(folder.resolve("disk.img"), 1));
+    disk.awaitReady();
+    try (Pair pair = test.startPair("kv", "--disk", disk.uri());
+        KvWorkload clients = test.attachClients(4, 4);
+        SwitchClient cable =
+            SwitchClient.connect(
+                cluster.switchAddress().toSocketAddress(), TlsOptions.usual(), frame -> {})) {
+      clients.start();
+      TestCluster.await("the primary reports its status", () -> pair.isProtected());
+      String machine = pair.primary().status().orElseThrow().machine();
 
-        assertThat(claimTerm(cluster, machine)).isEqualTo(Verdict.UNKNOWN);
-        assertThat(cable.awaitConnected(TIMEOUT)).isTrue();
-        cable.showTerm(new Term(machine, 999_999));
-        assertThatThrownBy(() -> openDisk(disk, new Holder(new Term(machine, 999_999), false)))
-            .hasMessageContaining("only replicas of machine " + machine);
-        assertThatThrownBy(
-                () -> openDisk(disk, new Holder(new Term(MachineId.create("kv"), 999_999), true)))
-            .hasMessageContaining("belongs to machine " + machine);
+      assertThat(claimTerm(cluster, machine)).isEqualTo(Verdict.UNKNOWN);
+      assertThat(cable.awaitConnected(TIMEOUT)).isTrue();
+      cable.showTerm(new Term(machine, 999_999));
+      assertThatThrownBy(() -> openDisk(disk, new Holder(new Term(machine, 999_999), false)))
+          .hasMessageContaining("only replicas of machine " + machine);
+      assertThatThrownBy(
+              () -> openDisk(disk, new Holder(new Term(MachineId.create("kv"), 999_999), true)))
+          .hasMessageContaining("belongs to machine " + machine);
 
-        int answered = clients.answers().count();
-        TestCluster.await("answers arrive", () -> clients.answers().count() > answered + 100);
-        assertThat(pair.isProtected()).isTrue();
-        pair.primary().kill();
-        assertThat(pair.backup().await(Milestone.Kind.LIVE, TIMEOUT)).isPresent();
-        int before = clients.answers().count();
-        TestCluster.await("the backup answers", () -> clients.answers().count() > before + 100);
-        clients.stop();
-        assertThat(HistoryChecker.check(clients.history())).isEmpty();
-      }
+      int answered = clients.answers().count();
+      TestCluster.await("answers arrive", () -> clients.answers().count() > answered + 100);
+      assertThat(pair.isProtected()).isTrue();
+      pair.primary().kill();
+      assertThat(pair.backup().await(Milestone.Kind.LIVE, TIMEOUT)).isPresent();
+      int before = clients.answers().count();
+      TestCluster.await("the backup answers", () -> clients.answers().count() > before + 100);
+      clients.stop();
+      assertThat(HistoryChecker.check(clients.history())).isEmpty();
     }
   }
 
@@ -93,8 +104,7 @@ class StrangersTest {
 
   @Test
   void newBackupJoinsDuringAFloodOnEveryPort() throws Exception {
-    try (TestCluster test = new TestCluster(folder);
-        Pair pair = test.startPair("kv");
+    try (Pair pair = test.startPair("kv");
         KvWorkload clients = test.attachClients(4, 4)) {
       List<HostAndPort> ports = new ArrayList<>(test.cluster().arbiterAddresses());
       ports.add(test.cluster().switchAddress());
@@ -121,8 +131,7 @@ class StrangersTest {
 
   @Test
   void machineThatPowersOffEndsBothReplicasWithoutAFailover() throws Exception {
-    try (TestCluster test = new TestCluster(folder);
-        Pair pair = test.startPair("hello")) {
+    try (Pair pair = test.startPair("hello")) {
       for (VmftProcess replica : List.of(pair.primary(), pair.backup())) {
         assertThat(replica.awaitExit(TIMEOUT)).as(replica.name()).hasValue(0);
         assertThat(replica.first(Milestone.Kind.SUSPECTED)).as(replica.name()).isEmpty();

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.check.HistoryChecker;
@@ -17,12 +20,33 @@ import vmft.replica.Milestone;
 class TestAndSetOutageTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
-  @TempDir private Path folder;
+  @TempDir private static Path folder;
+  private static TestCluster test;
+
+  @BeforeAll
+  static void startCluster() throws Exception {
+    test = new TestCluster(folder);
+  }
+
+  @AfterAll
+  static void closeCluster() {
+    test.close();
+  }
+
+  @BeforeEach
+  void restartDeadArbiters() throws Exception {
+    Cluster cluster = test.cluster();
+    for (int replica = 0; replica < cluster.arbiter().size(); replica++) {
+      if (!cluster.arbiter().get(replica).isAlive()) {
+        cluster.restartArbiter(replica);
+      }
+    }
+    cluster.awaitArbiter();
+  }
 
   @Test
   void backupWaitsForAMajorityAndThenTakesOver() throws Exception {
-    try (TestCluster test = new TestCluster(folder);
-        Pair pair = test.startPair("kv");
+    try (Pair pair = test.startPair("kv");
         KvWorkload clients = test.attachClients(1, 1)) {
       Cluster cluster = test.cluster();
       startAndAwaitAnswers(clients);
@@ -45,8 +69,7 @@ class TestAndSetOutageTest {
 
   @Test
   void failoverWorksWithOneOfThreeDown() throws Exception {
-    try (TestCluster test = new TestCluster(folder);
-        Pair pair = test.startPair("kv")) {
+    try (Pair pair = test.startPair("kv")) {
       test.cluster().arbiter().get(2).kill();
       pair.primary().kill();
       assertThat(pair.backup().await(Milestone.Kind.LIVE, TIMEOUT)).isPresent();
@@ -55,8 +78,7 @@ class TestAndSetOutageTest {
 
   @Test
   void frozenPrimaryStillLosesAfterTheWholeArbiterRestarted() throws Exception {
-    try (TestCluster test = new TestCluster(folder);
-        Pair pair = test.startPair("kv");
+    try (Pair pair = test.startPair("kv");
         KvWorkload clients = test.attachClients(2, 2)) {
       startAndAwaitAnswers(clients);
       pair.primary().freeze();

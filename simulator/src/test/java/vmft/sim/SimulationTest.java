@@ -19,6 +19,9 @@ class SimulationTest {
   @Test
   void fixedSeedsPass() {
     List<Report> reports = runAll(0, SEEDS);
+    assertThat(reports.stream().limit(100).map(Report::hash).distinct())
+        .as("different seeds give different runs")
+        .hasSize(100);
     assertCoverage(reports);
   }
 
@@ -75,12 +78,6 @@ class SimulationTest {
     for (long seed = 0; seed < 10; seed++) {
       assertThat(eventsOf(seed)).isEqualTo(eventsOf(seed));
     }
-  }
-
-  @Test
-  void differentSeedsGiveDifferentRuns() {
-    assertThat(LongStream.range(0, 100).map(seed -> Simulation.run(seed).hash()).distinct())
-        .hasSize(100);
   }
 
   private static List<String> eventsOf(long seed) {
