@@ -164,13 +164,37 @@ prepare_tests() {
   : >"$TEST_START"
 }
 
+# Tests start hundreds of vmft processes, most of them for seconds: too short to repay what C2 costs.
+prefer_short_runs() {
+  export VMFT_EXTRA_JAVA_OPTS="-XX:TieredStopAtLevel=1 ${VMFT_EXTRA_JAVA_OPTS-}"
+}
+
+# export_test_command MODULES: processes of a test get the classes that Maven compiles now. They start much faster with the
+# libraries of the last build and their archive; without those, they use the test's class path.
+export_test_command() {
+  local module
+  prefer_short_runs
+  java_options "$LIBRARY_ARCHIVE"
+  export VMFT_JAVA_OPTS=$JAVA_OPTIONS
+  [[ -s $LIBRARY_ARCHIVE && -z $(find "$VMFT_HOME" -maxdepth 2 -name pom.xml -newer "$LIBRARY_ARCHIVE") ]] || return 0
+  class_path
+  export VMFT_CLASSPATH=$LIBRARIES
+  for module in "$VMFT_HOME"/*/pom.xml; do
+    [[ $module == */demo/pom.xml && $1 != *demo* ]] || VMFT_CLASSPATH+=:${module%/*}/target/classes
+  done
+  VMFT_CLASSPATH+=:$(echo "$JARS"/lib/HdrHistogram-*.jar)
+}
+
 # test_one CLASS[#METHOD] [MAVEN-OPTION]...: without format check, Error Prone and jars.
 test_one() {
-  local class=${1%%#*} modules
-  modules=$(cd "$VMFT_HOME" && find ./*/src -path "*/src/test/*/${class//.//}.java" | cut -d/ -f2 | sort -u | paste -sd,)
-  [[ -n $modules ]] || fail 2 "there is no test class '$class'; expected a name such as FailoverTest or FailoverTest#METHOD"
-  [[ $modules != *demo* ]] || ensure_test_guest
+  local class=${1%%#*} files modules
+  files=$(cd "$VMFT_HOME" && find ./*/src -path "*/src/test/*/${class//.//}.java")
+  [[ -n $files ]] || fail 2 "there is no test class '$class'; expected a name such as FailoverTest or FailoverTest#METHOD"
+  modules=$(cut -d/ -f2 <<<"$files" | sort -u | paste -sd,)
+  # Tests that need a Linux guest say so when they are skipped.
+  if (cd "$VMFT_HOME" && xargs grep -q 'see ./vmft image linux' <<<"$files"); then ensure_test_guest; fi
   prepare_tests
+  export_test_command "$modules"
   maven --no-transfer-progress -Dvmft.quick -pl "$modules" -am -Dsurefire.failIfNoSpecifiedTests=false test -Dtest="$1" "${@:2}" \
     9<&- || return
   # Maven cannot insist on a match, because the modules before this one have none.
@@ -192,8 +216,7 @@ test_all() {
     archive_classes
     for part in guests shim java; do finish_stamp "$part"; done
   fi
-  # Tests start hundreds of vmft processes, most of them for seconds: too short to repay what C2 costs.
-  export VMFT_EXTRA_JAVA_OPTS="-XX:TieredStopAtLevel=1 ${VMFT_EXTRA_JAVA_OPTS-}"
+  prefer_short_runs
   export_java_command
   # Modules that do not depend on each other are tested at the same time: their tests mostly wait. The compiler plugin would
   # compile each module again, because the jars of the others are new. The resources plugin would make a jar newer than the
