@@ -198,8 +198,9 @@ public final class CertificateAuthority {
   private void generate(String alias, String subject, String... options) throws IOException {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "keytool").toString());
-    command.addAll(
-        List.of("-J-XX:+UseSerialGC", "-genkeypair", "-alias", alias, "-dname", subject));
+    // It ends too soon to repay what C2 costs.
+    command.addAll(List.of("-J-XX:+UseSerialGC", "-J-XX:TieredStopAtLevel=1"));
+    command.addAll(List.of("-genkeypair", "-alias", alias, "-dname", subject));
     command.addAll(List.of("-keyalg", "EC", "-groupname", "secp256r1"));
     // The clocks of other hosts may be behind.
     command.addAll(List.of("-startdate", "-1d", "-validity", "" + VALID_DAYS));

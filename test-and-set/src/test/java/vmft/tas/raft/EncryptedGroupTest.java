@@ -15,7 +15,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.retry.RetryPolicies;
 import org.apache.ratis.util.TimeDuration;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,25 +32,28 @@ final class EncryptedGroupTest {
   private static final Duration SHORT = Duration.ofSeconds(2);
   private static final Duration LONG = Duration.ofSeconds(60);
 
-  @TempDir private Path folder;
+  @TempDir private static Path folder;
 
   /** Every certificate names 127.0.0.1, but only that of the group names this address. */
   private final ArbiterGroup group =
       ArbiterGroup.parse(FreePorts.group().toString().replace("127.0.0.1", "127.0.0.2"));
 
   private final List<ArbiterServer> replicas = new ArrayList<>();
-  private TlsSettings own;
-  private TlsSettings stranger;
-  private TlsSettings observer;
-  private TlsSettings replicaHost;
+  private static TlsSettings own;
+  private static TlsSettings stranger;
+  private static TlsSettings observer;
+  private static TlsSettings replicaHost;
 
-  @BeforeEach
-  void start() throws Exception {
+  @BeforeAll
+  static void createCertificates() throws Exception {
     own = certificate("own");
     stranger = certificate("other");
     CertificateAuthority authority = CertificateAuthority.in(folder.resolve("own"));
     observer = TlsSettings.everywhere(authority.certifyObserver("alice"));
     replicaHost = TlsSettings.everywhere(authority.certify(List.of("host-b")));
+  }
+
+  private void startGroup() throws Exception {
     for (ArbiterGroup.Member member : group.members()) {
       Path directory = folder.resolve(member.id());
       replicas.add(ArbiterServer.start(group, own, member.id(), directory));
@@ -58,7 +61,7 @@ final class EncryptedGroupTest {
     assertThat(replicas.get(0).awaitReady(LONG)).isTrue();
   }
 
-  private TlsSettings certificate(String authority) throws IOException {
+  private static TlsSettings certificate(String authority) throws IOException {
     return TlsSettings.everywhere(
         CertificateAuthority.in(folder.resolve(authority)).certify(List.of("host-a", "127.0.0.2")));
   }
@@ -79,6 +82,7 @@ final class EncryptedGroupTest {
 
   @Test
   void strangersCannotClaimTermsOrRemoveTheGroup() throws Exception {
+    startGroup();
     for (TlsSettings tls : List.of(TlsSettings.LOCAL_ONLY, stranger, observer)) {
       assertThat(claim(tls, "stranger", SHORT)).isEqualTo(Verdict.UNKNOWN);
       assertThatThrownBy(() -> removeGroup(tls)).isInstanceOf(IOException.class);
