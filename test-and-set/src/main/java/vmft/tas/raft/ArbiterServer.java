@@ -32,6 +32,7 @@ public final class ArbiterServer implements AutoCloseable {
 
   private final Member member;
   private final StorageDirectory storage;
+  private final ArrivalLimit arrivals;
   private final RaftServer server;
 
   private final CompletableFuture<Void> ready = new CompletableFuture<>();
@@ -107,14 +108,6 @@ public final class ArbiterServer implements AutoCloseable {
       Consumer<ArbiterGroup> changes)
       throws StartException {
     Parameters parameters = RaftSettings.encryption(group, tls);
-    GrpcConfigKeys.Server.setServicesCustomizer(
-        parameters,
-        (builder, services) -> {
-          // All hosts of a cluster have the keys of all machines and may add themselves.
-          return group.cluster().isPresent()
-              ? new ArrivalLimit().limit(builder)
-              : new ArrivalLimit().limit(builder).intercept(new MembersOnly(group));
-        });
     member =
         group
             .member(id)
@@ -125,6 +118,15 @@ public final class ArbiterServer implements AutoCloseable {
                             .formatted(id, group.names())));
     requireFreePort(member);
     storage = openStorage(directory, member, group);
+    arrivals = new ArrivalLimit();
+    GrpcConfigKeys.Server.setServicesCustomizer(
+        parameters,
+        (builder, services) -> {
+          // All hosts of a cluster have the keys of all machines and may add themselves.
+          return group.cluster().isPresent()
+              ? arrivals.limit(builder)
+              : arrivals.limit(builder).intercept(new MembersOnly(group));
+        });
     try {
       TornEntry.cut(storage.raft());
       RaftServer.Builder builder =
@@ -142,6 +144,7 @@ public final class ArbiterServer implements AutoCloseable {
       }
       server = start(builder);
     } catch (IOException | RuntimeException e) {
+      arrivals.close();
       storage.close();
       throw new StartException(
           "cannot load the terms in %s: %s; if its files are damaged and all other replicas are ready, delete it and start again"
@@ -263,6 +266,7 @@ public final class ArbiterServer implements AutoCloseable {
     } catch (IOException e) {
       // Nothing is lost: a majority had every answered command on disk.
     } finally {
+      arrivals.close();
       storage.close();
       stopped.complete(TermStateMachine.CLOSED);
     }

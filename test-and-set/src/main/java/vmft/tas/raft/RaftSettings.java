@@ -31,9 +31,6 @@ import vmft.tls.TlsSettings;
 
 /** Translates a {@link ArbiterGroup} for Ratis, and configures its servers and clients. */
 final class RaftSettings {
-  /** For connections: the other replicas, and two per live machine. */
-  private static final int SERVER_THREADS = 4;
-
   /** Kept in a field, since the JDK forgets the level of a logger that is not referenced. */
   private static final Logger GRPC_LOG = Logger.getLogger("org.apache.ratis.thirdparty.io.grpc");
 
@@ -107,10 +104,6 @@ final class RaftSettings {
     InetAddress listen = TlsSettings.listenAddress(member.host(), member.port()).getAddress();
     GrpcConfigKeys.Server.setHost(properties, listen.getHostAddress());
     GrpcConfigKeys.Server.setPort(properties, member.port());
-    // Threads of the kind that ArrivalLimit expects.
-    GrpcConfigKeys.setUseEpoll(properties, false);
-    GrpcConfigKeys.Server.setBossGroupSize(properties, 1);
-    GrpcConfigKeys.Server.setWorkerGroupSize(properties, SERVER_THREADS);
     setTimes(properties);
     setSizes(properties);
     setLogLimits(properties, limits);
