@@ -23,6 +23,7 @@ import vmft.tls.MachineId;
 import vmft.tls.Term;
 
 /** How vmft writes records as JSON: their components and nothing else, nulls left out. */
+@SuppressWarnings("UnusedVariable") // fields of mix-ins only carry annotations
 public final class Json {
   public static final ObjectMapper MAPPER =
       JsonMapper.builder()
