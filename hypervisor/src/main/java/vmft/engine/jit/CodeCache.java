@@ -34,6 +34,9 @@ final class CodeCache {
   /** A page that does gets twice as many writes the next time, so many times at most. */
   private static final int MAX_PATIENCE = 6;
 
+  /** Less code is not worth a huge page. */
+  private static final int SMALL_CODE = 128 << 10;
+
   /** Room for the words that redirect a block. */
   private static final int MIN_CODE = 16;
 
@@ -78,6 +81,9 @@ final class CodeCache {
   private int tablesUsed;
   private int drops;
 
+  /** Code up to here lies in huge pages, because a Linux guest has more than the host's TLB covers. */
+  private int hugeEnd;
+
   /**
    * @param hart any of the machine's: they have one instruction set
    */
@@ -99,7 +105,7 @@ final class CodeCache {
     pages = new Page[(int) (ram.size / PAGE)];
     tableOf = new int[pages.length];
     patience = new byte[pages.length];
-    tables = NativeMemory.data(Math.min(pages.length + 3, MAX_TABLES) * TABLE_BYTES);
+    tables = NativeMemory.huge(Math.min(pages.length + 3, MAX_TABLES) * TABLE_BYTES);
     clear();
   }
 
@@ -177,6 +183,10 @@ final class CodeCache {
 
   private void pad(int position) {
     x.position(Math.max(x.position(), position + MIN_CODE));
+    if (position > hugeEnd + SMALL_CODE) {
+      code.collapse(hugeEnd);
+      hugeEnd += NativeMemory.HUGE_PAGE;
+    }
   }
 
   /** Whether this address holds the first half of an instruction that ends in another page. */

@@ -21,12 +21,14 @@ record NativeMemory(ByteBuffer bytes, long address) {
   private static final int WRITE = 2;
   private static final int EXECUTE = 4;
   private static final int SHARED = 0x01;
+  private static final int FIXED = 0x10;
   private static final int PRIVATE_ANONYMOUS = 0x22;
   private static final int NO_RESERVE = 0x4000;
   private static final int DONT_NEED = 4;
   private static final int HUGE_PAGES = 14;
+  private static final int COLLAPSE = 25;
   private static final int CLOSE_ON_EXEC = 1;
-  private static final long HUGE_PAGE = 2 << 20;
+  static final int HUGE_PAGE = 2 << 20;
 
   static NativeMemory data(int size) {
     return of(map(size, READ | WRITE, PRIVATE_ANONYMOUS | NO_RESERVE, -1), size);
@@ -84,8 +86,8 @@ record NativeMemory(ByteBuffer bytes, long address) {
       if (C.getFunction("ftruncate").invokeInt(new Object[] {file, (long) size}) != 0) {
         throw unavailable("allocate memory for code");
       }
-      long writable = map(size, READ | WRITE, SHARED | NO_RESERVE, file);
-      long executable = map(size, READ | EXECUTE, SHARED | NO_RESERVE, file);
+      long writable = mapAt(mapHuge(size), size, READ | WRITE, FIXED | SHARED | NO_RESERVE, file);
+      long executable = mapAt(mapHuge(size), size, READ | EXECUTE, FIXED | SHARED | NO_RESERVE, file);
       return new NativeMemory(of(writable, size).bytes, executable);
     } finally {
       C.getFunction("close").invokeInt(new Object[] {file});
@@ -98,8 +100,12 @@ record NativeMemory(ByteBuffer bytes, long address) {
   }
 
   private static long map(long size, int protection, int flags, int file) {
+    return mapAt(0, size, protection, flags, file);
+  }
+
+  private static long mapAt(long wanted, long size, int protection, int flags, int file) {
     long address =
-        C.getFunction("mmap").invokeLong(new Object[] {0L, size, protection, flags, file, 0L});
+        C.getFunction("mmap").invokeLong(new Object[] {wanted, size, protection, flags, file, 0L});
     if (address == -1) {
       throw unavailable((protection & EXECUTE) != 0 ? "map executable memory" : "map memory");
     }
@@ -118,6 +124,14 @@ record NativeMemory(ByteBuffer bytes, long address) {
 
   private static void advise(long address, long size, int advice) {
     C.getFunction("madvise").invokeInt(new Object[] {new Pointer(address), size, advice});
+  }
+
+  /**
+   * Makes one huge page of the {@link #code} from this position on, some of which is in use. Linux
+   * does that for shared memory only on demand, and since 6.1.
+   */
+  void collapse(int position) {
+    advise(address + position, Math.min(HUGE_PAGE, bytes.capacity() - position), COLLAPSE);
   }
 
   /** Gives the memory back to the host. It stays readable, as zeros, because buffers may remain. */
