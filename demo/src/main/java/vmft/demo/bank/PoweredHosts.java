@@ -146,7 +146,10 @@ public final class PoweredHosts implements AutoCloseable {
       processes.get("host-" + host).kill();
       start(host, List.of("host"));
       VmftProcess upgraded = start(host, List.of("up", guest));
-      await(() -> isLive(upgraded) || isProtected(upgraded));
+      await(() -> isLive(upgraded) || isProtected(upgraded) || !upgraded.isAlive());
+      if (!upgraded.isAlive()) {
+        throw new ClusterException(upgraded.exitReason());
+      }
     }
     awaitProtection();
   }

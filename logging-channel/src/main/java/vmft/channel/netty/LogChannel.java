@@ -289,6 +289,12 @@ public final class LogChannel {
       }
     }
 
+/** The inherited method would read on during a pause, because this decoder passes nothing on. */
+    @Override
+    public void channelReadComplete(ChannelHandlerContext context) {
+      discardSomeReadBytes();
+    }
+
     @Override
     public void channelInactive(ChannelHandlerContext context) throws Exception {
       try {

@@ -152,10 +152,11 @@ class LogChannelTest {
     backup.channel().pauseReading();
 
     int sent = 0;
-    while (primary.isWritable()) {
+    while (primary.isWritable() && sent < 1000) {
       primary.send(bigBatch(sent++));
-      Thread.onSpinWait();
+      Thread.sleep(1); // so slowly that a peer that reads on would keep up
     }
+    assertThat(backup.channel().bytesReceived()).isLessThan(2 << 20);
     assertThat(backup.deposits().waitingMessages()).isLessThan(sent);
     backup.channel().resumeReading();
 
