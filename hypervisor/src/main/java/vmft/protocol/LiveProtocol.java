@@ -72,9 +72,6 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
 
   private boolean completedWritesStay = true;
 
-  /** Whether only the backup has reached the disk for a while. */
-  private boolean diskLost;
-
   private long nextOwnPlanAt = Long.MIN_VALUE;
 
   /** Whether the operator has turned protection off. */
@@ -314,7 +311,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
 
   /** Whether the machine moves without a last flush of its disk, because that is impossible. */
   public boolean hasLostDisk() {
-    return diskLost;
+    return current instanceof Primary primary && primary.diskLost;
   }
 
   /**
@@ -820,6 +817,9 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
 
     /** Whether the guest stands still, so that the backup can replay the rest and continue it. */
     private boolean guestRests;
+
+    /** Whether only the backup has reached the disk for a while. */
+    private boolean diskLost;
 
     Primary(BackupLink backup) {
       super(PRIMARY, backup);

@@ -486,6 +486,7 @@ class LiveProtocolTest {
     passTime(200, this::keepBackupAlive);
     assertThat(primary.state()).isEqualTo(HANDING_OVER);
     assertThat(lastMessage()).isEqualTo(new HandOver("its host has lost the disk"));
+    assertThat(primary.hasLostDisk()).as("a later hand-over waits for its flush").isFalse();
   }
 
   /** Nobody misses it meanwhile. An operator's change would be given up after 2 s. */

@@ -81,7 +81,9 @@ final class CodeCache {
   private int tablesUsed;
   private int drops;
 
-  /** Code up to here lies in huge pages, because a Linux guest has more than the host's TLB covers. */
+  /**
+   * Code up to here lies in huge pages, because a Linux guest has more than the host's TLB covers.
+   */
   private int hugeEnd;
 
   /**

@@ -87,7 +87,8 @@ record NativeMemory(ByteBuffer bytes, long address) {
         throw unavailable("allocate memory for code");
       }
       long writable = mapAt(mapHuge(size), size, READ | WRITE, FIXED | SHARED | NO_RESERVE, file);
-      long executable = mapAt(mapHuge(size), size, READ | EXECUTE, FIXED | SHARED | NO_RESERVE, file);
+      long executable =
+          mapAt(mapHuge(size), size, READ | EXECUTE, FIXED | SHARED | NO_RESERVE, file);
       return new NativeMemory(of(writable, size).bytes, executable);
     } finally {
       C.getFunction("close").invokeInt(new Object[] {file});
