@@ -74,6 +74,17 @@ record MachineOffer(Pairing machine, String guestFiles, Services services, Strin
   }
 
   /**
+   * Whether this release would take the machine of a live replica over, instead of protecting it.
+   */
+  static boolean isOfOtherBoard(HostAndPort live, TlsSettings tls, Duration patience)
+      throws IOException {
+    return Json.read(Inquiry.ask(live, tls, QUESTION, patience, SILENCE), MachineOffer.class)
+        .filter(MachineOffer::isComplete)
+        .filter(offer -> !MachineConfig.isOfThisBoard(offer.machine.configuration()))
+        .isPresent();
+  }
+
+  /**
    * @throws IllegalArgumentException with one line if this host cannot run such a machine
    */
   static MachineOffer parse(String json) {

@@ -131,18 +131,27 @@ record OfferedMachine(
   PreparedMachine prepare(Services given) {
     Services services = services(given);
     DiskAttachment disk = disk();
-    TraceHeader description =
-        new TraceHeader("", offer.machine(), TraceHeader.Role.UNPROTECTED, 0, files.text());
-    Engine recorded = Engine.of(offer.machine().engine());
-    Machine machine =
-        TracedMachine.of(Path.of(live.toString()), description, files)
-            .create(recorded == Engine.JIT && !JitEngine.isSupported() ? Engine.UNICORN : recorded);
+    Machine machine = create();
     Pairing self =
         offer
             .machine()
             .in(new Term(offer.machine().machine(), 1))
             .withEngine(machine.engineIdentity());
     return new PreparedMachine(machine, self, files.text(), disk, services, null);
+  }
+
+  void rehearse() {
+    try (Machine copy = create()) {
+      Rehearsal.run(copy);
+    }
+  }
+
+  private Machine create() {
+    TraceHeader description =
+        new TraceHeader("", offer.machine(), TraceHeader.Role.UNPROTECTED, 0, files.text());
+    Engine recorded = Engine.of(offer.machine().engine());
+    return TracedMachine.of(Path.of(live.toString()), description, files)
+        .create(recorded == Engine.JIT && !JitEngine.isSupported() ? Engine.UNICORN : recorded);
   }
 
   private Services services(Services given) {

@@ -110,6 +110,7 @@ final class UpCommand extends PairCommand {
 
   private String lastReason = "";
   private int lasting;
+  private boolean rehearsed;
 
   @Override
   public Integer call() throws InterruptedException {
@@ -172,6 +173,10 @@ final class UpCommand extends PairCommand {
       MachineRecord record = watched(records.of(machine()));
       Optional<ReplicaReport> holder = record.address().flatMap(this::ask);
       NextStep next = NextStep.of(new Wish(name, anew, survivesPowerCut()), record, holder);
+      if (!rehearsed && holder.filter(it -> it.status().isProtected()).isPresent()) {
+        // A spare gets ready now, and its operator learns now if it could not.
+        rehearse(OfferedMachine.fetch(record.address().orElseThrow(), options().tls(), PATIENCE));
+      }
       if (next instanceof Start && !isKnown() && !options().hasGuest()) {
         return new Wait(
             "WAITING: no host runs %s, and this one has no such guest. Type the command on a host that has"
@@ -182,7 +187,7 @@ final class UpCommand extends PairCommand {
               "WAITING: no host offers the machine's network. On the host that clients connect to,"
                   + " type: ./vmft host --switch")
           : next;
-    } catch (IOException | TlsException e) {
+    } catch (IOException | TlsException | CommandException e) {
       seen = null;
       return new Wait("WAITING: " + e.getMessage());
     }
@@ -269,6 +274,11 @@ final class UpCommand extends PairCommand {
     return Optional.empty();
   }
 
+  private void rehearse(OfferedMachine offered) {
+    offered.rehearse();
+    rehearsed = true;
+  }
+
   private void note(String line) {
     events().sink().note(line);
   }
@@ -293,8 +303,11 @@ final class UpCommand extends PairCommand {
     TlsSettings tls = options().tls();
     try {
       if (step instanceof Join join) {
-        return withOwnDisk(OfferedMachine.fetch(join.live(), tls, PATIENCE))
-            .prepare(givenNetwork());
+        OfferedMachine offered = OfferedMachine.fetch(join.live(), tls, PATIENCE);
+        if (!rehearsed && MachineOffer.isOfOtherBoard(join.live(), tls, PATIENCE)) {
+          rehearse(offered); // a newer release takes over without having replayed anything
+        }
+        return withOwnDisk(offered).prepare(givenNetwork());
       }
       Optional<MachineOffer> before = lastRun();
       PreparedMachine machine =

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -32,7 +33,9 @@ class BenchmarksTest {
   @Test
   void measuresSpeedTrafficAndLatency() throws Exception {
     List<Section> sections =
-        new ArrayList<>(new SpeedBenchmark(bench, Guest.spin(IMAGES, true)).measure(1, false));
+        new ArrayList<>(
+            new SpeedBenchmark(bench, Guest.spin(IMAGES, true), Optional.empty())
+                .measure(1, false));
     Guest idle = Guest.service(IMAGES, "idle");
     sections.add(new IdleBenchmark(bench, idle).measure(Duration.ofMillis(600)));
     sections.add(new LatencyBenchmark(bench, Guest.service(IMAGES, "kv")).measure(100));
@@ -41,6 +44,14 @@ class BenchmarksTest {
         .flatExtracting(Section::figures)
         .hasSizeGreaterThan(15)
         .allSatisfy(figure -> assertThat(figure.median()).isFinite());
+  }
+
+  @Test
+  void measuresSameProgramAsNativeCode() throws Exception {
+    Guest spin = Guest.spin(IMAGES, false);
+    Row host = Rivals.compiled(bench, spin).orElseThrow();
+    host.run();
+    assertThat(host.values(spin.phases().get(0), Lap::cpuNanos)[0]).isPositive();
   }
 
   @Test
@@ -54,7 +65,8 @@ class BenchmarksTest {
 
   @Test
   void reportsMissingImageInOneLine() {
-    SpeedBenchmark speed = new SpeedBenchmark(bench, Guest.spin(Path.of("nowhere"), true));
+    SpeedBenchmark speed =
+        new SpeedBenchmark(bench, Guest.spin(Path.of("nowhere"), true), Optional.empty());
     assertThatThrownBy(() -> speed.measure(1, false))
         .isInstanceOf(ClusterException.class)
         .hasMessageContaining("spin-short")

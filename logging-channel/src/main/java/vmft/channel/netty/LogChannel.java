@@ -289,7 +289,9 @@ public final class LogChannel {
       }
     }
 
-/** The inherited method would read on during a pause, because this decoder passes nothing on. */
+    /**
+     * The inherited method would read on during a pause, because this decoder passes nothing on.
+     */
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
       discardSomeReadBytes();

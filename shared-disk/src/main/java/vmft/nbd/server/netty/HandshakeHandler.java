@@ -109,11 +109,11 @@ final class HandshakeHandler extends ByteToMessageDecoder {
             });
   }
 
-/** The inherited method would read on during a pause, because this decoder passes nothing on. */
-    @Override
-    public void channelReadComplete(ChannelHandlerContext context) {
-      discardSomeReadBytes();
-    }
+  /** The inherited method would read on during a pause, because this decoder passes nothing on. */
+  @Override
+  public void channelReadComplete(ChannelHandlerContext context) {
+    discardSomeReadBytes();
+  }
 
   private void onOpened(ChannelHandlerContext context, Step.Open step, Session session) {
     if (!context.channel().isActive()) {
