@@ -75,8 +75,8 @@ final class AddressSpaces {
   /** By hashed address and size: whether a page larger than 4 KiB has been used there. */
   private final BitSet large = new BitSet();
 
-  /** By hashed host address: pages that may be writable in a TLB. */
-  private final BitSet writable = new BitSet();
+  /** By TLB and hashed host address: pages that may be writable. */
+  private final BitSet[] writable = new BitSet[Hart.TLB_COUNT];
 
   private final long[] calls = new long[4];
   private final int[] callsContext = new int[4];
@@ -88,6 +88,7 @@ final class AddressSpaces {
     this.numbers = contexts;
     Arrays.fill(asids, -1);
     Arrays.setAll(fetched, i -> new BitSet());
+    Arrays.setAll(writable, i -> new BitSet());
   }
 
   /** Forgets everything, so that nothing of the past affects the future. */
@@ -142,6 +143,7 @@ final class AddressSpaces {
   private long prepared(int tlb) {
     if ((stale >>> tlb & 1) != 0) {
       hart.bytes.put(start(tlb), EMPTY_TLB);
+      writable[tlb].clear();
       stale &= ~(1L << tlb);
     }
     return hart.address + start(tlb);
@@ -372,7 +374,8 @@ final class AddressSpaces {
    */
   void enter(long address, long host, boolean readable, boolean isWritable) {
     int tlb = (int) (hart.get(Hart.TLB) - hart.address);
-    used |= 1L << (tlb - Hart.TLBS >> Hart.TLB_SHIFT);
+    int number = tlb - Hart.TLBS >> Hart.TLB_SHIFT;
+    used |= 1L << number;
     long page = address & -PAGE;
     for (int entry : new int[] {entry(tlb, address), secondEntry(tlb, address)}) {
       hart.set(entry, readable ? page : page ^ INVALID);
@@ -381,7 +384,7 @@ final class AddressSpaces {
       hart.set(entry + 24, host);
     }
     if (isWritable) {
-      writable.set(hostIndex(host));
+      writable[number].set(hostIndex(host));
     }
   }
 
@@ -423,8 +426,12 @@ final class AddressSpaces {
 
   /** Makes stores to the page at this host address miss from now on. */
   void protect(long host) {
-    for (long rest = writable.get(hostIndex(host)) ? used : 0; rest != 0; rest &= rest - 1) {
-      int tlb = start(Long.numberOfTrailingZeros(rest));
+    for (long rest = used; rest != 0; rest &= rest - 1) {
+      int number = Long.numberOfTrailingZeros(rest);
+      if (!writable[number].get(hostIndex(host))) {
+        continue;
+      }
+      int tlb = start(number);
       for (int entry = tlb; entry < tlb + Hart.TLB_BYTES; entry += 32) {
         if (hart.get(entry + 24) == host) {
           long page = hart.get(entry + 24) - hart.get(entry + 16);

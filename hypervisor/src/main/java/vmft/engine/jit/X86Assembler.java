@@ -131,7 +131,11 @@ final class X86Assembler {
   }
 
   void word(int value) {
-    recent.putInt(at - start, value);
+    int index = at - start;
+    recentBytes[index] = (byte) value;
+    recentBytes[index + 1] = (byte) (value >> 8);
+    recentBytes[index + 2] = (byte) (value >> 16);
+    recentBytes[index + 3] = (byte) (value >> 24);
     at += 4;
   }
 
