@@ -221,9 +221,13 @@ final class CodeCache {
     return Instruction.lengthOf(word) == 4 ? word | ram.half(physical + 2) << 16 : word;
   }
 
+  boolean hasExtensions() {
+    return Csrs.hasExtensions(hart);
+  }
+
   /** Decodes an instruction, which is illegal if the hart lacks its extension. */
   Instruction decode(int word) {
-    boolean extensions = Csrs.hasExtensions(hart);
+    boolean extensions = hasExtensions();
     return extensions && spaces.size() > 1 && Interpreter.isPause(word)
         ? new Instruction(Op.SYSTEM, 0, 0, 0, word, 4, word)
         : Instruction.decode(word, extensions);

@@ -335,7 +335,7 @@ final class CodeGenerator {
         return false;
       }
       case ATOMIC -> {
-        return memory.atomic(i) || left();
+        return memory.atomic(i, cache.hasExtensions()) || left();
       }
       case FLOAT -> {
         return floats.generate(i) || left();

@@ -351,6 +351,9 @@ final class Executor {
     } else {
       word = cache.word(physical);
     }
+    if (word == Interpreter.ECALL && hart.privilege() == Csrs.USER) {
+      return trap(new Trap(Trap.ECALL, 0)); // to throw it takes longer than most system calls
+    }
     Instruction instruction = cache.decode(word);
     long following = hart.pc() + instruction.length();
     long page = hart.pc() & -4096;

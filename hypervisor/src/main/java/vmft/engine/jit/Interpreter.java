@@ -27,7 +27,7 @@ final class Interpreter {
     OBSERVED
   }
 
-  private static final int ECALL = 0x00000073;
+  static final int ECALL = 0x00000073;
   private static final int EBREAK = 0x00100073;
   private static final int SRET = 0x10200073;
   private static final int MRET = 0x30200073;

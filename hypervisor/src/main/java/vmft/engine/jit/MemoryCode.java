@@ -339,8 +339,13 @@ final class MemoryCode {
     return true;
   }
 
-  /** Returns false for what the interpreter has to do. */
-  boolean atomic(Instruction i) {
+  /**
+   * Returns false for what the interpreter has to do.
+   *
+   * @param alwaysChecks whether a store conditional checks its address even without a reservation.
+   *     Linux executes such a store before each return from a trap
+   */
+  boolean atomic(Instruction i, boolean alwaysChecks) {
     int function = i.imm() >>> 27;
     boolean wide = (i.imm() >>> 12 & 7) == 3;
     int size = wide ? 8 : 4;
@@ -362,16 +367,22 @@ final class MemoryCode {
       b.define(i.rd(), RAX);
       return true;
     }
-    int otherValue = 0;
+    int failed = 0;
     if (conditional) {
+      x.memory(STORE, RAX, RBP, Stubs.field(Hart.GROUPS));
+    }
+    if (conditional && !alwaysChecks) {
       x.memory(CMP, RAX, RBP, Stubs.field(Hart.RESERVATION));
       b.interpretIf(NOT_EQUAL);
     }
     check(Exit.STORE, size);
     x.memory(wide ? MOV : MOVSXD, RDX, RAX, 0);
     if (conditional) {
-      x.memory(CMP, RDX, RBP, Stubs.field(Hart.RESERVED_VALUE));
-      otherValue = x.jumpIf(NOT_EQUAL);
+      x.memory(MOV, RCX, RBP, Stubs.field(Hart.GROUPS));
+      x.memory(XOR, RCX, RBP, Stubs.field(Hart.RESERVATION));
+      x.memory(XOR, RDX, RBP, Stubs.field(Hart.RESERVED_VALUE));
+      x.registers(OR, RDX, RCX);
+      failed = x.jumpIf(NOT_EQUAL);
     }
     b.copy(i.rs2(), RCX);
     switch (function) {
@@ -385,7 +396,7 @@ final class MemoryCode {
     if (conditional) {
       x.load(RDX, 0);
       int done = x.jump();
-      x.bind(otherValue);
+      x.bind(failed);
       x.load(RDX, 1);
       x.bind(done);
       x.memoryImmediate(OR_I, RBP, Stubs.field(Hart.RESERVATION), -1);

@@ -30,6 +30,9 @@ final class Pmp {
   private boolean lenient;
   private boolean active;
 
+  /** The first entry allows everything below this address, as most firmware has it. */
+  private long openEnd;
+
   /**
    * Does as Unicorn: registers keep every bit, and without any active entry, everything is allowed.
    */
@@ -150,6 +153,8 @@ final class Pmp {
         }
       }
     }
+    boolean open = first[0] == 0 && (config[0] & ALL) == ALL;
+    openEnd = !open ? 0 : last[0] < 0 ? Long.MAX_VALUE : last[0];
   }
 
   /** Whether the access is allowed. One that an entry covers only in part is not. */
@@ -165,6 +170,9 @@ final class Pmp {
   }
 
   private int permissions(long from, int size, int privilege) {
+    if (from >= 0 && from < openEnd - size) {
+      return ALL;
+    }
     long to = from + size - 1;
     for (int i = 0; i < ENTRIES; i++) {
       if (Long.compareUnsigned(to, first[i]) < 0 || Long.compareUnsigned(from, last[i]) > 0) {
