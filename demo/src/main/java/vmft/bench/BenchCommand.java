@@ -147,7 +147,7 @@ public final class BenchCommand implements Callable<Integer> {
               .measure(repetitions, !quick);
       case DISK -> new DiskBenchmark(bench, linux, quick ? 1 : 4).measure(repetitions);
       case STREAM -> {
-        try (StreamBenchmark stream = new StreamBenchmark(bench, linux, quick ? 16 : 128)) {
+        try (StreamBenchmark stream = new StreamBenchmark(bench, linux, quick ? 16 : 512)) {
           yield stream.measure(repetitions);
         }
       }

@@ -17,8 +17,13 @@ import vmft.net.LargeFrame;
  * the buffers of a real device. Confined to the replica's thread.
  */
 public final class InputQueue {
-  /** Twice the ring of a common network card. More frames are dropped, as networks may do. */
-  static final int MAX_FRAMES = 512;
+  /**
+   * What a TCP connection of a Linux guest has under way. More frames are dropped, as networks may
+   * do, and their sender repeats all that followed.
+   */
+  public static final int MAX_FRAME_BYTES = 6 << 20;
+
+  static final int MAX_FRAMES = 4096;
 
   /** More than a person pastes. More bytes are refused. */
   static final int MAX_CONSOLE_BYTES = 64 * 1024;
@@ -26,7 +31,14 @@ public final class InputQueue {
   static final int MAX_COMMANDS = 16;
 
   // The recorder takes from these, and only the methods below add to them.
-  final Queue<byte[]> frames = new ArrayDeque<>();
+  final Queue<byte[]> frames =
+      new ArrayDeque<>() {
+        @Override
+        public byte[] remove() {
+          frameBytes -= roomFor(element());
+          return super.remove();
+        }
+      };
   final Queue<Byte> console = new ArrayDeque<>();
   final Queue<Command> commands = new ArrayDeque<>();
 
@@ -36,10 +48,18 @@ public final class InputQueue {
   /** Bytes of the first disk answer that are in the log already. */
   private int diskBytesTaken;
 
+  private int frameBytes;
+
   public void addFrame(byte[] frame) {
-    if (frames.size() < MAX_FRAMES) {
+    if (frameBytes + roomFor(frame) <= MAX_FRAME_BYTES) {
       frames.add(frame);
+      frameBytes += roomFor(frame);
     }
+  }
+
+  /** How much of {@link #MAX_FRAME_BYTES} a frame takes. */
+  public static int roomFor(byte[] frame) {
+    return Math.max(frame.length, MAX_FRAME_BYTES / MAX_FRAMES);
   }
 
   /** Adds all of these bytes if there is room for them, otherwise none. */

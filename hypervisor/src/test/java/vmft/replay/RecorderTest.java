@@ -74,9 +74,18 @@ class RecorderTest {
 
   @Test
   void excessFramesAreDropped() {
-    IntStream.range(0, 600).forEach(i -> inputs.addFrame(new byte[60]));
+    IntStream.range(0, 5000).forEach(i -> inputs.addFrame(new byte[60]));
     assertThat(Stream.generate(inputs.frames::poll).takeWhile(Objects::nonNull))
         .hasSize(InputQueue.MAX_FRAMES);
+  }
+
+  @Test
+  void largeFramesFillQueueSoonerAndLeaveRoomWhenTaken() {
+    byte[] large = new byte[1 << 16];
+    IntStream.range(0, 200).forEach(i -> inputs.addFrame(large));
+    inputs.frames.remove();
+    inputs.addFrame(large);
+    assertThat(inputs.frames).hasSize(InputQueue.MAX_FRAME_BYTES / large.length);
   }
 
   @Test

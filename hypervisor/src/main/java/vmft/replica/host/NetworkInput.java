@@ -2,6 +2,7 @@ package vmft.replica.host;
 
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import vmft.replay.InputQueue;
 import vmft.replica.Input;
 
 /**
@@ -9,10 +10,9 @@ import vmft.replica.Input;
  * replica starts, or while too many wait, are dropped, like frames at a busy network card.
  */
 public final class NetworkInput implements Consumer<byte[]> {
-  /** As many as the replica's own input queue keeps. */
-  private static final int MAX_WAITING = 512;
-
+  /** Bytes, at most as many as the replica's own input queue keeps. */
   private final AtomicInteger waiting = new AtomicInteger();
+
   private volatile ReplicaAgent agent;
 
   void connect(ReplicaAgent replica) {
@@ -22,13 +22,13 @@ public final class NetworkInput implements Consumer<byte[]> {
   @Override
   public void accept(byte[] frame) {
     ReplicaAgent replica = agent;
-    if (replica == null || waiting.get() >= MAX_WAITING) {
+    if (replica == null || waiting.get() >= InputQueue.MAX_FRAME_BYTES) {
       return;
     }
-    waiting.incrementAndGet();
+    waiting.addAndGet(InputQueue.roomFor(frame));
     replica.deposit(
         (to, now) -> {
-          waiting.decrementAndGet();
+          waiting.addAndGet(-InputQueue.roomFor(frame));
           to.onInput(new Input.Frame(frame));
         });
   }
