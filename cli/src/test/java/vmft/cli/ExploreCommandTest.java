@@ -4,17 +4,26 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.channels.Channels;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import vmft.image.ElfFile;
 import vmft.inspect.Guests;
 import vmft.inspect.Recordings;
 import vmft.log.LogEntry.Command;
 import vmft.log.LogEntry.Control;
+import vmft.log.LogEntry.FrameReceived;
+import vmft.machine.MachineConfig;
+import vmft.net.ArpPacket;
+import vmft.net.Ipv4Address;
+import vmft.net.MacAddress;
+import vmft.net.PcapFile;
 
 /** {@code wakeup} hangs in some runs, because its timer interrupts it between check and wait. */
 class ExploreCommandTest {
@@ -71,13 +80,19 @@ class ExploreCommandTest {
   /** No engine can stop between the two stores of {@code send}. */
   @Test
   void findsRaceBetweenNeighbouringStores() throws Exception {
-    assertThat(explore("mailbox", "trace", "--smp", "2", "--seeds", "36..999"))
+    assertThat(explore("mailbox", "trace", "--smp", "2", "--seeds", "14..999", "--jobs", "1"))
         .as(err.toString())
         .isEqualTo(1);
     assertThat(out.toString()).contains("has the text of an older one").contains(" crashed after ");
     String trace = folder.resolve("trace").toString();
     assertThat(vmft("replay", trace)).as(err.toString()).isZero();
     assertThat(vmft("replay", trace, "--engine", "unicorn")).isNotZero();
+
+    assertThat(Recordings.entries(Path.of(trace)))
+        .as("nothing is chosen after the turn that decides")
+        .filteredOn(entry -> entry instanceof Control turn && turn.command() == Command.STEP)
+        .last()
+        .satisfies(step -> assertThat(out.toString()).contains("count " + (step.count() + 1)));
 
     byte[] program = Files.readAllBytes(Guests.path("mailbox"));
     long number = ElfFile.find("number", "mailbox", program).getAsLong();
@@ -87,25 +102,44 @@ class ExploreCommandTest {
     assertThat(out.toString()).contains("in send+0x");
   }
 
-  @Test
-  void findsDeadlockOfTwoLocks() {
-    String[] options = {"--smp", "2", "--seeds", "0..999", "--seconds", "0.05"};
+  @ParameterizedTest
+  @ValueSource(strings = {"chaos", "pct"})
+  void findsDeadlockOfTwoLocks(String strategy) {
+    String[] options = {
+      "--strategy", strategy, "--smp", "2", "--seeds", "0..999", "--seconds", "0.05"
+    };
     assertThat(explore("philosophers", "trace", options)).as(err.toString()).isEqualTo(1);
     assertThat(out.toString()).contains(" hangs after 0.05");
     assertThat(vmft("replay", folder.resolve("trace").toString())).as(err.toString()).isZero();
   }
 
   @Test
-  void hartsGetOtherTurns() throws Exception {
+  void runThatAlwaysGoesWrongKeepsNoDisturbance() throws Exception {
     assertThat(explore("harts-short", "one", "--smp", "4", "--seeds", "1..1", "--until", "round 1"))
         .as(err.toString())
         .isEqualTo(1);
-    assertThat(explore("harts-short", "two", "--smp", "4", "--seeds", "2..2", "--until", "round 1"))
-        .isEqualTo(1);
-    assertThat(out.toString()).doesNotContain("FAILED");
-    assertThat(vmft("replay", folder.resolve("two").toString())).as(err.toString()).isZero();
+    assertThat(out.toString()).doesNotContain("FAILED").contains("if nothing disturbs it");
+    assertThat(vmft("replay", folder.resolve("one").toString())).as(err.toString()).isZero();
     assertThat(Recordings.entries(folder.resolve("one")))
-        .isNotEqualTo(Recordings.entries(folder.resolve("two")))
-        .anyMatch(entry -> entry instanceof Control turn && turn.command() == Command.NEXT_HART);
+        .noneMatch(entry -> entry instanceof Control turn && turn.command() == Command.NEXT_HART);
+  }
+
+  @Test
+  void guestGetsFramesOfOtherHosts() throws Exception {
+    Path capture = folder.resolve("frames.pcap");
+    try (PcapFile file = new PcapFile(Channels.newChannel(Files.newOutputStream(capture)))) {
+      Ipv4Address address = Ipv4Address.parse("10.0.2.100");
+      file.write(0, ArpPacket.gratuitous(MachineConfig.DEFAULT_MAC, address));
+      file.write(0, ArpPacket.gratuitous(new MacAddress(2), address));
+    }
+    String frames = "--frames=" + capture;
+    assertThat(explore("kv", "none", frames, "--seeds=1..5")).as(err.toString()).isZero();
+    assertThat(explore("kv", "trace", frames, "--done=never", "--seconds=0.1")).isEqualTo(1);
+    assertThat(Recordings.entries(folder.resolve("trace")))
+        .filteredOn(FrameReceived.class::isInstance)
+        .hasSize(1);
+
+    assertThat(explore("kv", "none", "--frames=" + Guests.path("kv"))).isEqualTo(2);
+    assertThat(err.toString()).contains("--frames", "pcap").hasLineCount(1);
   }
 }
