@@ -69,6 +69,13 @@ final class ConformanceCommand implements Callable<Integer> {
   private int memory;
 
   @Option(
+      names = "--smp",
+      paramLabel = "N",
+      defaultValue = "1",
+      description = "Number of harts (default ${DEFAULT-VALUE}).")
+  private int harts;
+
+  @Option(
       names = "--record",
       description = "Record each run, replay it, and compare the final states.")
   private boolean record;
@@ -121,7 +128,10 @@ final class ConformanceCommand implements Callable<Integer> {
   private List<TestResult> run() {
     try (TraceFolder folder = TraceFolder.of(traces)) {
       MachineConfig config =
-          MachineConfig.DEFAULT.withMemoryMiB(memory).withCpu(chosenEngine().cpu());
+          MachineConfig.DEFAULT
+              .withMemoryMiB(memory)
+              .withHarts(harts)
+              .withCpu(chosenEngine().cpu());
       List<TestProgram> programs = TestProgram.find(places, filter, config, this::reportSkipped);
       TestRunner runner = new TestRunner(config, limit, Duration.ofSeconds(timeout), factory());
       String format = TestResult.rowFormat(programs);

@@ -64,6 +64,13 @@ class ConformanceCommandTest {
   }
 
   @Test
+  void runsProgramsOnSeveralHarts() {
+    assertThat(conformance(program("pass"), "--record", "--smp=4")).isZero();
+    assertThat(conformance(program("pass"), "--smp=9")).isEqualTo(2);
+    assertThat(err.toString()).hasLineCount(1);
+  }
+
+  @Test
   void searchesFolderForMatchingNames() {
     assertThat(conformance(PROGRAMS.toString(), "--filter", "{pass,unnamed}.*")).isZero();
     assertThat(out.toString().lines().skip(1).limit(2))
