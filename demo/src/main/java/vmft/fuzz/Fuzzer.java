@@ -229,6 +229,8 @@ public final class Fuzzer implements AutoCloseable {
       if (hart != running) {
         engine.park();
         engine.select(hart);
+        // The other hart may have changed the page table, and its fence counts only for itself.
+        engine.flushAddressTranslations();
         running = hart;
       }
     }

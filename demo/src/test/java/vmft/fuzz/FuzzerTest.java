@@ -54,4 +54,11 @@ class FuzzerTest {
       assertThat(fuzzer.executed()).isGreaterThan(500_000);
     }
   }
+
+  @Test
+  void hartsSeePageTablesThatOthersHaveChanged() {
+    try (Fuzzer fuzzer = new Fuzzer(4)) {
+      assertThat(fuzzer.run(753342256)).isEmpty();
+    }
+  }
 }
