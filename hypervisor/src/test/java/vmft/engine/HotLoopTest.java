@@ -30,6 +30,17 @@ class HotLoopTest {
     assertThat(a0After(program)).isEqualTo(ROUNDS + 1);
   }
 
+  /**
+   * As at a call from a kernel module, whose neighbours in RAM are other pages than in the guest.
+   */
+  @Test
+  void sliceEndsAtJumpBeyondRam() {
+    Assembler program = new Assembler().li(S0, ROUNDS).la(T0, "loop").csrw(Csr.MTVEC, T0);
+    program.label("loop").addi(A0, A0, 1).beq(A0, S0, "end").word(0x8000006f); // j .-1 MiB
+    program.label("end").wfi();
+    assertThat(a0After(program)).isEqualTo(ROUNDS);
+  }
+
   @Test
   void functionsShareTheirEnd() {
     Assembler program = new Assembler().li(S0, ROUNDS);

@@ -34,7 +34,7 @@ final class Executor {
   private final Runnable atExit;
 
   private Next outcome;
-  private long jumpedTo; // where the last stop was, or -1 if no jump within a page led there
+  private long jumpedTo; // where the last stop was, or -1 if that is unknown
   private int continuation = NONE;
   private int dropsAtStop;
   private Trap trap; // at the present pc, not taken yet
@@ -186,7 +186,7 @@ final class Executor {
         hart.set(Hart.PC, hart.get(Hart.EXIT_RAX) & -2);
         return stop(target);
       case LIMIT:
-        jumpedTo = physical;
+        jumpedTo = ram.contains(physical) ? physical : -1; // another page may lie anywhere
         return stop(target);
       case LINK:
         return link(target, physical);
