@@ -87,6 +87,7 @@ class RandomCommandsTest {
     private final Random random;
     private final GdbClient gdb;
     private final Map<Position, Map<String, String>> known = new HashMap<>();
+    private final Map<Position, Map<String, String>> knownAtEnd = new HashMap<>();
     private final List<Long> addresses = new ArrayList<>(); // of code
     private final Set<Long> breakpoints = new TreeSet<>();
     private final List<String> watchpoints = new ArrayList<>();
@@ -215,7 +216,10 @@ class RandomCommandsTest {
       }
       long stack = debugger.machine().hart().x()[2];
       state.put("stack", gdb.ask("m%x,40".formatted(stack)));
-      Map<String, String> before = known.putIfAbsent(debugger.position(), state);
+      // At the end of the log the machine has also taken the last events, such as an interrupt.
+      Map<String, String> before =
+          (debugger.machine().poweredOff() ? knownAtEnd : known)
+              .putIfAbsent(debugger.position(), state);
       assertThat(before == null ? state : before).as("%s", history).isEqualTo(state);
       addresses.add(debugger.machine().hart().pc());
     }
