@@ -95,7 +95,7 @@ ensure_guest_for() {
     " demo debian "* | " soak power"*" --postgres "*) ensure_guest debian --name debian-demo --package postgresql --package nginx ;;
     " demo linux "*) ensure_demo_guest ;;
     " bench"*" programs "*)
-      ensure_linux_guest --name linux-bench --memory 1024 --package gcc --package python3-minimal --package sqlite3 --package nodejs
+      ensure_linux_guest --name linux-bench --memory 1536 --package gcc --package python3-minimal --package sqlite3 --package nodejs
       ;;&
     " soak disk "* | " soak power "* | *" --guest"*) ;;
     " soak compilers "*)
