@@ -26,7 +26,7 @@ final class Port {
   /** Empty until the host sends something, so that silent connections leave no files. */
   private Optional<PortCapture> capture = Optional.empty();
 
-  private boolean silent = true;
+  private volatile boolean silent = true;
   private volatile long framesDropped;
   private volatile long framesFenced;
 
@@ -137,7 +137,7 @@ final class Port {
   }
 
   SwitchServer.PortStatus status() {
-    return new SwitchServer.PortStatus(number, framesDropped, framesFenced);
+    return new SwitchServer.PortStatus(number, silent, framesDropped, framesFenced);
   }
 
   /** {@code Port 2 (52:54:00:12:34:56, 127.0.0.1:39762)}. */

@@ -94,10 +94,11 @@ public final class SwitchServer implements AutoCloseable {
    * The state of a port.
    *
    * @param number counts connections from 1; never reused
+   * @param silent whether the attached host has sent nothing yet, so that nothing is captured
    * @param framesDropped frames lost because the attached host read too slowly
    * @param framesFenced frames the host sent after a newer primary had replaced it
    */
-  public record PortStatus(int number, long framesDropped, long framesFenced) {}
+  public record PortStatus(int number, boolean silent, long framesDropped, long framesFenced) {}
 
   private SwitchServer(
       InetSocketAddress address, Consumer<Channel> encryption, Optional<Path> captureDirectory)

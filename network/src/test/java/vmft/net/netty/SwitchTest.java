@@ -471,12 +471,13 @@ class SwitchTest {
     return server;
   }
 
+  /** Waits until the switch has heard the client's greeting, with which its capture starts. */
   private Cable attach(SwitchServer server) throws InterruptedException {
     int before = server.ports().size();
     Cable cable = new Cable(server.address(), TlsSettings.LOCAL_ONLY);
     opened.add(cable.port);
     assertThat(cable.port.awaitConnected(DEADLINE)).isTrue();
-    await(() -> server.ports().size() == before + 1);
+    await(() -> server.ports().stream().skip(before).anyMatch(port -> !port.silent()));
     return cable;
   }
 
