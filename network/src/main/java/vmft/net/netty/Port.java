@@ -51,7 +51,7 @@ final class Port {
   record Connection(Channel channel, GatewayPort gateway) implements Cable {
     @Override
     public boolean admits(byte[] frame) {
-      return gateway == null || gateway.admits(frame);
+      return channel.isActive() && (gateway == null || gateway.admits(frame));
     }
 
     @Override
