@@ -196,8 +196,8 @@ public interface CpuEngine extends AutoCloseable {
   void dropCaches();
 
   /**
-   * Returns RAM as it is now, for another thread to read while the guest runs on. Only right after
-   * {@link #dropCaches}. The caller closes the snapshot.
+   * Returns RAM as it is now, for another thread to read while the guest runs on. The guest cannot
+   * notice this. The caller closes the snapshot.
    *
    * @param since number of an earlier snapshot of this engine, counted from 1, with which {@link
    *     MemorySnapshot#isChanged} compares; 0 for none

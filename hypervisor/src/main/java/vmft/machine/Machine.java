@@ -481,10 +481,14 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
   @Override
   public MachineSnapshot snapshot(int since) {
     Invariants.check(
-        atCheckpoint && outputs.isEmpty(),
-        "snapshot: expected a checkpoint in the log right before, found checkpoint=%s outputs=%d",
-        atCheckpoint,
-        outputs.size());
+        atCheckpoint, "snapshot: expected a checkpoint in the log right before count=%d", count());
+    return snapshotForUpgrade(since);
+  }
+
+  @Override
+  public MachineSnapshot snapshotForUpgrade(int since) {
+    Invariants.check(
+        outputs.isEmpty(), "snapshot: expected no outputs, found outputs=%d", outputs.size());
     StateWriter state = new StateWriter();
     harts.save(state);
     state.putLong(uartSendsAt);

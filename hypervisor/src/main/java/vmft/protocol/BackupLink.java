@@ -51,8 +51,7 @@ final class BackupLink {
   /** How long clients may wait for the last of them; less while the next ones could be shorter. */
   private static final long MAX_PAUSE = TimeUnit.SECONDS.toNanos(1);
 
-  /** Few, because each one costs the guest its generated code. */
-  private static final int SNAPSHOTS_TO_MAX_PAUSE = 4;
+  private static final int SNAPSHOTS_TO_MAX_PAUSE = 10;
 
   private record Unacknowledged(LogPosition end, int bytes, long horizon, long sentAt) {}
 

@@ -213,6 +213,11 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
     return current instanceof AddingBackup adding && adding.isFollowed();
   }
 
+  /** Whether a newer release copies the machine to take it over. It gets no log. */
+  public boolean isUpgrading() {
+    return current instanceof AddingBackup adding && adding.backup.takesOver();
+  }
+
   /** The next part of the captured state. */
   public void onSnapshotPart(byte[] data) {
     act(new Action.Send(new SnapshotPart(data)));

@@ -159,6 +159,11 @@ public final class Recorder implements EventSource {
     return Math.min(digests.nextAt, timerCount);
   }
 
+  /** Records a digest without memory, whether or not one is due. */
+  public void recordDigest(ReplayableMachine machine) {
+    digests.record(machine, false);
+  }
+
   /** The machine is off: records a last digest, with memory. */
   public void recordLastDigest(ReplayableMachine machine) {
     if (!digests.schedule.isOff()) {

@@ -152,6 +152,14 @@ public interface ReplayableMachine {
   }
 
   /**
+   * The same without a checkpoint, so that the guest keeps its generated code. The restored machine
+   * can continue, but cannot follow the log of this one.
+   */
+  default MachineSnapshot snapshotForUpgrade(int since) {
+    return snapshot(since);
+  }
+
+  /**
    * Takes the next part of another machine's snapshot, instead of {@link #powerOn}. Before the
    * machine runs, it can restore later snapshots of the same machine, one after another.
    *

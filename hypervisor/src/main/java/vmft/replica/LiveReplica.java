@@ -460,14 +460,18 @@ public final class LiveReplica extends Replica {
    * @return what the receiver returned
    */
   public boolean save(int since, BiPredicate<Checkpoint, MachineSnapshot> receiver) {
+    MachineSnapshot taken = snapshotAtCheckpoint(since);
+    return receiver.test(
+        new Checkpoint(machine.count(), recorder.guestTicks(), loop.consoleTaken()), taken);
+  }
+
+  private MachineSnapshot snapshotAtCheckpoint(int since) {
     if (state() != ReplicaState.PAIRING) { // a new machine stands at a checkpoint
       LogEntry.Control checkpoint = new LogEntry.Control(machine.count(), Command.CHECKPOINT);
       record(checkpoint);
       machine.apply(checkpoint);
     }
-    return receiver.test(
-        new Checkpoint(machine.count(), recorder.guestTicks(), loop.consoleTaken()),
-        machine.snapshot(since));
+    return machine.snapshot(since);
   }
 
   /**
@@ -509,23 +513,26 @@ public final class LiveReplica extends Replica {
   private void takeSnapshot(boolean onlyChanges) {
     dropSnapshot();
     recorder.startDigests(protocol.digests(), machine.count());
-    save(
-        onlyChanges ? snapshotNumber : 0,
-        (at, taken) -> {
-          snapshotNumber = taken.number();
-          snapshot = ports.readAhead(taken);
-          protocol.onSnapshotTaken(
-              new Message.Snapshot(
-                  protocol.logEnd(),
-                  at.count(),
-                  at.guestTicks(),
-                  at.consoleTaken(),
-                  ports.consoleWritten(),
-                  address.announcement().orElse(new byte[0]),
-                  ports.consoleOutput()),
-              milestones.now);
-          return true;
-        });
+    int since = onlyChanges ? snapshotNumber : 0;
+    MachineSnapshot taken;
+    if (protocol.isUpgrading()) {
+      recorder.recordDigest(machine); // acknowledgements name a snapshot by its place in the log
+      taken = machine.snapshotForUpgrade(since);
+    } else {
+      taken = snapshotAtCheckpoint(since);
+    }
+    snapshotNumber = taken.number();
+    snapshot = ports.readAhead(taken);
+    protocol.onSnapshotTaken(
+        new Message.Snapshot(
+            protocol.logEnd(),
+            machine.count(),
+            recorder.guestTicks(),
+            loop.consoleTaken(),
+            ports.consoleWritten(),
+            address.announcement().orElse(new byte[0]),
+            ports.consoleOutput()),
+        milestones.now);
   }
 
   private LogPosition record(LogEntry entry) {

@@ -19,7 +19,6 @@ class MemorySnapshotTest extends EveryEngineTest {
   private static final long DMA = Guest.RAM + 0x30_0000;
 
   private static MemorySnapshot snapshot(Guest guest) {
-    guest.engine.dropCaches();
     return guest.engine.snapshotMemory(0);
   }
 
@@ -89,6 +88,22 @@ class MemorySnapshotTest extends EveryEngineTest {
     }
   }
 
+  /** The guest clears accessed bits without a fence, so it would see any change of the TLB. */
+  @Test
+  void guestDoesNotNoticeSnapshots() {
+    try (Guest observed = paged(Pages.MANY);
+        Guest alone = paged(Pages.MANY)) {
+      Random random = new Random(5);
+      while (observed.engine.count() < 4_000_000) {
+        observed.run(observed.engine.count() + 1 + random.nextInt(100_000));
+        snapshot(observed).close();
+      }
+      alone.run(observed.engine.count());
+      assertThat(observed.state()).usingRecursiveComparison().isEqualTo(alone.state());
+      assertThat(Arrays.equals(ram(observed), ram(alone))).isTrue();
+    }
+  }
+
   @Test
   void restoredGuestContinuesLikeOriginal() {
     try (Guest original = paged(Pages.MANY);
@@ -96,6 +111,7 @@ class MemorySnapshotTest extends EveryEngineTest {
       long start = 1_000_000;
       long end = 4_000_000;
       original.run(start);
+      original.engine.dropCaches();
       HartState state = original.state();
       try (MemorySnapshot snapshot = snapshot(original)) {
         runWithDevice(original, end, new Random(2));

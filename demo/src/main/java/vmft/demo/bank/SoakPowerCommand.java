@@ -65,6 +65,12 @@ public final class SoakPowerCommand extends Demo {
   private String upgrade;
 
   @Option(
+      names = "--stay",
+      description =
+          "With --upgrade COMMIT: do not go back, because that release gives guests other results.")
+  private boolean stay;
+
+  @Option(
       names = "--fill",
       paramLabel = "MIB",
       description = "With --postgres: keep so much random data in the guest's memory, up to 1792.")
@@ -107,7 +113,9 @@ public final class SoakPowerCommand extends Demo {
       upgrade(hosts, PoweredHosts.laterRelease(number), "a later release", clients);
     } else {
       upgrade(hosts, PoweredHosts.laterRelease(0), "this release", clients);
-      upgrade(hosts, PoweredHosts.release(upgrade), upgrade, clients);
+      if (!stay) {
+        upgrade(hosts, PoweredHosts.release(upgrade), upgrade, clients);
+      }
     }
   }
 

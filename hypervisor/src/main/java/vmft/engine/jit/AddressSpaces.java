@@ -101,11 +101,6 @@ final class AddressSpaces {
     satpWritten(satp);
   }
 
-  /** Whether no page can be accessed without a page table walk. */
-  boolean isEmpty() {
-    return used == 0;
-  }
-
   private static byte[] emptyTlb() {
     ByteBuffer tlb = ByteBuffer.allocate(Hart.TLB_BYTES).order(ByteOrder.LITTLE_ENDIAN);
     for (int at = 0; at < Hart.TLB_BYTES; at += 32) {

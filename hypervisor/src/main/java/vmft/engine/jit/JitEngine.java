@@ -542,9 +542,7 @@ public final class JitEngine implements CpuEngine {
   @Override
   public MemorySnapshot snapshotMemory(int since) {
     checkOpen();
-    if (!cores.stream().allMatch(core -> core.spaces.isEmpty())) {
-      throw new IllegalStateException("memory snapshot: expected the caches to be dropped before");
-    }
+    cores.forEach(core -> core.spaces.protectAll());
     return ram.snapshot(since);
   }
 

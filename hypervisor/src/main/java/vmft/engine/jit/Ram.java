@@ -90,7 +90,7 @@ final class Ram {
   }
 
   /**
-   * The TLBs must be empty.
+   * The TLBs must hold no writable page.
    *
    * @param since see {@link vmft.engine.CpuEngine#snapshotMemory}
    */
