@@ -38,6 +38,11 @@ record OfferedMachine(
   /** The question to which a replica answers with its {@link ReplicaReport}. */
   static final String STATUS = "status";
 
+  /** The same, but a protected replica answers only when that ends, or after {@link #WATCH}. */
+  static final String CHANGE = "change";
+
+  static final Duration WATCH = Duration.ofSeconds(1);
+
   /**
    * Asks a live replica for its machine, and copies those files of the guest that this host lacks.
    *
@@ -116,7 +121,26 @@ record OfferedMachine(
    */
   static ReplicaReport status(HostAndPort replica, TlsSettings tls, Duration patience)
       throws IOException {
-    return Json.read(Inquiry.ask(replica, tls, STATUS, patience, patience), ReplicaReport.class)
+    return report(replica, Inquiry.ask(replica, tls, STATUS, patience, patience));
+  }
+
+  /**
+   * Waits for {@link #WATCH}, unless the replica loses its backup or fails. Earlier releases refuse
+   * the question, which looks the same.
+   */
+  static boolean staysProtected(HostAndPort replica, TlsSettings tls) {
+    Duration silence = WATCH.plus(WATCH.dividedBy(2));
+    try {
+      return report(replica, Inquiry.ask(replica, tls, CHANGE, WATCH.dividedBy(4), silence))
+          .status()
+          .isProtected();
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  private static ReplicaReport report(HostAndPort replica, String answer) throws IOException {
+    return Json.read(answer, ReplicaReport.class)
         .filter(it -> it.machine() != null && it.address() != null)
         .filter(it -> it.status() != null && it.status().state() != null)
         .filter(MachineOffer::isPrintable)

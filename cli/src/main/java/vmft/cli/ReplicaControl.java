@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -14,6 +15,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
@@ -57,6 +59,9 @@ final class ReplicaControl implements Responder, AutoCloseable {
 
   /** Null before {@link #serve}. */
   private volatile RunningReplica replica;
+
+  /** Waiting spares must leave most of the threads for questions to others. */
+  private final Semaphore watchers = new Semaphore(4);
 
   /**
    * @param prepared what the replica runs; its name counts until the pair has agreed on one
@@ -103,9 +108,25 @@ final class ReplicaControl implements Responder, AutoCloseable {
     }
     return switch (subject) {
       case OfferedMachine.STATUS -> text(Json.line(report(null)));
+      case OfferedMachine.CHANGE -> text(Json.line(reportChange()));
       case MachineOffer.QUESTION -> text(Json.line(offer()));
       default -> shelf.read(subject);
     };
+  }
+
+  private ReplicaReport reportChange() throws IOException {
+    if (!watchers.tryAcquire()) {
+      throw new IOException("enough spares wait already");
+    }
+    try {
+      replica.awaitUnprotected(OfferedMachine.WATCH);
+      return report(null);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("the process ends");
+    } finally {
+      watchers.release();
+    }
   }
 
   private static InputStream text(String text) {

@@ -57,6 +57,9 @@ final class UpCommand extends PairCommand {
   private static final long POLL_MILLIS = 1_000;
   private static final int POLLS_UNTIL_NOTE = 3;
 
+  /** A takeover needs about so long. */
+  private static final long FIRST_POLL_MILLIS = 50;
+
   /** A replica answers in milliseconds, unless its host is very busy. */
   private static final Duration PATIENCE = Duration.ofSeconds(3);
 
@@ -112,6 +115,15 @@ final class UpCommand extends PairCommand {
   private int lasting;
   private boolean rehearsed;
 
+  /** Where the machine runs while it has a backup on another host; else null. */
+  private HostAndPort protectedAt;
+
+  /** Whether that replica has promised to tell when this ends. */
+  private boolean watching;
+
+  /** Shorter than usual right after a failure. */
+  private long pollMillis = POLL_MILLIS;
+
   @Override
   public Integer call() throws InterruptedException {
     TlsSettings tls = options().tls();
@@ -131,15 +143,30 @@ final class UpCommand extends PairCommand {
           return ExitStatus.OK.code();
         }
         if (step instanceof Wait wait) {
-          noteOnceItLasts(wait.why());
+          if (pollMillis == POLL_MILLIS) {
+            noteOnceItLasts(wait.why());
+          }
         } else {
+          pollMillis = POLL_MILLIS;
           Optional<Integer> exitCode = live(records);
           if (exitCode.isPresent()) {
             return exitCode.get();
           }
         }
-        TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+        awaitNextPoll();
       }
+    }
+  }
+
+  /** A spare learns from the live replica that it is needed, or from its broken connection. */
+  private void awaitNextPoll() throws InterruptedException {
+    boolean watched = watching;
+    watching = protectedAt != null && OfferedMachine.staysProtected(protectedAt, options().tls());
+    if (watching) {
+      pollMillis = POLL_MILLIS;
+    } else {
+      pollMillis = watched ? FIRST_POLL_MILLIS : Math.min(2 * pollMillis, POLL_MILLIS);
+      TimeUnit.MILLISECONDS.sleep(pollMillis);
     }
   }
 
@@ -169,13 +196,16 @@ final class UpCommand extends PairCommand {
   }
 
   private NextStep nextStep(ArbiterRecords records) {
+    protectedAt = null;
     try {
       MachineRecord record = watched(records.of(machine()));
       Optional<ReplicaReport> holder = record.address().flatMap(this::ask);
       NextStep next = NextStep.of(new Wish(name, anew, survivesPowerCut()), record, holder);
-      if (!rehearsed && holder.filter(it -> it.status().isProtected()).isPresent()) {
-        // A spare gets ready now, and its operator learns now if it could not.
-        rehearse(OfferedMachine.fetch(record.address().orElseThrow(), options().tls(), PATIENCE));
+      if (holder.filter(it -> it.status().isProtected()).isPresent()) {
+        protectedAt = record.address().orElseThrow();
+        if (!rehearsed) { // A spare gets ready now, and its operator learns now if it could not.
+          rehearse(OfferedMachine.fetch(protectedAt, options().tls(), PATIENCE));
+        }
       }
       if (next instanceof Start && !isKnown() && !options().hasGuest()) {
         return new Wait(
@@ -233,10 +263,14 @@ final class UpCommand extends PairCommand {
     return hosts.machine(name);
   }
 
-  /** Another machine may have taken the address since. */
+  /**
+   * Another machine may have taken the address since. Right after a failure it may be that of the
+   * dead host, so the wait is as much shorter as that between polls.
+   */
   private Optional<ReplicaReport> ask(HostAndPort address) {
+    Duration patience = PATIENCE.multipliedBy(pollMillis).dividedBy(POLL_MILLIS);
     try {
-      return Optional.of(OfferedMachine.status(address, options().tls(), PATIENCE))
+      return Optional.of(OfferedMachine.status(address, options().tls(), patience))
           .filter(it -> it.machine().equals(machine().name()) && it.status().state().isLive());
     } catch (IOException e) {
       return Optional.empty();

@@ -129,11 +129,16 @@ public final class FollowerReplica extends Replica {
   // ---- the duty cycle --------------------------------------------------------------------------
 
   @Override
-  long takeTurn(long now) {
-    turnAt = now;
+  public void acknowledge(long now) {
     protocol.onOwnDisk(disk.isComplete());
     protocol.onTick(now, machine.count());
     carryOutActions();
+  }
+
+  @Override
+  long takeTurn(long now) {
+    turnAt = now;
+    acknowledge(now);
     boolean ran = protocol.mayRun() && replay(now);
     protocol.afterRun(now, machine.count(), log.isReplayed(machine), machine.poweredOff());
     carryOutActions();

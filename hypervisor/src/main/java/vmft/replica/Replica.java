@@ -15,7 +15,7 @@ import vmft.tas.TestAndSet.Verdict;
  * One copy of a machine, advanced turn by turn: a {@link LiveReplica} or a {@link FollowerReplica}.
  * It hands what arrives to its protocol and carries out the protocol's actions. It never blocks.
  *
- * <p>Confined to one thread; other threads deposit what they receive. Times are monotonic
+ * <p>For one thread at a time; other threads deposit what they receive. Times are monotonic
  * nanoseconds and never decrease from call to call.
  */
 public abstract sealed class Replica permits LiveReplica, FollowerReplica {
@@ -172,6 +172,9 @@ public abstract sealed class Replica permits LiveReplica, FollowerReplica {
   }
 
   abstract long takeTurn(long now);
+
+  /** Acknowledges the log if that is due, as each turn does before the guest runs. */
+  public void acknowledge(long now) {}
 
   abstract ReplicaProtocol protocol();
 

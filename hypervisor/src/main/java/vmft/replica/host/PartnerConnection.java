@@ -151,7 +151,7 @@ final class PartnerConnection implements AutoCloseable {
       if (waitingBytes.addAndGet(bytes) >= MAX_WAITING_BYTES && channel != null) {
         channel.pauseReading();
       }
-      agent.deposit(
+      ReplicaAgent.Deposit arrival =
           (to, now) -> {
             if (waitingBytes.addAndGet(-bytes) <= MAX_WAITING_BYTES / 2
                 && reading
@@ -161,7 +161,12 @@ final class PartnerConnection implements AutoCloseable {
             if (isCurrent() || admits(message, to)) {
               to.onMessage(message, now);
             }
-          });
+          };
+      if (message instanceof Message.Batch || message instanceof Message.Acknowledgement) {
+        agent.deliver(arrival); // outputs wait for both
+      } else {
+        agent.deposit(arrival);
+      }
     }
 
     private static int payloadBytes(Message message) {
@@ -171,7 +176,7 @@ final class PartnerConnection implements AutoCloseable {
       return message instanceof Message.Batch batch ? batch.entries().length : 0;
     }
 
-    /** Whether the replica talks to this partner; decided on its thread. */
+    /** Whether the replica talks to this partner; decided between its turns. */
     private boolean isCurrent() {
       return source() == channel;
     }
@@ -198,7 +203,7 @@ final class PartnerConnection implements AutoCloseable {
 
     @Override
     public void onWritable() {
-      agent.deposit((to, now) -> {}); // the next turn continues the guest
+      agent.deposit(ReplicaAgent.NOTHING); // the next turn continues the guest
     }
 
     @Override

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import vmft.console.ConsoleState;
@@ -16,15 +17,18 @@ import vmft.replica.ReplicaStatus;
  * The thread of a replica and its duty cycle: apply what others have deposited, let the replica
  * take a turn, sleep until the next one is due or something is deposited.
  *
- * <p>{@link #deposit} and {@link #status} are for any thread. A deposit stops a running guest
- * within microseconds.
+ * <p>{@link #deposit}, {@link #deliver} and {@link #status} are for any thread. A deposit stops a
+ * running guest within microseconds.
  */
 final class ReplicaAgent implements AutoCloseable {
-  /** Something that arrived for the replica; called on its thread. */
+  /** Something that arrived for the replica; called between two of its turns. */
   @FunctionalInterface
   interface Deposit {
     void applyTo(Replica replica, long now);
   }
+
+  /** Makes the replica take a turn. */
+  static final Deposit NOTHING = (to, now) -> {};
 
   /** Much shorter than the silence after which the other replica suspects this one. */
   private static final long MAX_DRAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -35,6 +39,9 @@ final class ReplicaAgent implements AutoCloseable {
   private final Queue<Deposit> inbox = new ConcurrentLinkedQueue<>();
   private final CountDownLatch ended = new CountDownLatch(1);
   private Thread thread;
+
+  /** Has one permit while the thread sleeps. Its holder may use the replica. */
+  private final Semaphore asleep = new Semaphore(0);
 
   /** Replaced on the agent's thread when a follower takes over. */
   private Replica replica;
@@ -81,6 +88,34 @@ final class ReplicaAgent implements AutoCloseable {
     }
   }
 
+  /**
+   * Like {@link #deposit}, for what clients wait for. If the replica sleeps, the caller applies it,
+   * because to wake a thread takes longer than a round trip on a fast network.
+   */
+  void deliver(Deposit urgent) {
+    deposit(applyIfAsleep(urgent) ? NOTHING : urgent);
+  }
+
+  private boolean applyIfAsleep(Deposit urgent) {
+    if (!asleep.tryAcquire()) {
+      return false;
+    }
+    try {
+      if (closed || !inbox.isEmpty()) { // earlier deposits come first
+        return false;
+      }
+      long now = System.nanoTime();
+      urgent.applyTo(replica, now);
+      replica.acknowledge(now);
+    } catch (Throwable e) { // as in run
+      failure = e;
+      closed = true;
+    } finally {
+      asleep.release();
+    }
+    return true;
+  }
+
   /** A recent status. */
   ReplicaStatus status() {
     return status;
@@ -89,6 +124,15 @@ final class ReplicaAgent implements AutoCloseable {
   /** When the machine became protected or lost its protection, in monotonic nanoseconds. */
   long protectionChangedAt() {
     return protectionChangedAt;
+  }
+
+  /** Waits while the machine is protected, but not longer than a timeout. */
+  synchronized void awaitUnprotected(Duration timeout) throws InterruptedException {
+    long end = System.nanoTime() + timeout.toNanos();
+    for (long left = timeout.toNanos(); left > 0 && status.isProtected(); ) {
+      TimeUnit.NANOSECONDS.timedWait(this, left);
+      left = end - System.nanoTime();
+    }
   }
 
   /**
@@ -110,7 +154,7 @@ final class ReplicaAgent implements AutoCloseable {
 
   private void run() {
     try {
-      while (!closed && !replica.state().isFinal()) {
+      while (!closed && !status.state().isFinal()) {
         cycle();
       }
     } catch (Throwable e) { // a bug: the process must not continue half alive
@@ -132,13 +176,19 @@ final class ReplicaAgent implements AutoCloseable {
     long after = System.nanoTime();
     ReplicaStatus next = replica.status(after);
     if (next.isProtected() != status.isProtected()) {
-      protectionChangedAt = after;
+      onProtectionChanged(next, after);
     }
     status = next;
     updateConsole();
     if (due > after && !replica.state().isFinal()) {
       sleepUntil(due, after);
     }
+  }
+
+  private synchronized void onProtectionChanged(ReplicaStatus next, long now) {
+    protectionChangedAt = now;
+    status = next;
+    notifyAll();
   }
 
   private void updateConsole() {
@@ -170,11 +220,13 @@ final class ReplicaAgent implements AutoCloseable {
   private void sleepUntil(long due, long now) {
     sleeping = true;
     if (inbox.isEmpty() && !closed) { // later deposits see "sleeping" and wake this thread
+      asleep.release();
       if (due == Long.MAX_VALUE) {
         LockSupport.park(this);
       } else {
         LockSupport.parkNanos(this, due - now);
       }
+      asleep.acquireUninterruptibly();
     }
     sleeping = false;
   }

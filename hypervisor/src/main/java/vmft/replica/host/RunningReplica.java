@@ -45,9 +45,6 @@ public final class RunningReplica implements AutoCloseable {
   /** What the arbiter's log can hold, in bytes; host names have no others than ASCII. */
   private static final int MAX_CLAIMANT = 255;
 
-  /** Makes the replica take a turn. */
-  private static final ReplicaAgent.Deposit NOTHING = (to, now) -> {};
-
   private final ReplicaAgent agent;
   private final PartnerConnection partner;
   private final HostPorts ports;
@@ -109,7 +106,7 @@ public final class RunningReplica implements AutoCloseable {
             this::claim,
             this::ask,
             milestones,
-            () -> agent.deposit(NOTHING));
+            () -> agent.deposit(ReplicaAgent.NOTHING));
     network.connect(agent);
     world.disk().ifPresent(disk -> disk.listen(new DiskInput(agent)));
   }
@@ -438,6 +435,11 @@ public final class RunningReplica implements AutoCloseable {
   /** When the machine became protected or lost its protection, in monotonic nanoseconds. */
   public long protectionChangedAt() {
     return agent.protectionChangedAt();
+  }
+
+  /** Waits while the machine is protected, but not longer than a timeout. */
+  public void awaitUnprotected(Duration timeout) throws InterruptedException {
+    agent.awaitUnprotected(timeout);
   }
 
   /** Bytes on the logging channel in both directions, framing included. */
