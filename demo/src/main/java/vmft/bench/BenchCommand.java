@@ -32,6 +32,9 @@ import vmft.event.Json;
     },
     mixinStandardHelpOptions = true)
 public final class BenchCommand implements Callable<Integer> {
+  /** A JVM optimizes a method after 10,000 calls, and needs seconds for that on a busy host. */
+  private static final int PINGS_UNTIL_COMPILED = 15_000;
+
   /** What can be measured. */
   private enum Topic {
     /** Speed of a guest that computes. */
@@ -44,6 +47,8 @@ public final class BenchCommand implements Callable<Integer> {
     IDLE,
     /** Latency that the output rule adds. */
     LATENCY,
+    /** Time from a failure to the next answer, and to a new backup. */
+    TAKEOVER,
     /** A complete Linux; needs a guest built by {@code vmft image linux}. */
     LINUX,
     /** The network disk of the same guest. */
@@ -66,6 +71,7 @@ public final class BenchCommand implements Callable<Integer> {
         "SPIN, MEMORY: speed of a computing guest",
         "IDLE: traffic on the logging channel",
         "LATENCY: delay that the output rule adds",
+        "TAKEOVER: time to the next answer and to a new backup",
         "CORNERS: rounding modes, and stores beside code",
         "PROGRAMS: gcc, Python, SQLite and Node.js",
         "LINUX: a complete Linux, compared with QEMU",
@@ -141,7 +147,11 @@ public final class BenchCommand implements Callable<Integer> {
       case LATENCY ->
           List.of(
               new LatencyBenchmark(bench, Guest.service(images, "kv"))
-                  .measure(quick ? 2000 : 5000));
+                  .measure(quick ? 2000 : PINGS_UNTIL_COMPILED, quick ? 2000 : 5000));
+      case TAKEOVER ->
+          List.of(
+              new TakeoverBenchmark(bench, Guest.service(images, "kv"))
+                  .measure(repetitions, Duration.ofSeconds(quick ? 0 : 8)));
       case LINUX ->
           new SpeedBenchmark(bench, Guest.linux(linux, quick ? 1 : 8), Optional.empty())
               .measure(repetitions, !quick);

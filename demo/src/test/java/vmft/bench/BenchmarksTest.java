@@ -38,12 +38,20 @@ class BenchmarksTest {
                 .measure(1, false));
     Guest idle = Guest.service(IMAGES, "idle");
     sections.add(new IdleBenchmark(bench, idle).measure(Duration.ofMillis(600)));
-    sections.add(new LatencyBenchmark(bench, Guest.service(IMAGES, "kv")).measure(100));
+    sections.add(new LatencyBenchmark(bench, Guest.service(IMAGES, "kv")).measure(100, 100));
     assertThat(sections).hasSize(3);
     assertThat(sections)
         .flatExtracting(Section::figures)
         .hasSizeGreaterThan(15)
         .allSatisfy(figure -> assertThat(figure.median()).isFinite());
+  }
+
+  @Test
+  void measuresTakeoverAndArrivalOfSpare() throws Exception {
+    Section section =
+        new TakeoverBenchmark(bench, Guest.service(IMAGES, "kv")).measure(1, Duration.ZERO);
+    assertThat(section.figures()).hasSize(3).allMatch(figure -> figure.median() > 0);
+    assertThat(section.figures().get(2).median()).isGreaterThan(section.figures().get(0).median());
   }
 
   @Test

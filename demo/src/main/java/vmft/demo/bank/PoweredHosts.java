@@ -1,11 +1,9 @@
 package vmft.demo.bank;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -20,13 +18,12 @@ import vmft.cluster.ClusterException;
 import vmft.cluster.VmftProcess;
 import vmft.control.ControlSocket;
 import vmft.control.ControlSocket.Request;
+import vmft.demo.scenario.LocalHosts;
 import vmft.replica.ReplicaStatus;
-import vmft.tls.Hosts;
-import vmft.tls.Hosts.Host;
 
 /**
  * Three hosts on this computer that lose their power together. Two run a machine with {@code vmft
- * up}, the third one its network and disk. Connections between them need no certificates.
+ * up}, the third one its network and disk.
  */
 public final class PoweredHosts implements AutoCloseable {
   private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
@@ -38,8 +35,7 @@ public final class PoweredHosts implements AutoCloseable {
   private final String guest;
   private final Path disk;
   private final HostAndPort diskAddress = Cluster.freePort();
-  private final Map<String, VmftProcess> processes = new LinkedHashMap<>();
-  private UnaryOperator<List<String>> release = laterRelease(0);
+  private final LocalHosts hosts;
   private final List<String> options = new ArrayList<>();
   private boolean known;
 
@@ -52,15 +48,7 @@ public final class PoweredHosts implements AutoCloseable {
     this.folder = folder;
     this.guest = guest;
     this.disk = disk.toAbsolutePath();
-    List<Host> members =
-        List.of("a", "b", "witness").stream()
-            .map(name -> new Host(name, Cluster.freePort().toString()))
-            .toList();
-    Hosts hosts = Hosts.create("a", members);
-    for (Host host : members) {
-      Path certs = Files.createDirectories(folder.resolve(host.name()));
-      hosts.with(host.name(), members).write(certs);
-    }
+    hosts = new LocalHosts(folder, List.of("a", "b", "witness"));
   }
 
   /**
@@ -73,15 +61,15 @@ public final class PoweredHosts implements AutoCloseable {
     String served = "data=" + disk;
     String port = Integer.toString(diskAddress.port());
     VmftProcess witness =
-        start("witness", List.of("host", "--switch", "--disk", served, "--disk-port", port));
+        hosts.start("witness", List.of("host", "--switch", "--disk", served, "--disk-port", port));
     for (String host : REPLICAS) {
-      start(host, List.of("host"));
+      hosts.start(host, List.of("host"));
       List<String> up = new ArrayList<>(List.of("up", guest));
       if (!known) { // later the hosts know how to run it
         up.addAll(List.of("--disk", "nbd://" + diskAddress + "/data", "--publish", publish));
         up.addAll(options);
       }
-      start(host, up);
+      hosts.start(host, up);
     }
     HostAndPort network =
         witness
@@ -122,7 +110,7 @@ public final class PoweredHosts implements AutoCloseable {
 
   /** Chooses the release of all processes that start from now on. */
   public void use(UnaryOperator<List<String>> next) {
-    release = next;
+    hosts.use(next);
   }
 
   /**
@@ -136,16 +124,16 @@ public final class PoweredHosts implements AutoCloseable {
     use(next);
     awaitProtection();
     for (String host : REPLICAS) {
-      VmftProcess up = processes.get("up-" + host);
+      VmftProcess up = hosts.process(host, "up");
       if (isLive(up)) {
         handOver(up);
       }
       up.kill();
       // The other replica claims the next term, for which test-and-set needs this host.
       await(() -> replicas().anyMatch(PoweredHosts::isAlone));
-      processes.get("host-" + host).kill();
-      start(host, List.of("host"));
-      VmftProcess upgraded = start(host, List.of("up", guest));
+      hosts.process(host, "host").kill();
+      hosts.start(host, List.of("host"));
+      VmftProcess upgraded = hosts.start(host, List.of("up", guest));
       await(() -> isLive(upgraded) || isProtected(upgraded) || !upgraded.isAlive());
       if (!upgraded.isAlive()) {
         throw new ClusterException(upgraded.exitReason());
@@ -173,7 +161,7 @@ public final class PoweredHosts implements AutoCloseable {
   }
 
   private Stream<VmftProcess> replicas() {
-    return REPLICAS.stream().map(host -> processes.get("up-" + host));
+    return REPLICAS.stream().map(host -> hosts.process(host, "up"));
   }
 
   private static boolean isProtected(VmftProcess replica) {
@@ -194,23 +182,6 @@ public final class PoweredHosts implements AutoCloseable {
     return found.matches() ? Optional.of(HostAndPort.parse(found.group(1))) : Optional.empty();
   }
 
-  private VmftProcess start(String host, List<String> command) throws IOException {
-    List<String> arguments = new ArrayList<>(command);
-    if (command.get(0).equals("host")) {
-      arguments.addAll(List.of("--dir", folder.resolve(host).resolve("arbiter").toString()));
-    }
-    arguments.addAll(List.of("--json", "--stop-with-stdin"));
-    Path home = folder.resolve(host);
-    List<String> line = new ArrayList<>(List.of("env", "HOME=" + home, "VMFT_CERTS=" + home));
-    line.addAll(release.apply(arguments));
-    String name = command.get(0) + "-" + host;
-    VmftProcess process =
-        VmftProcess.start(
-            name, line, folder.resolve(name + ".log"), folder.resolve(name + ".events"));
-    processes.put(name, process);
-    return process;
-  }
-
   /**
    * Checks that the machine runs once.
    *
@@ -225,11 +196,7 @@ public final class PoweredHosts implements AutoCloseable {
 
   /** Kills every process of every host. */
   public void cutPower() throws InterruptedException {
-    processes.values().forEach(VmftProcess::destroy);
-    for (VmftProcess process : processes.values()) {
-      process.kill();
-    }
-    processes.clear();
+    hosts.close();
   }
 
   @Override
