@@ -320,7 +320,9 @@ final class FloatCode {
   private boolean toInteger(int type, int mode, int rd, int rs1) {
     boolean unsigned = (type & 1) != 0;
     boolean long64 = type >= 2;
-    if (mode != TO_ZERO && (unsigned || !round(mode))) {
+    // With 32 bits, a value out of range would be reported as inexact, too.
+    boolean roundsFirst = !unsigned && long64 && mode != TO_ZERO && mode <= UP;
+    if (mode != TO_ZERO && !roundsFirst && (unsigned || !round(mode))) {
       return false;
     }
     checkBox(rs1);
@@ -333,7 +335,10 @@ final class FloatCode {
     }
     boolean result64 = unsigned || long64;
     int op = mode == TO_ZERO ? TRUNCATE : TO_INTEGER;
-    if (b.xmm(rs1) >= 0) {
+    if (roundsFirst) {
+      roundToIntegral(mode, rs1);
+      x.scalarRegisters(wide, TRUNCATE, true, RAX, 0);
+    } else if (b.xmm(rs1) >= 0) {
       x.scalarRegisters(wide, op, result64, RAX, b.xmm(rs1));
     } else {
       x.scalar(wide, op, result64, RAX, RBP, f(rs1));
@@ -348,6 +353,13 @@ final class FloatCode {
     }
     b.define(rd, RAX);
     return true;
+  }
+
+  /** Leaves the result in xmm0. The instruction names its mode, because to change MXCSR is slow. */
+  private void roundToIntegral(int mode, int rs1) {
+    operate(LOAD, 0, rs1);
+    int hostMode = Math.max(0, mode - 1); // nearest, down, up
+    x.bytes(0x66, 0x0f, 0x3a, wide ? 0x0b : 0x0a, 0xc0, hostMode); // roundsd, roundss
   }
 
   private boolean fromInteger(int type, int rd, int rs1) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.Random;
 import java.util.SortedMap;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import vmft.engine.AddressRange;
 import vmft.engine.AnswerQueue;
@@ -44,16 +45,31 @@ class FloatCodeTest {
 
   @Test
   void agreesWithInterpreter() {
+    check(PROGRAMS, () -> random.ints(INSTRUCTIONS).map(this::instruction).toArray());
+  }
+
+  /** In a longer program, the flags of earlier instructions would hide wrong ones. */
+  @Test
+  void conversionToIntegerRaisesOnlyItsOwnFlags() {
+    check(
+        4000,
+        () -> {
+          int function = 24 << 27 | random.nextInt(2) << 25 | random.nextInt(4) << 20;
+          return new int[] {function | 1 << 15 | random.nextInt(4) << 12 | 5 << 7 | 0x53};
+        });
+  }
+
+  private void check(int programs, Supplier<int[]> source) {
     try (JitEngine engine = JitEngine.create(RAM, 4096, new NoDevices())) {
       SortedMap<Integer, Long> csrs = engine.exportState().csrs();
       csrs.merge(MSTATUS, Csrs.FS, (a, b) -> a | b);
-      for (int program = 0; program < PROGRAMS; program++) {
+      for (int program = 0; program < programs; program++) {
         csrs.put(FCSR, (long) random.nextInt(4) << 5);
         long[] x = random.longs(32).map(v -> v >> random.nextInt(64)).toArray();
         long[] f = random.longs(32).map(this::value).toArray();
         x[0] = 0;
         HartState start = new HartState(0, RAM, 3, x, f, csrs, -1, 0, false);
-        int[] code = random.ints(INSTRUCTIONS).map(this::instruction).toArray();
+        int[] code = source.get();
         for (int i = 0; i < code.length; i++) {
           engine.memory().putInt(RAM + 4L * i, code[i]);
         }
