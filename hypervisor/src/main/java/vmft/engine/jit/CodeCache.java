@@ -146,7 +146,7 @@ final class CodeCache {
   }
 
   private int number(long physical) {
-    return (int) ((physical - ram.base) / PAGE);
+    return (int) (physical - ram.base >>> 12);
   }
 
   private static int slot(long physical) {
