@@ -113,8 +113,11 @@ final class CodeGenerator {
   /**
    * Translates the loop that starts with this instruction, if there is one. All jumps to it run the
    * new code.
+   *
+   * @param unmapped whether it runs at its physical address, so that its data probably lies there,
+   *     too. This affects only speed
    */
-  void translateLoop(long physical) {
+  void translateLoop(long physical, boolean unmapped) {
     page = (int) (physical - ram.base);
     loop = Loop.find(page, offset -> cache.loop(ram.physical(offset)));
     if (loop == null) {
@@ -123,6 +126,7 @@ final class CodeGenerator {
     int start = x.position();
     b.begin(page);
     b.enterLoop(loop);
+    memory.expectDistance(unmapped ? ram.address - ram.base : 0);
     for (int i = 0; i < loop.segments.size(); i++) {
       segment = loop.segments.get(i);
       b.startSegment(i);

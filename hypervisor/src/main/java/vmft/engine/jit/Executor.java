@@ -78,7 +78,7 @@ final class Executor {
   /** A slice has ended. If that happens often at the same loop, the loop gets code of its own. */
   void sample() {
     if (jumpedTo >= 0 && continuation != NONE && !cache.full() && cache.isHot(jumpedTo)) {
-      generator.translateLoop(jumpedTo);
+      generator.translateLoop(jumpedTo, jumpedTo == hart.pc());
     }
   }
 

@@ -37,6 +37,10 @@ final class MemoryCode {
   private int distance;
 
   private Loop loop;
+
+  /** See {@link #expectDistance}. */
+  private long expected;
+
   private final List<Search> searches = new ArrayList<>();
 
   /**
@@ -62,6 +66,15 @@ final class MemoryCode {
     this.groups = groups;
     Arrays.fill(high, Integer.MIN_VALUE);
     held = 0;
+  }
+
+  /**
+   * Lets the next loop's accesses start before the TLB has answered.
+   *
+   * @param distance from guest to host address that most of its pages have; 0 if they differ
+   */
+  void expectDistance(long distance) {
+    expected = distance;
   }
 
   /** The instruction has been generated, and may have changed a base register or translation. */
@@ -270,10 +283,25 @@ final class MemoryCode {
 
   private int single(Instruction i, int size, boolean store) {
     address(i.rs1(), i.imm());
-    check(store ? Exit.STORE : Exit.LOAD, size);
+    if (loop != null && expected != 0) {
+      findEntry(store ? Exit.STORE : Exit.LOAD, size);
+      predictDistance();
+    } else {
+      check(store ? Exit.STORE : Exit.LOAD, size);
+    }
     held = 0;
     pointer = RAX;
     return 0;
+  }
+
+  /** The processor predicts the comparison, so the address does not wait for the entry at rcx. */
+  private void predictDistance() {
+    x.loadLong(RDX, expected);
+    x.memory(CMP, RDX, RCX, 16);
+    int right = x.jumpIf(EQUAL);
+    x.memory(MOV, RDX, RCX, 16);
+    x.bind(right);
+    distance = RDX;
   }
 
   private void address(int base, int displacement) {
