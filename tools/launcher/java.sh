@@ -48,6 +48,8 @@ java_options() {
   options+=" -Djdk.nio.maxCachedBufferSize=1000000"
   # SHA-256 uses the processor's instructions only once it is compiled. Compiled early, it hashes a Linux kernel in half the time.
   options+=" -XX:CompileCommand=quiet -XX:CompileCommand=CompileThresholdScaling,sun.security.provider.SHA2::implCompress,0.01"
+  # The engine is busy from the guest's first instruction on, and would spend a seventh of a boot in the JVM's interpreter.
+  options+=" -XX:CompileCommand=CompileThresholdScaling,vmft.engine.jit.*::*,0.25"
   # Libraries unpack native code into the folder for temporary files and run it there, which many servers forbid in /tmp.
   temporary=$(cache_dir)/tmp
   if [[ $temporary != *[[:space:]]* ]] && { [[ -d $temporary ]] || mkdir -p "$temporary" 2>/dev/null; }; then

@@ -45,6 +45,9 @@ class AccessedBitsTest extends EveryEngineTest {
     static final Pages AT_ONE_PLACE = new Pages(0xc000_0000L, 16, 21, LEVEL1_OF_ALIASES);
   }
 
+  /** Instructions after which a loop has had code of its own for long. */
+  private static final long HOT = 12_000_000;
+
   private static final int SEEN = 24;
   private static final int FLUSH_MASK = 20;
   private static final int MASK_CHANGE = 21;
@@ -216,10 +219,23 @@ class AccessedBitsTest extends EveryEngineTest {
     assertStopsChangeNothing(program);
   }
 
+  /** A loop at its physical address expects the same of its data, here in vain. */
+  @Test
+  void unmappedLoopReachesMappedPage() {
+    long rounds = HOT / 6;
+    Assembler program = new Assembler().li(A0, Pages.AT_ONE_PLACE.virtual).li(S0, rounds);
+    program.label("loop").add(A1, A0, ZERO).ld(T0, 0, A1).addi(T0, T0, 1).sd(T0, 0, A1);
+    program.addi(S0, S0, -1).bne(S0, ZERO, "loop").wfi();
+    try (Guest guest = paged(program)) {
+      guest.run(2 * HOT);
+      assertThat(guest.engine.memory().getLong(Pages.MANY.virtual)).isEqualTo(rounds);
+    }
+  }
+
   private static void assertStopsChangeNothing(Assembler program) {
     try (Guest straight = paged(program);
         Guest halting = paged(program)) {
-      long end = 3_000_000;
+      long end = HOT;
       straight.run(end);
       Random random = new Random(1);
       while (halting.engine.count() < end) {
@@ -234,12 +250,12 @@ class AccessedBitsTest extends EveryEngineTest {
   void accessedBitsMatchAfterStateTransfer() {
     try (Guest old = paged(Pages.MANY);
         Guest joined = paged(Pages.MANY)) {
-      old.run(3_000_000);
+      old.run(HOT);
       byte[] ram = ram(old);
       joined.engine.memory().write(Guest.RAM, ram, 0, ram.length);
       joined.engine.importState(old.state());
       old.engine.dropCaches();
-      long end = old.engine.count() + 3_000_000;
+      long end = old.engine.count() + HOT;
       old.run(end);
       joined.run(end);
       assertThat(joined.state()).usingRecursiveComparison().isEqualTo(old.state());

@@ -25,9 +25,6 @@ final class CodeCache {
   /** Instructions per block. */
   private static final int MAX_BLOCK = 100;
 
-  /** Slices that have to end at a loop before it gets code of its own. */
-  private static final int SAMPLES_OF_HOT_LOOP = 8;
-
   /** Writes to data beside code are slow, so after so many a page has to earn its code again. */
   private static final int MAX_HARMLESS_WRITES = 256;
 
@@ -289,12 +286,11 @@ final class CodeCache {
    * Notes that a slice has ended at a jump to this address. The counts of slices depend on the
    * guest alone, and so does the time at which a loop gets code of its own.
    *
-   * @return whether it has happened so often that the loop there should get such code
+   * @return how often that has happened there
    */
-  boolean isHot(long physical) {
+  int countSample(long physical) {
     Page page = pages[number(physical)];
-    return page != null
-        && page.samples.merge(slot(physical), 1, Integer::sum) == SAMPLES_OF_HOT_LOOP;
+    return page == null ? 0 : page.samples.merge(slot(physical), 1, Integer::sum);
   }
 
   /** Memory within one page has changed. */

@@ -75,9 +75,16 @@ final class Executor {
     hart.set(Hart.RELINK_COUNTDOWN, RELINK_AFTER);
   }
 
-  /** A slice has ended. If that happens often at the same loop, the loop gets code of its own. */
-  void sample() {
-    if (jumpedTo >= 0 && continuation != NONE && !cache.full() && cache.isHot(jumpedTo)) {
+  /**
+   * A slice has ended.
+   *
+   * @param hot slices that have to end at a loop before it gets code of its own
+   */
+  void sample(int hot) {
+    if (jumpedTo >= 0
+        && continuation != NONE
+        && !cache.full()
+        && cache.countSample(jumpedTo) == hot) {
       generator.translateLoop(jumpedTo, jumpedTo == hart.pc());
     }
   }

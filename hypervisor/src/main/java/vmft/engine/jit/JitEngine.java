@@ -41,7 +41,12 @@ public final class JitEngine implements CpuEngine {
   /** Instructions between looks at {@link #requestStop}; a power of two. */
   private static final int SLICE = 1 << 16;
 
+  /** A loop has to run for about as long as its translation takes in a cold JVM. */
+  private static final int SAMPLES_OF_HOT_LOOP = 32;
+
+  // Both for an eager engine
   private static final int SHORT_SLICE = 1 << 5;
+  private static final int SHORT_SAMPLES = 8;
 
   private static final int MAX_ANSWERS = 1 << 16;
 
@@ -326,7 +331,7 @@ public final class JitEngine implements CpuEngine {
     trapStopFrom = hart.count() + 1; // a trap at this count has to wait for the next stop
     if (hart.count() >= sliceEnd) {
       startSlice();
-      executor.sample();
+      executor.sample(slice == SLICE ? SAMPLES_OF_HOT_LOOP : SHORT_SAMPLES);
     }
     StopReason reason = stopReason(limit);
     return reason == null && (observer.steps() || observer.isTouched()) ? observe() : reason;
