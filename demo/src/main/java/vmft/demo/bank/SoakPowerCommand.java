@@ -2,6 +2,7 @@ package vmft.demo.bank;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
@@ -10,6 +11,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
 import vmft.cli.CommandException;
+import vmft.cluster.Await;
 import vmft.cluster.Cluster;
 import vmft.cluster.ClusterException;
 import vmft.cluster.DiskServer;
@@ -38,6 +40,13 @@ import vmft.demo.scenario.LastingClients;
     mixinStandardHelpOptions = true)
 public final class SoakPowerCommand extends Demo {
   private static final int MAX_WORK_MILLIS = 4000;
+
+  /**
+   * A guest that has just booted is slow, and a power cut before its first commit proves nothing.
+   */
+  private static final int MIN_ANSWERS = 50;
+
+  private static final Duration WORK_TIMEOUT = Duration.ofMinutes(3);
 
   @Option(
       names = "--times",
@@ -145,6 +154,10 @@ public final class SoakPowerCommand extends Demo {
     double slowest = 0;
     for (int number = 1; number <= times; number++) {
       clients.work(random.nextLong());
+      Await.until(
+          () -> clients.threads().answers() >= MIN_ANSWERS,
+          WORK_TIMEOUT,
+          () -> "the machine did not give %d answers".formatted(MIN_ANSWERS));
       TimeUnit.MILLISECONDS.sleep(100 + random.nextInt(MAX_WORK_MILLIS));
       if (upgrade != null) {
         upgrade(hosts, number, clients.threads());

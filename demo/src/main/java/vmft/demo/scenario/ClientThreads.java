@@ -20,6 +20,7 @@ public final class ClientThreads implements AutoCloseable {
 
   private final List<Thread> threads = new ArrayList<>();
   private final CountDownLatch stopping = new CountDownLatch(1);
+  private int answers;
   private long longestWait;
   private long longestPause;
   private long lastAnswerAt = System.nanoTime();
@@ -63,6 +64,11 @@ public final class ClientThreads implements AutoCloseable {
     longestWait = Math.max(longestWait, now - sent);
     longestPause = Math.max(longestPause, now - Math.max(sent, lastAnswerAt));
     lastAnswerAt = now;
+    answers++;
+  }
+
+  public synchronized int answers() {
+    return answers;
   }
 
   /**
