@@ -10,7 +10,7 @@ import vmft.replay.Output;
 import vmft.tls.Term;
 
 /** Ports that remember what went out to the disk, and take the rest for granted. */
-final class RecordedPorts implements ReplicaPorts {
+public final class RecordedPorts implements ReplicaPorts {
   private final List<DiskRequest> submitted = new ArrayList<>();
   final List<Milestone> milestones = new ArrayList<>();
   boolean keepsUp = true;
