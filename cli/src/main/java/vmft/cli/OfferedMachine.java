@@ -20,6 +20,7 @@ import vmft.image.GuestFiles;
 import vmft.machine.Machine;
 import vmft.nbd.NbdUri;
 import vmft.tls.Term;
+import vmft.tls.TlsException;
 import vmft.tls.TlsSettings;
 import vmft.trace.TraceHeader;
 
@@ -125,17 +126,17 @@ record OfferedMachine(
   }
 
   /**
-   * Waits for {@link #WATCH}, unless the replica loses its backup or fails. Earlier releases refuse
-   * the question, which looks the same.
+   * Asks a replica how it is after {@link #WATCH}.
+   *
+   * @return empty as soon as it has no backup or fails, and if its release lacks this question
    */
-  static boolean staysProtected(HostAndPort replica, TlsSettings tls) {
+  static Optional<ReplicaReport> watchProtected(HostAndPort replica, TlsSettings tls) {
     Duration silence = WATCH.plus(WATCH.dividedBy(2));
     try {
-      return report(replica, Inquiry.ask(replica, tls, CHANGE, WATCH.dividedBy(4), silence))
-          .status()
-          .isProtected();
-    } catch (IOException e) {
-      return false;
+      String answer = Inquiry.ask(replica, tls, CHANGE, WATCH.dividedBy(4), silence);
+      return Optional.of(report(replica, answer)).filter(it -> it.status().isProtected());
+    } catch (IOException | TlsException e) { // the operator may be copying the certificate
+      return Optional.empty();
     }
   }
 

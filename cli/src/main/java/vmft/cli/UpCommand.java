@@ -118,8 +118,8 @@ final class UpCommand extends PairCommand {
   /** Where the machine runs while it has a backup on another host; else null. */
   private HostAndPort protectedAt;
 
-  /** Whether that replica has promised to tell when this ends. */
-  private boolean watching;
+  /** What that replica has said just now, if it is still protected. */
+  private Optional<ReplicaReport> stillProtected = Optional.empty();
 
   /** Shorter than usual right after a failure. */
   private long pollMillis = POLL_MILLIS;
@@ -153,19 +153,22 @@ final class UpCommand extends PairCommand {
             return exitCode.get();
           }
         }
-        awaitNextPoll();
+        awaitNextPoll(tls);
       }
     }
   }
 
   /** A spare learns from the live replica that it is needed, or from its broken connection. */
-  private void awaitNextPoll() throws InterruptedException {
-    boolean watched = watching;
-    watching = protectedAt != null && OfferedMachine.staysProtected(protectedAt, options().tls());
-    if (watching) {
+  private void awaitNextPoll(TlsSettings tls) throws InterruptedException {
+    boolean wasProtected = stillProtected.isPresent();
+    stillProtected =
+        Optional.ofNullable(protectedAt)
+            .flatMap(address -> OfferedMachine.watchProtected(address, tls))
+            .filter(this::runsMachine);
+    if (stillProtected.isPresent()) {
       pollMillis = POLL_MILLIS;
     } else {
-      pollMillis = watched ? FIRST_POLL_MILLIS : Math.min(2 * pollMillis, POLL_MILLIS);
+      pollMillis = wasProtected ? FIRST_POLL_MILLIS : Math.min(2 * pollMillis, POLL_MILLIS);
       TimeUnit.MILLISECONDS.sleep(pollMillis);
     }
   }
@@ -196,10 +199,12 @@ final class UpCommand extends PairCommand {
   }
 
   private NextStep nextStep(ArbiterRecords records) {
+    HostAndPort watchedAt = stillProtected.isPresent() ? protectedAt : null;
     protectedAt = null;
     try {
       MachineRecord record = watched(records.of(machine()));
-      Optional<ReplicaReport> holder = record.address().flatMap(this::ask);
+      Optional<ReplicaReport> holder =
+          record.address().flatMap(it -> it.equals(watchedAt) ? stillProtected : ask(it));
       NextStep next = NextStep.of(new Wish(name, anew, survivesPowerCut()), record, holder);
       if (holder.filter(it -> it.status().isProtected()).isPresent()) {
         protectedAt = record.address().orElseThrow();
@@ -263,18 +268,20 @@ final class UpCommand extends PairCommand {
     return hosts.machine(name);
   }
 
-  /**
-   * Another machine may have taken the address since. Right after a failure it may be that of the
-   * dead host, so the wait is as much shorter as that between polls.
-   */
+  /** Right after a failure, the address may be that of the dead host, so this waits less. */
   private Optional<ReplicaReport> ask(HostAndPort address) {
     Duration patience = PATIENCE.multipliedBy(pollMillis).dividedBy(POLL_MILLIS);
     try {
       return Optional.of(OfferedMachine.status(address, options().tls(), patience))
-          .filter(it -> it.machine().equals(machine().name()) && it.status().state().isLive());
+          .filter(this::runsMachine);
     } catch (IOException e) {
       return Optional.empty();
     }
+  }
+
+  /** Another machine may have taken the address since. */
+  private boolean runsMachine(ReplicaReport replica) {
+    return replica.machine().equals(machine().name()) && replica.status().state().isLive();
   }
 
   private boolean survivesPowerCut() {

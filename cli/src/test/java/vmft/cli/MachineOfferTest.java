@@ -87,6 +87,8 @@ class MachineOfferTest {
       assertThat(report.protect())
           .isEqualTo("./vmft backup --join " + address + " --tas ID=HOST:PORT,… --insecure");
 
+      assertThat(OfferedMachine.watchProtected(address, TlsSettings.LOCAL_ONLY)).isEmpty();
+
       OfferedMachine offered = OfferedMachine.fetch(address, TlsSettings.LOCAL_ONLY, PATIENCE);
       PreparedMachine copy = offered.prepare(Services.NONE);
       try (Machine unused = copy.machine()) {

@@ -14,9 +14,11 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.channel.HostAndPort;
 import vmft.control.ControlSocket;
 import vmft.control.ReplicaReport;
 import vmft.inspect.Guests;
+import vmft.tls.TlsSettings;
 
 /** The same command on all hosts, whatever happens to them. */
 @Timeout(3600)
@@ -43,6 +45,10 @@ final class UpCommandTest {
           running.put(name, hosts.start(name, command(guest, folder.resolve("console"))));
         }
         awaitProtection(machine);
+        if (round == 0) {
+          TlsSettings tls = TlsSettings.everywhere(hosts.certs("a"));
+          TestHosts.await(() -> replicasOf(machine).stream().anyMatch(it -> holdsSpare(it, tls)));
+        }
         hosts.stop(running.get("a"));
         awaitProtection(machine);
         for (CompletableFuture<Integer> command : new ArrayList<>(running.values())) {
@@ -54,6 +60,11 @@ final class UpCommandTest {
 
   private static List<String> command(Path guest, Path console) {
     return List.of("up", guest.toString(), "--console", console.toString());
+  }
+
+  private static boolean holdsSpare(ReplicaReport replica, TlsSettings tls) {
+    return replica.status().state().isLive()
+        && OfferedMachine.watchProtected(HostAndPort.parse(replica.address()), tls).isPresent();
   }
 
   /** Waits for one live replica and one backup, and checks that there are never two live ones. */
