@@ -21,13 +21,16 @@
   <!-- Dependencies point one way: each module may use only those above it. -->
   <modules>
     <module>testing</module>
+    <module>core</module>
+    <module>guest-images</module>
+    <module>hypervisor</module>
     <module>tls</module>
     <module>logging-channel</module>
     <module>test-and-set</module>
     <module>shared-disk</module>
     <module>network</module>
-    <module>guest-images</module>
-    <module>hypervisor</module>
+    <module>replica</module>
+    <module>host</module>
     <module>simulator</module>
     <module>cli</module>
     <module>demo</module>
@@ -89,6 +92,35 @@
         <groupId>vmft</groupId>
         <artifactId>vmft-testing</artifactId>
         <version>${project.version}</version>
+        <scope>test</scope>
+      </dependency>
+      <dependency>
+        <groupId>vmft</groupId>
+        <artifactId>vmft-core</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>vmft</groupId>
+        <artifactId>vmft-replica</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>vmft</groupId>
+        <artifactId>vmft-host</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>vmft</groupId>
+        <artifactId>vmft-core</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+        <scope>test</scope>
+      </dependency>
+      <dependency>
+        <groupId>vmft</groupId>
+        <artifactId>vmft-hypervisor</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
         <scope>test</scope>
       </dependency>
       <dependency>
@@ -306,6 +338,9 @@
           <argLine>${test.jvm.options} ${jdk.jvm.options} "-DZstdTempFolder=${project.build.directory}"</argLine>
           <trimStackTrace>false</trimStackTrace>
           <environmentVariables>
+            <!-- Tests, and the processes that they start, find the same files as under the launcher. -->
+            <VMFT_NATIVE>${project.basedir}/../hypervisor/target/native</VMFT_NATIVE>
+            <VMFT_GUESTS>${project.basedir}/../guest-images/build</VMFT_GUESTS>
             <XDG_DATA_HOME>${project.build.directory}/data</XDG_DATA_HOME>
           </environmentVariables>
         </configuration>

@@ -8,22 +8,14 @@
     <artifactId>vmft-parent</artifactId>
     <version>0.1.0-SNAPSHOT</version>
   </parent>
+
   <artifactId>vmft-cli</artifactId>
   <name>vmft: command line</name>
 
   <dependencies>
     <dependency>
       <groupId>vmft</groupId>
-      <artifactId>vmft-hypervisor</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId>
-      <artifactId>jackson-databind</artifactId>
-    </dependency>
-    <dependency>
-      <!-- Draws the charts of picture.html. Picture.java names its version, too. -->
-      <groupId>org.webjars.npm</groupId>
-      <artifactId>uplot</artifactId>
+      <artifactId>vmft-host</artifactId>
     </dependency>
     <dependency>
       <groupId>info.picocli</groupId>
@@ -47,28 +39,22 @@
     </dependency>
   </dependencies>
 
-  <build>
-    <resources>
-      <resource>
-        <directory>src/main/resources</directory>
-      </resource>
-      <resource>
-        <directory>src/main/filtered-resources</directory>
-        <filtering>true</filtering>
-      </resource>
-    </resources>
-    <plugins>
-      <plugin>
-        <!-- Tests start vmft processes, which find the same files as under the launcher. -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <environmentVariables>
-            <VMFT_NATIVE>${project.basedir}/../hypervisor/target/native</VMFT_NATIVE>
-            <VMFT_GUESTS>${project.basedir}/../guest-images/build</VMFT_GUESTS>
-          </environmentVariables>
-        </configuration>
-      </plugin>
-    </plugins>
-  </build>
+  <profiles>
+    <profile>
+      <!-- A build without tests makes no jars of test helpers. -->
+      <id>tests</id>
+      <activation>
+        <property>
+          <name>!maven.test.skip</name>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>vmft</groupId>
+          <artifactId>vmft-hypervisor</artifactId>
+          <type>test-jar</type>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

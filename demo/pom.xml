@@ -46,17 +46,6 @@
   <build>
     <plugins>
       <plugin>
-        <!-- Tests start processes of vmft, which find their parts as under the launcher. -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <environmentVariables>
-            <VMFT_NATIVE>${project.basedir}/../hypervisor/target/native</VMFT_NATIVE>
-            <VMFT_GUESTS>${project.basedir}/../guest-images/build</VMFT_GUESTS>
-          </environmentVariables>
-        </configuration>
-      </plugin>
-      <plugin>
         <!-- The libraries that the launcher puts on the class path. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>

@@ -8,25 +8,14 @@
     <artifactId>vmft-parent</artifactId>
     <version>0.1.0-SNAPSHOT</version>
   </parent>
+
   <artifactId>vmft-hypervisor</artifactId>
   <name>vmft: hypervisor</name>
 
   <dependencies>
     <dependency>
       <groupId>vmft</groupId>
-      <artifactId>vmft-logging-channel</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>vmft</groupId>
-      <artifactId>vmft-test-and-set</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>vmft</groupId>
-      <artifactId>vmft-shared-disk</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>vmft</groupId>
-      <artifactId>vmft-network</artifactId>
+      <artifactId>vmft-core</artifactId>
     </dependency>
     <dependency>
       <groupId>net.java.dev.jna</groupId>
@@ -35,10 +24,6 @@
     <dependency>
       <groupId>com.github.luben</groupId>
       <artifactId>zstd-jni</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-handler</artifactId>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
@@ -57,6 +42,34 @@
 
   <build>
     <plugins>
+      <plugin>
+        <groupId>io.github.ascopes</groupId>
+        <artifactId>protobuf-maven-plugin</artifactId>
+        <configuration>
+          <importPaths>
+            <importPath>${project.basedir}/../core/src/main/proto</importPath>
+          </importPaths>
+        </configuration>
+        <executions>
+          <execution>
+            <goals>
+              <goal>generate</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <!-- Tests of other modules use the helpers of these tests. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
       <!-- The shim; make rebuilds it only when it is stale, and says what is missing. -->
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
@@ -83,4 +96,23 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- A build without tests makes no jars of test helpers. -->
+      <id>tests</id>
+      <activation>
+        <property>
+          <name>!maven.test.skip</name>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>vmft</groupId>
+          <artifactId>vmft-core</artifactId>
+          <type>test-jar</type>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

@@ -14,7 +14,7 @@
   <dependencies>
     <dependency>
       <groupId>vmft</groupId>
-      <artifactId>vmft-hypervisor</artifactId>
+      <artifactId>vmft-replica</artifactId>
     </dependency>
     <dependency>
       <groupId>vmft</groupId>

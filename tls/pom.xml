@@ -13,6 +13,10 @@
 
   <dependencies>
     <dependency>
+      <groupId>vmft</groupId>
+      <artifactId>vmft-core</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-handler</artifactId>
     </dependency>

@@ -100,10 +100,10 @@ build_shim() {
 
 # Without tests, format check and Error Prone, and without the other two parts.
 build_java() {
-  # Libraries may change with a pom: remove old versions from the class path. Their archive is useless in another folder.
+  # Libraries and generated code may change with a pom, so remove the old ones. The libraries' archive is useless in another folder.
   if [[ ! -e $STAMPS/java || $(head -n 1 "$STAMPS/java") != "$VMFT_HOME" ||
     -n $(find "$VMFT_HOME" -maxdepth 2 -name pom.xml -newer "$STAMPS/java") ]]; then
-    rm -rf "$VMFT_HOME/demo/target/lib"
+    rm -rf "$VMFT_HOME/demo/target/lib" "$VMFT_HOME"/*/target/{generated-sources,protobuf-maven-plugin}
   fi
   package_java && archive_classes
 }

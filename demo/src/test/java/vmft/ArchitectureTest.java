@@ -110,7 +110,7 @@ final class ArchitectureTest {
                   "vmft.console.netty..",
                   "vmft.engine.unicorn..",
                   "vmft.engine.jit..",
-                  "vmft.replica.host..",
+                  "vmft.replica.runtime..",
                   "vmft.tas.raft.."));
 
   @ArchTest
@@ -123,7 +123,7 @@ final class ArchitectureTest {
               "vmft.engine.jit..",
               "vmft.net.tap..",
               "vmft.nbd.sparse..",
-              "vmft.replica.host..")
+              "vmft.replica.runtime..")
           .should()
           .onlyDependOnClassesThat(not(resideInAPackage("com.sun.jna..")));
 
@@ -150,6 +150,18 @@ final class ArchitectureTest {
           .resideOutsideOfPackage("vmft.tas.raft..")
           .should()
           .onlyDependOnClassesThat(not(resideInAPackage("org.apache.ratis..")));
+
+  @ArchTest
+  static final ArchRule onlyCommandsKnowTheCommandLine =
+      noClasses()
+          .that()
+          .resideOutsideOfPackages(
+              "vmft.cli..", "vmft.demo..", "vmft.bench..", "vmft.fuzz..", "vmft.conformance..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage("picocli..", "vmft.cli..")
+          .orShould()
+          .callMethod(System.class, "exit", int.class);
 
   @ArchTest
   static final ArchRule packagesHaveNoCycles =

@@ -6,14 +6,21 @@ import java.time.Duration;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
-import vmft.replica.host.RunningReplica;
-import vmft.trace.TraceHeader.Role;
+import vmft.core.Failure;
+import vmft.core.VmftException;
+import vmft.replica.runtime.RunningReplica;
+import vmft.run.MachineOffer;
+import vmft.run.OfferedMachine;
+import vmft.run.PreparedMachine;
+import vmft.run.ProtectedRun;
+import vmft.run.ReplicaSetup.Surroundings;
+import vmft.trace.TraceHeader;
 
 @Command(
     name = "backup",
     description = "Follow a primary, and take over its machine if it fails.",
     mixinStandardHelpOptions = true)
-final class BackupCommand extends PairCommand {
+final class BackupCommand extends PairCommand implements ProtectedRun.Role {
   @Option(
       names = "--listen",
       paramLabel = "HOST:PORT",
@@ -37,13 +44,18 @@ final class BackupCommand extends PairCommand {
   private static final Duration PATIENCE = Duration.ofSeconds(5);
 
   @Override
-  HostAndPort listen() {
+  public Integer call() throws InterruptedException {
+    return run(this);
+  }
+
+  @Override
+  public HostAndPort listen() {
     if (join == null || isGiven("--listen")) {
       return listen;
     }
     InetAddress live = join.toSocketAddress().getAddress();
     String host = live != null && live.isLoopbackAddress() ? listen.host() : "0.0.0.0";
-    return freePort(host);
+    return ProtectedRun.freePort(host);
   }
 
   /** A new backup may use other test-and-set replicas than the machine so far. */
@@ -55,12 +67,12 @@ final class BackupCommand extends PairCommand {
     try {
       return MachineOffer.ask(join, options().tls(), PATIENCE).arbiterFor(join);
     } catch (IOException e) {
-      throw new CommandException(ExitStatus.UNREACHABLE, e.getMessage(), e);
+      throw new VmftException(Failure.UNREACHABLE, e.getMessage(), e);
     }
   }
 
   @Override
-  PreparedMachine prepare() {
+  public PreparedMachine prepare() {
     if (join == null || options().namedFiles().isStartable()) {
       return described(null);
     }
@@ -74,18 +86,19 @@ final class BackupCommand extends PairCommand {
       return (isGiven("--disk") ? offered.withDisk(value("--disk")) : offered)
           .prepare(givenNetwork());
     } catch (IllegalArgumentException e) {
-      throw new CommandException(ExitStatus.USAGE, e.getMessage(), e);
+      throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
     } catch (IOException e) {
-      throw new CommandException(ExitStatus.UNREACHABLE, e.getMessage(), e);
+      throw new VmftException(Failure.UNREACHABLE, e.getMessage(), e);
     }
   }
 
   @Override
-  RunningReplica start(RunningReplica.Parts parts, Surroundings with) throws IOException {
+  public RunningReplica start(RunningReplica.Parts parts, Surroundings with) throws IOException {
     long process = ProcessHandle.current().pid();
     String files = with.prepared().guestFiles();
     if (join != null) {
-      RunningReplica backup = join(parts, join, PATIENCE, with.tracing().fromRunningMachine(files));
+      RunningReplica backup =
+          ProtectedRun.join(parts, join, PATIENCE, with.tracing().fromRunningMachine(files));
       with.events()
           .ready(
               "Backup (process %d) is copying the machine at %s.".formatted(process, join),
@@ -95,7 +108,7 @@ final class BackupCommand extends PairCommand {
     try {
       RunningReplica backup =
           RunningReplica.backup(
-              parts, pairing -> with.tracing().begin(pairing, Role.BACKUP, files));
+              parts, pairing -> with.tracing().begin(pairing, TraceHeader.Role.BACKUP, files));
       with.events()
           .ready(
               "Backup (process %d) is waiting for a primary at %s."
@@ -103,7 +116,7 @@ final class BackupCommand extends PairCommand {
               backup.address().port());
       return backup;
     } catch (IOException e) {
-      throw new CommandException(ExitStatus.USAGE, e.getMessage(), e);
+      throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
     }
   }
 }

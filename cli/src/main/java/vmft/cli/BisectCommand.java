@@ -15,12 +15,17 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
+import vmft.core.Failure;
+import vmft.core.VmftException;
 import vmft.debug.Backtrace;
 import vmft.debug.Debugger;
 import vmft.debug.GdbListener;
-import vmft.inspect.OfflineReplay;
-import vmft.inspect.ReplayResult;
+import vmft.debug.TraceDebugger;
 import vmft.log.LogEntry.OutputKind;
+import vmft.playback.OfflineReplay;
+import vmft.playback.ReplayResult;
+import vmft.playback.TracedMachine;
+import vmft.setup.Engine;
 import vmft.trace.TraceReader;
 
 /** Finds the instruction of a recording after which something was true. */
@@ -67,10 +72,10 @@ final class BisectCommand implements Callable<Integer> {
     try (Debugger debugger = recording.open()) {
       long isFalse = debugger.position().count();
       if (isTrue(debugger, isFalse)) {
-        throw CommandException.usage("--test: expected a test that fails at first, found success");
+        throw VmftException.badInput("--test: expected a test that fails at first, found success");
       }
       if (!isTrue(debugger, known)) {
-        throw CommandException.usage(
+        throw VmftException.badInput(
             "--test: expected a test that succeeds at the end of the trace, found failure");
       }
       while (known - isFalse > 1) {
@@ -105,7 +110,7 @@ final class BisectCommand implements Callable<Integer> {
                 })) {
       ReplayResult result = replay.run();
       if (!result.same()) {
-        throw new CommandException(ExitStatus.DIVERGED, file + ": " + result.difference());
+        throw new VmftException(Failure.DIVERGED, file + ": " + result.difference());
       }
       return result.count();
     }
@@ -123,7 +128,7 @@ final class BisectCommand implements Callable<Integer> {
       server.join();
     }
     if (code >= NOT_RUN) {
-      throw CommandException.usage(
+      throw VmftException.badInput(
           "--test: expected a command that runs, found exit code %d", code);
     }
     spec.commandLine().getOut().printf("%s: %s%n", when, code == 0 ? "true" : "false");

@@ -11,6 +11,8 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
+import vmft.core.Failure;
+import vmft.core.VmftException;
 import vmft.tls.CertificateAuthority;
 import vmft.tls.Hosts.Host;
 
@@ -52,7 +54,7 @@ final class CertsCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     if (hosts.isEmpty() && observers.isEmpty()) {
-      throw CommandException.usage("name a HOST or an --observer; see --help");
+      throw VmftException.badInput("name a HOST or an --observer; see --help");
     }
     PrintWriter out = spec.commandLine().getOut();
     try {
@@ -81,7 +83,7 @@ final class CertsCommand implements Callable<Integer> {
             observer, authority.certifyObserver(observer));
       }
     } catch (IOException | IllegalArgumentException e) {
-      throw new CommandException(ExitStatus.USAGE, e.getMessage(), e);
+      throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
     }
     out.printf(
         "Keep %s in a safe place: who has it can admit further hosts.%n", folder.toAbsolutePath());

@@ -17,6 +17,8 @@ import vmft.control.ControlSocket;
 import vmft.control.ControlSocket.Request;
 import vmft.control.ControlSocket.Request.Kind;
 import vmft.control.ReplicaReport;
+import vmft.core.Failure;
+import vmft.core.VmftException;
 import vmft.protocol.ReplicaState;
 
 /** Makes the live replica of a running machine do something. It must be on this host. */
@@ -58,12 +60,12 @@ abstract class ChangeCommand implements Callable<Integer> {
           ControlSocket.ask(
               live.process(), new Request(kind, file), file == null ? PATIENCE : TIME_TO_SAVE);
     } catch (IOException e) {
-      throw new CommandException(ExitStatus.UNREACHABLE, e.getMessage(), e);
+      throw new VmftException(Failure.UNREACHABLE, e.getMessage(), e);
     }
     if (after.obstacle() != null) {
       boolean lostItsBackup = live.status().isProtected() && !after.status().isProtected();
-      throw new CommandException(
-          ExitStatus.FAILED,
+      throw new VmftException(
+          Failure.FAILED,
           "%s %s: %s"
               .formatted(
                   after.machine(),
@@ -84,7 +86,7 @@ abstract class ChangeCommand implements Callable<Integer> {
         .findFirst()
         .orElseThrow(
             () ->
-                CommandException.usage(
+                VmftException.badInput(
                     "%s runs on another host; run this command there. Its replica listens at %s",
                     replicas.get(0).machine(),
                     replicas.stream().map(it -> it.partner()).collect(Collectors.joining())));
@@ -159,7 +161,7 @@ abstract class ChangeCommand implements Callable<Integer> {
     final Path file() {
       Path absolute = file.toAbsolutePath();
       if (Files.isDirectory(absolute) || !Files.isWritable(absolute.getParent())) {
-        throw CommandException.usage(
+        throw VmftException.badInput(
             "cannot write %s; name a file in a folder that exists and that you may write to",
             absolute);
       }

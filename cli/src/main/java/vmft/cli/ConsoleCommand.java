@@ -15,8 +15,12 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import vmft.channel.HostAndPort;
+import vmft.cli.terminal.Terminal;
+import vmft.cli.terminal.TerminalQueries;
 import vmft.console.netty.ConsoleClient;
-import vmft.host.Daemon;
+import vmft.core.Daemon;
+import vmft.core.Failure;
+import vmft.core.VmftException;
 
 /** Connects this terminal to a running machine, whichever replica is live. */
 @Command(
@@ -187,7 +191,7 @@ final class ConsoleCommand implements Callable<Integer> {
     }
 
     /**
-     * @throws CommandException if no replica answered for too long
+     * @throws VmftException if no replica answered for too long
      */
     synchronized void awaitEnd(ConsoleClient client) throws InterruptedException {
       long patienceNanos = TimeUnit.SECONDS.toNanos(patienceSeconds);
@@ -199,7 +203,7 @@ final class ConsoleCommand implements Callable<Integer> {
           return;
         }
         if (unreachableFor >= patienceNanos) {
-          throw new CommandException(ExitStatus.UNREACHABLE, unreachable(client.lastFailure()));
+          throw new VmftException(Failure.UNREACHABLE, unreachable(client.lastFailure()));
         }
         TimeUnit.NANOSECONDS.timedWait(
             this, Math.min(lingerNanos - silentFor, patienceNanos - unreachableFor));

@@ -12,15 +12,20 @@ import java.time.Duration;
 import java.util.function.Consumer;
 import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
+import vmft.cli.terminal.ConsoleWriter;
+import vmft.cli.terminal.Terminal;
+import vmft.cli.terminal.TerminalQueries;
 import vmft.console.ConsoleHistory;
 import vmft.console.ConsoleState;
-import vmft.console.GuestConsole;
 import vmft.console.netty.ConsoleServer;
+import vmft.core.Daemon;
+import vmft.core.Failure;
+import vmft.core.VmftException;
 import vmft.event.EventSink;
-import vmft.host.Daemon;
 import vmft.log.LogEntry.Command;
 import vmft.replica.Input;
-import vmft.replica.host.RunningReplica;
+import vmft.replica.runtime.RunningReplica;
+import vmft.run.ReplicaConsole;
 import vmft.tls.TlsSettings;
 import vmft.trace.TraceException;
 
@@ -69,8 +74,10 @@ public final class ConsoleOptions {
         return new Console(out, null, terminal(events), history, server);
       }
     } catch (IOException e) {
-      throw new CommandException(
-          ExitStatus.USAGE, "--console: cannot write " + file + ": " + TraceException.reason(e), e);
+      throw new VmftException(
+          Failure.BAD_INPUT,
+          "--console: cannot write " + file + ": " + TraceException.reason(e),
+          e);
     }
     Terminal terminal = terminal(events);
     if (stdoutTaken) {
@@ -112,7 +119,7 @@ public final class ConsoleOptions {
     try {
       return ConsoleServer.listen(listen.toListenAddress(), tls, history);
     } catch (IOException e) {
-      throw new CommandException(ExitStatus.USAGE, e.getMessage(), e);
+      throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
     }
   }
 
@@ -131,7 +138,7 @@ public final class ConsoleOptions {
       Terminal terminal,
       ConsoleHistory history,
       ConsoleServer server)
-      implements GuestConsole, AutoCloseable {
+      implements ReplicaConsole {
     /** How long a machine that has ended waits for a reader that pauses. */
     private static final Duration PATIENCE = Duration.ofSeconds(2);
 
@@ -145,21 +152,14 @@ public final class ConsoleOptions {
       }
     }
 
-    /** Whether the reader of the output keeps up with the guest. */
-    boolean keepsUp() {
+    @Override
+    public boolean keepsUp() {
       return out == null || out.keepsUp();
     }
 
-    /**
-     * Waits until the output of a guest without a backup has been read, however long that takes:
-     * the reader may be a pager.
-     *
-     * @param exitCode the guest's
-     * @return the exit code for the process, which reports lost output
-     */
-    int finish(int exitCode) {
-      boolean written = out == null || out.close(FOREVER);
-      return written || exitCode != 0 ? exitCode : ExitStatus.FAILED.code();
+    @Override
+    public boolean finish() {
+      return out == null || out.close(FOREVER);
     }
 
     @Override
@@ -194,7 +194,8 @@ public final class ConsoleOptions {
     }
 
     /** Forwards input from attached consoles and, with {@code --interactive}, from stdin. */
-    void readInto(RunningReplica replica) {
+    @Override
+    public void readInto(RunningReplica replica) {
       if (server != null) {
         server.connect(replica.keyboard());
       }

@@ -1,6 +1,7 @@
 package vmft.cli;
 
 import com.sun.management.OperatingSystemMXBean;
+import java.io.PrintWriter;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -11,18 +12,25 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 import vmft.channel.HostAndPort;
+import vmft.core.Failure;
+import vmft.core.VmftException;
 import vmft.device.disk.DiskImage;
 import vmft.device.disk.ImageDisk;
 import vmft.device.disk.ImageDisk.Mode;
 import vmft.device.disk.RemoteDisk;
 import vmft.disk.FileDiskLink;
-import vmft.image.BadImageException;
 import vmft.image.DiskFile;
 import vmft.machine.MachineConfig;
 import vmft.machine.MachineConfig.Console;
 import vmft.machine.VirtioSlots;
 import vmft.nbd.NbdUri;
 import vmft.nbd.store.FileStore;
+import vmft.run.DiskAttachment;
+import vmft.run.DiskConnection;
+import vmft.run.Disks;
+import vmft.run.MachineOffer;
+import vmft.run.RemoteDiskArgument;
+import vmft.setup.Guests;
 import vmft.tls.TlsSettings;
 
 /** Options for the machine's optional devices. */
@@ -100,7 +108,7 @@ final class DeviceOptions {
           ? withConsole
           : withConsole.withDisk(isRemote() ? remoteDisk() : imageDisk());
     } catch (IllegalArgumentException e) {
-      throw new CommandException(ExitStatus.USAGE, e.getMessage(), e);
+      throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
     }
   }
 
@@ -151,7 +159,7 @@ final class DeviceOptions {
 
   private RemoteDisk changingFile() {
     Path path = Path.of(disk.substring(0, disk.length() - CHANGES_FILE.length()));
-    FileStore store = DiskClientOptions.open(() -> FileStore.open(path, false));
+    FileStore store = Disks.open(() -> FileStore.open(path, false));
     attached = new DiskAttachment.ChangingFile(new FileDiskLink(store));
     String name = path.getFileName().toString().replaceAll("\\s", "-");
     return new RemoteDisk(RemoteDisk.Use.SHARED, store.bytes(), true, name);
@@ -176,8 +184,7 @@ final class DeviceOptions {
    * @return the machine's disk, which keeps the identity that it started with
    */
   private RemoteDisk join(HostAndPort live, RemoteDiskArgument own) {
-    MachineOffer offer =
-        DiskClientOptions.open(() -> MachineOffer.ask(live, tls.settings(), PATIENCE));
+    MachineOffer offer = Disks.open(() -> MachineOffer.ask(live, tls.settings(), PATIENCE));
     RemoteDisk expected =
         offer
             .separateDisk()
@@ -208,8 +215,20 @@ final class DeviceOptions {
       return DiskConnection.toShared(argument.uri(), tls.settings());
     }
     DiskConnection own = DiskConnection.toSeparate(argument.uri(), tls.settings());
-    argument.levelWith().ifPresent(from -> own.levelWith(from, spec.commandLine().getErr()));
+    argument.levelWith().ifPresent(from -> level(own, argument.uri(), from));
     return own;
+  }
+
+  private void level(DiskConnection own, NbdUri uri, NbdUri from) {
+    PrintWriter screen = spec.commandLine().getErr();
+    DiskConnection.Copied copied;
+    try (DiskProgress progress = DiskProgress.on(screen)) {
+      copied = own.levelWith(from, progress);
+    }
+    screen.printf(
+        "vmft: disk %s now equals %s; %s of %s were copied%n",
+        uri, from, DiskProgress.size(copied.bytes()), DiskProgress.size(copied.of()));
+    screen.flush();
   }
 
   TlsSettings tls() {
@@ -227,17 +246,9 @@ final class DeviceOptions {
 
   private DiskFile file() {
     if (opened == null) {
-      opened = open(diskPath());
+      opened = Guests.openDisk(diskPath());
     }
     return opened;
-  }
-
-  static DiskFile open(Path path) {
-    try {
-      return DiskFile.open(path);
-    } catch (BadImageException e) {
-      throw new CommandException(ExitStatus.USAGE, e.getMessage(), e);
-    }
   }
 
   /** The image file; null if there is none. */

@@ -16,6 +16,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
+import vmft.core.Failure;
+import vmft.core.VmftException;
 import vmft.nbd.BlockDigest;
 import vmft.nbd.NbdUri;
 import vmft.nbd.client.BlockClient;
@@ -26,6 +28,7 @@ import vmft.nbd.store.BlockStore;
 import vmft.nbd.store.DiskCopy;
 import vmft.nbd.store.FileStore;
 import vmft.nbd.wire.ChunkPayload.Extent;
+import vmft.run.Disks;
 
 /** Commands for disks outside the replicas. */
 @Command(
@@ -55,7 +58,7 @@ final class DiskCommand implements Runnable {
       @Mixin DiskClientOptions options) {
     ClientSettings settings = options.settings().withOpenTimeout(INFO_TIMEOUT);
     try (BlockClient client =
-        DiskClientOptions.open(
+        Disks.open(
             () -> NbdClient.open(NbdUri.parse(disk), Optional.empty(), settings, state -> {}))) {
       ExportInfo info = client.info();
       List<String> features = new ArrayList<>();
@@ -79,7 +82,7 @@ final class DiskCommand implements Runnable {
   @Command(name = "snapshot", hidden = true)
   @SuppressWarnings("DoNotCallSuggester") // picocli calls it
   int snapshot(@Parameters(index = "0") String base, @Parameters(index = "1") String file) {
-    throw CommandException.usage(
+    throw VmftException.badInput(
         "copy-on-write disks have the format qcow2; create one with: qemu-img create -f qcow2 -F"
             + " raw"
             + " -b %s %s (docs/DISK.md shows how to serve it)",
@@ -120,7 +123,7 @@ final class DiskCommand implements Runnable {
       }
       return ExitStatus.OK.code();
     } catch (IOException e) {
-      throw new CommandException(ExitStatus.FAILED, e.getMessage(), e);
+      throw new VmftException(Failure.FAILED, e.getMessage(), e);
     }
   }
 
@@ -128,7 +131,7 @@ final class DiskCommand implements Runnable {
       String disk, long bytes, DiskClientOptions options, List<String> contexts) {
     return NbdUri.looksLikeOne(disk) || Files.exists(Path.of(disk))
         ? options.openTarget(disk, contexts)
-        : DiskClientOptions.open(() -> FileStore.create(Path.of(disk), bytes));
+        : Disks.open(() -> FileStore.create(Path.of(disk), bytes));
   }
 
   private void verify(BlockStore source, BlockStore target, DiskProgress progress)
@@ -176,7 +179,7 @@ final class DiskCommand implements Runnable {
           (System.nanoTime() - start) / 1e9);
       return ExitStatus.OK.code();
     } catch (IOException e) {
-      throw new CommandException(ExitStatus.FAILED, e.getMessage(), e);
+      throw new VmftException(Failure.FAILED, e.getMessage(), e);
     }
   }
 

@@ -3,6 +3,7 @@ package vmft.cli;
 import java.io.PrintWriter;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
+import vmft.cli.terminal.Terminal;
 import vmft.nbd.store.DiskCopy;
 
 /** Shows the progress of a copy: a bar on a terminal, otherwise a line every few seconds. */

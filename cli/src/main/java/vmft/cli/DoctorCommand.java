@@ -10,6 +10,8 @@ import vmft.engine.EngineUnavailableException;
 import vmft.image.GuestImage;
 import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
+import vmft.setup.Engine;
+import vmft.setup.Guests;
 
 /** Checks what needs the built vmft. The launcher's doctor has already checked the tools. */
 @Command(
@@ -40,7 +42,7 @@ final class DoctorCommand implements Callable<Integer> {
     if (folders == null) {
       return report(false, "guests", "VMFT_GUESTS is not set; start vmft with ./vmft");
     }
-    return Files.exists(MachineOptions.resolve("hello.elf"))
+    return Files.exists(Guests.resolve("hello.elf"))
         ? report(true, "guests", folders)
         : report(false, "guests", folders + " has none; ./vmft test builds them");
   }

@@ -1,8 +1,6 @@
 package vmft.cli;
 
 import java.io.PrintWriter;
-import java.util.Collection;
-import java.util.Comparator;
 import java.util.Locale;
 import picocli.CommandLine;
 import picocli.CommandLine.IExecutionExceptionHandler;
@@ -11,7 +9,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
+import vmft.core.Spelling;
+import vmft.core.VmftException;
 import vmft.engine.EngineUnavailableException;
+import vmft.playback.OtherRelease;
 import vmft.tls.TlsException;
 
 /** Turns every exception into one line on stderr and an exit status. */
@@ -37,39 +38,12 @@ final class Errors implements IParameterExceptionHandler, IExecutionExceptionHan
     String name = command.qualifiedName();
     if (argument.startsWith("-")) {
       return "unknown option '%s'.%s See ./%s --help"
-          .formatted(argument, didYouMean(argument, command.optionsMap().keySet()), name);
+          .formatted(argument, Spelling.didYouMean(argument, command.optionsMap().keySet()), name);
     }
     return command.subcommands().isEmpty()
         ? "unexpected argument '%s'; see ./%s --help".formatted(argument, name)
         : "unknown command '%s'.%s ./vmft help lists all commands."
-            .formatted(argument, didYouMean(argument, command.subcommands().keySet()));
-  }
-
-  /** Suggests the name that was probably meant; empty if none is similar. */
-  static String didYouMean(String typed, Collection<String> names) {
-    return names.stream()
-        .min(Comparator.comparingInt(name -> distance(typed, name)))
-        .filter(name -> distance(typed, name) <= 1 + typed.length() / 4)
-        .map(name -> " Did you mean %s?".formatted(name))
-        .orElse("");
-  }
-
-  /** The Levenshtein distance: how many letters to insert, delete or replace. */
-  private static int distance(String a, String b) {
-    int[] row = new int[b.length() + 1];
-    for (int j = 0; j <= b.length(); j++) {
-      row[j] = j;
-    }
-    for (int i = 1; i <= a.length(); i++) {
-      int diagonal = row[0];
-      row[0] = i;
-      for (int j = 1; j <= b.length(); j++) {
-        int replaced = diagonal + (a.charAt(i - 1) == b.charAt(j - 1) ? 0 : 1);
-        diagonal = row[j];
-        row[j] = Math.min(replaced, 1 + Math.min(row[j], row[j - 1]));
-      }
-    }
-    return row[b.length()];
+            .formatted(argument, Spelling.didYouMean(argument, command.subcommands().keySet()));
   }
 
   /** Reports an exception that a command has thrown. */
@@ -77,13 +51,14 @@ final class Errors implements IParameterExceptionHandler, IExecutionExceptionHan
   public int handleExecutionException(Exception e, CommandLine commandLine, ParseResult parsed) {
     if (e instanceof OtherRelease release) {
       try {
-        return release.run(parsed.originalArgs(), commandLine.getErr());
-      } catch (CommandException unavailable) {
-        return report(commandLine, e, unavailable.status(), unavailable.getMessage());
+        return RecordingRelease.run(release, parsed.originalArgs(), commandLine.getErr());
+      } catch (VmftException unavailable) {
+        return report(
+            commandLine, e, ExitStatus.of(unavailable.failure()), unavailable.getMessage());
       }
     }
-    if (e instanceof CommandException expected) {
-      return report(commandLine, e, expected.status(), expected.getMessage());
+    if (e instanceof VmftException expected) {
+      return report(commandLine, e, ExitStatus.of(expected.failure()), expected.getMessage());
     }
     if (e instanceof InterruptedException) { // whoever stopped the command knows
       return ExitStatus.FAILED.code();

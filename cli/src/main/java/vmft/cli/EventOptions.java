@@ -2,8 +2,9 @@ package vmft.cli;
 
 import java.io.IOException;
 import picocli.CommandLine.Option;
+import vmft.core.Daemon;
+import vmft.core.VmftException;
 import vmft.event.EventSink;
-import vmft.host.Daemon;
 
 /** How a long-running command reports what happens, and when it stops. */
 final class EventOptions {
@@ -28,7 +29,7 @@ final class EventOptions {
   /** Like {@link #watchStdin()}, for a command that can also forward stdin to a guest. */
   void watchStdin(ConsoleOptions console) {
     if (stopWithStdin && console.interactive()) {
-      throw CommandException.usage(
+      throw VmftException.badInput(
           "--interactive and --stop-with-stdin cannot be combined: both read stdin");
     }
     watchStdin();

@@ -1,5 +1,7 @@
 package vmft.cli;
 
+import vmft.core.Failure;
+
 /** The exit codes of vmft. The launcher uses the same numbers. */
 public enum ExitStatus {
   OK(0),
@@ -22,5 +24,15 @@ public enum ExitStatus {
 
   public int code() {
     return code;
+  }
+
+  static ExitStatus of(Failure failure) {
+    return switch (failure) {
+      case FAILED -> FAILED;
+      case BAD_INPUT -> USAGE;
+      case MISSING -> MISSING;
+      case UNREACHABLE -> UNREACHABLE;
+      case DIVERGED -> DIVERGED;
+    };
   }
 }

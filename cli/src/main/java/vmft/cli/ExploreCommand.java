@@ -16,18 +16,24 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
-import vmft.channel.Pairing;
+import vmft.core.Failure;
+import vmft.core.Version;
+import vmft.core.VmftException;
 import vmft.explore.Exploration;
 import vmft.explore.Exploration.Found;
 import vmft.explore.Goal;
 import vmft.explore.Strategy;
 import vmft.image.GuestFiles;
 import vmft.log.LogEntry;
+import vmft.log.Pairing;
 import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
-import vmft.net.EthernetFrame;
-import vmft.net.MacAddress;
-import vmft.net.PcapFile;
+import vmft.packet.EthernetFrame;
+import vmft.packet.MacAddress;
+import vmft.packet.PcapFile;
+import vmft.run.Tracing;
+import vmft.store.ImageIdentity;
+import vmft.store.SnapshotFile;
 import vmft.trace.TraceHeader;
 import vmft.trace.TraceHeader.Role;
 import vmft.trace.TraceWriter;
@@ -125,20 +131,20 @@ final class ExploreCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     if (!(seconds > 0)) {
-      throw CommandException.usage("--seconds: expected more than 0, found %s", seconds);
+      throw VmftException.badInput("--seconds: expected more than 0, found %s", seconds);
     }
-    CommandException.requireRange("--jobs", jobs, 1, 1024);
+    Ranges.require("--jobs", jobs, 1, 1024);
     Seeds range = seeds == null ? Seeds.random(DEFAULT_RUNS) : seeds;
     Seeds.Progress progress = new Seeds.Progress(range);
     try (Machine machine = options.machine()) {
       if (machine.hasRemoteDisk()) {
-        throw CommandException.usage("--disk must be an image file here");
+        throw VmftException.badInput("--disk must be an image file here");
       }
       Pairing identity = options.pairing("explored", machine);
       List<byte[]> sent = framesFor(MachineConfig.parse(identity.configuration()).mac());
       machine.powerOn(identity.powerOnEpochNanos());
       if (!after.isEmpty() && !Exploration.boot(machine, after, BOOT_SECONDS)) {
-        throw CommandException.usage(
+        throw VmftException.badInput(
             "--after: expected the guest to print '%s' within %d s, found other output",
             after, BOOT_SECONDS);
       }
@@ -185,9 +191,9 @@ final class ExploreCommand implements Callable<Integer> {
       }
       return others;
     } catch (IOException e) {
-      throw CommandException.usage("--frames: cannot read %s; expected a pcap file", frames);
+      throw VmftException.badInput("--frames: cannot read %s; expected a pcap file", frames);
     } catch (IllegalArgumentException e) {
-      throw CommandException.usage("--frames %s: %s", frames, e.getMessage());
+      throw VmftException.badInput("--frames %s: %s", frames, e.getMessage());
     }
   }
 
@@ -253,7 +259,7 @@ final class ExploreCommand implements Callable<Integer> {
         throw new IOException(problem.get());
       }
     } catch (IOException e) {
-      throw new CommandException(ExitStatus.USAGE, e.getMessage(), e);
+      throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
     }
   }
 }

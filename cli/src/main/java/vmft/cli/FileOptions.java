@@ -2,6 +2,7 @@ package vmft.cli;
 
 import java.nio.file.Path;
 import picocli.CommandLine.Option;
+import vmft.core.VmftException;
 import vmft.image.GuestFiles;
 
 /** The files that make up a guest, named one by one. */
@@ -44,7 +45,7 @@ final class FileOptions {
   /** The files; null where an option is missing. */
   GuestFiles files() {
     if (entry != null && !entry.matches("header|" + GuestFiles.LOWEST_ENTRY)) {
-      throw CommandException.usage("--entry: expected header or lowest, found '" + entry + "'");
+      throw VmftException.badInput("--entry: expected header or lowest, found '" + entry + "'");
     }
     String lowest = GuestFiles.LOWEST_ENTRY.equals(entry) ? entry : null;
     return new GuestFiles(kernel, initrd, bios, deviceTree, null, null, lowest);

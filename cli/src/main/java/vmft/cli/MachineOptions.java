@@ -6,35 +6,32 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.List;
 import java.util.Objects;
-import java.util.stream.Stream;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import vmft.channel.Pairing;
+import vmft.core.Failure;
+import vmft.core.MachineId;
+import vmft.core.Term;
+import vmft.core.VmftException;
 import vmft.engine.CpuEngine;
-import vmft.image.BadImageException;
 import vmft.image.GuestFiles;
 import vmft.image.GuestImage;
+import vmft.log.Pairing;
 import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
 import vmft.machine.MachineConfig.Cpu;
-import vmft.net.MacAddress;
-import vmft.tls.MachineId;
-import vmft.tls.Term;
+import vmft.packet.MacAddress;
+import vmft.run.DiskAttachment;
+import vmft.setup.Engine;
+import vmft.setup.GuestFolder;
+import vmft.setup.Guests;
 import vmft.tls.TlsSettings;
 import vmft.trace.TraceException;
 
 /** The machine and its guest. Option names follow QEMU's. */
 public final class MachineOptions {
-  /** Folders of the guests that were built or come with vmft; none without the launcher. */
-  private static final List<Path> GUESTS =
-      Stream.of(System.getenv().getOrDefault("VMFT_GUESTS", "").split(":"))
-          .filter(folder -> !folder.isEmpty())
-          .map(Path::of)
-          .toList();
 
   private static final GuestFolder NO_FOLDER = new GuestFolder(GuestFiles.NONE, null, null);
 
@@ -128,12 +125,12 @@ public final class MachineOptions {
   /** The guest's files. A folder's own files give way to those that options name. */
   public GuestFiles files() {
     GuestFiles named = fileOptions.files();
-    if (guest != null && !GuestFolder.isOne(resolve(guest))) {
+    if (guest != null && !GuestFolder.isOne(Guests.resolve(guest))) {
       if (named.kernel() != null) {
-        throw CommandException.usage(
+        throw VmftException.badInput(
             "two kernels given, %s and --kernel %s; leave one out", guest, named.kernel());
       }
-      named = GuestFiles.of(existing(guest)).overriddenBy(named);
+      named = GuestFiles.of(Guests.existing(guest)).overriddenBy(named);
     } else {
       named = folder().files().overriddenBy(named);
     }
@@ -141,72 +138,20 @@ public final class MachineOptions {
     return named;
   }
 
-  /**
-   * Finds a guest: a file or folder of that name, or else the guest that comes with vmft. The
-   * result need not exist.
-   */
-  public static Path resolve(String guest) {
-    Path path = Path.of(guest);
-    boolean usable = Files.isRegularFile(path) || GuestFolder.isOne(path);
-    if (usable || path.getNameCount() > 1) {
-      return path;
-    }
-    String image = guest.endsWith(".elf") ? guest : guest + ".elf";
-    return GUESTS.stream()
-        .flatMap(guests -> Stream.of(guests.resolve(guest), guests.resolve(image)))
-        .filter(found -> GuestFolder.isOne(found) || Files.isRegularFile(found))
-        .findFirst()
-        .orElse(path);
-  }
-
   /** Whether the options name a guest that exists on this host. */
   boolean hasGuest() {
-    return guest == null ? fileOptions.files().isStartable() : Files.exists(resolve(guest));
-  }
-
-  private static Path existing(String guest) {
-    Path path = resolve(guest);
-    if (Files.exists(path)) {
-      return path;
-    }
-    if (path.getNameCount() > 1) {
-      throw CommandException.usage("guest %s does not exist", guest);
-    }
-    List<String> names = guestNames();
-    throw CommandException.usage(
-        "no guest named '%s'.%s Available: %s. To build one: ./vmft image linux --package NAME",
-        guest, Errors.didYouMean(guest, names), String.join(", ", names));
-  }
-
-  /** The guests that come with vmft or were built by 'vmft image'. */
-  private static List<String> guestNames() {
-    return GUESTS.stream()
-        .flatMap(MachineOptions::filesIn)
-        .filter(file -> file.toString().endsWith(".elf") || GuestFolder.isOne(file))
-        .map(file -> file.getFileName().toString().replace(".elf", ""))
-        .filter(
-            name -> !name.contains("-") || name.matches("(linux|debian).*")) // variants for tests
-        .sorted()
-        .toList();
-  }
-
-  private static Stream<Path> filesIn(Path folder) {
-    try (Stream<Path> files = Files.list(folder)) {
-      return files.toList().stream();
-    } catch (IOException e) {
-      return Stream.empty();
-    }
+    return guest == null ? fileOptions.files().isStartable() : Files.exists(Guests.resolve(guest));
   }
 
   private void requireUsable(GuestFiles files) {
     if (!files.isStartable()) {
       throw files.initrd() == null
-          ? CommandException.usage("no guest given; name one, such as hello, or use --kernel FILE")
-          : CommandException.usage("--initrd needs a kernel; add --kernel FILE");
+          ? VmftException.badInput("no guest given; name one, such as hello, or use --kernel FILE")
+          : VmftException.badInput("--initrd needs a kernel; add --kernel FILE");
     }
     boolean hasArguments = !bootArguments().isEmpty();
     if (files.deviceTree() != null && (hasArguments || files.initrd() != null)) {
-      throw CommandException.usage(
+      throw VmftException.badInput(
           "%s cannot be combined with --dtb, because the kernel learns about it only from the"
               + " machine's own device tree; leave --dtb out",
           hasArguments ? "--append" : "--initrd");
@@ -215,7 +160,7 @@ public final class MachineOptions {
 
   private GuestFolder folder() {
     if (folder == null) {
-      Path path = guest == null ? null : resolve(guest);
+      Path path = guest == null ? null : Guests.resolve(guest);
       folder = path != null && GuestFolder.isOne(path) ? GuestFolder.read(path) : NO_FOLDER;
     }
     return folder;
@@ -247,7 +192,7 @@ public final class MachineOptions {
               .withHarts(harts);
       return devices.addTo(noReboot ? config.withoutRestart() : config);
     } catch (IllegalArgumentException e) {
-      throw new CommandException(ExitStatus.USAGE, e.getMessage(), e);
+      throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
     }
   }
 
@@ -273,7 +218,7 @@ public final class MachineOptions {
         DiskAttachment disk = disk()) {
       Files.write(file, machine.deviceTree());
     } catch (IOException e) {
-      throw CommandException.usage(
+      throw VmftException.badInput(
           "--dump-dtb: cannot write %s: %s", file, TraceException.reason(e));
     }
   }
@@ -304,17 +249,9 @@ public final class MachineOptions {
 
   public GuestImage image() {
     if (loaded == null) {
-      loaded = load(files(), config());
+      loaded = Guests.load(files(), config());
     }
     return loaded;
-  }
-
-  static GuestImage load(GuestFiles files, MachineConfig config) {
-    try {
-      return files.load(config.imageRange());
-    } catch (BadImageException e) {
-      throw new CommandException(ExitStatus.USAGE, e.getMessage(), e);
-    }
   }
 
   /**

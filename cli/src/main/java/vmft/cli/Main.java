@@ -21,15 +21,15 @@ import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 import vmft.channel.HostAndPort;
-import vmft.cli.DiskServeCommand.ExportArgument;
-import vmft.debug.Moment;
+import vmft.host.ExportArgument;
 import vmft.inspect.SlicedReplay.Slice;
 import vmft.log.EntryType;
 import vmft.net.passt.Publication;
+import vmft.playback.Moment;
 import vmft.tas.raft.ArbiterGroup;
 
 /** The {@code vmft} command. The launcher prints the same help text before vmft is built. */
-@Command(name = "vmft", mixinStandardHelpOptions = true, versionProvider = Version.class)
+@Command(name = "vmft", mixinStandardHelpOptions = true, versionProvider = VersionText.class)
 public final class Main implements Callable<Integer> {
   private static final Map<String, Class<?>> COMMANDS =
       Map.ofEntries(

@@ -3,6 +3,7 @@ package vmft.cli;
 import java.nio.file.Path;
 import java.util.Optional;
 import picocli.CommandLine.Option;
+import vmft.core.VmftException;
 import vmft.tls.TlsSettings;
 
 /**
@@ -56,7 +57,7 @@ final class OldTlsOptions {
 
   private static void require(boolean complete, String missing) {
     if (!complete) {
-      throw CommandException.usage("TLS: " + missing + " is missing");
+      throw VmftException.badInput("TLS: " + missing + " is missing");
     }
   }
 }

@@ -7,15 +7,19 @@ import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
+import vmft.core.VmftException;
 import vmft.log.LogEntry;
-import vmft.replica.host.RunningReplica;
-import vmft.trace.TraceHeader.Role;
+import vmft.replica.runtime.RunningReplica;
+import vmft.run.PreparedMachine;
+import vmft.run.ProtectedRun;
+import vmft.run.ReplicaSetup.Surroundings;
+import vmft.trace.TraceHeader;
 
 @Command(
     name = "primary",
     description = "Start a machine that a backup on another host protects.",
     mixinStandardHelpOptions = true)
-final class PrimaryCommand extends PairCommand {
+final class PrimaryCommand extends PairCommand implements ProtectedRun.Role {
   /** The name and its unique suffix must fit into a {@link vmft.net.TermFrame}. */
   private static final int MAX_NAME = 100;
 
@@ -49,11 +53,16 @@ final class PrimaryCommand extends PairCommand {
   private int patienceSeconds;
 
   @Override
-  HostAndPort listen() {
+  public Integer call() throws InterruptedException {
+    return run(this);
+  }
+
+  @Override
+  public HostAndPort listen() {
     InetSocketAddress peer = backup.toSocketAddress();
     boolean remote = !peer.isUnresolved() && !peer.getAddress().isLoopbackAddress();
     if (remote && listen.toListenAddress().getAddress().isLoopbackAddress()) {
-      throw CommandException.usage(
+      throw VmftException.badInput(
           "the backup at %s cannot reach this replica at %s; add --listen HOST:7200 with the name"
               + " of this host",
           backup, listen);
@@ -62,16 +71,16 @@ final class PrimaryCommand extends PairCommand {
   }
 
   @Override
-  PreparedMachine prepare() {
+  public PreparedMachine prepare() {
     if (name != null && name.length() > MAX_NAME) {
-      throw CommandException.usage(
+      throw VmftException.badInput(
           "--name has %d characters; at most %d are allowed", name.length(), MAX_NAME);
     }
     return described(name);
   }
 
   @Override
-  RunningReplica start(RunningReplica.Parts parts, Surroundings with) throws IOException {
+  public RunningReplica start(RunningReplica.Parts parts, Surroundings with) throws IOException {
     long process = ProcessHandle.current().pid();
     with.events()
         .note(
@@ -79,7 +88,7 @@ final class PrimaryCommand extends PairCommand {
                 .formatted(process, backup));
     with.prepared().disk().beginOncePaired();
     Consumer<LogEntry> trace =
-        with.tracing().begin(parts.own(), Role.PRIMARY, with.prepared().guestFiles());
+        with.tracing().begin(parts.own(), TraceHeader.Role.PRIMARY, with.prepared().guestFiles());
     RunningReplica replica =
         RunningReplica.electedWith(backup, Duration.ofSeconds(patienceSeconds), parts, trace)
             .orElseThrow(() -> new IOException("another replica has started this machine"));

@@ -20,6 +20,8 @@ import vmft.cluster.ClusterException;
 import vmft.cluster.DiskServer;
 import vmft.cluster.Pair;
 import vmft.cluster.VmftProcess;
+import vmft.core.Failure;
+import vmft.core.VmftException;
 import vmft.replica.ReplicaStatus;
 
 /** {@code vmft protect}: any guest on a primary and a backup, with its console in this terminal. */
@@ -87,7 +89,7 @@ final class ProtectCommand implements Callable<Integer> {
       reportProtection(pair);
       return console.exitValue();
     } catch (IOException | ClusterException e) {
-      throw new CommandException(ExitStatus.FAILED, e.getMessage(), e);
+      throw new VmftException(Failure.FAILED, e.getMessage(), e);
     }
   }
 

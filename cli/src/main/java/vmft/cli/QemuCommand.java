@@ -11,6 +11,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.Unmatched;
+import vmft.cli.qemu.QemuTranslation;
 
 /** Runs a guest as {@code qemu-system-riscv64} would, so that other projects' Makefiles work. */
 @Command(

@@ -13,16 +13,21 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
-import vmft.debug.Moment;
+import vmft.core.Failure;
+import vmft.core.VmftException;
+import vmft.debug.TraceDebugger;
 import vmft.image.GuestFiles;
 import vmft.inspect.Lockstep;
-import vmft.inspect.OfflineReplay;
-import vmft.inspect.Recording;
-import vmft.inspect.ReplayResult;
 import vmft.inspect.SlicedReplay;
 import vmft.inspect.SlicedReplay.Slice;
 import vmft.log.LogEntry.OutputKind;
+import vmft.playback.Moment;
+import vmft.playback.OfflineReplay;
+import vmft.playback.Recording;
+import vmft.playback.ReplayResult;
+import vmft.playback.TracedMachine;
 import vmft.replay.Output;
+import vmft.setup.Engine;
 import vmft.trace.TraceReader;
 
 /** Replays a trace offline. */
@@ -130,7 +135,7 @@ public final class ReplayCommand implements Callable<Integer> {
     }
     if (gdb != null || lastWrite != null) {
       if (gdb != null && lastWrite != null || engine == Engine.UNICORN) {
-        throw CommandException.usage(
+        throw VmftException.badInput(
             "--gdb and --last-write exclude each other, and need the engine jit");
       }
       TraceDebugger debugger = new TraceDebugger(machine, trace, spec.commandLine().getOut());
@@ -165,13 +170,13 @@ public final class ReplayCommand implements Callable<Integer> {
         || to != null
         || lastWrite != null
         || engine == Engine.UNICORN) {
-      throw CommandException.usage(
+      throw VmftException.badInput(
           "--jobs and --slice exclude each other, and work only with --disk, --json and options"
               + " that name files");
     }
     SlicedReplay slices = new SlicedReplay(file, machine::starts);
     if (slice == null) {
-      CommandException.requireRange("--jobs", jobs, 1, MAX_JOBS);
+      Ranges.require("--jobs", jobs, 1, MAX_JOBS);
       return report(slices.run(jobs));
     }
     Optional<ReplayResult> result = slices.run(slice);
@@ -214,8 +219,8 @@ public final class ReplayCommand implements Callable<Integer> {
     } else if (result.same()) {
       out.print(summary(result));
     } else {
-      throw new CommandException(
-          ExitStatus.DIVERGED,
+      throw new VmftException(
+          Failure.DIVERGED,
           String.format(
               "%s; registers and devices were equal up to count %d, memory up to count %d; see"
                   + " 'vmft trace dump %s --from %d --to %d'",

@@ -1,21 +1,23 @@
 package vmft.cli;
 
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Spec;
-import vmft.cli.MachineOffer.Services;
-import vmft.control.ControlSocket;
-import vmft.event.EventSink;
+import vmft.core.VmftException;
 import vmft.machine.Machine;
-import vmft.replica.ReplicaStatus;
-import vmft.replica.host.NetworkInput;
-import vmft.replica.host.RunningReplica;
-import vmft.replica.host.World;
+import vmft.nbd.NbdUri;
+import vmft.run.MachineOffer.Services;
+import vmft.run.PreparedMachine;
+import vmft.run.ReplicaEnd;
+import vmft.run.ReplicaSetup;
+import vmft.run.ReplicaSetup.Audience;
 
 /** Runs a replica of a machine on this host, with its disk, network, console and trace. */
 abstract class ReplicaCommand implements Callable<Integer> {
@@ -28,65 +30,29 @@ abstract class ReplicaCommand implements Callable<Integer> {
   @Option(names = "--trace", paramLabel = "FILE", description = "Record the log to a trace file.")
   private Path trace;
 
-  /** What a replica works with. */
-  record Surroundings(
-      PreparedMachine prepared,
-      World world,
-      NetworkInput input,
-      ConsoleOptions.Console console,
-      Tracing tracing,
-      ReplicaControl control,
-      ReplicaWatch watch) {
-    EventSink events() {
-      return watch.sink();
-    }
-  }
-
-  /** Starts a replica. */
-  @FunctionalInterface
-  interface Starter {
-    RunningReplica start(Surroundings with) throws InterruptedException;
-  }
-
   /**
-   * Runs a replica until it ends, and returns the exit code.
-   *
-   * @param prepared closed afterwards
    * @param verbose whether people see every step of a failover
    */
-  final int run(PreparedMachine prepared, boolean verbose, Starter starter)
-      throws InterruptedException {
-    NetworkInput input = new NetworkInput();
-    try (Machine machine = prepared.machine();
-        ReplicaWatch watch = new ReplicaWatch(events.sink(), events.json(), verbose);
-        DiskAttachment disk = prepared.disk().tell(watch.sink());
-        NetworkOptions.Network network = connect(prepared.services(), input, watch.sink());
-        ConsoleOptions.Console console =
-            consoleOptions.open(options.tls(), events.json(), watch.sink());
-        Tracing tracing = Tracing.to(trace, watch.sink());
-        ReplicaControl control = new ReplicaControl(prepared, spec, watch, events.json())) {
-      World world = disk.addTo(network.world(console)).answering(control);
-      Surroundings with =
-          new Surroundings(prepared, world, input, console, tracing, control, watch);
-      try (RunningReplica replica = starter.start(with);
-          ControlSocket socket = control.serve(replica)) {
-        console.readInto(replica);
-        watch.protectWith(control::protectionCommand);
-        return awaitEnd(replica, with);
-      }
-    }
+  final ReplicaSetup setup(boolean verbose) {
+    Audience operator = verbose ? Audience.VERBOSE_OPERATOR : Audience.OPERATOR;
+    return new ReplicaSetup(
+        options.tls(),
+        events.sink(),
+        events.json() ? Audience.PROGRAM : operator,
+        trace,
+        sink -> consoleOptions.open(options.tls(), events.json(), sink),
+        connectionOptions(spec.commandLine().getParseResult()));
   }
 
-  /** Connects the machine's network card. */
-  NetworkOptions.Network connect(Services services, NetworkInput input, EventSink sink)
-      throws InterruptedException {
-    return NetworkOptions.attach(services, input, options.tls());
+  /** A new backup needs them too. */
+  private static String connectionOptions(ParseResult options) {
+    Path certificates = options.matchedOptionValue("--certs", null);
+    return (certificates == null ? "" : " --certs " + QemuCommand.quoted(certificates.toString()))
+        + (options.hasMatchedOption("--insecure") ? " --insecure" : "");
   }
 
-  /** Waits until the replica has ended, and returns the exit code. */
-  int awaitEnd(RunningReplica replica, Surroundings with) throws InterruptedException {
-    ReplicaStatus end = with.watch.awaitEnd(replica);
-    return ReplicaWatch.reportEnd(end, with.prepared.machine(), with.events());
+  static int exitCode(ReplicaEnd end) {
+    return end.halted() ? ExitStatus.UNREACHABLE.code() : end.guestCode();
   }
 
   /** The machine that the options describe, not switched on yet. */
@@ -98,16 +64,16 @@ abstract class ReplicaCommand implements Callable<Integer> {
 
   /** What the options name on other hosts. */
   final Services services() {
-    return Services.of(spec, networkOptions);
+    String disk = spec.commandLine().getParseResult().matchedOptionValue("--disk", "");
+    return new Services(
+        NbdUri.looksLikeOne(disk) ? disk : null,
+        Objects.toString(networkOptions.switchAddress(), null),
+        networkOptions.bridge());
   }
 
   /** The options for the machine. */
   final MachineOptions options() {
     return options;
-  }
-
-  final NetworkOptions networkOptions() {
-    return networkOptions;
   }
 
   final EventOptions events() {
@@ -131,7 +97,7 @@ abstract class ReplicaCommand implements Callable<Integer> {
   final void refuse(Predicate<OptionSpec> settings, String reason) {
     for (OptionSpec option : spec.commandLine().getParseResult().matchedOptions()) {
       if (settings.test(option)) {
-        throw CommandException.usage(option.longestName() + reason);
+        throw VmftException.badInput(option.longestName() + reason);
       }
     }
   }

@@ -11,18 +11,32 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
-import vmft.channel.Pairing;
-import vmft.cli.MachineOffer.Services;
-import vmft.debug.Moment;
+import vmft.core.Failure;
+import vmft.core.MachineId;
+import vmft.core.VmftException;
+import vmft.debug.MachineDebugger;
 import vmft.event.EventSink;
 import vmft.log.LogEntry;
+import vmft.log.Pairing;
 import vmft.machine.Machine;
+import vmft.playback.Moment;
+import vmft.playback.TracedMachine;
 import vmft.protocol.ProtocolSettings;
 import vmft.replay.DigestSchedule;
-import vmft.replica.host.NetworkInput;
-import vmft.replica.host.RunningReplica;
-import vmft.replica.host.World;
-import vmft.tls.MachineId;
+import vmft.replica.runtime.NetworkInput;
+import vmft.replica.runtime.RunningReplica;
+import vmft.replica.runtime.World;
+import vmft.run.ArbiterWatch;
+import vmft.run.DiskAttachment;
+import vmft.run.MachineOffer.Services;
+import vmft.run.Network;
+import vmft.run.PreparedMachine;
+import vmft.run.ReplicaSetup;
+import vmft.run.ReplicaSetup.Surroundings;
+import vmft.run.Tracing;
+import vmft.setup.Engine;
+import vmft.store.ImageIdentity;
+import vmft.store.SnapshotFile;
 import vmft.tls.TlsSettings;
 import vmft.trace.TraceHeader;
 import vmft.trace.TraceHeader.Role;
@@ -32,7 +46,7 @@ import vmft.trace.TraceReader;
     name = "run",
     description = "Run a guest without a backup, until it powers off.",
     mixinStandardHelpOptions = true)
-final class RunCommand extends ReplicaCommand {
+final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
   private static final int FULL_EACH = 16;
 
   /** Keeps the time for digests of memory at about 1 % of the run. */
@@ -96,6 +110,9 @@ final class RunCommand extends ReplicaCommand {
   @Option(names = "--stopped", description = "With --gdb, start the guest when gdb continues it.")
   private boolean stopped;
 
+  private DigestSchedule digests;
+  private boolean outputLost;
+
   @Override
   public Integer call() throws InterruptedException {
     if (deviceTree != null && from == null) {
@@ -103,14 +120,15 @@ final class RunCommand extends ReplicaCommand {
       return ExitStatus.OK.code();
     }
     watchStdin();
-    DigestSchedule digests = digests();
-    return run(from == null ? described(null) : restored(), false, with -> start(with, digests));
+    digests = digests();
+    int code = exitCode(setup(false).run(from == null ? described(null) : restored(), this));
+    return outputLost && code == 0 ? ExitStatus.FAILED.code() : code;
   }
 
-  private RunningReplica start(Surroundings with, DigestSchedule digests)
-      throws InterruptedException {
+  @Override
+  public RunningReplica start(Surroundings with) throws InterruptedException {
     if (listen != null && needsThisProcess(with)) {
-      throw CommandException.usage(
+      throw VmftException.badInput(
           "--listen cannot be combined with --passt, --publish, --tap or a disk with mode=rw: a"
               + " backup could not use them; start ./vmft switch and ./vmft disk serve instead");
     }
@@ -151,12 +169,16 @@ final class RunCommand extends ReplicaCommand {
   }
 
   @Override
-  int awaitEnd(RunningReplica replica, Surroundings with) throws InterruptedException {
+  public void started(RunningReplica replica, Surroundings with) throws InterruptedException {
     with.tracing().saveCheckpoints(replica);
     if (!needsThisProcess(with) && (listen != null || !replica.awaitEnd(TIME_WITHOUT_LISTENER))) {
       acceptBackup(replica, with);
     }
-    return with.console().finish(super.awaitEnd(replica, with));
+  }
+
+  @Override
+  public void ended(Surroundings with) {
+    outputLost = !with.console().finish();
   }
 
   private void acceptBackup(RunningReplica replica, Surroundings with) {
@@ -167,7 +189,7 @@ final class RunCommand extends ReplicaCommand {
           options().tls(),
           ArbiterWatch.claimers(ProtocolSettings.defaults(), options().tls(), with.events()));
     } catch (IOException e) {
-      throw new CommandException(ExitStatus.USAGE, e.getMessage(), e);
+      throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
     }
     if (listen != null) {
       with.events().note("To protect this machine: " + with.control().protectionCommand());
@@ -176,13 +198,13 @@ final class RunCommand extends ReplicaCommand {
 
   /** With uplinks, the machine has a switch in this process. */
   @Override
-  NetworkOptions.Network connect(Services services, NetworkInput input, EventSink sink)
+  public Network connect(Services services, NetworkInput input, TlsSettings tls, EventSink sink)
       throws InterruptedException {
     if (!uplinks.any()) {
-      return super.connect(services, input, sink);
+      return Network.attach(services, input, tls);
     }
     if (services.hasNetwork()) {
-      throw CommandException.usage(
+      throw VmftException.badInput(
           (services.bridge() == null ? "--switch" : "--bridge")
               + " cannot be combined with --passt, --publish or --tap; give those to ./vmft"
               + " switch");
@@ -194,16 +216,15 @@ final class RunCommand extends ReplicaCommand {
               TlsSettings.LOCAL_ONLY,
               Optional.empty(),
               sink::note);
-      NetworkOptions.Network network =
-          NetworkOptions.attach(own.server().address(), input, TlsSettings.LOCAL_ONLY);
-      return new NetworkOptions.Network(
+      Network network = Network.attach(own.server().address(), input, TlsSettings.LOCAL_ONLY);
+      return new Network(
           network.cable(),
           () -> {
             network.close();
             own.close();
           });
     } catch (IOException e) {
-      throw new CommandException(ExitStatus.USAGE, e.getMessage(), e);
+      throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
     }
   }
 
@@ -215,7 +236,7 @@ final class RunCommand extends ReplicaCommand {
       return leaveRecording();
     }
     if (at != null) {
-      throw CommandException.usage("--at needs a trace, but %s is none", from);
+      throw VmftException.badInput("--at needs a trace, but %s is none", from);
     }
     return restored(from);
   }
@@ -224,7 +245,7 @@ final class RunCommand extends ReplicaCommand {
   private PreparedMachine leaveRecording() throws InterruptedException {
     Path own = tracePath();
     if (own != null && from.toAbsolutePath().normalize().equals(own.toAbsolutePath().normalize())) {
-      throw CommandException.usage("--trace would replace the recording; choose another file");
+      throw VmftException.badInput("--trace would replace the recording; choose another file");
     }
     try (TraceFolder temporary = TraceFolder.of(null)) {
       Path state = own == null ? temporary.file("state") : Tracing.origin(own);
@@ -257,9 +278,9 @@ final class RunCommand extends ReplicaCommand {
   }
 
   private DigestSchedule digests() {
-    CommandException.requireRange("--digest-every", digestEvery, 0, Long.MAX_VALUE);
+    Ranges.require("--digest-every", digestEvery, 0, Long.MAX_VALUE);
     if (stopped && gdb == null) {
-      throw CommandException.usage("--stopped needs --gdb: nothing else can start the guest");
+      throw VmftException.badInput("--stopped needs --gdb: nothing else can start the guest");
     }
     if (gdb != null) {
       return DigestSchedule.every(DIGESTS_FOR_GDB);

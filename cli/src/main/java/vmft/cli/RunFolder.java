@@ -9,6 +9,8 @@ import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
+import vmft.core.Failure;
+import vmft.core.VmftException;
 
 /** The folder in which a command on this computer keeps the logs of all its processes. */
 public final class RunFolder {
@@ -25,19 +27,19 @@ public final class RunFolder {
       Files.createDirectories(path);
       try (Stream<Path> content = Files.list(path)) {
         if (content.findAny().isPresent()) {
-          throw new CommandException(
-              ExitStatus.USAGE, path + " is not empty; choose a new folder with --dir");
+          throw new VmftException(
+              Failure.BAD_INPUT, path + " is not empty; choose a new folder with --dir");
         }
       }
       return path;
     } catch (AccessDeniedException e) {
-      throw new CommandException(
-          ExitStatus.USAGE,
+      throw new VmftException(
+          Failure.BAD_INPUT,
           "Cannot create %s: permission denied. Choose a folder of your own: --dir ~/vmft-demo"
               .formatted(path),
           e);
     } catch (IOException e) {
-      throw new CommandException(ExitStatus.USAGE, "Cannot create " + path + ": " + e, e);
+      throw new VmftException(Failure.BAD_INPUT, "Cannot create " + path + ": " + e, e);
     }
   }
 

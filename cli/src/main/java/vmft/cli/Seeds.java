@@ -5,6 +5,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import vmft.cli.terminal.Terminal;
 
 /** A range of random seeds, each of which decides about one run. Both ends are inclusive. */
 public record Seeds(long first, long last) {

@@ -21,9 +21,12 @@ import vmft.control.ControlSocket;
 import vmft.control.ControlSocket.Request;
 import vmft.control.MachineReport;
 import vmft.control.ReplicaReport;
-import vmft.event.Json;
+import vmft.core.Failure;
+import vmft.core.VmftException;
+import vmft.json.Json;
 import vmft.protocol.ReplicaState;
 import vmft.replica.ReplicaStatus;
+import vmft.watch.OtherHosts;
 
 /**
  * Says whether each machine is protected; if not, why, since when, and what to type. Clients that
@@ -86,7 +89,7 @@ final class StatusCommand implements Callable<Integer> {
     List<ReplicaReport> found =
         exact.isEmpty() ? all.stream().filter(it -> it.machine().startsWith(name)).toList() : exact;
     if (found.isEmpty() && !name.isEmpty()) {
-      throw CommandException.usage(
+      throw VmftException.badInput(
           "no machine named '%s' is running on this host. Running: %s", name, names(all));
     }
     return found;
@@ -95,12 +98,12 @@ final class StatusCommand implements Callable<Integer> {
   /** Finds the replicas of the one machine that a command is to change. */
   static List<ReplicaReport> findOne(String name, CommandSpec command) {
     if (name.isBlank()) {
-      throw CommandException.usage(
+      throw VmftException.badInput(
           "the name of the machine is empty. Running: " + names(findAll(command)));
     }
     List<ReplicaReport> found = find(name, command);
     if (found.stream().map(ReplicaReport::machine).distinct().count() > 1) {
-      throw CommandException.usage(
+      throw VmftException.badInput(
           "several machines have names that begin with '%s'; choose one of %s", name, names(found));
     }
     return found;
@@ -126,7 +129,7 @@ final class StatusCommand implements Callable<Integer> {
                   "vmft: process %d does not answer: it is frozen, or this host is very busy%n",
                   process));
     } catch (IOException e) {
-      throw new CommandException(ExitStatus.FAILED, e.getMessage(), e);
+      throw new VmftException(Failure.FAILED, e.getMessage(), e);
     }
   }
 

@@ -10,6 +10,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
+import vmft.core.Failure;
+import vmft.core.VmftException;
 import vmft.event.EventSink;
 
 /** Runs the Ethernet switch until the process ends. */
@@ -47,7 +49,7 @@ final class SwitchCommand implements Callable<Integer> {
       Thread.currentThread().join();
       return ExitStatus.OK.code();
     } catch (IOException e) {
-      throw new CommandException(ExitStatus.USAGE, e.getMessage(), e);
+      throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
     }
   }
 

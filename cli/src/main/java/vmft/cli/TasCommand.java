@@ -8,6 +8,8 @@ import java.util.concurrent.CompletionException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import vmft.core.Failure;
+import vmft.core.VmftException;
 import vmft.event.EventSink;
 import vmft.tas.raft.ArbiterGroup;
 import vmft.tas.raft.ArbiterServer;
@@ -54,11 +56,11 @@ final class TasCommand implements Callable<Integer> {
       }
       sink.ready("test-and-set " + id + " is ready on port " + server.port(), server.port());
       String reason = server.stopped().toCompletableFuture().join();
-      throw new CommandException(ExitStatus.FAILED, "test-and-set " + id + ": " + reason);
+      throw new VmftException(Failure.FAILED, "test-and-set " + id + ": " + reason);
     } catch (ArbiterServer.StartException e) {
-      throw new CommandException(ExitStatus.USAGE, e.getMessage(), e);
+      throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
     } catch (CompletionException e) {
-      throw new CommandException(ExitStatus.FAILED, "test-and-set " + id + ": " + e, e);
+      throw new VmftException(Failure.FAILED, "test-and-set " + id + ": " + e, e);
     }
   }
 

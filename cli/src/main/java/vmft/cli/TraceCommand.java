@@ -14,6 +14,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
+import vmft.core.Failure;
+import vmft.core.VmftException;
 import vmft.inspect.TraceDump;
 import vmft.inspect.TraceReport;
 import vmft.inspect.TraceStatistics;
@@ -133,7 +135,7 @@ public final class TraceCommand implements Runnable {
     String machine = trace.header().pairing().machine().name();
     String otherMachine = other.header().pairing().machine().name();
     if (!machine.equals(otherMachine)) {
-      throw CommandException.usage(
+      throw VmftException.badInput(
           "expected the traces of both replicas of a machine, found %s and %s",
           machine, otherMachine);
     }
@@ -148,8 +150,8 @@ public final class TraceCommand implements Runnable {
     try {
       Files.writeString(file, Picture.of(data));
     } catch (IOException e) {
-      throw new CommandException(
-          ExitStatus.USAGE,
+      throw new VmftException(
+          Failure.BAD_INPUT,
           "cannot write " + file + "; copy the trace to a folder of your own: " + e,
           e);
     }
@@ -176,9 +178,9 @@ public final class TraceCommand implements Runnable {
       }
       return use.apply(trace);
     } catch (TraceException e) {
-      throw new CommandException(ExitStatus.USAGE, e.getMessage(), e);
+      throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
     } catch (IOException e) {
-      throw new CommandException(ExitStatus.USAGE, "trace " + file + ": " + e.getMessage(), e);
+      throw new VmftException(Failure.BAD_INPUT, "trace " + file + ": " + e.getMessage(), e);
     }
   }
 }

@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
+import vmft.core.Failure;
+import vmft.core.VmftException;
 
 /** The folder for recordings: one chosen by the user, or a temporary one that is deleted. */
 public final class TraceFolder implements AutoCloseable {
@@ -24,8 +26,8 @@ public final class TraceFolder implements AutoCloseable {
           ? new TraceFolder(Files.createTempDirectory("vmft-traces"), true)
           : new TraceFolder(Files.createDirectories(chosen), false);
     } catch (IOException e) {
-      throw new CommandException(
-          ExitStatus.USAGE, "cannot create a folder for traces: " + e.getMessage(), e);
+      throw new VmftException(
+          Failure.BAD_INPUT, "cannot create a folder for traces: " + e.getMessage(), e);
     }
   }
 
@@ -50,8 +52,7 @@ public final class TraceFolder implements AutoCloseable {
       }
       Files.delete(folder);
     } catch (IOException e) {
-      throw new CommandException(
-          ExitStatus.FAILED, "cannot delete " + folder + ": " + e.getMessage(), e);
+      throw new VmftException(Failure.FAILED, "cannot delete " + folder + ": " + e.getMessage(), e);
     }
   }
 }

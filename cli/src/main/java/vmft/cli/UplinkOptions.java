@@ -65,7 +65,9 @@ final class UplinkOptions {
       return new ConnectedSwitch(
           server,
           tapUplink,
-          usesPasst() ? PasstUplink.start(passt(), publications, server, notes) : null);
+          usesPasst()
+              ? PasstUplink.start(PasstUplink.program(), publications, server, notes)
+              : null);
     } catch (IOException | InterruptedException | RuntimeException e) {
       new ConnectedSwitch(server, tapUplink, null).close();
       throw e;
@@ -90,16 +92,6 @@ final class UplinkOptions {
       }
       server.close();
     }
-  }
-
-  /** Finds the program. */
-  static Path passt() {
-    return PasstUplink.find()
-        .orElseThrow(
-            () ->
-                new CommandException(
-                    ExitStatus.MISSING,
-                    "passt is not installed; on Debian, run: sudo apt-get install passt"));
   }
 
   /** What the switch is connected to, for the user. */

@@ -1,14 +1,9 @@
 package vmft.cli;
 
-import java.io.IOException;
-import java.util.Optional;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
-import vmft.event.EventSink;
-import vmft.tls.TlsSettings;
-import vmft.watch.Notifier;
-import vmft.watch.netty.WebServer;
+import vmft.host.Alarms;
 
 /** How a host tells operators about the machines of all hosts. */
 final class WatchOptions {
@@ -41,41 +36,7 @@ final class WatchOptions {
     }
   }
 
-  boolean isGiven() {
-    return http != null || onEvent != null;
-  }
-
-  /**
-   * Starts to watch, if an option asks for it.
-   *
-   * @param arbiter of the list of hosts; empty without one
-   * @throws IOException with one line if the address cannot be used
-   */
-  AutoCloseable start(TlsSettings tls, Optional<ArbiterRecords> arbiter, EventSink sink)
-      throws IOException {
-    if (!isGiven()) {
-      return () -> {};
-    }
-    MachineWatch watch = new MachineWatch(tls, arbiter, sink::note);
-    AutoCloseable server = http == null ? () -> {} : serve(watch, tls, sink);
-    Optional<Notifier> notifier =
-        Optional.ofNullable(onEvent).map(it -> new Notifier(it, Notifier.PATIENCE, sink::note));
-    watch.start(event -> notifier.ifPresent(it -> it.accept(event)));
-    return () -> {
-      watch.close();
-      notifier.ifPresent(Notifier::close);
-      server.close();
-    };
-  }
-
-  private WebServer serve(MachineWatch watch, TlsSettings tls, EventSink sink) throws IOException {
-    WebServer server = WebServer.listen(http.toListenAddress(), tls, watch::page);
-    sink.note("Watch the machines at " + address(server.port(), tls));
-    return server;
-  }
-
-  private String address(int port, TlsSettings tls) {
-    return (tls.protects(http.toListenAddress()) ? "https://" : "http://")
-        + new HostAndPort(http.host(), port).forOtherHosts();
+  Alarms alarms() {
+    return new Alarms(http, onEvent);
   }
 }

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import vmft.host.Daemon;
+import vmft.core.Daemon;
 
 /**
  * A process whose output is read line by line. Its stdin is a pipe from this process, so a program

@@ -13,7 +13,7 @@ import java.net.SocketAddress;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import vmft.channel.HostAndPort;
-import vmft.host.Daemon;
+import vmft.core.Daemon;
 
 /**
  * A network link that can fail: forwards TCP connections and datagrams to a server.

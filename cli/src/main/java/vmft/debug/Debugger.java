@@ -10,12 +10,13 @@ import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import vmft.engine.AddressRange;
 import vmft.engine.DebugStops;
-import vmft.inspect.OfflineReplay;
-import vmft.inspect.Recording;
-import vmft.inspect.Starts;
 import vmft.log.Invariants;
 import vmft.machine.Machine;
 import vmft.machine.MachineCheckpoint;
+import vmft.playback.Moment;
+import vmft.playback.OfflineReplay;
+import vmft.playback.Recording;
+import vmft.playback.Starts;
 import vmft.replay.DivergenceException;
 
 /**

@@ -5,7 +5,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.function.Consumer;
-import vmft.host.Daemon;
+import vmft.core.Daemon;
 
 /** Waits for gdb on this computer. One gdb at a time can look at a machine. */
 public final class GdbListener implements AutoCloseable {

@@ -17,6 +17,7 @@ import vmft.engine.DebugStops;
 import vmft.engine.GuestMemory;
 import vmft.engine.HartState;
 import vmft.inspect.GuestAddresses;
+import vmft.playback.Moment;
 
 /**
  * Speaks gdb's remote protocol with one gdb, as QEMU does. gdb can look at everything and change

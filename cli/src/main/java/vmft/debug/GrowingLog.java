@@ -3,9 +3,9 @@ package vmft.debug;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import vmft.inspect.Recording;
 import vmft.log.LogEntry;
 import vmft.log.LogPosition;
+import vmft.playback.Recording;
 
 /**
  * The log of a running machine, in memory. The machine writes it on its own thread, and gdb's

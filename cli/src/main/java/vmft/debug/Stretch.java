@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
-import vmft.inspect.OfflineReplay;
 import vmft.machine.Machine;
 import vmft.machine.MachineCheckpoint;
+import vmft.playback.OfflineReplay;
 import vmft.replay.DivergenceException;
 
 /**

@@ -5,9 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
-import vmft.inspect.OfflineReplay;
-import vmft.inspect.Starts;
 import vmft.machine.MachineCheckpoint;
+import vmft.playback.OfflineReplay;
+import vmft.playback.Starts;
 import vmft.replay.DivergenceException;
 
 /**

@@ -10,7 +10,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
-import vmft.host.Daemon;
+import vmft.core.Daemon;
 import vmft.log.LogEntry;
 import vmft.log.LogEntry.Command;
 import vmft.log.LogEntry.Control;

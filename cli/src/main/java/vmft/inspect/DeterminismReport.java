@@ -7,7 +7,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import vmft.event.Json;
+import vmft.json.Json;
+import vmft.playback.ReplayResult;
 
 /**
  * Compares several replays with their recording.

@@ -8,18 +8,18 @@ import java.util.function.Consumer;
 import vmft.log.LogEntry;
 import vmft.log.LogEntry.Command;
 import vmft.machine.Machine;
-import vmft.net.ArpPacket;
-import vmft.net.EthernetFrame;
-import vmft.net.IcmpEcho;
-import vmft.net.Ipv4Address;
-import vmft.net.Ipv4Packet;
-import vmft.net.MacAddress;
-import vmft.net.UdpDatagram;
+import vmft.packet.ArpPacket;
+import vmft.packet.EthernetFrame;
+import vmft.packet.IcmpEcho;
+import vmft.packet.Ipv4Address;
+import vmft.packet.Ipv4Packet;
+import vmft.packet.MacAddress;
+import vmft.packet.UdpDatagram;
 import vmft.replay.DigestSchedule;
 import vmft.replica.Input;
-import vmft.replica.host.NetworkInput;
-import vmft.replica.host.RunningReplica;
-import vmft.replica.host.World;
+import vmft.replica.runtime.NetworkInput;
+import vmft.replica.runtime.RunningReplica;
+import vmft.replica.runtime.World;
 
 /**
  * Records a guest live, with real timers, while random console bytes and network frames arrive at

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import vmft.machine.Machine;
+import vmft.playback.OfflineReplay;
 import vmft.replay.DivergenceException;
 
 /**

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import vmft.cluster.VmftProcess;
+import vmft.playback.ReplayResult;
 
 /**
  * Replays a trace several times, each time in a new process, so that no address, no translated code

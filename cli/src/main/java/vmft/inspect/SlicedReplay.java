@@ -11,7 +11,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import vmft.host.Daemon;
+import vmft.core.Daemon;
+import vmft.playback.OfflineReplay;
+import vmft.playback.ReplayResult;
+import vmft.playback.TraceStarts;
 import vmft.trace.TraceBlock;
 import vmft.trace.TraceReader;
 

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
-import vmft.event.Json;
+import vmft.json.Json;
 import vmft.log.EntryEncoder;
 import vmft.log.EntryType;
 import vmft.log.LogEntry;

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
-import vmft.inspect.Guests;
+import vmft.setup.TestGuests;
 
 /** Commands that run a guest on two CPU engines. */
 class EnginesTest {
@@ -24,7 +24,7 @@ class EnginesTest {
   @ParameterizedTest
   @CsvSource({"jit, unicorn", "unicorn, jit"})
   void traceOfOneEngineReplaysOnTheOther(String recorder, String replayer) {
-    String guest = Guests.path("privileged-interrupts").toString();
+    String guest = TestGuests.path("privileged-interrupts").toString();
     String trace = folder.resolve("trace").toString();
     String console = folder.resolve("console").toString();
     assertThat(

@@ -14,16 +14,16 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import vmft.image.ElfFile;
-import vmft.inspect.Guests;
 import vmft.inspect.Recordings;
 import vmft.log.LogEntry.Command;
 import vmft.log.LogEntry.Control;
 import vmft.log.LogEntry.FrameReceived;
 import vmft.machine.MachineConfig;
-import vmft.net.ArpPacket;
-import vmft.net.Ipv4Address;
-import vmft.net.MacAddress;
-import vmft.net.PcapFile;
+import vmft.packet.ArpPacket;
+import vmft.packet.Ipv4Address;
+import vmft.packet.MacAddress;
+import vmft.packet.PcapFile;
+import vmft.setup.TestGuests;
 
 /** {@code wakeup} hangs in some runs, because its timer interrupts it between check and wait. */
 class ExploreCommandTest {
@@ -32,7 +32,7 @@ class ExploreCommandTest {
   @TempDir private Path folder;
 
   private int explore(String guest, String trace, String... options) {
-    List<String> all = new ArrayList<>(List.of("explore", Guests.path(guest).toString()));
+    List<String> all = new ArrayList<>(List.of("explore", TestGuests.path(guest).toString()));
     all.addAll(List.of("--memory", "8", "--trace", folder.resolve(trace).toString()));
     all.addAll(List.of(options));
     return vmft(all.toArray(String[]::new));
@@ -94,7 +94,7 @@ class ExploreCommandTest {
         .last()
         .satisfies(step -> assertThat(out.toString()).contains("count " + (step.count() + 1)));
 
-    byte[] program = Files.readAllBytes(Guests.path("mailbox"));
+    byte[] program = Files.readAllBytes(TestGuests.path("mailbox"));
     long number = ElfFile.find("number", "mailbox", program).getAsLong();
     assertThat(vmft("replay", trace, "--last-write", "0x" + Long.toHexString(number)))
         .as(err.toString())
@@ -139,7 +139,7 @@ class ExploreCommandTest {
         .filteredOn(FrameReceived.class::isInstance)
         .hasSize(1);
 
-    assertThat(explore("kv", "none", "--frames=" + Guests.path("kv"))).isEqualTo(2);
+    assertThat(explore("kv", "none", "--frames=" + TestGuests.path("kv"))).isEqualTo(2);
     assertThat(err.toString()).contains("--frames", "pcap").hasLineCount(1);
   }
 }

@@ -14,10 +14,9 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import vmft.channel.Pairing;
-import vmft.event.Json;
-import vmft.inspect.Guests;
+import vmft.core.Term;
 import vmft.inspect.Recordings;
+import vmft.json.Json;
 import vmft.log.EntryCodec;
 import vmft.log.LogEntry;
 import vmft.log.LogEntry.ClockRead;
@@ -32,14 +31,15 @@ import vmft.log.LogEntry.RandomBytes;
 import vmft.log.LogEntry.SeedRead;
 import vmft.log.LogEntry.StateDigested;
 import vmft.log.LogEntry.TimerExpired;
+import vmft.log.Pairing;
 import vmft.log.StateDigest;
 import vmft.machine.MachineConfig;
-import vmft.net.ArpPacket;
-import vmft.net.Ipv4Address;
-import vmft.net.MacAddress;
-import vmft.net.UdpDatagram;
+import vmft.packet.ArpPacket;
+import vmft.packet.Ipv4Address;
+import vmft.packet.MacAddress;
+import vmft.packet.UdpDatagram;
 import vmft.replay.DigestSchedule;
-import vmft.tls.Term;
+import vmft.setup.TestGuests;
 import vmft.trace.TraceHeader;
 
 /** The commands that read traces, as users type them. */
@@ -115,7 +115,7 @@ class InspectCommandsTest {
   @Test
   void bisectFindsTheFirstMomentAtWhichATestSucceeds() throws Exception {
     Path trace = folder.resolve("hello.trace");
-    Recordings.record(Guests.path("hello"), DigestSchedule.OFF, trace);
+    Recordings.record(TestGuests.path("hello"), DigestSchedule.OFF, trace);
     assertThat(vmft("bisect", trace.toString(), "--test", "grep -q 'one hart'"))
         .as(err.toString())
         .isZero();
@@ -136,7 +136,7 @@ class InspectCommandsTest {
   @Test
   void bisectLetsTheTestAskGdb() throws Exception {
     Path trace = folder.resolve("hello.trace");
-    Recordings.record(Guests.path("hello"), DigestSchedule.OFF, trace);
+    Recordings.record(TestGuests.path("hello"), DigestSchedule.OFF, trace);
     String gdb = "gdb-multiarch -nx -batch -ex \"target remote $VMFT_GDB\" -ex 'quit $mtvec == 0'";
     assertThat(vmft("bisect", trace.toString(), "--test", gdb)).as(err.toString()).isZero();
     assertThat(out.toString()).contains("It became true behind count ");
@@ -235,7 +235,7 @@ class InspectCommandsTest {
 
   @Test
   void replayRefusesDifferentImage() {
-    Path other = Guests.path("clock");
+    Path other = TestGuests.path("clock");
     assertThat(vmft("replay", hello().toString(), "--image", other.toString()))
         .isEqualTo(ExitStatus.USAGE.code());
     assertThat(err.toString()).contains("sha256").contains("expected").hasLineCount(1);
@@ -263,7 +263,7 @@ class InspectCommandsTest {
     Path wrong = folder.resolve("wrong");
     Path trace =
         Recordings.record(
-            Guests.path("torture-short"), DigestSchedule.every(50_000), folder.resolve("good"));
+            TestGuests.path("torture-short"), DigestSchedule.every(50_000), folder.resolve("good"));
     Recordings.withWrongSeed(trace, 300_000, wrong);
     assertThat(vmft("replay", wrong.toString())).isEqualTo(ExitStatus.DIVERGED.code());
     assertThat(err.toString())
@@ -290,7 +290,7 @@ class InspectCommandsTest {
 
   private Path hello() {
     return Recordings.record(
-        Guests.path("hello"), DigestSchedule.every(10_000), folder.resolve("hello"));
+        TestGuests.path("hello"), DigestSchedule.every(10_000), folder.resolve("hello"));
   }
 
   /** The same entries under a header with another engine. */

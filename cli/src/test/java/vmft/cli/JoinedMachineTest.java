@@ -28,18 +28,18 @@ import vmft.channel.Heartbeat;
 import vmft.channel.HostAndPort;
 import vmft.channel.Message;
 import vmft.channel.Message.Join;
-import vmft.channel.Pairing;
 import vmft.channel.netty.ChannelClient;
 import vmft.channel.netty.HeartbeatSocket;
 import vmft.channel.netty.LogChannel;
-import vmft.cli.MachineOffer.Services;
 import vmft.console.ConsoleHistory;
 import vmft.console.GuestConsole;
+import vmft.core.Term;
 import vmft.debug.Gdb;
+import vmft.debug.MachineDebugger;
 import vmft.image.GuestImage;
-import vmft.inspect.Guests;
 import vmft.log.LogEntry;
 import vmft.log.LogEntry.Command;
+import vmft.log.Pairing;
 import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
 import vmft.protocol.ProtocolSettings;
@@ -48,15 +48,18 @@ import vmft.replay.DigestSchedule;
 import vmft.replica.Input;
 import vmft.replica.LiveReplica;
 import vmft.replica.ReplicaStatus;
-import vmft.replica.host.NetworkInput;
-import vmft.replica.host.RunningReplica;
-import vmft.replica.host.TermClaimer;
-import vmft.replica.host.World;
+import vmft.replica.runtime.NetworkInput;
+import vmft.replica.runtime.RunningReplica;
+import vmft.replica.runtime.TermClaimer;
+import vmft.replica.runtime.World;
+import vmft.run.MachineOffer.Services;
+import vmft.run.PreparedMachine;
+import vmft.run.Tracing;
+import vmft.setup.TestGuests;
 import vmft.tas.TestAndSet;
 import vmft.tas.TestAndSet.Claim;
 import vmft.tls.CertificateAuthority;
 import vmft.tls.Newcomers;
-import vmft.tls.Term;
 import vmft.tls.TlsSettings;
 
 /** A machine that was started without a backup gets one, over real sockets. */
@@ -70,7 +73,7 @@ class JoinedMachineTest {
   private final TestAndSet arbiter = new Flags();
   private final Console liveConsole = new Console();
   private final Console backupConsole = new Console();
-  private final Path image = Guests.path("echo");
+  private final Path image = TestGuests.path("echo");
   @TempDir private Path folder;
 
   private final List<Socket> silentStrangers = new ArrayList<>();
@@ -86,8 +89,8 @@ class JoinedMachineTest {
   void backupTakesOverWithConsoleHistoryAndItsTraceReplays() throws Exception {
     Path trace = folder.resolve("backup.trace");
     GuestImage loaded = GuestImage.load(image, CONFIG.imageRange());
-    try (Machine machine = new Machine(CONFIG, loaded, Guests.ENGINE);
-        Machine copy = new Machine(CONFIG, loaded, Guests.ENGINE);
+    try (Machine machine = new Machine(CONFIG, loaded, TestGuests.ENGINE);
+        Machine copy = new Machine(CONFIG, loaded, TestGuests.ENGINE);
         Tracing tracing = Tracing.to(trace, event -> {});
         RunningReplica live = start(machine)) {
       await(() -> liveConsole.text().equals("echo: type\n"));
@@ -123,8 +126,8 @@ class JoinedMachineTest {
   void protectedMachineRunsOnWhileGdbLooksAtIt() throws Exception {
     GuestImage loaded = GuestImage.load(image, CONFIG.imageRange());
     MachineDebugger debugger = new MachineDebugger(0, false, event -> {});
-    try (Machine machine = new Machine(CONFIG, loaded, Guests.ENGINE);
-        Machine copy = new Machine(CONFIG, loaded, Guests.ENGINE);
+    try (Machine machine = new Machine(CONFIG, loaded, TestGuests.ENGINE);
+        Machine copy = new Machine(CONFIG, loaded, TestGuests.ENGINE);
         RunningReplica live = start(machine, debugger::record)) {
       live.acceptBackup(identity(loaded, machine), ANY_PORT, TlsSettings.LOCAL_ONLY, this::claimer);
       RunningReplica.Parts parts = parts(copy, identity(loaded, copy), TlsSettings.LOCAL_ONLY);
@@ -159,8 +162,8 @@ class JoinedMachineTest {
     TlsSettings own = certificate(folder.resolve("own"));
     TlsSettings stranger = certificate(folder.resolve("other"));
     GuestImage loaded = GuestImage.load(image, CONFIG.imageRange());
-    try (Machine machine = new Machine(CONFIG, loaded, Guests.ENGINE);
-        Machine copy = new Machine(CONFIG, loaded, Guests.ENGINE);
+    try (Machine machine = new Machine(CONFIG, loaded, TestGuests.ENGINE);
+        Machine copy = new Machine(CONFIG, loaded, TestGuests.ENGINE);
         RunningReplica live = start(machine)) {
       live.acceptBackup(identity(loaded, machine), ANY_PORT, own, this::claimer);
       for (int i = 0; i < 2 * Newcomers.MAX; i++) {
@@ -192,9 +195,9 @@ class JoinedMachineTest {
   @Test
   void replicasPairOnlyWithTheSameArbiter() throws Exception {
     GuestImage loaded = GuestImage.load(image, CONFIG.imageRange());
-    try (Machine machine = new Machine(CONFIG, loaded, Guests.ENGINE);
-        Machine other = new Machine(CONFIG, loaded, Guests.ENGINE);
-        Machine copy = new Machine(CONFIG, loaded, Guests.ENGINE);
+    try (Machine machine = new Machine(CONFIG, loaded, TestGuests.ENGINE);
+        Machine other = new Machine(CONFIG, loaded, TestGuests.ENGINE);
+        Machine copy = new Machine(CONFIG, loaded, TestGuests.ENGINE);
         RunningReplica backup =
             RunningReplica.backup(
                 parts(copy, identity(loaded, copy), TlsSettings.LOCAL_ONLY),
@@ -224,8 +227,8 @@ class JoinedMachineTest {
   @Test
   void heartbeatsGoToThePresentBackup() throws Exception {
     GuestImage loaded = GuestImage.load(image, CONFIG.imageRange());
-    try (Machine machine = new Machine(CONFIG, loaded, Guests.ENGINE);
-        Machine copy = new Machine(CONFIG, loaded, Guests.ENGINE);
+    try (Machine machine = new Machine(CONFIG, loaded, TestGuests.ENGINE);
+        Machine copy = new Machine(CONFIG, loaded, TestGuests.ENGINE);
         RunningReplica live = start(machine)) {
       live.acceptBackup(identity(loaded, machine), ANY_PORT, TlsSettings.LOCAL_ONLY, this::claimer);
       failToJoinAfterManyHeartbeats(live);
@@ -250,7 +253,7 @@ class JoinedMachineTest {
   @Test
   void joinWithoutTestAndSetIsRefused() throws Exception {
     GuestImage loaded = GuestImage.load(image, CONFIG.imageRange());
-    try (Machine machine = new Machine(CONFIG, loaded, Guests.ENGINE);
+    try (Machine machine = new Machine(CONFIG, loaded, TestGuests.ENGINE);
         RunningReplica live = start(machine);
         ChannelClient client = new ChannelClient(TlsSettings.LOCAL_ONLY)) {
       live.acceptBackup(identity(loaded, machine), ANY_PORT, TlsSettings.LOCAL_ONLY, this::claimer);
@@ -351,7 +354,7 @@ class JoinedMachineTest {
   @Test
   void replicaTakesTurnsWhileMessagesNeverStop() throws Exception {
     GuestImage loaded = GuestImage.load(image, CONFIG.imageRange());
-    try (Machine machine = new Machine(CONFIG, loaded, Guests.ENGINE);
+    try (Machine machine = new Machine(CONFIG, loaded, TestGuests.ENGINE);
         RunningReplica replica = start(machine)) {
       AtomicBoolean flood = new AtomicBoolean(true);
       keepBusy(replica, flood);

@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.debug.Gdb;
-import vmft.inspect.Guests;
+import vmft.setup.TestGuests;
 
 /** A real gdb looks at a running machine. */
 class MachineDebuggerTest {
@@ -23,7 +23,7 @@ class MachineDebuggerTest {
 
   @Test
   void gdbStartsGuestAndGoesBack() throws Exception {
-    Path image = Guests.path("hello");
+    Path image = TestGuests.path("hello");
     Path console = folder.resolve("console");
     int port = freePort();
     CompletableFuture<Integer> machine =

@@ -8,6 +8,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import vmft.core.Failure;
+import vmft.core.VmftException;
 
 class MainTest {
   private final StringWriter out = new StringWriter();
@@ -76,7 +78,7 @@ class MainTest {
 
   @Test
   void expectedFailureIsOneLineWithItsStatus() {
-    Failing failing = new Failing(new CommandException(ExitStatus.DIVERGED, "not\n  equal"));
+    Failing failing = new Failing(new VmftException(Failure.DIVERGED, "not\n  equal"));
     assertThat(vmftWith(failing).execute("failing")).isEqualTo(ExitStatus.DIVERGED.code());
     assertThat(err.toString()).isEqualToIgnoringNewLines("vmft: not equal");
   }

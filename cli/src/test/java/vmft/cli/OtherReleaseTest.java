@@ -8,10 +8,14 @@ import java.io.Writer;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import vmft.channel.Pairing;
+import vmft.core.Term;
+import vmft.core.Version;
+import vmft.core.VmftException;
 import vmft.image.GuestFiles;
+import vmft.log.Pairing;
 import vmft.machine.MachineConfig;
-import vmft.tls.Term;
+import vmft.playback.OtherRelease;
+import vmft.playback.TracedMachine;
 import vmft.trace.TraceHeader;
 
 class OtherReleaseTest {
@@ -27,8 +31,9 @@ class OtherReleaseTest {
   @Test
   void unreleasedBuildIsNamed() {
     OtherRelease release = new OtherRelease(Path.of("old"), header("0.1.0", "riscv-virt-4"));
-    assertThatThrownBy(() -> release.run(List.of(), new PrintWriter(Writer.nullWriter())))
-        .isInstanceOf(CommandException.class)
+    assertThatThrownBy(
+            () -> RecordingRelease.run(release, List.of(), new PrintWriter(Writer.nullWriter())))
+        .isInstanceOf(VmftException.class)
         .hasMessageStartingWith("old: recorded by a build of vmft that is no release")
         .hasMessageContaining("(riscv-virt-4, jit 3)");
   }

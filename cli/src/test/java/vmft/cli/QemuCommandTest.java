@@ -16,6 +16,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import vmft.cli.qemu.QemuTranslation;
+import vmft.core.VmftException;
 
 class QemuCommandTest {
   private final List<String> notes = new ArrayList<>();
@@ -108,7 +110,7 @@ class QemuCommandTest {
       })
   void otherMachinesAreRefusedInOneLine(String options) {
     assertThatThrownBy(() -> translate(options))
-        .isInstanceOf(CommandException.class)
+        .isInstanceOf(VmftException.class)
         .hasMessageStartingWith("QEMU's option '-")
         .hasMessageEndingWith("' is not supported; see ./vmft qemu --help");
   }

@@ -17,16 +17,17 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import vmft.channel.Pairing;
+import vmft.core.Term;
 import vmft.image.GuestImage;
-import vmft.inspect.Guests;
+import vmft.log.Pairing;
 import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
 import vmft.replay.DigestSchedule;
-import vmft.replica.host.NetworkInput;
-import vmft.replica.host.RunningReplica;
-import vmft.replica.host.World;
-import vmft.tls.Term;
+import vmft.replica.runtime.NetworkInput;
+import vmft.replica.runtime.RunningReplica;
+import vmft.replica.runtime.World;
+import vmft.setup.TestGuests;
+import vmft.store.SnapshotFile;
 
 /** A machine that is saved while it runs continues in another one. */
 class SavedMachineTest {
@@ -40,10 +41,10 @@ class SavedMachineTest {
   @BeforeEach
   void saveRunningGuest() throws Exception {
     file = folder.resolve("hello.vm");
-    Path image = Guests.path("hello");
+    Path image = TestGuests.path("hello");
     CompletableFuture<Void> printed = new CompletableFuture<>();
     GuestImage loaded = GuestImage.load(image, CONFIG.imageRange());
-    try (Machine machine = new Machine(CONFIG, loaded, Guests.ENGINE);
+    try (Machine machine = new Machine(CONFIG, loaded, TestGuests.ENGINE);
         RunningReplica replica =
             RunningReplica.unprotected(
                 machine,
@@ -105,7 +106,7 @@ class SavedMachineTest {
   @Test
   void machineOfATraceLivesOnFromAnyMoment() throws Exception {
     String recording = folder.resolve("recording").toString();
-    String guest = Guests.path("hello").toString();
+    String guest = TestGuests.path("hello").toString();
     assertThat(vmft("run", guest, "--memory", "8", "--trace", recording)).isZero();
 
     Path console = folder.resolve("console");
@@ -126,7 +127,7 @@ class SavedMachineTest {
   @Test
   void runningMachineIsSavedSuspendedAndContinued() throws Exception {
     String name = "saved" + ProcessHandle.current().pid(); // others may run machines here, too
-    Path guest = Files.copy(Guests.path("idle"), folder.resolve(name + ".elf"));
+    Path guest = Files.copy(TestGuests.path("idle"), folder.resolve(name + ".elf"));
     String copy = folder.resolve("copy.vm").toString();
     String saved = folder.resolve("saved.vm").toString();
 

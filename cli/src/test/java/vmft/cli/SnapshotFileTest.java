@@ -11,12 +11,14 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import vmft.channel.Pairing;
+import vmft.core.Term;
+import vmft.core.VmftException;
+import vmft.log.Pairing;
 import vmft.machine.MachineConfig;
 import vmft.replay.MachineSnapshot;
-import vmft.replica.Checkpoint;
+import vmft.snapshot.Checkpoint;
+import vmft.store.SnapshotFile;
 import vmft.testing.HostileInput;
-import vmft.tls.Term;
 
 class SnapshotFileTest {
   private static final int VERSION_END = 12;
@@ -68,7 +70,7 @@ class SnapshotFileTest {
   void hostileHeaderIsReadOrRefusedWithOneLine() throws IOException {
     byte[] good = savedMachine();
     HostileInput.from(header(good))
-        .refusedWith(CommandException.class)
+        .refusedWith(VmftException.class)
         .inputs(100)
         .allocatingAtMost(4 << 20)
         .feedTo(json -> open(withHeader(good, json)).description());
@@ -80,7 +82,7 @@ class SnapshotFileTest {
     assertThat(open(good).at().count()).isEqualTo(1);
     byte[] negative = withHeader(good, header(good).replace("\"count\":1", "\"count\":-1"));
     assertThatThrownBy(() -> open(negative))
-        .isInstanceOf(CommandException.class)
+        .isInstanceOf(VmftException.class)
         .hasMessageEndingWith("the header is not valid");
   }
 }

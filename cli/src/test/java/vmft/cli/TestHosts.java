@@ -18,6 +18,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import picocli.CommandLine;
 import vmft.cluster.Cluster;
+import vmft.control.ArbiterRecords;
 import vmft.tls.CertificateAuthority;
 import vmft.tls.Hosts;
 import vmft.tls.Hosts.Host;

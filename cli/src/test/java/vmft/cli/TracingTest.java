@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import vmft.inspect.Guests;
+import vmft.setup.TestGuests;
 import vmft.trace.TraceEnding;
 import vmft.trace.TraceException;
 import vmft.trace.TraceReader;
@@ -27,7 +27,7 @@ class TracingTest {
                 System.getProperty("java.class.path"),
                 "vmft.cli.Main",
                 "run",
-                Guests.path("kv").toString(),
+                TestGuests.path("kv").toString(),
                 "--trace",
                 trace.toString())
             .redirectErrorStream(true)

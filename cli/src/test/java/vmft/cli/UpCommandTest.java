@@ -17,7 +17,8 @@ import org.junit.jupiter.api.io.TempDir;
 import vmft.channel.HostAndPort;
 import vmft.control.ControlSocket;
 import vmft.control.ReplicaReport;
-import vmft.inspect.Guests;
+import vmft.run.OfferedMachine;
+import vmft.setup.TestGuests;
 import vmft.tls.TlsSettings;
 
 /** The same command on all hosts, whatever happens to them. */
@@ -39,7 +40,7 @@ final class UpCommandTest {
       for (int round = 0; round < ROUNDS; round++) {
         String machine = "idle-" + round;
         Path guest = folder.resolve(machine + ".elf");
-        Files.copy(Guests.path("idle"), guest);
+        Files.copy(TestGuests.path("idle"), guest);
         Map<String, CompletableFuture<Integer>> running = new HashMap<>();
         for (String name : NAMES) {
           running.put(name, hosts.start(name, command(guest, folder.resolve("console"))));

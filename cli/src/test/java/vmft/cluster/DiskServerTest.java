@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.channel.HostAndPort;
+import vmft.core.Term;
 import vmft.nbd.Holder;
 import vmft.nbd.NbdUri;
 import vmft.nbd.client.BlockClient;
@@ -29,7 +30,6 @@ import vmft.nbd.client.ClientSettings;
 import vmft.nbd.client.netty.NbdClient;
 import vmft.nbd.store.FileStore;
 import vmft.nbd.wire.NbdError;
-import vmft.tls.Term;
 
 /** The disk server as a process: what it has confirmed is true, whatever happens to it. */
 @Timeout(300)

@@ -15,10 +15,10 @@ import vmft.debug.Debugger.Reason;
 import vmft.debug.Debugger.Stop;
 import vmft.engine.AddressRange;
 import vmft.engine.DebugStops;
-import vmft.inspect.Guests;
 import vmft.inspect.Recordings;
 import vmft.machine.Machine;
 import vmft.replay.DigestSchedule;
+import vmft.setup.TestGuests;
 import vmft.trace.TraceReader;
 
 class DebuggerTest {
@@ -28,7 +28,7 @@ class DebuggerTest {
   @TempDir private Path folder;
 
   private Path record(String guest) {
-    return Recordings.record(Guests.path(guest), DIGESTS, folder.resolve(guest));
+    return Recordings.record(TestGuests.path(guest), DIGESTS, folder.resolve(guest));
   }
 
   private static DebugStops breakAt(long pc) {
@@ -40,7 +40,7 @@ class DebuggerTest {
     Path wrong = folder.resolve("wrong");
     long lie = Recordings.withWrongSeed(record("torture-short"), 600_000, wrong);
     try (TraceReader trace = TraceReader.open(wrong);
-        Debugger debugger = Gdb.debugger(Guests.path("torture-short"), trace)) {
+        Debugger debugger = Gdb.debugger(TestGuests.path("torture-short"), trace)) {
       assertThat(debugger.goTo(Long.MAX_VALUE).reason()).isEqualTo(Reason.END_OF_RECORDING);
       assertThat(debugger.position().count()).isGreaterThan(lie);
       assertThat(debugger.when()).contains("diverged at count");
@@ -51,7 +51,7 @@ class DebuggerTest {
   /** Nothing happens behind the last checkpoint of a guest that waits. */
   @Test
   void recordingMayEndAtACheckpoint() throws IOException {
-    Path image = Guests.path("idle");
+    Path image = TestGuests.path("idle");
     Path file = Recordings.recordWithCheckpoints(image, 3, folder.resolve("idle"));
     try (TraceReader trace = TraceReader.open(file);
         Debugger debugger = Gdb.debugger(image, trace)) {
@@ -65,7 +65,7 @@ class DebuggerTest {
   @Test
   void stopsWhereSteppingWould() throws IOException {
     try (TraceReader trace = TraceReader.open(record("hello"));
-        Debugger debugger = Gdb.debugger(Guests.path("hello"), trace)) {
+        Debugger debugger = Gdb.debugger(TestGuests.path("hello"), trace)) {
       debugger.goTo(50_000);
       Map<Long, List<Position>> visits = new HashMap<>();
       for (int i = 0; i < 3000; i++) {
@@ -96,7 +96,7 @@ class DebuggerTest {
   @Test
   void findsEveryChangeOfMemory() throws IOException {
     try (TraceReader trace = TraceReader.open(record("hello"));
-        Debugger debugger = Gdb.debugger(Guests.path("hello"), trace)) {
+        Debugger debugger = Gdb.debugger(TestGuests.path("hello"), trace)) {
       Machine guest = debugger.machine();
       debugger.goTo(50_000);
       long bottom = guest.hart().x()[2] - 8 * WORDS;

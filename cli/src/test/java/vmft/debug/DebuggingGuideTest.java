@@ -9,10 +9,10 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import vmft.inspect.Guests;
 import vmft.inspect.Recordings;
 import vmft.log.LogEntry;
 import vmft.log.LogEntry.Command;
+import vmft.setup.TestGuests;
 
 /** The story with which docs/DEBUGGING.md begins, on a run that has hung. */
 class DebuggingGuideTest {
@@ -38,7 +38,7 @@ class DebuggingGuideTest {
     assertThat(commands).hasSizeBetween(1, 9);
     String output;
     do { // a few runs lose their wakeup right behind note_idle
-      output = Gdb.look(Guests.path("wakeup"), hungRun(), commands);
+      output = Gdb.look(TestGuests.path("wakeup"), hungRun(), commands);
     } while (output.contains("is in wait_for_job"));
     assertThat(output)
         .contains("wait_for_job () at wakeup/wakeup.c")
@@ -48,7 +48,8 @@ class DebuggingGuideTest {
 
   private Path hungRun() throws IOException {
     while (++run <= MAX_RUNS) {
-      Path trace = Recordings.record(Guests.path("wakeup"), PATIENCE, folder.resolve("run-" + run));
+      Path trace =
+          Recordings.record(TestGuests.path("wakeup"), PATIENCE, folder.resolve("run-" + run));
       List<LogEntry> entries = Recordings.entries(trace);
       if (entries.stream().anyMatch(DebuggingGuideTest::switchesOff)) {
         return trace;

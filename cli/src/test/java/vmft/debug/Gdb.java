@@ -9,10 +9,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import vmft.inspect.Guests;
-import vmft.inspect.Recording;
-import vmft.inspect.TraceStarts;
 import vmft.machine.Machine;
+import vmft.playback.Recording;
+import vmft.playback.TraceStarts;
+import vmft.setup.TestGuests;
 import vmft.trace.TraceReader;
 
 /** A real gdb. */
@@ -43,10 +43,10 @@ public final class Gdb {
    * @param memory limit for checkpoints, in bytes
    */
   static Debugger debugger(Path image, TraceReader trace, long memory) throws IOException {
-    Supplier<Machine> machines = () -> Guests.machine(image);
+    Supplier<Machine> machines = () -> TestGuests.machine(image);
     return new Debugger(
         new TraceStarts(trace, machines, machines),
-        Guests.machine(image),
+        TestGuests.machine(image),
         Recording.of(trace),
         memory);
   }

@@ -12,9 +12,9 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import vmft.inspect.Guests;
 import vmft.inspect.Recordings;
 import vmft.replay.DigestSchedule;
+import vmft.setup.TestGuests;
 import vmft.testing.HostileInput;
 import vmft.trace.TraceReader;
 
@@ -71,7 +71,7 @@ class GdbServerTest {
   /** A large machine takes seconds until gdb can look at it. */
   @Test
   void gdbWaitsForMachine() throws Exception {
-    Path image = Guests.path("hello");
+    Path image = TestGuests.path("hello");
     Path file = Recordings.record(image, DigestSchedule.OFF, folder.resolve("trace"));
     byte[] question = GdbClient.framed("?".getBytes(US_ASCII));
     try (GdbListener listener = new GdbListener(0);
@@ -114,7 +114,7 @@ class GdbServerTest {
 
   @Test
   void survivesHostilePackets() throws Exception {
-    Path image = Guests.path("hello");
+    Path image = TestGuests.path("hello");
     Path file = Recordings.record(image, DigestSchedule.OFF, folder.resolve("trace"));
     try (TraceReader trace = TraceReader.open(file);
         Debugger debugger = Gdb.debugger(image, trace)) {
@@ -145,7 +145,7 @@ class GdbServerTest {
   }
 
   private String look(String guest, String... commands) throws Exception {
-    Path image = Guests.path(guest);
+    Path image = TestGuests.path(guest);
     Path trace = Recordings.record(image, DigestSchedule.OFF, folder.resolve("trace"));
     return Gdb.look(image, trace, List.of(commands));
   }

@@ -14,11 +14,11 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
-import vmft.inspect.Guests;
 import vmft.inspect.Recordings;
 import vmft.log.LogEntry;
 import vmft.log.LogEntry.StateDigested;
 import vmft.replay.DigestSchedule;
+import vmft.setup.TestGuests;
 import vmft.trace.TraceReader;
 
 /**
@@ -49,7 +49,7 @@ class RandomCommandsTest {
       String guest = GUESTS.get((int) (seed % GUESTS.size()));
       Path file = recording(guest);
       try (TraceReader trace = TraceReader.open(file);
-          Debugger debugger = Gdb.debugger(Guests.path(guest), trace, memory(seed))) {
+          Debugger debugger = Gdb.debugger(TestGuests.path(guest), trace, memory(seed))) {
         new Session(debugger, lastDigest(file), seed).run(guest.startsWith("torture") ? 10 : 60);
       } catch (AssertionError | RuntimeException e) {
         throw new AssertionError("seed=%d, %s of %s".formatted(seed, guest, file), e);
@@ -62,9 +62,9 @@ class RandomCommandsTest {
     Path file = Files.createDirectories(RECORDINGS).resolve(guest);
     if (recorded.add(guest) && (SEED == null || !Files.exists(file))) {
       if (guest.startsWith("torture")) {
-        Recordings.recordWithCheckpoints(Guests.path(guest), 5, file);
+        Recordings.recordWithCheckpoints(TestGuests.path(guest), 5, file);
       } else {
-        Recordings.record(Guests.path(guest), DIGESTS, file);
+        Recordings.record(TestGuests.path(guest), DIGESTS, file);
       }
     }
     return file;

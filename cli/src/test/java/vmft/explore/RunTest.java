@@ -7,17 +7,17 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import vmft.inspect.Guests;
 import vmft.log.LogEntry;
 import vmft.log.LogEntry.Command;
 import vmft.log.LogEntry.Control;
 import vmft.log.LogEntry.FrameReceived;
 import vmft.machine.Machine;
+import vmft.setup.TestGuests;
 
 /** What a seed decides. */
 class RunTest {
   private static List<LogEntry> log(String guest, Goal goal, Strategy strategy, long seed) {
-    try (Machine machine = Guests.machine(Guests.path(guest))) {
+    try (Machine machine = TestGuests.machine(TestGuests.path(guest))) {
       machine.powerOn(0);
       Run run = new Run(machine, goal, new Run.Plan(seed, strategy, 1_000_000, Integer.MAX_VALUE));
       assertThat(run.toEnd()).isEqualTo(End.GOOD);

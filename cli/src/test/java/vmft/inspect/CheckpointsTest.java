@@ -14,12 +14,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.log.LogEntry;
 import vmft.machine.Machine;
+import vmft.playback.OfflineReplay;
+import vmft.playback.ReplayResult;
+import vmft.playback.TraceStarts;
+import vmft.setup.TestGuests;
+import vmft.store.TraceCheckpoints;
 import vmft.testing.HostileInput;
 import vmft.trace.TraceReader;
 
 /** Replays that start at the checkpoints of a recording. */
 class CheckpointsTest {
-  private static final Path IMAGE = Guests.path("torture");
+  private static final Path IMAGE = TestGuests.path("torture");
 
   @TempDir private static Path folder;
 
@@ -30,14 +35,14 @@ class CheckpointsTest {
   static void record() throws IOException {
     trace = Recordings.recordWithCheckpoints(IMAGE, 6, folder.resolve("torture.trace"));
     try (TraceReader reader = TraceReader.open(trace);
-        OfflineReplay replay = new OfflineReplay(Guests.machine(IMAGE), reader)) {
+        OfflineReplay replay = new OfflineReplay(TestGuests.machine(IMAGE), reader)) {
       whole = replay.run();
     }
     assertThat(whole.same()).as(whole.difference()).isTrue();
   }
 
   private static TraceStarts starts(TraceReader reader) throws IOException {
-    Supplier<Machine> machines = () -> Guests.machine(IMAGE);
+    Supplier<Machine> machines = () -> TestGuests.machine(IMAGE);
     return new TraceStarts(reader, machines, machines);
   }
 

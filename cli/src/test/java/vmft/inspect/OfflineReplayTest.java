@@ -19,8 +19,11 @@ import vmft.log.LogEntry;
 import vmft.log.LogEntry.OutputProduced;
 import vmft.log.LogEntry.PoweredOff;
 import vmft.log.LogEntry.StateDigested;
+import vmft.playback.OfflineReplay;
+import vmft.playback.ReplayResult;
 import vmft.replay.DigestSchedule;
 import vmft.replay.Output;
+import vmft.setup.TestGuests;
 import vmft.trace.TraceReader;
 
 class OfflineReplayTest {
@@ -31,7 +34,7 @@ class OfflineReplayTest {
 
   @Test
   void replayReproducesDigestAndConsole() throws IOException {
-    Path trace = Recordings.record(Guests.path("hello"), DIGESTS, folder.resolve("hello"));
+    Path trace = Recordings.record(TestGuests.path("hello"), DIGESTS, folder.resolve("hello"));
     ByteArrayOutputStream console = new ByteArrayOutputStream();
     ReplayResult result =
         replay("hello", trace, UNDISTURBED, output -> console.writeBytes(output.data()));
@@ -44,7 +47,7 @@ class OfflineReplayTest {
 
   @Test
   void randomStopsMakeNoDifference() throws IOException {
-    Path trace = Recordings.record(Guests.path("clock"), DIGESTS, folder.resolve("clock"));
+    Path trace = Recordings.record(TestGuests.path("clock"), DIGESTS, folder.resolve("clock"));
     ReplayResult steady = replay("clock", trace, UNDISTURBED, output -> {});
     for (long seed = 1; seed <= 3; seed++) {
       ReplayResult shaken = replay("clock", trace, OptionalLong.of(seed), output -> {});
@@ -56,7 +59,7 @@ class OfflineReplayTest {
 
   @Test
   void replaysUnfinishedLogUpToItsLastEvent() throws IOException {
-    Path whole = Recordings.record(Guests.path("hello"), DIGESTS, folder.resolve("whole"));
+    Path whole = Recordings.record(TestGuests.path("hello"), DIGESTS, folder.resolve("whole"));
     List<LogEntry> entries = Recordings.entries(whole);
     List<LogEntry> begun = entries.subList(0, indexOfLastOutput(entries) + 1);
     Path cut = Recordings.write(Recordings.headerOf(whole), begun, folder.resolve("cut"));
@@ -69,7 +72,7 @@ class OfflineReplayTest {
 
   @Test
   void detectsDifferentOutput() throws IOException {
-    Path trace = Recordings.record(Guests.path("hello"), DIGESTS, folder.resolve("hello"));
+    Path trace = Recordings.record(TestGuests.path("hello"), DIGESTS, folder.resolve("hello"));
     List<LogEntry> entries = Recordings.entries(trace);
     int index = indexOfLastOutput(entries);
     OutputProduced made = (OutputProduced) entries.get(index);
@@ -100,7 +103,7 @@ class OfflineReplayTest {
   void locatesFlippedBitToItsBlock() throws IOException {
     Path trace =
         Recordings.record(
-            Guests.path("torture-short"),
+            TestGuests.path("torture-short"),
             DigestSchedule.every(50_000).withFullEach(1),
             folder.resolve("good"));
     Path wrong = folder.resolve("wrong");
@@ -121,7 +124,7 @@ class OfflineReplayTest {
 
   @Test
   void findsNoDifferenceBetweenReplaysOfOneTrace() throws IOException {
-    Path trace = Recordings.record(Guests.path("hello"), DIGESTS, folder.resolve("hello"));
+    Path trace = Recordings.record(TestGuests.path("hello"), DIGESTS, folder.resolve("hello"));
     assertThat(search("hello", trace, trace, 20_000, 60_000)).isEmpty();
   }
 
@@ -136,19 +139,19 @@ class OfflineReplayTest {
   }
 
   private static OfflineReplay replayIgnoringDigests(String guest, TraceReader trace) {
-    return new OfflineReplay(Guests.machine(Guests.path(guest)), trace).ignoreDigests();
+    return new OfflineReplay(TestGuests.machine(TestGuests.path(guest)), trace).ignoreDigests();
   }
 
   private static ReplayResult replay(
       String guest, Path trace, OptionalLong shake, Consumer<Output> outputs) throws IOException {
-    return replay(Guests.path(guest), trace, shake, outputs);
+    return replay(TestGuests.path(guest), trace, shake, outputs);
   }
 
   private static ReplayResult replay(
       Path image, Path trace, OptionalLong shake, Consumer<Output> outputs) throws IOException {
     try (TraceReader reader = TraceReader.open(trace);
         OfflineReplay replay =
-            new OfflineReplay(Guests.machine(image), reader).onOutput(outputs).shake(shake)) {
+            new OfflineReplay(TestGuests.machine(image), reader).onOutput(outputs).shake(shake)) {
       return replay.run();
     }
   }

@@ -23,7 +23,10 @@ import vmft.engine.jit.JitEngine;
 import vmft.engine.unicorn.UnicornEngine;
 import vmft.engine.unicorn.UnicornEngine.Hooks;
 import vmft.machine.Machine;
+import vmft.playback.OfflineReplay;
+import vmft.playback.ReplayResult;
 import vmft.replay.DigestSchedule;
+import vmft.setup.TestGuests;
 import vmft.trace.TraceReader;
 
 /** The guests that check hart and firmware from within, on a machine of their own. */
@@ -74,13 +77,13 @@ class PrivilegedGuestsTest {
 
   private void recordAndReplay(String guest, CpuEngine.Factory engine, Set<String> known)
       throws IOException {
-    Path image = Guests.path(guest);
+    Path image = TestGuests.path(guest);
     Path trace = Recordings.record(image, engine, DIGESTS, folder.resolve(guest));
     ByteArrayOutputStream console = new ByteArrayOutputStream();
     ReplayResult result;
     try (TraceReader reader = TraceReader.open(trace);
         OfflineReplay replay =
-            new OfflineReplay(Guests.machine(image, engine), reader)
+            new OfflineReplay(TestGuests.machine(image, engine), reader)
                 .onOutput(output -> console.writeBytes(output.data()))
                 .shake(OptionalLong.of(1))) {
       result = replay.run();
@@ -107,7 +110,7 @@ class PrivilegedGuestsTest {
   void bothWaysOfCountingInstructionsAgree(String guest) throws InterruptedException {
     AtomicReference<UnicornEngine> engine = new AtomicReference<>();
     List<String> differences = new ArrayList<>();
-    try (Machine machine = checkedMachine(Guests.path(guest), engine)) {
+    try (Machine machine = checkedMachine(TestGuests.path(guest), engine)) {
       Recordings.runLive(
           machine, DigestSchedule.OFF, 0, entry -> compare(engine.get(), differences));
       assertThat(differences).isEmpty();
@@ -117,8 +120,8 @@ class PrivilegedGuestsTest {
 
   private static Machine checkedMachine(Path image, AtomicReference<UnicornEngine> engine) {
     return new Machine(
-        Guests.CONFIG,
-        Guests.image(image),
+        TestGuests.CONFIG,
+        TestGuests.image(image),
         (base, bytes, bus) -> {
           engine.set(UnicornEngine.create(base, bytes, bus, Hooks.CHECKED));
           return engine.get();

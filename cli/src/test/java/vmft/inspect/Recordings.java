@@ -16,9 +16,12 @@ import vmft.log.LogEntry.SeedRead;
 import vmft.machine.Machine;
 import vmft.replay.DigestSchedule;
 import vmft.replica.Input;
-import vmft.replica.host.NetworkInput;
-import vmft.replica.host.RunningReplica;
-import vmft.replica.host.World;
+import vmft.replica.runtime.NetworkInput;
+import vmft.replica.runtime.RunningReplica;
+import vmft.replica.runtime.World;
+import vmft.run.CheckpointSaver;
+import vmft.setup.TestGuests;
+import vmft.store.TraceCheckpoints;
 import vmft.trace.TraceHeader;
 import vmft.trace.TraceReader;
 import vmft.trace.TraceWriter;
@@ -32,12 +35,12 @@ public final class Recordings {
 
   /** Records a guest live until it switches off. */
   public static Path record(Path image, DigestSchedule digests, Path trace) {
-    return record(image, Guests.ENGINE, digests, trace);
+    return record(image, TestGuests.ENGINE, digests, trace);
   }
 
   /** Records a guest, and switches it off if it takes longer than this. */
   public static Path record(Path image, Duration timeout, Path trace) {
-    return record(image, Guests.ENGINE, DigestSchedule.OFF, timeout, trace);
+    return record(image, TestGuests.ENGINE, DigestSchedule.OFF, timeout, trace);
   }
 
   static Path record(Path image, CpuEngine.Factory engine, DigestSchedule digests, Path trace) {
@@ -46,11 +49,11 @@ public final class Recordings {
 
   private static Path record(
       Path image, CpuEngine.Factory engine, DigestSchedule digests, Duration timeout, Path trace) {
-    try (Machine machine = Guests.machine(image, engine)) {
-      TraceHeader header = Guests.header(image, machine);
+    try (Machine machine = TestGuests.machine(image, engine)) {
+      TraceHeader header = TestGuests.header(image, machine);
       try (TraceWriter writer = TraceWriter.create(trace, header, Recordings::fail)) {
         long epochNanos = header.pairing().powerOnEpochNanos();
-        new LiveRecording(digests, Guests.CONFIG.mac(), SEED, timeout)
+        new LiveRecording(digests, TestGuests.CONFIG.mac(), SEED, timeout)
             .run(machine, epochNanos, writer::append);
       }
       return trace;
@@ -66,8 +69,8 @@ public final class Recordings {
    * off.
    */
   public static Path recordWithCheckpoints(Path image, int checkpoints, Path trace) {
-    try (Machine machine = Guests.machine(image)) {
-      TraceHeader header = Guests.header(image, machine);
+    try (Machine machine = TestGuests.machine(image)) {
+      TraceHeader header = TestGuests.header(image, machine);
       long epochNanos = header.pairing().powerOnEpochNanos();
       CheckpointSaver saver = new CheckpointSaver(trace, header, Recordings::fail);
       try (TraceWriter writer = TraceWriter.create(trace, header, Recordings::fail);
@@ -101,7 +104,8 @@ public final class Recordings {
   static void runLive(
       Machine machine, DigestSchedule digests, long epochNanos, Consumer<LogEntry> log)
       throws InterruptedException {
-    new LiveRecording(digests, Guests.CONFIG.mac(), SEED, TIMEOUT).run(machine, epochNanos, log);
+    new LiveRecording(digests, TestGuests.CONFIG.mac(), SEED, TIMEOUT)
+        .run(machine, epochNanos, log);
   }
 
   /** Writes a trace with these entries. */

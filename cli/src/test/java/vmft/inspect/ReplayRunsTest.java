@@ -9,10 +9,11 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.replay.DigestSchedule;
+import vmft.setup.TestGuests;
 import vmft.trace.TraceReader;
 
 class ReplayRunsTest {
-  private static final Path IMAGE = Guests.path("torture-short");
+  private static final Path IMAGE = TestGuests.path("torture-short");
 
   @TempDir private Path folder;
 

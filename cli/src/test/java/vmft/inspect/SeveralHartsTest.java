@@ -19,26 +19,29 @@ import vmft.log.LogEntry;
 import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
 import vmft.machine.MachineConfig.Cpu;
+import vmft.playback.OfflineReplay;
+import vmft.playback.ReplayResult;
 import vmft.replay.DigestSchedule;
+import vmft.setup.TestGuests;
 import vmft.trace.TraceHeader;
 import vmft.trace.TraceReader;
 
 /** A guest whose harts work together, on every engine. */
 class SeveralHartsTest {
   private static final DigestSchedule DIGESTS = DigestSchedule.every(100_000).withFullEach(8);
-  private static final Path GUEST = Guests.path("harts-short");
+  private static final Path GUEST = TestGuests.path("harts-short");
 
   @TempDir private Path folder;
 
   private static Machine machine(int harts, Cpu cpu, CpuEngine.Factory engine) {
-    MachineConfig config = Guests.CONFIG.withHarts(harts).withCpu(cpu);
-    return new Machine(config, Guests.image(GUEST), engine);
+    MachineConfig config = TestGuests.CONFIG.withHarts(harts).withCpu(cpu);
+    return new Machine(config, TestGuests.image(GUEST), engine);
   }
 
   private Path record(int harts, Cpu cpu) throws Exception {
     List<LogEntry> entries = new ArrayList<>();
     try (Machine machine = machine(harts, cpu, JitEngine::create)) {
-      TraceHeader header = Guests.header(GUEST, machine);
+      TraceHeader header = TestGuests.header(GUEST, machine);
       Recordings.runLive(machine, DIGESTS, header.pairing().powerOnEpochNanos(), entries::add);
       assertThat(machine.exitCode()).isZero();
       return Recordings.write(header, entries, folder.resolve("trace"));

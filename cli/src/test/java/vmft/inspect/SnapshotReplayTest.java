@@ -19,13 +19,16 @@ import vmft.log.LogEntry.Control;
 import vmft.log.LogEntry.StateDigested;
 import vmft.log.MalformedDataException;
 import vmft.machine.Machine;
+import vmft.playback.OfflineReplay;
+import vmft.playback.ReplayResult;
 import vmft.replay.DigestSchedule;
 import vmft.replay.MachineSnapshot;
-import vmft.replica.Checkpoint;
 import vmft.replica.Input;
-import vmft.replica.host.NetworkInput;
-import vmft.replica.host.RunningReplica;
-import vmft.replica.host.World;
+import vmft.replica.runtime.NetworkInput;
+import vmft.replica.runtime.RunningReplica;
+import vmft.replica.runtime.World;
+import vmft.setup.TestGuests;
+import vmft.snapshot.Checkpoint;
 import vmft.trace.TraceReader;
 
 /**
@@ -50,7 +53,7 @@ class SnapshotReplayTest {
   @ParameterizedTest
   @CsvSource({"torture, 20000000", "torture-accessed, 5000000", "harts, 9000000", "kv, 10000"})
   void restoredMachineReplaysRestOfLog(String guest, long distance) throws Exception {
-    Path image = Guests.path(guest);
+    Path image = TestGuests.path(guest);
     List<LogEntry> log = new ArrayList<>();
     List<Taken> taken = record(image, distance, log);
     assertThat(log).hasAtLeastOneElementOfType(StateDigested.class);
@@ -58,13 +61,13 @@ class SnapshotReplayTest {
       assertThat(log.get(snapshot.logEnd - 1))
           .isInstanceOfSatisfying(
               Control.class, last -> assertThat(last.command()).isEqualTo(Command.CHECKPOINT));
-      Machine machine = Guests.machine(image);
+      Machine machine = TestGuests.machine(image);
       for (Taken part : taken.subList(0, snapshot.number)) {
         restore(machine, part.parts);
       }
       Path rest =
           Recordings.write(
-              Guests.header(image, machine),
+              TestGuests.header(image, machine),
               log.subList(snapshot.logEnd, log.size()),
               folder.resolve("rest"));
       try (TraceReader reader = TraceReader.open(rest);
@@ -81,9 +84,9 @@ class SnapshotReplayTest {
   private static List<Taken> record(Path image, long distance, List<LogEntry> log)
       throws Exception {
     DigestSchedule digests = DigestSchedule.every(distance / 20).withFullEach(10);
-    LiveRecording inputs = new LiveRecording(digests, Guests.CONFIG.mac(), 5, TIMEOUT);
+    LiveRecording inputs = new LiveRecording(digests, TestGuests.CONFIG.mac(), 5, TIMEOUT);
     List<Taken> taken = new ArrayList<>();
-    try (Machine machine = Guests.machine(image);
+    try (Machine machine = TestGuests.machine(image);
         RunningReplica replica =
             RunningReplica.unprotected(
                 machine,

@@ -16,12 +16,14 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
-import vmft.cli.CommandException;
 import vmft.cli.ExitStatus;
-import vmft.cli.GuestFolder;
+import vmft.cli.Ranges;
 import vmft.cluster.ClusterException;
+import vmft.core.Failure;
+import vmft.core.VmftException;
 import vmft.demo.linux.LinuxBoot;
-import vmft.event.Json;
+import vmft.json.Json;
+import vmft.setup.GuestFolder;
 
 /** Runs benchmarks. */
 @Command(
@@ -111,7 +113,7 @@ public final class BenchCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    CommandException.requireRange("--repetitions", repetitions, 1, Long.MAX_VALUE);
+    Ranges.require("--repetitions", repetitions, 1, Long.MAX_VALUE);
     Set<Topic> chosen = topics.isEmpty() ? Topic.COMMON : EnumSet.copyOf(topics);
     images = images();
     if (!Collections.disjoint(chosen, EnumSet.of(Topic.LINUX, Topic.DISK, Topic.STREAM))) {
@@ -125,7 +127,7 @@ public final class BenchCommand implements Callable<Integer> {
         measured.forEach(this::show);
       }
     } catch (ClusterException | IOException e) {
-      throw new CommandException(ExitStatus.FAILED, e.getMessage(), e);
+      throw new VmftException(Failure.FAILED, e.getMessage(), e);
     }
     if (json) {
       print(Json.pretty(sections));
@@ -183,8 +185,8 @@ public final class BenchCommand implements Callable<Integer> {
     // The last one has vmft's own guests.
     String folder = folders == null ? null : folders.substring(folders.lastIndexOf(':') + 1);
     if (folder == null || !Files.isDirectory(Path.of(folder))) {
-      throw new CommandException(
-          ExitStatus.MISSING,
+      throw new VmftException(
+          Failure.MISSING,
           "VMFT_GUESTS: expected the folder of guest images, found "
               + folder
               + "; start the benchmark with ./vmft bench");

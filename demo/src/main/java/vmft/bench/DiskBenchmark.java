@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 import vmft.bench.Guest.Phase;
 import vmft.bench.Section.Figure;
-import vmft.cli.GuestFolder;
 import vmft.cluster.DiskServer;
+import vmft.setup.GuestFolder;
 
 /** What protection costs a guest's disk over the network, in throughput and in log. */
 final class DiskBenchmark {

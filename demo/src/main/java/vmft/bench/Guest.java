@@ -3,7 +3,7 @@ package vmft.bench;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
-import vmft.cli.GuestFolder;
+import vmft.setup.GuestFolder;
 
 /**
  * A guest that works through some phases, announces them on its console, and switches itself off.

@@ -11,9 +11,9 @@ import vmft.channel.HostAndPort;
 import vmft.cluster.Cluster;
 import vmft.cluster.ClusterException;
 import vmft.cluster.VmftProcess;
+import vmft.core.Term;
 import vmft.event.Event;
 import vmft.protocol.ProtocolSettings;
-import vmft.tls.Term;
 
 /** The traffic that protects an idle guest with 100 timer ticks a second. */
 final class IdleBenchmark {

@@ -15,7 +15,7 @@ import vmft.cluster.ChildProcess;
 import vmft.cluster.Cluster;
 import vmft.cluster.ClusterException;
 import vmft.cluster.DiskServer;
-import vmft.event.Json;
+import vmft.json.Json;
 
 /** The disk server next to nbdkit, which is written in C. fio sends both the same requests. */
 final class NbdBenchmark {

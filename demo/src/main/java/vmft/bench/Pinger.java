@@ -9,10 +9,10 @@ import java.util.Optional;
 import org.HdrHistogram.Histogram;
 import vmft.channel.HostAndPort;
 import vmft.cluster.ClusterException;
-import vmft.net.Ipv4Address;
-import vmft.net.MacAddress;
 import vmft.net.netty.AttachedHost;
 import vmft.net.netty.SwitchServer;
+import vmft.packet.Ipv4Address;
+import vmft.packet.MacAddress;
 
 /** A client with its own switch, who pings a guest there. */
 final class Pinger implements AutoCloseable {

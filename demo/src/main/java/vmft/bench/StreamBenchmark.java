@@ -14,11 +14,11 @@ import java.util.Optional;
 import vmft.bench.Guest.Phase;
 import vmft.bench.Section.Figure;
 import vmft.channel.HostAndPort;
-import vmft.cli.GuestFolder;
 import vmft.cluster.ClusterException;
-import vmft.host.Daemon;
+import vmft.core.Daemon;
 import vmft.net.netty.SwitchServer;
 import vmft.net.passt.PasstUplink;
+import vmft.setup.GuestFolder;
 
 /** What protection costs a guest that sends and receives a long TCP stream. */
 final class StreamBenchmark implements AutoCloseable {

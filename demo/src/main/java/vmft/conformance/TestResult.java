@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
-import vmft.event.Json;
+import vmft.json.Json;
 
 /**
  * The result of a test program.

@@ -10,9 +10,9 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import vmft.bench.Guest.Phase;
-import vmft.cli.GuestFolder;
 import vmft.cluster.ClusterException;
 import vmft.image.GuestFiles;
+import vmft.setup.GuestFolder;
 
 class PhaseClockTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);

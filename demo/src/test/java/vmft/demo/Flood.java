@@ -14,7 +14,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import vmft.channel.Heartbeat;
 import vmft.channel.HostAndPort;
-import vmft.tls.Term;
+import vmft.core.Term;
 
 /**
  * A stranger who connects to ports again and again. Most connections stay silent, and some send

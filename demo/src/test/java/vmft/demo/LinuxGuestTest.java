@@ -13,11 +13,11 @@ import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import vmft.cli.MachineOptions;
+import vmft.setup.Guests;
 
 /** Debian's kernel with test programs in user mode. */
 class LinuxGuestTest {
-  private static final Path GUEST = MachineOptions.resolve("linux-redis-server");
+  private static final Path GUEST = Guests.resolve("linux-redis-server");
 
   @TempDir private Path folder;
   private final Properties properties = new Properties();

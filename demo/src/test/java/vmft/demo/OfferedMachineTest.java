@@ -16,10 +16,10 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.channel.HostAndPort;
-import vmft.cli.MachineOptions;
 import vmft.cluster.Cluster;
 import vmft.cluster.ConsoleProcess;
 import vmft.cluster.VmftProcess;
+import vmft.setup.Guests;
 
 /** New backups that know only what the live replica prints, and lack the files of its guest. */
 class OfferedMachineTest {
@@ -65,7 +65,7 @@ class OfferedMachineTest {
   }
 
   private List<String> runCommand(TestCluster services) throws IOException {
-    Path kernel = MachineOptions.resolve("monitor").resolve("Image");
+    Path kernel = Guests.resolve("monitor").resolve("Image");
     Files.copy(kernel, folder.resolve("kernel"));
     byte[] content = new byte[100 << 10];
     new Random(1).nextBytes(content);

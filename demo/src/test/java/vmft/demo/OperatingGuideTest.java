@@ -11,8 +11,8 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import vmft.cli.MachineOptions;
 import vmft.cluster.VmftProcess;
+import vmft.setup.Guests;
 
 /** Follows guides word for word in tools/lab. */
 class OperatingGuideTest {
@@ -26,7 +26,7 @@ class OperatingGuideTest {
   @ValueSource(strings = {"../docs/OPERATING.md", "src/test/resources/bridges.md"})
   void everyCommandWorksAndPrintsWhatTheGuideSays(String guide) throws Exception {
     LabTest.requireLab(folder.resolve("probe"));
-    Path guest = MachineOptions.resolve("linux-redis-server");
+    Path guest = Guests.resolve("linux-redis-server");
     assumeTrue(Files.exists(guest), "no guest linux-redis-server; see ./vmft image linux");
     Path log = folder.resolve("log");
     List<String> line =

@@ -19,6 +19,8 @@ import vmft.cluster.Cluster;
 import vmft.cluster.DiskServer;
 import vmft.cluster.Pair;
 import vmft.cluster.VmftProcess;
+import vmft.core.MachineId;
+import vmft.core.Term;
 import vmft.demo.kv.KvWorkload;
 import vmft.nbd.Holder;
 import vmft.nbd.NbdException;
@@ -30,8 +32,6 @@ import vmft.replica.Milestone;
 import vmft.tas.TestAndSet.Verdict;
 import vmft.tas.raft.ArbiterGroup;
 import vmft.tas.raft.RaftTestAndSet;
-import vmft.tls.MachineId;
-import vmft.tls.Term;
 
 /** Strangers, and machines that end in order: neither may cause a failover. */
 class StrangersTest {

@@ -11,9 +11,9 @@ import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.util.HexFormat;
 import java.util.List;
+import vmft.core.Sha256;
 import vmft.device.disk.DiskConfig;
 import vmft.device.disk.DiskImage;
-import vmft.host.Sha256;
 
 /**
  * A disk image in a file that must not change while the machine runs.

@@ -7,8 +7,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
+import vmft.core.Sha256;
 import vmft.engine.AddressRange;
-import vmft.host.Sha256;
 
 /**
  * The initial content of RAM, and how the hart enters it.

@@ -11,9 +11,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import vmft.core.CachedPages;
+import vmft.core.Daemon;
 import vmft.device.disk.DiskImage.Extent;
-import vmft.host.Daemon;
-import vmft.nbd.store.CachedPages;
 
 /**
  * Loads parts of a file into the memory of the host's kernel, on a thread of its own. Reading them

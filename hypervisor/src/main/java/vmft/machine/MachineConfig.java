@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 import vmft.device.Words;
 import vmft.device.disk.DiskConfig;
 import vmft.engine.AddressRange;
-import vmft.net.MacAddress;
+import vmft.packet.MacAddress;
 
 /**
  * The settings of a machine. Replicas can pair only if theirs are equal.

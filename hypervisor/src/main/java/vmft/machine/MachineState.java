@@ -12,9 +12,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import vmft.core.Sha256;
 import vmft.device.StateWriter;
 import vmft.engine.HartState;
-import vmft.host.Sha256;
 import vmft.log.StateDigest;
 
 /**

@@ -5,10 +5,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
+import vmft.core.Checksum;
 import vmft.device.disk.OverlayDisk;
 import vmft.engine.GuestMemory;
 import vmft.engine.MemorySnapshot;
-import vmft.host.Checksum;
 
 /**
  * The CRC32C of each page of RAM, to compare two machines and to find the pages in which they

@@ -10,7 +10,7 @@ import vmft.log.LogEntry.Command;
 import vmft.log.LogEntry.DiskData;
 import vmft.log.LogEntry.DiskDone;
 import vmft.log.LogEntry.FrameReceived;
-import vmft.net.LargeFrame;
+import vmft.packet.LargeFrame;
 
 /**
  * Input that has arrived from outside and waits until the guest stops. Every queue is bounded, like

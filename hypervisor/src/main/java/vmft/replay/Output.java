@@ -1,7 +1,7 @@
 package vmft.replay;
 
 import java.util.Objects;
-import vmft.host.Checksum;
+import vmft.core.Checksum;
 import vmft.log.LogEntry.OutputKind;
 import vmft.log.LogEntry.OutputProduced;
 

@@ -101,7 +101,7 @@ public interface ReplayableMachine {
   /** Whether the guest has a receive buffer for a frame. */
   boolean acceptsFrame();
 
-  /** Size of the largest {@link vmft.net.LargeFrame} that the guest can take; 0 for none. */
+  /** Size of the largest {@link vmft.packet.LargeFrame} that the guest can take; 0 for none. */
   default int largeFrameRoom() {
     return 0;
   }

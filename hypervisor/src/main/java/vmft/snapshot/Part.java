@@ -3,7 +3,7 @@ package vmft.snapshot;
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdException;
 import java.nio.ByteBuffer;
-import vmft.host.Checksum;
+import vmft.core.Checksum;
 import vmft.log.MalformedDataException;
 
 /**

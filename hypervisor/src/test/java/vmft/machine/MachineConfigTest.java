@@ -12,7 +12,7 @@ import vmft.device.disk.ImageDisk;
 import vmft.device.disk.RemoteDisk;
 import vmft.machine.MachineConfig.Console;
 import vmft.machine.MachineConfig.Cpu;
-import vmft.net.MacAddress;
+import vmft.packet.MacAddress;
 import vmft.testing.HostileInput;
 
 class MachineConfigTest {

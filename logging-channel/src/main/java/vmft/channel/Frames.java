@@ -4,7 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import vmft.channel.wire.ChannelProto.Envelope;
-import vmft.host.Checksum;
+import vmft.core.Checksum;
 import vmft.log.MalformedDataException;
 
 /**

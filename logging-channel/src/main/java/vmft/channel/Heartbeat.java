@@ -4,8 +4,9 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import vmft.channel.wire.ChannelProto;
-import vmft.host.Checksum;
-import vmft.tls.Term;
+import vmft.core.Checksum;
+import vmft.core.Term;
+import vmft.log.Pairing;
 
 /**
  * A sign of life. Replicas exchange heartbeats over UDP, independently of the log, and suspect a

@@ -2,6 +2,7 @@ package vmft.channel;
 
 import java.util.Objects;
 import vmft.log.LogPosition;
+import vmft.log.Pairing;
 
 /**
  * The messages primary and backup exchange over the logging channel. The primary opens with {@link

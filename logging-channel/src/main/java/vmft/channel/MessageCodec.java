@@ -14,14 +14,15 @@ import vmft.channel.Message.SnapshotPart;
 import vmft.channel.Message.Welcome;
 import vmft.channel.wire.ChannelProto;
 import vmft.channel.wire.ChannelProto.Envelope;
+import vmft.core.MachineId;
+import vmft.core.MachineId.Reader;
 import vmft.log.Invariants;
 import vmft.log.LogPosition;
 import vmft.log.MalformedDataException;
-import vmft.tls.MachineId;
-import vmft.tls.MachineId.Reader;
-import vmft.tls.Term;
+import vmft.log.Pairing;
+import vmft.log.PairingCodec;
 
-/** Converts {@link Message} and {@link Pairing} to and from the types of {@code channel.proto}. */
+/** Converts a {@link Message} to and from the types of {@code channel.proto}. */
 public final class MessageCodec {
   static final int PROTOCOL_VERSION = 8;
 
@@ -60,7 +61,7 @@ public final class MessageCodec {
       envelope
           .getHelloBuilder()
           .setProtocolVersion(PROTOCOL_VERSION)
-          .setPairing(encode(hello.pairing()))
+          .setPairing(PairingCodec.encode(hello.pairing()))
           .setLongestSilence(hello.longestSilence())
           .setArbiter(hello.arbiter())
           .setTakesOver(hello.takesOver())
@@ -195,7 +196,7 @@ public final class MessageCodec {
 
   private static Hello decode(ChannelProto.Hello hello, long term) throws MalformedDataException {
     checkVersion(hello.getProtocolVersion(), hello.getTakesOver());
-    Pairing pairing = decode(hello.getPairing(), machine(hello));
+    Pairing pairing = PairingCodec.decode(hello.getPairing(), machine(hello));
     if (pairing.term().number() != term) {
       throw new MalformedDataException(
           String.format(
@@ -213,37 +214,6 @@ public final class MessageCodec {
     } catch (SecurityException e) {
       throw new MalformedDataException("hello: " + e.getMessage());
     }
-  }
-
-  /** Trace files store the pairing in the same form, so it does not contain the machine's key. */
-  public static ChannelProto.Pairing encode(Pairing pairing) {
-    return ChannelProto.Pairing.newBuilder()
-        .setMachine(pairing.machine().name())
-        .setGeneration(pairing.term().number())
-        .setImageDigest(pairing.imageDigest())
-        .setConfiguration(pairing.configuration())
-        .setEngine(pairing.engine())
-        .setPowerOnEpochNanos(pairing.powerOnEpochNanos())
-        .build();
-  }
-
-  public static Pairing decode(ChannelProto.Pairing pairing) throws MalformedDataException {
-    return decode(pairing, MachineId.of(pairing.getMachine()));
-  }
-
-  private static Pairing decode(ChannelProto.Pairing pairing, MachineId machine)
-      throws MalformedDataException {
-    if (pairing.getGeneration() < 1) {
-      throw new MalformedDataException(
-          "pairing: expected a term of at least 1, found "
-              + Long.toUnsignedString(pairing.getGeneration()));
-    }
-    return new Pairing(
-        new Term(machine, pairing.getGeneration()),
-        pairing.getImageDigest(),
-        pairing.getConfiguration(),
-        pairing.getEngine(),
-        pairing.getPowerOnEpochNanos());
   }
 
   private static void checkRange(long value, long max, String what) throws MalformedDataException {

@@ -8,8 +8,8 @@ import java.util.Random;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import vmft.channel.Heartbeat.Sender;
+import vmft.core.Term;
 import vmft.testing.HostileInput;
-import vmft.tls.Term;
 
 class HeartbeatTest {
   private static final Heartbeat HEARTBEAT =

@@ -13,10 +13,11 @@ import vmft.channel.Message.Refusal;
 import vmft.channel.Message.Snapshot;
 import vmft.channel.Message.SnapshotPart;
 import vmft.channel.Message.Welcome;
+import vmft.core.Term;
 import vmft.log.EntryCodec;
 import vmft.log.LogPosition;
+import vmft.log.Pairing;
 import vmft.log.RandomEntries;
-import vmft.tls.Term;
 
 /** Generates messages of every type from a seed. */
 public final class RandomMessages {

@@ -1,6 +1,11 @@
 package vmft.net;
 
 import java.util.Optional;
+import vmft.packet.ArpPacket;
+import vmft.packet.EthernetFrame;
+import vmft.packet.Ipv4Address;
+import vmft.packet.Ipv4Packet;
+import vmft.packet.MacAddress;
 
 /**
  * Learns a machine's addresses from the frames it sends, so that its new replica can announce them

@@ -7,8 +7,9 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import vmft.tls.MachineId;
-import vmft.tls.Term;
+import vmft.core.MachineId;
+import vmft.core.Term;
+import vmft.packet.MacAddress;
 
 /**
  * Decides which port speaks for a machine. After a takeover it does two things:

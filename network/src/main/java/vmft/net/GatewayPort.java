@@ -3,6 +3,11 @@ package vmft.net;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Optional;
+import vmft.packet.ArpPacket;
+import vmft.packet.EthernetFrame;
+import vmft.packet.Ipv4Address;
+import vmft.packet.Ipv4Packet;
+import vmft.packet.MacAddress;
 
 /**
  * Filters the frames that a gateway for a single guest (passt) may see. Such a gateway answers

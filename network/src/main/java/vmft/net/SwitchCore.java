@@ -5,7 +5,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.TreeSet;
-import vmft.tls.Term;
+import vmft.core.Term;
+import vmft.packet.EthernetFrame;
+import vmft.packet.MacAddress;
 
 /**
  * The forwarding decisions of a learning Ethernet switch. It learns from every source address, so

@@ -5,9 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.util.Optional;
-import vmft.tls.MachineId;
-import vmft.tls.MachineId.Reader;
-import vmft.tls.Term;
+import vmft.core.MachineId;
+import vmft.core.MachineId.Reader;
+import vmft.core.Term;
+import vmft.packet.EthernetFrame;
+import vmft.packet.MacAddress;
 
 /**
  * Shows a term to the switch. The replica that shows it may speak for the machine from then on, and

@@ -3,6 +3,10 @@ package vmft.net;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
+import vmft.packet.ArpPacket;
+import vmft.packet.EthernetFrame;
+import vmft.packet.Ipv4Address;
+import vmft.packet.MacAddress;
 
 class AddressObserverTest {
   private static final int IPV6 = 0x86DD;

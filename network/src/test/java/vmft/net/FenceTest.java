@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.util.Arrays;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
-import vmft.tls.Term;
+import vmft.core.Term;
+import vmft.packet.EthernetFrame;
+import vmft.packet.MacAddress;
 
 class FenceTest {
   private static final MacAddress GUEST = new MacAddress(0x5254_0012_3456L);

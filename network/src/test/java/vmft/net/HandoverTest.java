@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import vmft.tls.Term;
+import vmft.core.Term;
+import vmft.packet.EthernetFrame;
+import vmft.packet.MacAddress;
 
 class HandoverTest {
   private static final MacAddress GUEST = new MacAddress(0x5254_0012_3456L);

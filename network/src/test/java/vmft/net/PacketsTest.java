@@ -8,9 +8,17 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HexFormat;
 import org.junit.jupiter.api.Test;
+import vmft.core.Term;
 import vmft.net.host.HostStack;
+import vmft.packet.ArpPacket;
+import vmft.packet.EthernetFrame;
+import vmft.packet.IcmpEcho;
+import vmft.packet.InternetChecksum;
+import vmft.packet.Ipv4Address;
+import vmft.packet.Ipv4Packet;
+import vmft.packet.MacAddress;
+import vmft.packet.UdpDatagram;
 import vmft.testing.HostileInput;
-import vmft.tls.Term;
 
 class PacketsTest {
   private static final MacAddress GUEST_MAC = MacAddress.parse("52:54:00:12:34:56");

@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import vmft.packet.ArpPacket;
+import vmft.packet.EthernetFrame;
+import vmft.packet.Ipv4Address;
+import vmft.packet.MacAddress;
 
 class SwitchCoreTest {
   private static final MacAddress GUEST = new MacAddress(0x5254_0012_3456L);

@@ -3,7 +3,7 @@ package vmft.nbd;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.List;
-import vmft.host.Sha256;
+import vmft.core.Sha256;
 
 /**
  * The first 128 bits of the SHA-256 of a block of {@value #BLOCK_BYTES} bytes; the last block of a

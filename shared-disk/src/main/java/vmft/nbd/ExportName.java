@@ -5,9 +5,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import vmft.tls.MachineId;
-import vmft.tls.MachineId.Reader;
-import vmft.tls.Term;
+import vmft.core.MachineId;
+import vmft.core.MachineId.Reader;
+import vmft.core.Term;
 
 /**
  * The name by which a client opens an export. The holder, or the wish for a frozen view, is part of

@@ -1,7 +1,7 @@
 package vmft.nbd;
 
 import java.util.Optional;
-import vmft.tls.Term;
+import vmft.core.Term;
 
 /**
  * The replica on whose behalf an export is opened for writing, and the fencing rule. An export

@@ -7,8 +7,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import vmft.core.Term;
 import vmft.testing.HostileInput;
-import vmft.tls.Term;
 
 final class ExportNameTest {
 

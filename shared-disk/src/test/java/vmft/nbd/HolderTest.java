@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import vmft.tls.Term;
+import vmft.core.Term;
 
 final class HolderTest {
   private static final Optional<Term> OWNER = Optional.of(new Term("m", 5));

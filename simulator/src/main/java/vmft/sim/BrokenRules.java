@@ -12,6 +12,7 @@ import java.util.Set;
 import vmft.channel.Message;
 import vmft.channel.Message.Acknowledgement;
 import vmft.channel.Message.Batch;
+import vmft.core.Term;
 import vmft.device.disk.DiskAnswer;
 import vmft.device.disk.DiskRequest;
 import vmft.device.disk.DiskRequest.Operation;
@@ -22,7 +23,6 @@ import vmft.log.LogEntry;
 import vmft.replay.Output;
 import vmft.replica.Input;
 import vmft.tas.TestAndSet.Verdict;
-import vmft.tls.Term;
 
 /** Breaks single rules of the protocol, outside of correct replicas. */
 final class BrokenRules {

@@ -8,9 +8,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import vmft.core.Term;
 import vmft.protocol.Action.AskArbiter;
 import vmft.tas.TestAndSet.Verdict;
-import vmft.tls.Term;
 
 /**
  * Two groups of correct test-and-set servers behind an unreliable network: questions are delayed

@@ -7,10 +7,10 @@ import java.util.Optional;
 import vmft.check.Operation;
 import vmft.check.Operation.Answer;
 import vmft.check.Operation.Request;
-import vmft.net.EthernetFrame;
-import vmft.net.Ipv4Address;
-import vmft.net.Ipv4Packet;
-import vmft.net.MacAddress;
+import vmft.packet.EthernetFrame;
+import vmft.packet.Ipv4Address;
+import vmft.packet.Ipv4Packet;
+import vmft.packet.MacAddress;
 import vmft.sim.Report.Figure;
 
 /**

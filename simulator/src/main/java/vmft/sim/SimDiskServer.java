@@ -12,13 +12,13 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
+import vmft.core.Term;
 import vmft.nbd.Holder;
 import vmft.nbd.client.ClientRequest;
 import vmft.nbd.client.ClientRequest.Operation;
 import vmft.nbd.wire.NbdError;
 import vmft.sim.PlantedBug.DiskGuarantee;
 import vmft.sim.SimStorage.BlockContent;
-import vmft.tls.Term;
 
 /**
  * The disk server, with the fence of the real one ({@link vmft.nbd.server.Export}). Opening the

@@ -2,6 +2,7 @@ package vmft.sim;
 
 import vmft.channel.Heartbeat;
 import vmft.channel.Message;
+import vmft.core.Term;
 import vmft.device.disk.DiskRequest;
 import vmft.log.LogEntry.OutputKind;
 import vmft.nbd.Holder;
@@ -9,7 +10,6 @@ import vmft.protocol.Action.AskArbiter;
 import vmft.replay.Output;
 import vmft.replica.Milestone;
 import vmft.replica.ReplicaPorts;
-import vmft.tls.Term;
 
 /**
  * Connects a replica to the simulated world. The checkers see everything that passes here. Planted

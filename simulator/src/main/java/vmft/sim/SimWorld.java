@@ -9,11 +9,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import vmft.channel.Pairing;
 import vmft.check.History;
+import vmft.core.Term;
 import vmft.device.disk.RemoteDisk.Use;
 import vmft.log.LogEntry;
 import vmft.log.LogEntry.DiskDataOmitted;
+import vmft.log.Pairing;
 import vmft.nbd.Holder;
 import vmft.protocol.ProtocolSettings;
 import vmft.protocol.ProtocolSettings.Log;
@@ -23,7 +24,6 @@ import vmft.replay.DigestSchedule;
 import vmft.replica.FollowerReplica;
 import vmft.replica.LiveReplica;
 import vmft.replica.Replica;
-import vmft.tls.Term;
 
 /**
  * Everything that exists in one run: two hosts with their replicas, the networks, test-and-set, the

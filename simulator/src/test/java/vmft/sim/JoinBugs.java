@@ -12,11 +12,11 @@ import vmft.channel.Message.Begin;
 import vmft.channel.Message.HandOver;
 import vmft.channel.Message.Join;
 import vmft.channel.Message.SnapshotPart;
+import vmft.core.Term;
 import vmft.log.LogEntry.OutputKind;
 import vmft.replay.MachineSnapshot;
 import vmft.replay.Output;
 import vmft.replica.LiveReplica;
-import vmft.tls.Term;
 
 /** Bugs and faults around changes of a running pair: a new backup joins, the primary hands over. */
 final class JoinBugs {

@@ -9,6 +9,7 @@ import java.util.Set;
 import vmft.channel.Message;
 import vmft.channel.Message.Acknowledgement;
 import vmft.channel.Message.Batch;
+import vmft.core.Term;
 import vmft.device.disk.DiskAnswer;
 import vmft.device.disk.DiskRequest;
 import vmft.device.disk.DiskRequest.Operation;
@@ -21,7 +22,6 @@ import vmft.replica.Input;
 import vmft.replica.LiveReplica;
 import vmft.sim.PlantedBug.DiskGuarantee;
 import vmft.sim.SimStorage.BlockContent;
-import vmft.tls.Term;
 
 /** Bugs for the checkers to find. Each changes one behaviour of otherwise correct replicas. */
 final class PlantedBugs {

@@ -10,13 +10,13 @@ import java.util.Set;
 import vmft.channel.Message;
 import vmft.channel.Message.Begin;
 import vmft.channel.Message.Snapshot;
+import vmft.core.Term;
 import vmft.device.disk.DiskAnswer;
 import vmft.device.disk.DiskRequest;
 import vmft.device.disk.DiskRequest.Operation;
 import vmft.device.disk.RemoteDisk.Use;
 import vmft.engine.StopReason;
 import vmft.replica.Input;
-import vmft.tls.Term;
 
 /** Bugs of a backup with a disk of its own. They do not affect pairs that share a disk. */
 final class SeparateDiskBugs {

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import vmft.tls.Term;
+import vmft.core.Term;
 
 /**
  * An atomic test-and-set that survives the loss of either host (paper §3). A replica that loses its

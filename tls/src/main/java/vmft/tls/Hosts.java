@@ -18,7 +18,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
-import vmft.host.DurableFile;
+import vmft.core.DurableFile;
+import vmft.core.MachineId;
 
 /**
  * The hosts that protect machines together, as one of them knows them. They share a secret, so all

@@ -11,6 +11,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.core.MachineId;
 import vmft.testing.HostileInput;
 import vmft.tls.Hosts.Host;
 

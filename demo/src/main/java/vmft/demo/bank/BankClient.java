@@ -8,9 +8,9 @@ import vmft.demo.bank.TransferHistory.Answer;
 import vmft.demo.bank.TransferHistory.Order;
 import vmft.demo.bank.TransferHistory.Request;
 import vmft.demo.scenario.UdpRequest;
-import vmft.net.Ipv4Address;
 import vmft.net.host.HostStack;
 import vmft.net.host.UdpSocket;
+import vmft.packet.Ipv4Address;
 
 /**
  * A client of the bank. It retries a request until it is answered; the bank executes it once.

@@ -12,8 +12,9 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
-import vmft.cli.CommandException;
 import vmft.cli.ExitStatus;
+import vmft.core.Failure;
+import vmft.core.VmftException;
 
 /** {@code vmft bank}: audits a bank's disk image. */
 @Command(
@@ -75,8 +76,8 @@ public final class BankCommand implements Callable<Integer> {
     }
   }
 
-  private static CommandException unreadable(Path file, Exception cause) {
+  private static VmftException unreadable(Path file, Exception cause) {
     String problem = cause instanceof NoSuchFileException ? "no such file" : cause.getMessage();
-    return new CommandException(ExitStatus.USAGE, file + ": " + problem, cause);
+    return new VmftException(Failure.BAD_INPUT, file + ": " + problem, cause);
   }
 }

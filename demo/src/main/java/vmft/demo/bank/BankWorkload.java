@@ -16,9 +16,9 @@ import vmft.demo.bank.BankClient.State;
 import vmft.demo.bank.TransferHistory.Order;
 import vmft.demo.scenario.ClientThreads;
 import vmft.demo.scenario.SwitchCapture;
-import vmft.net.Ipv4Address;
-import vmft.net.MacAddress;
 import vmft.net.netty.AttachedHost;
+import vmft.packet.Ipv4Address;
+import vmft.packet.MacAddress;
 
 /** Clients that request random transfers from the bank. Confined to one thread. */
 final class BankWorkload implements AutoCloseable {

@@ -5,7 +5,7 @@ import java.nio.file.Path;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
-import vmft.cli.CommandException;
+import vmft.cli.Ranges;
 import vmft.demo.scenario.Demo;
 import vmft.demo.scenario.Fault;
 import vmft.demo.scenario.Scenario;
@@ -49,8 +49,8 @@ public final class DemoDiskCommand extends Demo {
 
   @Override
   protected void checkOptions() {
-    CommandException.requireRange("--seconds", seconds, 1, 60);
-    CommandException.requireRange("--clients", clients, 1, 50);
+    Ranges.require("--seconds", seconds, 1, 60);
+    Ranges.require("--clients", clients, 1, 50);
   }
 
   @Override

@@ -8,13 +8,13 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import vmft.cli.TracedMachine;
 import vmft.cluster.ClusterException;
 import vmft.device.disk.DiskRequest;
 import vmft.image.GuestFiles;
-import vmft.inspect.OfflineReplay;
-import vmft.inspect.ReplayResult;
 import vmft.log.LogEntry.OutputKind;
+import vmft.playback.OfflineReplay;
+import vmft.playback.ReplayResult;
+import vmft.playback.TracedMachine;
 import vmft.replay.Output;
 import vmft.trace.TraceReader;
 

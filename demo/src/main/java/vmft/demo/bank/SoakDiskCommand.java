@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
-import vmft.cli.CommandException;
+import vmft.cli.Ranges;
 import vmft.cluster.Await;
 import vmft.cluster.ClusterException;
 import vmft.cluster.Pair;
@@ -133,8 +133,8 @@ public final class SoakDiskCommand extends Demo {
 
   @Override
   protected void checkOptions() {
-    CommandException.requireRange("--kills", kills, 1, 100_000);
-    CommandException.requireRange("--image-mib", imageMib, 4, 64);
+    Ranges.require("--kills", kills, 1, 100_000);
+    Ranges.require("--image-mib", imageMib, 4, 64);
   }
 
   @Override

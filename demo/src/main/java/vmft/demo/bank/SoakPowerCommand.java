@@ -10,7 +10,7 @@ import java.util.function.UnaryOperator;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
-import vmft.cli.CommandException;
+import vmft.cli.Ranges;
 import vmft.cluster.Await;
 import vmft.cluster.Cluster;
 import vmft.cluster.ClusterException;
@@ -92,8 +92,8 @@ public final class SoakPowerCommand extends Demo {
 
   @Override
   protected void checkOptions() {
-    CommandException.requireRange("--times", times, 1, 100_000);
-    CommandException.requireRange("--fill", fillMiB, 0, database ? 1792 : 0);
+    Ranges.require("--times", times, 1, 100_000);
+    Ranges.require("--fill", fillMiB, 0, database ? 1792 : 0);
     guest = database ? DemoDebianCommand.requireGuest() : Path.of("bank");
   }
 

@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import vmft.demo.scenario.AnswerTimes;
-import vmft.event.Json;
+import vmft.json.Json;
 
 /** The transfers that clients requested, and what the bank answered. Thread-safe. */
 public final class TransferHistory {

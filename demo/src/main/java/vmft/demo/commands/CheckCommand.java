@@ -16,8 +16,9 @@ import vmft.check.History;
 import vmft.check.HistoryChecker;
 import vmft.check.HistoryChecker.Finding;
 import vmft.check.HistoryFile;
-import vmft.cli.CommandException;
 import vmft.cli.ExitStatus;
+import vmft.core.Failure;
+import vmft.core.VmftException;
 import vmft.demo.scenario.AnswerTimes;
 
 @Command(
@@ -67,8 +68,8 @@ final class CheckCommand implements Callable<Integer> {
     }
   }
 
-  private static CommandException unreadable(Path file, String reason, Exception cause) {
-    return new CommandException(
-        ExitStatus.USAGE, "Cannot read history " + file + ": " + reason, cause);
+  private static VmftException unreadable(Path file, String reason, Exception cause) {
+    return new VmftException(
+        Failure.BAD_INPUT, "Cannot read history " + file + ": " + reason, cause);
   }
 }

@@ -12,19 +12,20 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
-import vmft.cli.CommandException;
-import vmft.cli.Engine;
 import vmft.cli.ExitStatus;
 import vmft.cli.TraceFolder;
-import vmft.cli.Version;
 import vmft.conformance.CountCheck;
 import vmft.conformance.TestProgram;
 import vmft.conformance.TestResult;
 import vmft.conformance.TestResult.Verdict;
 import vmft.conformance.TestRunner;
+import vmft.core.Failure;
+import vmft.core.Version;
+import vmft.core.VmftException;
 import vmft.engine.CpuEngine;
 import vmft.image.BadImageException;
 import vmft.machine.MachineConfig;
+import vmft.setup.Engine;
 
 @Command(
     name = "conformance",
@@ -121,7 +122,7 @@ final class ConformanceCommand implements Callable<Integer> {
 
   private static void require(String option, long value) {
     if (value < 1) {
-      throw CommandException.usage(option + ": expected at least 1, found " + value);
+      throw VmftException.badInput(option + ": expected at least 1, found " + value);
     }
   }
 
@@ -147,13 +148,13 @@ final class ConformanceCommand implements Callable<Integer> {
       }
       return results;
     } catch (BadImageException | IllegalArgumentException | IOException e) {
-      throw new CommandException(ExitStatus.USAGE, e.getMessage(), e);
+      throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
     }
   }
 
   private Engine chosenEngine() {
     if (countCheck && engine == Engine.JIT) {
-      throw CommandException.usage("--count-check needs --engine unicorn");
+      throw VmftException.badInput("--count-check needs --engine unicorn");
     }
     return engine != null ? engine : countCheck ? Engine.UNICORN : Engine.DEFAULT;
   }

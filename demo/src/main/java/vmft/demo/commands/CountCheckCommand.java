@@ -5,18 +5,18 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
-import vmft.channel.Pairing;
 import vmft.cli.ConsoleOptions;
-import vmft.cli.DiskAttachment;
 import vmft.cli.ExitStatus;
 import vmft.cli.MachineOptions;
 import vmft.conformance.CountCheck;
 import vmft.event.EventSink;
+import vmft.log.Pairing;
 import vmft.machine.Machine;
 import vmft.replay.DigestSchedule;
-import vmft.replica.host.NetworkInput;
-import vmft.replica.host.RunningReplica;
-import vmft.replica.host.World;
+import vmft.replica.runtime.NetworkInput;
+import vmft.replica.runtime.RunningReplica;
+import vmft.replica.runtime.World;
+import vmft.run.DiskAttachment;
 import vmft.tls.TlsSettings;
 
 @Command(

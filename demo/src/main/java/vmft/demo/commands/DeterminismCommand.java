@@ -15,26 +15,27 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
-import vmft.channel.Pairing;
-import vmft.cli.CommandException;
 import vmft.cli.ExitStatus;
 import vmft.cli.MachineOptions;
 import vmft.cli.TraceCommand;
 import vmft.cli.TraceFolder;
-import vmft.cli.TracedMachine;
-import vmft.cli.Tracing;
+import vmft.core.Failure;
+import vmft.core.VmftException;
 import vmft.event.EventSink;
 import vmft.image.GuestFiles;
 import vmft.inspect.DeterminismReport;
 import vmft.inspect.LiveRecording;
 import vmft.inspect.Narrowing;
-import vmft.inspect.OfflineReplay;
-import vmft.inspect.ReplayResult;
 import vmft.inspect.ReplayRuns;
 import vmft.inspect.TraceStatistics;
 import vmft.log.LogEntry;
+import vmft.log.Pairing;
 import vmft.machine.Machine;
+import vmft.playback.OfflineReplay;
+import vmft.playback.ReplayResult;
+import vmft.playback.TracedMachine;
 import vmft.replay.DigestSchedule;
+import vmft.run.Tracing;
 import vmft.trace.TraceHeader.Role;
 import vmft.trace.TraceReader;
 
@@ -90,7 +91,7 @@ final class DeterminismCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     if (runs < 1 || seconds < 1 || (digestEvery != null && digestEvery < 1)) {
-      throw CommandException.usage("--runs, --seconds and --digest-every must be at least 1");
+      throw VmftException.badInput("--runs, --seconds and --digest-every must be at least 1");
     }
     options.image(); // report a missing image before creating a folder
     long chosenSeed = seed == null ? ThreadLocalRandom.current().nextInt(1 << 30) : seed;
@@ -135,7 +136,7 @@ final class DeterminismCommand implements Callable<Integer> {
     try (Machine machine = options.machine();
         Tracing tracing = Tracing.to(trace, events)) {
       if (machine.hasRemoteDisk()) {
-        throw CommandException.usage(
+        throw VmftException.badInput(
             "--disk must be an image file here; for a remote disk, use 'vmft run --trace FILE' and"
                 + " 'vmft replay FILE'");
       }
@@ -186,10 +187,10 @@ final class DeterminismCommand implements Callable<Integer> {
     out.flush();
   }
 
-  static CommandException difference(Path trace, ReplayRuns.Run run) {
+  static VmftException difference(Path trace, ReplayRuns.Run run) {
     ReplayResult result = run.result();
-    return new CommandException(
-        ExitStatus.DIVERGED,
+    return new VmftException(
+        Failure.DIVERGED,
         String.format(
             "replay %d: %s; see 'vmft trace dump %s --from %d --to %d'",
             run.number(),

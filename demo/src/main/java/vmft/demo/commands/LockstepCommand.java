@@ -11,16 +11,16 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
-import vmft.cli.Engine;
 import vmft.cli.ExitStatus;
 import vmft.cli.MachineOptions;
 import vmft.cli.ReplayCommand;
 import vmft.cli.TraceCommand;
 import vmft.cli.TraceFolder;
-import vmft.cli.TracedMachine;
 import vmft.image.GuestFiles;
-import vmft.inspect.OfflineReplay;
-import vmft.inspect.ReplayResult;
+import vmft.playback.OfflineReplay;
+import vmft.playback.ReplayResult;
+import vmft.playback.TracedMachine;
+import vmft.setup.Engine;
 
 @Command(
     name = "lockstep",

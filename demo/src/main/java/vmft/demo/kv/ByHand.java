@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
-import vmft.cli.CommandException;
-import vmft.cli.ExitStatus;
+import vmft.core.Failure;
+import vmft.core.VmftException;
 
 /** The demo as commands to type, each in its own terminal. */
 final class ByHand {
@@ -108,14 +108,14 @@ final class ByHand {
     try {
       int exit = new ProcessBuilder(command).inheritIO().start().waitFor();
       if (exit != 0) {
-        throw new CommandException(
-            ExitStatus.FAILED,
+        throw new VmftException(
+            Failure.FAILED,
             "Cannot open the terminals: '%s' failed. End an earlier session with: %s"
                 .formatted(String.join(" ", command), "tmux kill-session -t " + SESSION));
       }
     } catch (IOException e) {
-      throw new CommandException(
-          ExitStatus.MISSING,
+      throw new VmftException(
+          Failure.MISSING,
           "Cannot run tmux. Install it, or type the commands that ./vmft demo --by-hand prints.",
           e);
     }

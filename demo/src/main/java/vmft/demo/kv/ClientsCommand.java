@@ -10,10 +10,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
-import vmft.cli.CommandException;
 import vmft.cli.ExitStatus;
+import vmft.cli.Ranges;
 import vmft.cli.TlsOptions;
 import vmft.cluster.ClusterException;
+import vmft.core.Failure;
+import vmft.core.VmftException;
 import vmft.demo.scenario.Proof;
 import vmft.demo.scenario.Screen;
 
@@ -63,8 +65,8 @@ public final class ClientsCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    CommandException.requireRange("--seconds", seconds, 1, 3600);
-    CommandException.requireRange("--clients", clients, 1, KvWorkload.MAX_CLIENTS);
+    Ranges.require("--seconds", seconds, 1, 3600);
+    Ranges.require("--clients", clients, 1, KvWorkload.MAX_CLIENTS);
     long chosenSeed = seed == null ? ThreadLocalRandom.current().nextInt(1_000_000) : seed;
     try (KvWorkload workload =
         KvWorkload.attach(switchAddress.toSocketAddress(), tls.settings(), clients, chosenSeed)) {
@@ -83,7 +85,7 @@ public final class ClientsCommand implements Callable<Integer> {
       proof.checks().forEach(screen::check);
       return (proof.passed() ? ExitStatus.OK : ExitStatus.FAILED).code();
     } catch (IOException | ClusterException e) {
-      throw new CommandException(ExitStatus.UNREACHABLE, e.getMessage(), e);
+      throw new VmftException(Failure.UNREACHABLE, e.getMessage(), e);
     }
   }
 
@@ -109,8 +111,8 @@ public final class ClientsCommand implements Callable<Integer> {
     try {
       workload.save(history);
     } catch (IOException e) {
-      throw new CommandException(
-          ExitStatus.USAGE,
+      throw new VmftException(
+          Failure.BAD_INPUT,
           "Cannot write the history to %s: %s".formatted(history, e.getMessage()),
           e);
     }

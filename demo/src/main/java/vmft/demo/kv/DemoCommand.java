@@ -6,8 +6,8 @@ import java.util.List;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
-import vmft.cli.CommandException;
 import vmft.cli.ExitStatus;
+import vmft.cli.Ranges;
 import vmft.cli.TlsOptions;
 import vmft.cluster.Cluster;
 import vmft.cluster.Pair;
@@ -92,9 +92,9 @@ public final class DemoCommand extends Demo {
 
   @Override
   protected void checkOptions() {
-    CommandException.requireRange("--again", variant.failures(), 0, 10_000);
-    CommandException.requireRange("--seconds", seconds, 4, 3600);
-    CommandException.requireRange("--clients", clients, 1, KvWorkload.MAX_CLIENTS);
+    Ranges.require("--again", variant.failures(), 0, 10_000);
+    Ranges.require("--seconds", seconds, 4, 3600);
+    Ranges.require("--clients", clients, 1, KvWorkload.MAX_CLIENTS);
   }
 
   @Override

@@ -11,9 +11,9 @@ import vmft.check.Operation.Answer.Status;
 import vmft.check.Operation.Request;
 import vmft.check.Operation.Request.Kind;
 import vmft.demo.scenario.UdpRequest;
-import vmft.net.Ipv4Address;
 import vmft.net.host.HostStack;
 import vmft.net.host.UdpSocket;
+import vmft.packet.Ipv4Address;
 
 /**
  * A client of the key-value guest, whose protocol is in guest-images/kv/PROTOCOL.md. It retries a

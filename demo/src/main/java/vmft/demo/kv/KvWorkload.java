@@ -26,10 +26,10 @@ import vmft.demo.scenario.LiveView;
 import vmft.demo.scenario.Proof;
 import vmft.demo.scenario.SwitchCapture;
 import vmft.demo.scenario.Workload;
-import vmft.net.Ipv4Address;
-import vmft.net.MacAddress;
 import vmft.net.host.HostStack;
 import vmft.net.netty.AttachedHost;
+import vmft.packet.Ipv4Address;
+import vmft.packet.MacAddress;
 import vmft.tls.TlsSettings;
 
 /** Clients that send random requests to the key-value guest, each from its own network address. */

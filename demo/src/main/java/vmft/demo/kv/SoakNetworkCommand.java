@@ -11,13 +11,14 @@ import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
-import vmft.cli.CommandException;
-import vmft.cli.ExitStatus;
+import vmft.cli.Ranges;
 import vmft.cli.TlsOptions;
 import vmft.cluster.Cluster;
 import vmft.cluster.ClusterException;
 import vmft.cluster.Pair;
 import vmft.cluster.VmftProcess;
+import vmft.core.Failure;
+import vmft.core.VmftException;
 import vmft.demo.scenario.Demo;
 import vmft.demo.scenario.Proof;
 import vmft.event.Event;
@@ -103,10 +104,10 @@ public final class SoakNetworkCommand extends Demo {
 
   @Override
   protected void checkOptions() {
-    CommandException.requireRange("--minutes", minutes, 1, MAX_MINUTES);
+    Ranges.require("--minutes", minutes, 1, MAX_MINUTES);
     if (!Cluster.isInLab()) {
-      throw new CommandException(
-          ExitStatus.USAGE,
+      throw new VmftException(
+          Failure.BAD_INPUT,
           "this needs hosts whose links can be cut; type: tools/lab up ./vmft soak network");
     }
   }

@@ -8,7 +8,7 @@ import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
-import vmft.cli.CommandException;
+import vmft.cli.Ranges;
 import vmft.cluster.Cluster;
 import vmft.cluster.ConsoleProcess;
 import vmft.cluster.Pair;
@@ -56,10 +56,10 @@ public final class DemoLinuxCommand extends Demo {
 
   @Override
   protected void checkOptions() {
-    CommandException.requireRange("--again", fault.failures(), 0, 10_000);
-    CommandException.requireRange("--seconds", seconds, 4, 300);
+    Ranges.require("--again", fault.failures(), 0, 10_000);
+    Ranges.require("--seconds", seconds, 4, 300);
     if (memoryMib != null) {
-      CommandException.requireRange("--memory", memoryMib, 64, MachineConfig.MAX_MEMORY_MIB);
+      Ranges.require("--memory", memoryMib, 64, MachineConfig.MAX_MEMORY_MIB);
     }
     server = LinuxServer.best();
   }

@@ -7,8 +7,7 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
-import vmft.cli.CommandException;
-import vmft.cli.GuestFolder;
+import vmft.cli.Ranges;
 import vmft.cluster.Cluster;
 import vmft.cluster.ConsoleProcess;
 import vmft.cluster.DiskServer;
@@ -16,6 +15,7 @@ import vmft.cluster.Pair;
 import vmft.demo.scenario.RepeatableDemo;
 import vmft.demo.scenario.Scenario;
 import vmft.demo.scenario.Screen;
+import vmft.setup.GuestFolder;
 
 /** {@code vmft demo linux-disk}: an ext4 file system survives the loss of its host. */
 @Command(
@@ -64,7 +64,7 @@ public final class DemoLinuxDiskCommand extends RepeatableDemo {
   protected void checkOptions() {
     super.checkOptions();
     if (diskAway != null) {
-      CommandException.requireRange("--disk-away", diskAway, 0, MAX_AWAY_SECONDS);
+      Ranges.require("--disk-away", diskAway, 0, MAX_AWAY_SECONDS);
     }
     guest = LinuxBoot.guest("linux", "linux", "linux-redis-server");
   }

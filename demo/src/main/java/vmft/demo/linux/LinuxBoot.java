@@ -6,15 +6,15 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import vmft.cli.CommandException;
-import vmft.cli.ExitStatus;
-import vmft.cli.GuestFolder;
-import vmft.cli.MachineOptions;
 import vmft.cluster.ClusterException;
 import vmft.cluster.ConsoleProcess;
 import vmft.cluster.Pair;
 import vmft.cluster.VmftProcess;
+import vmft.core.Failure;
+import vmft.core.VmftException;
 import vmft.demo.scenario.Screen;
+import vmft.setup.GuestFolder;
+import vmft.setup.Guests;
 
 /** Finds Linux guests, and waits for them to boot. */
 public final class LinuxBoot {
@@ -37,13 +37,13 @@ public final class LinuxBoot {
    */
   public static Path guest(String build, String... names) {
     for (String name : names) {
-      Path folder = MachineOptions.resolve(name);
+      Path folder = Guests.resolve(name);
       if (GuestFolder.isOne(folder)) {
         return folder;
       }
     }
-    throw new CommandException(
-        ExitStatus.MISSING,
+    throw new VmftException(
+        Failure.MISSING,
         "No guest named '%s'. Build it with: ./vmft image %s".formatted(names[0], build));
   }
 

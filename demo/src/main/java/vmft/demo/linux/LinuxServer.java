@@ -3,10 +3,10 @@ package vmft.demo.linux;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
-import vmft.cli.CommandException;
-import vmft.cli.ExitStatus;
-import vmft.cli.GuestFolder;
-import vmft.cli.MachineOptions;
+import vmft.core.Failure;
+import vmft.core.VmftException;
+import vmft.setup.GuestFolder;
+import vmft.setup.Guests;
 
 /** A Linux guest with a server that keeps a counter, built by {@code vmft image linux}. */
 enum LinuxServer {
@@ -31,14 +31,14 @@ enum LinuxServer {
         .findFirst()
         .orElseThrow(
             () ->
-                new CommandException(
-                    ExitStatus.MISSING,
+                new VmftException(
+                    Failure.MISSING,
                     "No Linux guest found. Build one with: ./vmft image linux --package"
                         + " redis-server"));
   }
 
   Path folder() {
-    return MachineOptions.resolve(guest);
+    return Guests.resolve(guest);
   }
 
   /** Options for both replicas. */

@@ -12,8 +12,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import vmft.cluster.ClusterException;
 import vmft.cluster.ConsoleProcess;
+import vmft.core.Daemon;
 import vmft.demo.linux.LinuxProof.ClockSample;
-import vmft.host.Daemon;
 
 /**
  * Sets a variable in the shell at the guest's console, and asks for it every second. A shell that

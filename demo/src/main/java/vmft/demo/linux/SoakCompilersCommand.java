@@ -6,7 +6,7 @@ import java.time.Duration;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
-import vmft.cli.CommandException;
+import vmft.cli.Ranges;
 import vmft.cluster.Cluster;
 import vmft.cluster.ConsoleProcess;
 import vmft.cluster.DiskServer;
@@ -51,8 +51,8 @@ public final class SoakCompilersCommand extends Demo {
 
   @Override
   protected void checkOptions() {
-    CommandException.requireRange("--minutes", minutes, 1, 1440);
-    CommandException.requireRange("--kill-every", killEvery, 1, minutes);
+    Ranges.require("--minutes", minutes, 1, 1440);
+    Ranges.require("--kill-every", killEvery, 1, minutes);
     guest =
         LinuxBoot.guest(
             "debian --name "

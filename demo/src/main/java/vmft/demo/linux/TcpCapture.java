@@ -4,10 +4,10 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
-import vmft.net.EthernetFrame;
-import vmft.net.Ipv4Packet;
-import vmft.net.PcapFile.CapturedFrame;
-import vmft.net.TcpSegment;
+import vmft.packet.EthernetFrame;
+import vmft.packet.Ipv4Packet;
+import vmft.packet.PcapFile.CapturedFrame;
+import vmft.packet.TcpSegment;
 
 /**
  * The traffic of a TCP server as the switch forwarded it. Bytes that the server sends again, from

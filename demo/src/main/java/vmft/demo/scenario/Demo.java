@@ -12,13 +12,14 @@ import java.util.concurrent.ThreadLocalRandom;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
-import vmft.cli.CommandException;
 import vmft.cli.ExitStatus;
 import vmft.cli.RunFolder;
 import vmft.cluster.Cluster;
 import vmft.cluster.ClusterException;
 import vmft.cluster.Pair;
-import vmft.event.Json;
+import vmft.core.Failure;
+import vmft.core.VmftException;
+import vmft.json.Json;
 import vmft.picture.Picture;
 import vmft.picture.PictureData;
 import vmft.picture.PictureData.Machine;
@@ -88,7 +89,7 @@ public abstract class Demo implements Callable<Integer> {
       return (result.verdict() ? ExitStatus.OK : ExitStatus.FAILED).code();
     } catch (IOException | ClusterException e) {
       screen.line(""); // The error must not continue a status line.
-      throw new CommandException(ExitStatus.FAILED, "Demo stopped: " + e.getMessage() + ".", e);
+      throw new VmftException(Failure.FAILED, "Demo stopped: " + e.getMessage() + ".", e);
     }
   }
 

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Option;
-import vmft.cli.CommandException;
+import vmft.cli.Ranges;
 import vmft.cluster.Cluster;
 import vmft.cluster.Pair;
 import vmft.picture.PictureData.Machine;
@@ -52,8 +52,8 @@ public abstract class RepeatableDemo extends Demo {
 
   @Override
   protected void checkOptions() {
-    CommandException.requireRange("--times", times, 1, 1_000);
-    CommandException.requireRange("--seconds", seconds, 4, 3600);
+    Ranges.require("--times", times, 1, 1_000);
+    Ranges.require("--seconds", seconds, 4, 3600);
   }
 
   protected final boolean repeats() {

@@ -2,7 +2,7 @@ package vmft.demo.scenario;
 
 import java.io.OutputStream;
 import java.io.PrintStream;
-import vmft.cli.Terminal;
+import vmft.cli.terminal.Terminal;
 import vmft.picture.PictureData.Check;
 
 /**

@@ -10,11 +10,11 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalLong;
 import vmft.machine.MachineConfig;
-import vmft.net.ArpPacket;
-import vmft.net.EthernetFrame;
-import vmft.net.Ipv4Address;
-import vmft.net.PcapFile;
-import vmft.net.PcapFile.CapturedFrame;
+import vmft.packet.ArpPacket;
+import vmft.packet.EthernetFrame;
+import vmft.packet.Ipv4Address;
+import vmft.packet.PcapFile;
+import vmft.packet.PcapFile.CapturedFrame;
 
 /**
  * What the switch heard from the protected machine's address.

@@ -3,8 +3,8 @@ package vmft.demo.scenario;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Function;
-import vmft.net.Ipv4Address;
 import vmft.net.host.UdpSocket;
+import vmft.packet.Ipv4Address;
 
 /**
  * A request over UDP: the same datagram is sent again until the right response arrives. Servers

@@ -9,8 +9,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
-import vmft.cli.CommandException;
-import vmft.cli.GuestFolder;
+import vmft.cli.Ranges;
 import vmft.cli.TlsOptions;
 import vmft.cluster.Cluster;
 import vmft.cluster.Pair;
@@ -22,11 +21,12 @@ import vmft.demo.linux.SoakCompilersCommand;
 import vmft.demo.scenario.Demo;
 import vmft.demo.scenario.Proof;
 import vmft.event.Event;
-import vmft.net.Ipv4Address;
-import vmft.net.MacAddress;
 import vmft.net.netty.AttachedHost;
+import vmft.packet.Ipv4Address;
+import vmft.packet.MacAddress;
 import vmft.picture.PictureData.Check;
 import vmft.replica.Milestone;
+import vmft.setup.GuestFolder;
 
 /** {@code vmft soak}: mixed load on a protected Linux for a long time. */
 @Command(
@@ -105,7 +105,7 @@ public final class SoakCommand extends Demo {
 
   @Override
   protected void checkOptions() {
-    CommandException.requireRange("--minutes", minutes, 1, WEEK_MINUTES);
+    Ranges.require("--minutes", minutes, 1, WEEK_MINUTES);
     guestFolder = LinuxBoot.guest("linux", guest);
   }
 

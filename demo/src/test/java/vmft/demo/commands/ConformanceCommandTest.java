@@ -15,14 +15,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import vmft.cli.MachineOptions;
 import vmft.cli.Main;
-import vmft.event.Json;
+import vmft.json.Json;
+import vmft.setup.Guests;
 
 /** Covers every possible result of a test program. */
 class ConformanceCommandTest {
-  private static final Path PROGRAMS =
-      MachineOptions.resolve("hello").resolveSibling("conformance");
+  private static final Path PROGRAMS = Guests.resolve("hello").resolveSibling("conformance");
   private static final String LIMIT = "--limit=200000";
 
   private final StringWriter out = new StringWriter();
@@ -107,14 +106,14 @@ class ConformanceCommandTest {
 
   @Test
   void explainsWhyFolderHasNoTests() throws IOException {
-    Files.copy(MachineOptions.resolve("hello"), folder.resolve("hello.elf"));
+    Files.copy(Guests.resolve("hello"), folder.resolve("hello.elf"));
     assertThat(conformance(folder.toString())).isEqualTo(2);
     assertOneLine("hello.elf", "expected a symbol or section 'tohost'");
   }
 
   @Test
   void rejectsProgramThatIsNoTest() throws IOException {
-    assertThat(conformance(MachineOptions.resolve("hello").toString())).isEqualTo(2);
+    assertThat(conformance(Guests.resolve("hello").toString())).isEqualTo(2);
     assertOneLine("expected a symbol or section 'tohost'", "found none");
   }
 

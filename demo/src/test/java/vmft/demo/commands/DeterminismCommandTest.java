@@ -10,17 +10,17 @@ import java.nio.file.Path;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import vmft.cli.CommandException;
-import vmft.cli.ExitStatus;
-import vmft.cli.MachineOptions;
 import vmft.cli.Main;
-import vmft.event.Json;
-import vmft.inspect.ReplayResult;
+import vmft.core.Failure;
+import vmft.core.VmftException;
 import vmft.inspect.ReplayRuns;
+import vmft.json.Json;
+import vmft.playback.ReplayResult;
+import vmft.setup.Guests;
 import vmft.trace.TraceReader;
 
 class DeterminismCommandTest {
-  private static final Path IMAGE = MachineOptions.resolve("hello");
+  private static final Path IMAGE = Guests.resolve("hello");
 
   private final StringWriter out = new StringWriter();
   private final StringWriter err = new StringWriter();
@@ -53,8 +53,8 @@ class DeterminismCommandTest {
       DeterminismCommand.explain(trace, reader, run, new PrintWriter(out));
     }
     assertThat(out.toString()).contains("agree with each other").contains("log is wrong");
-    CommandException failure = DeterminismCommand.difference(trace, run);
-    assertThat(failure.status()).isEqualTo(ExitStatus.DIVERGED);
+    VmftException failure = DeterminismCommand.difference(trace, run);
+    assertThat(failure.failure()).isEqualTo(Failure.DIVERGED);
     assertThat(failure)
         .hasMessageContaining("replay 2: diverged")
         .hasMessageContaining("--from 20000 --to 40000");
@@ -62,7 +62,7 @@ class DeterminismCommandTest {
 
   @Test
   void determinismPassesForRealGuest() {
-    String image = MachineOptions.resolve("torture-short").toString();
+    String image = Guests.resolve("torture-short").toString();
     assertThat(vmft("determinism", image, "--runs", "2", "--memory", "8", "--json"))
         .as(err.toString())
         .isZero();
@@ -75,8 +75,7 @@ class DeterminismCommandTest {
   /** Infinity times 0 plus a quiet NaN is invalid, but Unicorn does not say so. */
   @Test
   void lockstepNamesFirstInstructionWithDifferentResult() {
-    assertThat(vmft("lockstep", MachineOptions.resolve("privileged-float").toString()))
-        .isEqualTo(5);
+    assertThat(vmft("lockstep", Guests.resolve("privileged-float").toString())).isEqualTo(5);
     assertThat(out.toString())
         .contains("differs: pc 0x", "float", "* fcsr")
         .containsPattern("x10/a0 +[0-9a-f]{16} \\| [0-9a-f]{16}");

@@ -9,8 +9,8 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
-import vmft.cli.MachineOptions;
 import vmft.cli.Main;
+import vmft.setup.Guests;
 
 /** A real guest with a driver that knows no rules, recorded and replayed. */
 class HostileGuestTest {
@@ -25,7 +25,7 @@ class HostileGuestTest {
     int status =
         vmft.execute(
             "determinism",
-            MachineOptions.resolve("badqueue").toString(),
+            Guests.resolve("badqueue").toString(),
             "--runs",
             "1",
             "--disk",

@@ -20,10 +20,10 @@ import vmft.check.Operation.Request;
 import vmft.demo.kv.ToyStore.Faults;
 import vmft.demo.scenario.AnswerTimes;
 import vmft.demo.scenario.ClientThreads;
-import vmft.net.Ipv4Address;
-import vmft.net.MacAddress;
 import vmft.net.host.HostStack;
 import vmft.net.host.UdpSocket;
+import vmft.packet.Ipv4Address;
+import vmft.packet.MacAddress;
 
 @Timeout(300)
 class KvClientTest {

@@ -7,9 +7,9 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import vmft.cli.GuestFolder;
-import vmft.cli.MachineOptions;
 import vmft.cli.Main;
+import vmft.setup.GuestFolder;
+import vmft.setup.Guests;
 
 /** A short {@code vmft demo linux-disk}: first its disk server is killed, then the primary. */
 class DemoLinuxDiskTest {
@@ -21,7 +21,7 @@ class DemoLinuxDiskTest {
   void fileSystemAndAcknowledgedRecordsSurviveTheirHost() {
     assumeTrue(
         Stream.of("linux", "linux-redis-server")
-            .anyMatch(guest -> GuestFolder.isOne(MachineOptions.resolve(guest))),
+            .anyMatch(guest -> GuestFolder.isOne(Guests.resolve(guest))),
         "no Linux guest; see ./vmft image linux");
     assumeTrue(Ext4ImageTest.toolsAreInstalled(), "e2fsprogs is not installed");
     String run = folder.resolve("run").toString();

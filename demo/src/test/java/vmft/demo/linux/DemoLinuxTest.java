@@ -7,8 +7,8 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import vmft.cli.GuestFolder;
 import vmft.cli.Main;
+import vmft.setup.GuestFolder;
 
 /** A short {@code vmft demo linux}. */
 class DemoLinuxTest {

@@ -7,11 +7,11 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import vmft.net.Ipv4Address;
-import vmft.net.Ipv4Packet;
-import vmft.net.MacAddress;
-import vmft.net.PcapFile.CapturedFrame;
-import vmft.net.TcpSegment;
+import vmft.packet.Ipv4Address;
+import vmft.packet.Ipv4Packet;
+import vmft.packet.MacAddress;
+import vmft.packet.PcapFile.CapturedFrame;
+import vmft.packet.TcpSegment;
 
 class TcpCaptureTest {
   private static final Ipv4Address GUEST = Ipv4Address.parse("10.0.2.15");

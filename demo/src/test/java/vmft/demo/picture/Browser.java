@@ -20,7 +20,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import vmft.event.Json;
+import vmft.json.Json;
 
 /** A headless Chromium, driven through the W3C WebDriver protocol that chromedriver speaks. */
 final class Browser implements AutoCloseable {

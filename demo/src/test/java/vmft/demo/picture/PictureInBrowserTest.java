@@ -16,7 +16,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import vmft.event.Json;
+import vmft.json.Json;
 import vmft.picture.Picture;
 import vmft.picture.PictureData;
 import vmft.picture.PictureData.Check;

@@ -9,10 +9,10 @@ import java.nio.file.StandardOpenOption;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.machine.MachineConfig;
-import vmft.net.ArpPacket;
-import vmft.net.EthernetFrame;
-import vmft.net.MacAddress;
-import vmft.net.PcapFile;
+import vmft.packet.ArpPacket;
+import vmft.packet.EthernetFrame;
+import vmft.packet.MacAddress;
+import vmft.packet.PcapFile;
 
 class SwitchCaptureTest {
   private static final byte[] ANSWER = frameFrom(MachineConfig.DEFAULT_MAC);

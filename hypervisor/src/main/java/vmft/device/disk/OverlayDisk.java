@@ -2,9 +2,9 @@ package vmft.device.disk;
 
 import java.util.Arrays;
 import java.util.List;
+import vmft.core.Checksum;
 import vmft.device.StateWriter;
 import vmft.device.disk.DiskImage.Extent;
-import vmft.host.Checksum;
 
 /**
  * The content of an {@link ImageDisk}: an immutable image, overlaid in memory with the blocks that

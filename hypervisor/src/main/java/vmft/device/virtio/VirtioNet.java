@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.Optional;
 import vmft.device.virtio.Virtqueue.Chain;
 import vmft.log.LogEntry.OutputKind;
-import vmft.net.EthernetFrame;
-import vmft.net.InternetChecksum;
-import vmft.net.LargeFrame;
-import vmft.net.TcpFrame;
+import vmft.packet.EthernetFrame;
+import vmft.packet.InternetChecksum;
+import vmft.packet.LargeFrame;
+import vmft.packet.TcpFrame;
 
 /**
  * A network card (§5.1) with one queue pair and a link that is always up. It computes checksums for

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import vmft.core.Checksum;
 import vmft.device.StateWriter;
 import vmft.device.disk.DiskConfig;
 import vmft.device.disk.DiskRequest;
@@ -17,7 +18,6 @@ import vmft.device.disk.RemoteDisk.Use;
 import vmft.device.virtio.Virtqueue.Buffer;
 import vmft.device.virtio.Virtqueue.Chain;
 import vmft.engine.GuestMemory;
-import vmft.host.Checksum;
 import vmft.log.LogEntry.OutputKind;
 
 /**

@@ -14,7 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import vmft.device.virtio.VirtioDevice.Slot;
-import vmft.net.LargeFrame;
+import vmft.packet.LargeFrame;
 
 class VirtioNetTest {
   private static final int RECEIVE = 0;

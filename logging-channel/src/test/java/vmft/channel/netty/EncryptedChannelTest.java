@@ -33,9 +33,9 @@ import org.junit.jupiter.api.io.TempDir;
 import vmft.channel.HostAndPort;
 import vmft.channel.Message.Hello;
 import vmft.channel.Message.Welcome;
-import vmft.channel.Pairing;
+import vmft.core.Term;
+import vmft.log.Pairing;
 import vmft.tls.CertificateAuthority;
-import vmft.tls.Term;
 import vmft.tls.TlsSettings;
 
 /** Who may open a logging channel to a host with certificates. */

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 import vmft.channel.Heartbeat;
 import vmft.channel.Heartbeat.Sender;
 import vmft.channel.HostAndPort;
-import vmft.tls.Term;
+import vmft.core.Term;
 
 @Timeout(300)
 class HeartbeatSocketTest {

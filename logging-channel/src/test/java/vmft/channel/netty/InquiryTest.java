@@ -24,8 +24,8 @@ import vmft.channel.HostAndPort;
 import vmft.channel.Message.Hello;
 import vmft.channel.Message.Question;
 import vmft.channel.Message.Welcome;
-import vmft.channel.Pairing;
-import vmft.tls.Term;
+import vmft.core.Term;
+import vmft.log.Pairing;
 import vmft.tls.TlsSettings;
 
 /** Hosts ask a replica questions while it talks to its partner. */

@@ -28,10 +28,10 @@ import vmft.channel.Message.Batch;
 import vmft.channel.Message.Hello;
 import vmft.channel.Message.Refusal;
 import vmft.channel.Message.Welcome;
-import vmft.channel.Pairing;
+import vmft.core.Term;
 import vmft.log.LogPosition;
+import vmft.log.Pairing;
 import vmft.tls.Newcomers;
-import vmft.tls.Term;
 import vmft.tls.TlsSettings;
 
 /** Both ends of the logging channel, and unwanted visitors, over real sockets. */

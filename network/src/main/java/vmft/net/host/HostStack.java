@@ -8,14 +8,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import vmft.net.ArpPacket;
-import vmft.net.EthernetFrame;
-import vmft.net.FrameSink;
-import vmft.net.IcmpEcho;
-import vmft.net.Ipv4Address;
-import vmft.net.Ipv4Packet;
-import vmft.net.MacAddress;
-import vmft.net.UdpDatagram;
+import vmft.packet.ArpPacket;
+import vmft.packet.EthernetFrame;
+import vmft.packet.FrameSink;
+import vmft.packet.IcmpEcho;
+import vmft.packet.Ipv4Address;
+import vmft.packet.Ipv4Packet;
+import vmft.packet.MacAddress;
+import vmft.packet.UdpDatagram;
 
 /** The network stack of a host with one Ethernet and one IPv4 address. Thread-safe. */
 public final class HostStack {

@@ -5,8 +5,8 @@ import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
-import vmft.net.Ipv4Address;
-import vmft.net.UdpDatagram;
+import vmft.packet.Ipv4Address;
+import vmft.packet.UdpDatagram;
 
 /** A UDP port of a {@link HostStack}. Thread-safe. */
 public final class UdpSocket implements AutoCloseable {

@@ -3,9 +3,9 @@ package vmft.net.netty;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import vmft.net.Ipv4Address;
-import vmft.net.MacAddress;
 import vmft.net.host.HostStack;
+import vmft.packet.Ipv4Address;
+import vmft.packet.MacAddress;
 import vmft.tls.Sockets;
 import vmft.tls.TlsSettings;
 

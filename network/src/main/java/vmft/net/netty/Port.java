@@ -6,9 +6,9 @@ import java.util.Optional;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import vmft.net.EthernetFrame;
 import vmft.net.GatewayPort;
-import vmft.net.MacAddress;
+import vmft.packet.EthernetFrame;
+import vmft.packet.MacAddress;
 
 /** One port of the switch. Only the switch's thread changes it; any thread may read the status. */
 final class Port {

@@ -11,8 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import vmft.net.MacAddress;
-import vmft.net.PcapFile;
+import vmft.packet.MacAddress;
+import vmft.packet.PcapFile;
 import vmft.tls.Sockets;
 
 /**

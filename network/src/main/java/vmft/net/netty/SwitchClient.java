@@ -11,11 +11,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import vmft.net.EthernetFrame;
-import vmft.net.FrameSink;
+import vmft.core.Term;
 import vmft.net.TermFrame;
+import vmft.packet.EthernetFrame;
+import vmft.packet.FrameSink;
 import vmft.tls.Sockets;
-import vmft.tls.Term;
 import vmft.tls.TlsSettings;
 
 /**

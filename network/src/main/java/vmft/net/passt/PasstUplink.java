@@ -9,6 +9,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import vmft.core.Failure;
+import vmft.core.VmftException;
 import vmft.net.netty.SwitchServer;
 
 /** Connects the switch to this host's network through passt, and restarts passt if it dies. */
@@ -112,5 +114,15 @@ public final class PasstUplink implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  /** Like {@link #find}, but says how to install a missing program. */
+  public static Path program() {
+    return find()
+        .orElseThrow(
+            () ->
+                new VmftException(
+                    Failure.MISSING,
+                    "passt is not installed; on Debian, run: sudo apt-get install passt"));
   }
 }

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import vmft.net.FrameSink;
+import vmft.packet.FrameSink;
 
 /**
  * A replica's cable to a bridge of its own host, through a TAP interface. The port sends nothing by

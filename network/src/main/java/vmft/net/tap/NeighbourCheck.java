@@ -15,10 +15,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import vmft.net.ArpPacket;
-import vmft.net.EthernetFrame;
-import vmft.net.Ipv4Address;
-import vmft.net.MacAddress;
+import vmft.packet.ArpPacket;
+import vmft.packet.EthernetFrame;
+import vmft.packet.Ipv4Address;
+import vmft.packet.MacAddress;
 
 /**
  * Finds out whether a cable beyond this host is cut. The host's own cable then still has carrier,

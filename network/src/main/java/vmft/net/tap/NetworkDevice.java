@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import com.sun.jna.LastErrorException;
 import com.sun.jna.Memory;
 import com.sun.jna.Pointer;
-import vmft.net.MacAddress;
+import vmft.packet.MacAddress;
 
 /**
  * A network interface in the calling thread's network namespace. Every method asks the kernel and

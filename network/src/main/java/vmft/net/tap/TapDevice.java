@@ -4,7 +4,7 @@ import com.sun.jna.LastErrorException;
 import com.sun.jna.Memory;
 import java.util.Arrays;
 import java.util.function.Consumer;
-import vmft.net.EthernetFrame;
+import vmft.packet.EthernetFrame;
 
 /** An open TAP interface: a cable whose other end is a network card of this host. Thread-safe. */
 final class TapDevice implements AutoCloseable {

@@ -11,10 +11,10 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import vmft.net.ArpPacket;
-import vmft.net.EthernetFrame;
-import vmft.net.Ipv4Address;
-import vmft.net.MacAddress;
+import vmft.packet.ArpPacket;
+import vmft.packet.EthernetFrame;
+import vmft.packet.Ipv4Address;
+import vmft.packet.MacAddress;
 
 /** Two hosts connected directly: each frame arrives during the call that sends it. */
 @Timeout(300)

@@ -25,17 +25,17 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import vmft.net.ArpPacket;
-import vmft.net.EthernetFrame;
-import vmft.net.Ipv4Address;
-import vmft.net.MacAddress;
-import vmft.net.PcapFile;
+import vmft.core.MachineId;
+import vmft.core.Term;
 import vmft.net.TermFrame;
 import vmft.net.host.HostStack;
 import vmft.net.host.UdpSocket;
+import vmft.packet.ArpPacket;
+import vmft.packet.EthernetFrame;
+import vmft.packet.Ipv4Address;
+import vmft.packet.MacAddress;
+import vmft.packet.PcapFile;
 import vmft.tls.CertificateAuthority;
-import vmft.tls.MachineId;
-import vmft.tls.Term;
 import vmft.tls.TlsSettings;
 
 @Timeout(300)

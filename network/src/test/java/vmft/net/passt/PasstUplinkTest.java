@@ -28,13 +28,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.core.Term;
 import vmft.net.GatewayPort;
-import vmft.net.MacAddress;
 import vmft.net.host.HostStack;
 import vmft.net.host.UdpSocket;
 import vmft.net.netty.SwitchClient;
 import vmft.net.netty.SwitchServer;
-import vmft.tls.Term;
+import vmft.packet.MacAddress;
 import vmft.tls.TlsSettings;
 
 /** Runs the real passt. Hosts on the switch play the guest. */

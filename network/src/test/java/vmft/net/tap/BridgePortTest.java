@@ -10,9 +10,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import vmft.net.Ipv4Address;
-import vmft.net.MacAddress;
 import vmft.net.host.HostStack;
+import vmft.packet.Ipv4Address;
+import vmft.packet.MacAddress;
 
 /**
  * A host and its network are namespaces: the host's bridge br0 leads through the cable uplink to

@@ -19,12 +19,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import vmft.net.Ipv4Address;
-import vmft.net.MacAddress;
 import vmft.net.host.HostStack;
 import vmft.net.host.UdpSocket;
 import vmft.net.netty.AttachedHost;
 import vmft.net.netty.SwitchServer;
+import vmft.packet.Ipv4Address;
+import vmft.packet.MacAddress;
 import vmft.tls.TlsSettings;
 
 /** Uses a real TAP interface in its own network namespace. Skipped without root. */

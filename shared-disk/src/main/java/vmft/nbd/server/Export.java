@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import vmft.core.Term;
 import vmft.nbd.ExportName;
 import vmft.nbd.Holder;
 import vmft.nbd.NbdException;
@@ -17,7 +18,6 @@ import vmft.nbd.store.BlockStore;
 import vmft.nbd.store.FrozenViews;
 import vmft.nbd.store.OwnerFile;
 import vmft.nbd.wire.TransmissionFlags;
-import vmft.tls.Term;
 
 /**
  * A disk with a name and fencing. Thread-safe.

@@ -15,8 +15,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
-import vmft.host.Daemon;
-import vmft.host.Sha256;
+import vmft.core.Daemon;
+import vmft.core.Sha256;
 import vmft.nbd.BlockDigest;
 
 /** Copies, synchronizes and compares disks, with several requests in flight. */

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
+import vmft.core.CachedPages;
 import vmft.nbd.sparse.SparseFile;
 
 /**

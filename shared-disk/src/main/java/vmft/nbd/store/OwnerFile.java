@@ -15,8 +15,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.zip.CRC32;
-import vmft.host.DurableFile;
-import vmft.tls.Term;
+import vmft.core.DurableFile;
+import vmft.core.Term;
 
 /**
  * The durable record of an export's owner. The file has two slots, which are overwritten in turn.

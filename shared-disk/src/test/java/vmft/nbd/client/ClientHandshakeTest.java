@@ -12,6 +12,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import vmft.core.Term;
 import vmft.nbd.ExportName;
 import vmft.nbd.Holder;
 import vmft.nbd.NbdException;
@@ -23,7 +24,6 @@ import vmft.nbd.wire.Option;
 import vmft.nbd.wire.OptionReply;
 import vmft.nbd.wire.TransmissionFlags;
 import vmft.testing.HostileInput;
-import vmft.tls.Term;
 
 /** The client's handshake with servers of different abilities. */
 final class ClientHandshakeTest {

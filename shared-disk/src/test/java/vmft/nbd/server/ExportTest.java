@@ -19,6 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.core.Term;
 import vmft.nbd.ExportName;
 import vmft.nbd.Holder;
 import vmft.nbd.NbdException;
@@ -26,7 +27,6 @@ import vmft.nbd.server.RequestRunner.Outcome;
 import vmft.nbd.store.OwnerFile;
 import vmft.nbd.wire.NbdError;
 import vmft.nbd.wire.Request;
-import vmft.tls.Term;
 
 @Timeout(300)
 final class ExportTest {

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import vmft.core.Term;
 import vmft.testing.HostileInput;
-import vmft.tls.Term;
 
 final class OwnerFileTest {
   @TempDir private Path folder;

@@ -16,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.core.Term;
 import vmft.nbd.Holder;
 import vmft.nbd.NbdUri;
 import vmft.nbd.client.BlockClient;
@@ -30,7 +31,6 @@ import vmft.nbd.server.netty.NbdServer;
 import vmft.nbd.server.netty.ServerSettings;
 import vmft.nbd.wire.ChunkPayload.Extent;
 import vmft.nbd.wire.NbdError;
-import vmft.tls.Term;
 import vmft.tls.TlsSettings;
 
 final class RemoteStoreTest {

@@ -20,7 +20,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import vmft.host.Daemon;
+import vmft.core.Daemon;
 import vmft.tas.raft.ArbiterGroup.Member;
 import vmft.tas.raft.RaftSettings.LogLimits;
 import vmft.tls.TlsSettings;

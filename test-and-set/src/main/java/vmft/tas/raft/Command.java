@@ -7,10 +7,10 @@ import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.util.Arrays;
+import vmft.core.MachineId;
+import vmft.core.MachineId.Reader;
+import vmft.core.Term;
 import vmft.tas.TestAndSet.Claim;
-import vmft.tls.MachineId;
-import vmft.tls.MachineId.Reader;
-import vmft.tls.Term;
 
 /**
  * An entry of the Raft log. Encoded big-endian as

@@ -22,7 +22,7 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.rpc.CallId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServer.Division;
-import vmft.host.Daemon;
+import vmft.core.Daemon;
 import vmft.tas.raft.ArbiterGroup.Member;
 import vmft.tas.raft.GroupClient.View;
 import vmft.tls.TlsException;

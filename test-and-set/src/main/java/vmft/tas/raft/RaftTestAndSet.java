@@ -23,12 +23,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.protocol.exceptions.RaftException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import vmft.host.Daemon;
+import vmft.core.Daemon;
+import vmft.core.Term;
 import vmft.tas.TestAndSet;
 import vmft.tas.raft.ArbiterGroup.Member;
 import vmft.tas.raft.Command.MalformedCommandException;
 import vmft.tas.raft.Command.Reply;
-import vmft.tls.Term;
 import vmft.tls.TlsException;
 import vmft.tls.TlsSettings;
 

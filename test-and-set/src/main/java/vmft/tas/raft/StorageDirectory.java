@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.stream.Stream;
-import vmft.host.DurableFile;
+import vmft.core.DurableFile;
 
 /**
  * The directory of one replica, used by one process at a time.

@@ -14,15 +14,15 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import vmft.host.Checksum;
-import vmft.host.DurableFile;
+import vmft.core.Checksum;
+import vmft.core.DurableFile;
+import vmft.core.Term;
 import vmft.tas.TestAndSet.Claim;
 import vmft.tas.TestAndSet.Verdict;
 import vmft.tas.TestAndSet.Winner;
 import vmft.tas.raft.Command.MalformedCommandException;
 import vmft.tas.raft.Command.Read;
 import vmft.tas.raft.Command.Reply;
-import vmft.tls.Term;
 
 /**
  * Who won which term: the state the group replicates. Only the newest term of each machine is kept.

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.stream.Stream;
-import vmft.host.Checksum;
+import vmft.core.Checksum;
 
 /**
  * An entry that a power failure interrupted while it was written to the log. Ratis fills its files

@@ -24,11 +24,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.core.Term;
 import vmft.tas.TestAndSet.Claim;
 import vmft.tas.TestAndSet.Winner;
 import vmft.tls.Hosts;
 import vmft.tls.Hosts.Host;
-import vmft.tls.Term;
 import vmft.tls.TlsSettings;
 
 /** Hosts join, leave and lose their data, and no winner is forgotten. */

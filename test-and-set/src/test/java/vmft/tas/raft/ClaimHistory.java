@@ -6,8 +6,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import vmft.core.Term;
 import vmft.tas.TestAndSet.Verdict;
-import vmft.tls.Term;
 
 /**
  * Records claims as their clients saw them, and checks that they are linearizable: that some atomic

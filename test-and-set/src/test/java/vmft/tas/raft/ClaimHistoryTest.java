@@ -6,8 +6,8 @@ import static vmft.tas.TestAndSet.Verdict.UNKNOWN;
 import static vmft.tas.TestAndSet.Verdict.WON;
 
 import org.junit.jupiter.api.Test;
+import vmft.core.Term;
 import vmft.tas.TestAndSet.Verdict;
-import vmft.tls.Term;
 
 /** Proves that the checker detects violations. */
 class ClaimHistoryTest {

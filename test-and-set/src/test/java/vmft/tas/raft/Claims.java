@@ -1,9 +1,9 @@
 package vmft.tas.raft;
 
 import java.time.Duration;
+import vmft.core.Term;
 import vmft.tas.TestAndSet;
 import vmft.tas.TestAndSet.Verdict;
-import vmft.tls.Term;
 
 /** Blocking versions of the client's methods. */
 final class Claims {

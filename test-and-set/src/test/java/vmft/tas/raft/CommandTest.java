@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
+import vmft.core.Term;
 import vmft.tas.raft.Command.MalformedCommandException;
 import vmft.testing.HostileInput;
-import vmft.tls.Term;
 
 class CommandTest {
   private static final Command CLAIM = claim("m1", Long.MAX_VALUE, "replica-é-≠-🙂");

@@ -13,8 +13,8 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.core.Term;
 import vmft.tas.TestAndSet.Verdict;
-import vmft.tls.Term;
 
 /** Several clients race for the same terms while replicas are killed. */
 class ConcurrentClaimsTest {

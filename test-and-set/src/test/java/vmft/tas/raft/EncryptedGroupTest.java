@@ -19,11 +19,11 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.core.Term;
 import vmft.tas.TestAndSet.Verdict;
 import vmft.tls.CertificateAuthority;
 import vmft.tls.Hosts;
 import vmft.tls.Hosts.Host;
-import vmft.tls.Term;
 import vmft.tls.TlsSettings;
 
 /** Strangers can neither claim a term nor administrate the Raft group. */

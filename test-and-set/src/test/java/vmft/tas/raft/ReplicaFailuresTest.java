@@ -19,8 +19,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.core.Term;
 import vmft.tas.TestAndSet.Verdict;
-import vmft.tls.Term;
 
 /** Three replica processes that are killed, frozen, restarted and sent garbage. */
 class ReplicaFailuresTest {

@@ -23,9 +23,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.core.Term;
 import vmft.tas.TestAndSet.Claim;
 import vmft.tas.TestAndSet.Winner;
-import vmft.tls.Term;
 import vmft.tls.TlsSettings;
 
 /** Snapshots replace the log, and no claim is lost. */

@@ -13,9 +13,9 @@ import org.apache.ratis.protocol.exceptions.StateMachineException;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
+import vmft.core.MachineId;
+import vmft.core.Term;
 import vmft.tas.raft.Command.Reply;
-import vmft.tls.MachineId;
-import vmft.tls.Term;
 
 class TermStateMachineTest {
   private static final byte[] CLAIM_BY_A = claimBy("a");

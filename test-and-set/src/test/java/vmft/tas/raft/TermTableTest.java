@@ -18,11 +18,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.core.Term;
 import vmft.tas.TestAndSet.Claim;
 import vmft.tas.TestAndSet.Winner;
 import vmft.tas.raft.Command.MalformedCommandException;
 import vmft.testing.HostileInput;
-import vmft.tls.Term;
 
 class TermTableTest {
   private static final Term TERM = new Term("m", 7);

@@ -16,8 +16,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.core.Term;
 import vmft.tas.TestAndSet.Verdict;
-import vmft.tls.Term;
 import vmft.tls.TlsSettings;
 
 /** A replica that lost its power while it wrote to its log. */

@@ -13,12 +13,12 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.core.Term;
 import vmft.nbd.Holder;
 import vmft.nbd.NbdUri;
 import vmft.nbd.client.BlockClient;
 import vmft.nbd.client.ClientSettings;
 import vmft.nbd.wire.NbdError;
-import vmft.tls.Term;
 import vmft.tls.TlsSettings;
 
 /** Connections that break repeatedly, after any number of bytes. */

@@ -20,6 +20,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.core.MachineId;
+import vmft.core.Term;
 import vmft.nbd.Holder;
 import vmft.nbd.NbdException;
 import vmft.nbd.NbdUri;
@@ -34,8 +36,6 @@ import vmft.nbd.server.netty.ServerSettings;
 import vmft.nbd.store.FileStore;
 import vmft.nbd.store.OwnerFile;
 import vmft.nbd.wire.NbdError;
-import vmft.tls.MachineId;
-import vmft.tls.Term;
 import vmft.tls.TlsSettings;
 
 /** Our client with fencing by our server. */

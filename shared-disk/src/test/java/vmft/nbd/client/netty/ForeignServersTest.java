@@ -18,6 +18,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.core.Term;
 import vmft.nbd.Holder;
 import vmft.nbd.NbdException;
 import vmft.nbd.NbdUri;
@@ -25,7 +26,6 @@ import vmft.nbd.client.BlockClient;
 import vmft.nbd.client.ClientSettings;
 import vmft.nbd.client.ClientState;
 import vmft.nbd.wire.NbdError;
-import vmft.tls.Term;
 
 /** Our client against standard NBD servers. Tests are skipped if a server is not installed. */
 final class ForeignServersTest {

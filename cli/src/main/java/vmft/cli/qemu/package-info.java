@@ -1,0 +1,2 @@
+/** Translates QEMU's command line to vmft's. */
+package vmft.cli.qemu;

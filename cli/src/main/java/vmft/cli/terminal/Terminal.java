@@ -1,0 +1,83 @@
+package vmft.cli.terminal;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/** The terminal at stdin, in raw mode until closed or until the process exits. */
+public final class Terminal implements AutoCloseable {
+  /**
+   * Discards pending input first: an answer to a guest's last query would otherwise appear in the
+   * user's shell. Reading ends after 0.1 s without input. It cannot even begin if a thread of this
+   * process is still waiting for input; that thread then takes the answer.
+   */
+  private static final String RESTORE =
+      "stty min 0 time 1; timeout --foreground 0.3 head -c 65536 >/dev/null; stty \"$0\"";
+
+  private final Optional<String> settings;
+  private final Thread atExit = new Thread(this::restore, "terminal");
+
+  private Terminal(Optional<String> settings) {
+    this.settings = settings;
+  }
+
+  /**
+   * Switches the terminal to raw mode. Output still gets its carriage returns, because small guests
+   * rely on the terminal for them. Does nothing if stdin is a file or a pipe.
+   */
+  public static Terminal raw() {
+    Terminal terminal = new Terminal(run("stty", "-g"));
+    if (terminal.isTerminal()) {
+      Runtime.getRuntime().addShutdownHook(terminal.atExit);
+      run("stty", "raw", "-echo", "opost", "onlcr");
+    }
+    return terminal;
+  }
+
+  /** Whether this file descriptor is a terminal. System.console() cannot tell for stdout alone. */
+  public static boolean isTerminal(int descriptor) {
+    try {
+      String target = Files.readSymbolicLink(Path.of("/proc/self/fd/" + descriptor)).toString();
+      return target.startsWith("/dev/pts/") || target.startsWith("/dev/tty");
+    } catch (IOException | UnsupportedOperationException e) {
+      return false;
+    }
+  }
+
+  public boolean isTerminal() {
+    return settings.isPresent();
+  }
+
+  private void restore() {
+    settings.ifPresent(saved -> run("sh", "-c", RESTORE, saved));
+  }
+
+  /** Runs a command on this terminal and returns its output; empty if it fails. */
+  private static Optional<String> run(String... command) {
+    try {
+      Process process =
+          new ProcessBuilder(command)
+              .redirectInput(ProcessBuilder.Redirect.INHERIT)
+              .redirectError(ProcessBuilder.Redirect.DISCARD)
+              .start();
+      String output = new String(process.getInputStream().readAllBytes(), US_ASCII).strip();
+      return process.waitFor() == 0 ? Optional.of(output) : Optional.empty();
+    } catch (IOException e) {
+      return Optional.empty();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return Optional.empty();
+    }
+  }
+
+  @Override
+  public void close() {
+    if (isTerminal()) {
+      restore();
+      Runtime.getRuntime().removeShutdownHook(atExit);
+    }
+  }
+}

@@ -1,0 +1,2 @@
+/** The user's terminal: raw mode, Ctrl-C, and console output. */
+package vmft.cli.terminal;

@@ -1,0 +1,117 @@
+package vmft.debug;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import vmft.core.VmftException;
+import vmft.debug.Debugger.Reason;
+import vmft.engine.AddressRange;
+import vmft.engine.DebugStops;
+import vmft.image.BadImageException;
+import vmft.image.ElfFile;
+import vmft.inspect.GuestAddresses;
+import vmft.machine.Machine;
+import vmft.playback.Moment;
+import vmft.playback.Recording;
+import vmft.playback.TracedMachine;
+import vmft.setup.Engine;
+import vmft.trace.TraceReader;
+
+/** Looks into a recording, for the options of {@code vmft replay}. */
+public record TraceDebugger(TracedMachine machine, TraceReader trace, PrintWriter out) {
+
+  /** Starts where the recording does. */
+  public Debugger open() throws IOException {
+    return new Debugger(
+        machine.starts(trace),
+        machine.blank(Engine.JIT),
+        Recording.of(trace),
+        Runtime.getRuntime().maxMemory() / 2);
+  }
+
+  /** Serves gdb until it ends the command. */
+  public void serveGdb(int port) throws IOException {
+    try (GdbListener listener = listen(port);
+        Debugger debugger = open()) {
+      out.printf(
+          "gdb can look at the recording: gdb-multiarch KERNEL -ex 'target remote :%d'%n",
+          listener.port());
+      out.flush();
+      boolean more = true;
+      while (more) {
+        try (GdbListener.Connection gdb = listener.accept()) {
+          more = gdb.serve(debugger, out::println);
+        }
+      }
+    }
+  }
+
+  static GdbListener listen(int port) {
+    if (port < 0 || port > 65535) {
+      throw VmftException.badInput("--gdb must be between 0 and 65535, not %d", port);
+    }
+    try {
+      return new GdbListener(port);
+    } catch (IOException e) {
+      throw VmftException.badInput(
+          "cannot wait for gdb at port %d: %s; choose another with --gdb", port, e.getMessage());
+    }
+  }
+
+  /**
+   * Says which code was the last to write to a byte.
+   *
+   * @param where its address, hexadecimal
+   * @param until where to start searching backwards; null for the end
+   */
+  public void explainLastWrite(String where, Moment until) throws IOException {
+    long address = address(where);
+    try (Debugger debugger = open()) {
+      debugger.goTo(until == null ? Moment.END : until);
+      Machine guest = debugger.machine();
+      long mapped = GuestAddresses.physical(address, guest.hart(), guest.memory());
+      long physical = mapped == 0 && guest.memory().contains(address, 1) ? address : mapped;
+      if (physical == 0) {
+        throw VmftException.badInput(
+            "--last-write: expected an address in the guest's memory, found 0x%x", address);
+      }
+      AddressRange range = new AddressRange(physical, 1);
+      DebugStops write = new DebugStops(false, Set.of(), List.of(range), List.of());
+      if (debugger.resumeBack(write).reason() != Reason.WATCHPOINT) {
+        out.printf("0x%x has not been written since the start of the recording%n", address);
+        return;
+      }
+      Backtrace writer = Backtrace.of(guest, functions());
+      out.printf(
+          "0x%x was last written by %s at %s%n",
+          address, writer.writes() ? "the guest" : "a device", debugger.when());
+      writer.lines().forEach(line -> out.println("  " + line));
+    }
+  }
+
+  private static long address(String text) {
+    try {
+      return Long.parseUnsignedLong(text.startsWith("0x") ? text.substring(2) : text, 16);
+    } catch (NumberFormatException e) {
+      throw VmftException.badInput(
+          "--last-write: expected an address such as 0x80021000, found '%s'", text);
+    }
+  }
+
+  /** Names of the guest's functions by address; empty if its kernel has none. */
+  public NavigableMap<Long, String> functions() {
+    Path kernel = machine.files().kernel();
+    try {
+      return kernel == null
+          ? new TreeMap<>()
+          : ElfFile.functions(kernel.toString(), Files.readAllBytes(kernel));
+    } catch (IOException | BadImageException e) {
+      return new TreeMap<>();
+    }
+  }
+}

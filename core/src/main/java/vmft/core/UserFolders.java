@@ -1,0 +1,24 @@
+package vmft.core;
+
+import java.nio.file.Path;
+import java.util.Map;
+
+/** Where a user's programs keep their files, by the XDG specification. */
+public final class UserFolders {
+  private UserFolders() {}
+
+  /** For what must survive. */
+  public static Path data(Map<String, String> environment) {
+    return folder(environment, "XDG_DATA_HOME", ".local/share");
+  }
+
+  /** For what can be had again. */
+  public static Path cache(Map<String, String> environment) {
+    return folder(environment, "XDG_CACHE_HOME", ".cache");
+  }
+
+  private static Path folder(Map<String, String> environment, String variable, String usual) {
+    String home = environment.getOrDefault("HOME", System.getProperty("user.home"));
+    return Path.of(environment.getOrDefault(variable, home + "/" + usual), "vmft");
+  }
+}

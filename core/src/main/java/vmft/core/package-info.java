@@ -1,0 +1,4 @@
+/**
+ * What all modules share: terms, names of machines, failures, checksums, threads and durable files.
+ */
+package vmft.core;

@@ -1,0 +1,2 @@
+/** How vmft reads and writes JSON. */
+package vmft.json;

@@ -1,0 +1,24 @@
+package vmft.packet;
+
+import vmft.core.Term;
+
+/** Takes the frames of a machine or host, usually a cable to the switch. */
+@FunctionalInterface
+public interface FrameSink {
+
+  /**
+   * Queues a frame without waiting.
+   *
+   * @param frame must not be changed afterwards
+   * @return false if the frame was dropped at once; true does not guarantee delivery
+   */
+  boolean send(byte[] frame);
+
+  /** Whether frames reach the other end now. */
+  default boolean isConnected() {
+    return false;
+  }
+
+  /** Shows a term to the switch, which then drops frames from replicas with earlier ones. */
+  default void showTerm(Term term) {}
+}

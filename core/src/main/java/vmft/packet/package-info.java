@@ -1,0 +1,2 @@
+/** Ethernet frames and the packets in them. Pure. */
+package vmft.packet;

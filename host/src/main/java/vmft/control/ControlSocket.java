@@ -1,0 +1,364 @@
+package vmft.control;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.ConnectException;
+import java.net.SocketException;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.nio.file.attribute.UserPrincipal;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Scanner;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import java.util.function.LongConsumer;
+import java.util.stream.Stream;
+import vmft.core.Daemon;
+import vmft.json.Json;
+
+/**
+ * Answers commands of the same user on the same host. The socket is a file in a folder that only
+ * this user can open, so file permissions replace authentication, and nothing listens on the
+ * network. A command sends one line of JSON and gets one.
+ */
+public final class ControlSocket implements AutoCloseable {
+  /**
+   * What a command wants from a replica.
+   *
+   * @param file where to save the machine; null if it is not to be saved
+   */
+  public record Request(Kind kind, String file) {
+    public static final Request STATUS = new Request(Kind.STATUS, null);
+
+    /** What to do. */
+    public enum Kind {
+      STATUS,
+      /** Let the backup continue the machine. */
+      FAILOVER,
+      /** Continue without a backup. */
+      UNPROTECT,
+      /** Let 'vmft protect' start a new backup again. */
+      REPROTECT,
+      /** Save the machine while it runs on. */
+      SNAPSHOT,
+      /** Save the machine and end. */
+      SUSPEND
+    }
+  }
+
+  /**
+   * Pause before each attempt to listen. Programs that end earlier need no control, and start
+   * faster without.
+   */
+  private static final long PAUSE_MILLIS = 500;
+
+  /** A file exists for a moment before its process listens. */
+  private static final long TIME_TO_LISTEN_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+  /** An answer may still be on its way when the machine ends. */
+  private static final long CLOSE_SECONDS = 2;
+
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final int MAX_ANSWER_BYTES = 1 << 16;
+  private static final String SUFFIX = ".sock";
+  private static final Set<PosixFilePermission> PRIVATE =
+      PosixFilePermissions.fromString("rwx------");
+
+  private final Function<Request, ReplicaReport> replica;
+  private final CountDownLatch closing = new CountDownLatch(1);
+  private final ExecutorService threads = Executors.newCachedThreadPool(Daemon.threads("control"));
+  private ServerSocketChannel server;
+
+  /**
+   * @param replica answers requests, each on its own thread
+   */
+  public ControlSocket(Function<Request, ReplicaReport> replica) {
+    this.replica = replica;
+  }
+
+  /** Starts to listen soon. A failure only means that commands do not find this replica. */
+  public void start() {
+    threads.execute(this::listen);
+  }
+
+  /** Listens again after a failure, such as a full disk, or when a cleaner deleted the file. */
+  private void listen() {
+    try {
+      while (!closing.await(PAUSE_MILLIS, TimeUnit.MILLISECONDS)) {
+        serve();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Returns when nobody can connect. */
+  private void serve() {
+    try {
+      Path folder = createFolder();
+      for (Path other : sockets(folder)) {
+        connect(other).ifPresent(ControlSocket::close); // removes the files of dead processes
+      }
+      String name = ProcessHandle.current().pid() + "-" + Long.toHexString(System.nanoTime());
+      Path file = folder.resolve(name + SUFFIX);
+      try (ServerSocketChannel listening = bind(file)) {
+        threads.execute(() -> closeWhenDeleted(listening, file));
+        while (listening.isOpen()) {
+          SocketChannel command = listening.accept();
+          threads.execute(() -> answer(command));
+        }
+      } finally {
+        Files.deleteIfExists(file);
+      }
+    } catch (IOException | RejectedExecutionException e) {
+      // closed, or this system has no such sockets
+    }
+  }
+
+  /**
+   * Binds the final name. systemd-tmpfiles spares a socket only under the name that it was bound
+   * to.
+   */
+  private synchronized ServerSocketChannel bind(Path file) throws IOException {
+    server = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
+    if (closing.getCount() == 0) {
+      server.close();
+    }
+    return server.bind(UnixDomainSocketAddress.of(file));
+  }
+
+  private void closeWhenDeleted(ServerSocketChannel listening, Path file) {
+    try {
+      while (Files.exists(file)) {
+        if (closing.await(PAUSE_MILLIS, TimeUnit.MILLISECONDS)) {
+          return;
+        }
+      }
+      listening.close();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void answer(SocketChannel command) {
+    try (command;
+        Scanner lines = new Scanner(command, UTF_8)) {
+      Optional<Request> request =
+          lines.hasNextLine() ? Json.read(lines.nextLine(), Request.class) : Optional.empty();
+      if (request.isPresent()) {
+        String line = Json.line(replica.apply(request.get())) + "\n";
+        Channels.newOutputStream(command).write(line.getBytes(UTF_8));
+      }
+    } catch (IOException e) {
+      // the command has ended
+    }
+  }
+
+  /** Lets answers that are under way arrive. */
+  @Override
+  public void close() {
+    try {
+      synchronized (this) {
+        closing.countDown();
+        if (server != null) {
+          server.close();
+        }
+      }
+      threads.shutdown();
+      if (!threads.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS)) {
+        threads.shutdownNow();
+      }
+    } catch (IOException e) {
+      // the process ends anyway
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  // ---- the folder ------------------------------------------------------------------------------
+
+  /** The same for all of a user's processes, whatever their environment. */
+  private static Path folder() throws IOException {
+    return Path.of("/tmp", "vmft-" + user().getName());
+  }
+
+  private static UserPrincipal user() throws IOException {
+    return Files.getOwner(Path.of("/proc/self"));
+  }
+
+  private static Path createFolder() throws IOException {
+    Path folder = folder();
+    if (!Files.exists(folder, NOFOLLOW_LINKS)) {
+      Files.createDirectory(folder, PosixFilePermissions.asFileAttribute(PRIVATE));
+    }
+    requirePrivate(folder);
+    return folder;
+  }
+
+  /** Another user could have created the folder. */
+  private static void requirePrivate(Path folder) throws IOException {
+    if (!Files.getOwner(folder, NOFOLLOW_LINKS).equals(user())
+        || !Files.getPosixFilePermissions(folder, NOFOLLOW_LINKS).equals(PRIVATE)) {
+      throw new IOException(
+          folder + " can be opened by other users. Delete it, and restart your machines");
+    }
+  }
+
+  private static List<Path> sockets(Path folder) throws IOException {
+    try (Stream<Path> files = Files.list(folder)) {
+      return files.filter(file -> file.toString().endsWith(SUFFIX)).sorted().toList();
+    }
+  }
+
+  // ---- commands --------------------------------------------------------------------------------
+
+  /**
+   * The sockets of this user's replicas, one for each. Some may be dead.
+   *
+   * @throws IOException with one line if their folder cannot be trusted
+   */
+  public static List<Path> sockets() throws IOException {
+    Path folder = folder();
+    if (!Files.exists(folder, NOFOLLOW_LINKS)) {
+      return List.of();
+    }
+    requirePrivate(folder);
+    return sockets(folder);
+  }
+
+  /**
+   * Finds all replicas of this user that answer.
+   *
+   * @param silent receives the process of each one that does not
+   * @throws IOException as {@link #sockets()}
+   */
+  public static List<ReplicaReport> findReplicas(Duration patience, LongConsumer silent)
+      throws IOException {
+    List<ReplicaReport> reports = new ArrayList<>();
+    for (Path socket : sockets()) {
+      Optional<ReplicaReport> report = status(socket, patience);
+      if (report.isPresent()) {
+        reports.add(report.get());
+      } else if (Files.exists(socket)) {
+        silent.accept(Long.parseLong(socket.getFileName().toString().replaceFirst("-.*", "")));
+      }
+    }
+    return reports;
+  }
+
+  /**
+   * Asks the replica of one process, which may have started a moment ago.
+   *
+   * @throws IOException with one line if there is no answer
+   */
+  public static ReplicaReport ask(long process, Request request, Duration patience)
+      throws IOException {
+    long deadline = System.nanoTime() + patience.toNanos();
+    while (System.nanoTime() < deadline) {
+      for (Path socket : Files.exists(folder()) ? sockets(folder()) : List.<Path>of()) {
+        if (socket.getFileName().toString().startsWith(process + "-")) {
+          return ask(socket, request, patience)
+              .orElseThrow(() -> new IOException("process " + process + " does not answer"));
+        }
+      }
+      LockSupport.parkNanos(POLL_NANOS);
+    }
+    throw new IOException("process " + process + " is not a replica");
+  }
+
+  /** Asks the replica behind a socket; returns empty if there is no answer in time. */
+  public static Optional<ReplicaReport> status(Path socket, Duration patience) throws IOException {
+    return ask(socket, Request.STATUS, patience);
+  }
+
+  private static Optional<ReplicaReport> ask(Path socket, Request request, Duration patience)
+      throws IOException {
+    Optional<SocketChannel> connection = connect(socket);
+    if (connection.isEmpty()) {
+      return Optional.empty();
+    }
+    long deadline = System.nanoTime() + patience.toNanos();
+    try (SocketChannel channel = connection.get();
+        Selector selector = Selector.open()) {
+      channel.write(ByteBuffer.wrap((Json.line(request) + "\n").getBytes(UTF_8)));
+      channel.register(selector, SelectionKey.OP_READ);
+      ByteBuffer answer = ByteBuffer.allocate(MAX_ANSWER_BYTES);
+      long left = patience.toNanos();
+      while (left > 0 && channel.read(answer) >= 0) {
+        selector.select(Math.max(1, TimeUnit.NANOSECONDS.toMillis(left)));
+        selector.selectedKeys().clear();
+        left = deadline - System.nanoTime();
+      }
+      String line = new String(answer.array(), 0, answer.position(), UTF_8);
+      return Json.read(line, ReplicaReport.class);
+    } catch (IOException e) {
+      return Optional.empty(); // the process has just ended
+    }
+  }
+
+  /** Connects to a replica; removes the socket of a dead one. */
+  private static Optional<SocketChannel> connect(Path socket) throws IOException {
+    try {
+      return connectOnce(socket);
+    } catch (ConnectException e) {
+      LockSupport.parkNanos(TIME_TO_LISTEN_NANOS);
+    }
+    try {
+      return connectOnce(socket);
+    } catch (ConnectException e) {
+      Files.deleteIfExists(socket);
+      return Optional.empty();
+    }
+  }
+
+  /** Returns empty if many commands wait already, because the process is frozen. */
+  private static Optional<SocketChannel> connectOnce(Path socket) throws IOException {
+    SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX);
+    boolean connected = false;
+    try {
+      channel.configureBlocking(false); // otherwise this would wait for the process
+      connected = channel.connect(UnixDomainSocketAddress.of(socket));
+    } catch (ConnectException e) {
+      throw e;
+    } catch (SocketException e) {
+      // too many commands, or the file has just been deleted
+    } finally {
+      if (!connected) {
+        channel.close();
+      }
+    }
+    return connected ? Optional.of(channel) : Optional.empty();
+  }
+
+  private static void close(SocketChannel channel) {
+    try {
+      channel.close();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

@@ -1,0 +1,39 @@
+package vmft.control;
+
+import java.util.Optional;
+import vmft.core.VmftException;
+import vmft.tls.Hosts;
+import vmft.tls.Hosts.Host;
+import vmft.tls.TlsSettings;
+
+/** This host's place in the list of hosts. */
+public final class ThisHost {
+  private ThisHost() {}
+
+  /** Empty on a computer without a list. */
+  public static Optional<Hosts> list(TlsSettings tls) {
+    return tls.folder().flatMap(Hosts::read);
+  }
+
+  /** The list, which must exist. */
+  public static Hosts hosts(TlsSettings tls) {
+    return list(tls)
+        .orElseThrow(
+            () ->
+                VmftException.badInput(
+                    "there is no list of hosts%s; create one with ./vmft certs, and copy it here",
+                    tls.folder().map(folder -> " in " + folder).orElse("")));
+  }
+
+  /** The address under which other hosts reach this one. */
+  public static String address(Hosts hosts) {
+    return hosts.members().stream()
+        .filter(host -> host.name().equals(hosts.self()))
+        .findFirst()
+        .map(Host::host)
+        .orElseThrow(
+            () ->
+                VmftException.badInput(
+                    "this host was removed from the list of hosts; to add it again: ./vmft host"));
+  }
+}

@@ -1,0 +1,132 @@
+package vmft.event;
+
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
+import java.time.temporal.ChronoUnit;
+import java.util.Arrays;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import vmft.json.Json;
+import vmft.replica.Milestone;
+import vmft.replica.ReplicaStatus;
+
+/**
+ * Something that happened in a vmft process: a line for people, or a line of JSON for programs.
+ *
+ * @param atMicros wall clock, microseconds since 1970 UTC
+ * @param name {@link #READY}, {@link #STATUS}, {@link #NOTE}, a {@link Milestone.Kind} or a kind of
+ *     disk server event
+ * @param detail one line; may be empty
+ * @param port the port on which a process that is {@link #READY} listens, or 0
+ * @param status of a replica; null except in {@link #STATUS}
+ * @param channelBytes bytes on the logging channel so far, in both directions
+ * @param channelBytesSent bytes that this replica has sent on the logging channel so far
+ */
+public record Event(
+    long atMicros,
+    String name,
+    String detail,
+    int port,
+    ReplicaStatus status,
+    long channelBytes,
+    long channelBytesSent) {
+  /** The process accepts work. */
+  public static final String READY = "READY";
+
+  /** A periodic sample of a replica's status. */
+  public static final String STATUS = "STATUS";
+
+  /** A message that is only text. */
+  public static final String NOTE = "NOTE";
+
+  /** Milestones carry monotonic time. One offset keeps their distances exact. */
+  private static final long MONOTONIC_TO_WALL_MICROS =
+      nowMicros() - TimeUnit.NANOSECONDS.toMicros(System.nanoTime());
+
+  private static final DateTimeFormatter SECONDS = DateTimeFormatter.ofPattern("HH:mm:ss");
+  private static final DateTimeFormatter MILLIS = DateTimeFormatter.ofPattern("HH:mm:ss.SSS");
+
+  public static Event ready(String detail, int port) {
+    return new Event(nowMicros(), READY, detail, port, null, 0, 0);
+  }
+
+  public static Event status(ReplicaStatus status, long channelBytes, long channelBytesSent) {
+    return new Event(nowMicros(), STATUS, "", 0, status, channelBytes, channelBytesSent);
+  }
+
+  public static Event note(String detail) {
+    return named(NOTE, detail);
+  }
+
+  public static Event named(String name, String detail) {
+    return new Event(nowMicros(), name, detail, 0, null, 0, 0);
+  }
+
+  public static Event of(Milestone milestone) {
+    long at = MONOTONIC_TO_WALL_MICROS + TimeUnit.NANOSECONDS.toMicros(milestone.nanos());
+    return new Event(at, milestone.kind().name(), milestone.detail(), 0, null, 0, 0);
+  }
+
+  private static long nowMicros() {
+    return ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now());
+  }
+
+  public String toJson() {
+    return Json.line(this);
+  }
+
+  /** Parses a line of {@link #toJson}; empty if it is something else. */
+  public static Optional<Event> parse(String line) {
+    return Json.read(line, Event.class).filter(event -> event.name != null);
+  }
+
+  /** What a replica did in a failover, for people; empty if the event is no part of one. */
+  public Optional<String> step() {
+    return Arrays.stream(Milestone.Kind.values())
+        .filter(kind -> kind.name().equals(name))
+        .map(kind -> describe(kind, detail))
+        .filter(what -> !what.isEmpty())
+        .findAny();
+  }
+
+  private static String describe(Milestone.Kind kind, String detail) {
+    return switch (kind) {
+      case HANDING_OVER -> "hands the machine over: " + detail;
+      case LAST_MESSAGE -> "received the primary's last message";
+      case SUSPECTED -> "turns to the arbiter: " + detail;
+      case CLAIM_SENT -> "claims the machine at the arbiter";
+      case CLAIM_UNANSWERED, FLAG_WON, LOG_REPLAYED -> detail;
+      case DISK_OPENED -> "opened the disk, which locks the old primary out";
+      case DISK_REQUESTS_REISSUED -> "reissued " + detail + " unfinished disk requests";
+      case ADDRESS_ANNOUNCED -> "announced its new location (gratuitous ARP)";
+      case OUTPUTS_REPEATED -> "repeated " + detail;
+      case LIVE -> "LIVE";
+      case CLIENTS_WAIT -> "clients wait: " + detail;
+      case CLIENTS_SERVED -> "clients get answers again";
+      case JOIN_FAILED -> "could not get a new backup: " + detail;
+      case PROTECTED -> "PROTECTED again";
+      case HALTED -> "HALTED: " + detail;
+      case STATE_CHANGED, DEVICE_STOPPED, POWERED_OFF -> "";
+    };
+  }
+
+  /** The event for people, after the local time. Steps of a failover need milliseconds. */
+  @Override
+  public String toString() {
+    var time = Instant.EPOCH.plus(atMicros, ChronoUnit.MICROS).atZone(ZoneId.systemDefault());
+    return isText()
+        ? SECONDS.format(time) + " " + detail
+        : MILLIS.format(time) + " " + name.toLowerCase(Locale.ROOT).replace('_', ' ') + suffix();
+  }
+
+  /** Whether the detail says everything. */
+  boolean isText() {
+    return name.equals(NOTE) || name.equals(READY);
+  }
+
+  private String suffix() {
+    return detail.isEmpty() ? "" : ": " + detail;
+  }
+}

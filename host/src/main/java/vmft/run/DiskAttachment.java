@@ -1,0 +1,46 @@
+package vmft.run;
+
+import vmft.disk.FileDiskLink;
+import vmft.event.EventSink;
+import vmft.log.Pairing;
+import vmft.replica.runtime.World;
+
+/** The connection to a machine's disk, if the disk is not part of the machine's state. */
+public interface DiskAttachment extends AutoCloseable {
+  DiskAttachment NONE = world -> world;
+
+  World addTo(World world);
+
+  /** Sends changes of the connection's state to a sink. */
+  default DiskAttachment tell(EventSink sink) {
+    return this;
+  }
+
+  /** Claims a shared disk for a machine that is about to start. */
+  default void begin(Pairing pairing) throws InterruptedException {}
+
+  /** Lets the replica claim a shared disk itself, once its backup has accepted the machine. */
+  default void beginOncePaired() {}
+
+  @Override
+  default void close() {}
+
+  /** An image file that the guest changes. */
+  record ChangingFile(FileDiskLink link) implements DiskAttachment {
+    @Override
+    public World addTo(World world) {
+      return world.withDisk(link);
+    }
+
+    @Override
+    public DiskAttachment tell(EventSink sink) {
+      link.onFault(sink::note);
+      return this;
+    }
+
+    @Override
+    public void close() {
+      link.close();
+    }
+  }
+}

@@ -1,0 +1,251 @@
+package vmft.run;
+
+import java.io.IOException;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import vmft.core.Failure;
+import vmft.core.MachineId;
+import vmft.core.Term;
+import vmft.core.VmftException;
+import vmft.device.disk.RemoteDisk;
+import vmft.disk.CopyingDiskLink;
+import vmft.disk.NbdDiskLink;
+import vmft.event.EventSink;
+import vmft.log.Pairing;
+import vmft.nbd.BlockDigest;
+import vmft.nbd.Holder;
+import vmft.nbd.NbdException;
+import vmft.nbd.NbdUri;
+import vmft.nbd.client.BlockClient;
+import vmft.nbd.client.ClientSettings;
+import vmft.nbd.client.ClientState;
+import vmft.nbd.client.ExportInfo;
+import vmft.nbd.client.netty.NbdClient;
+import vmft.nbd.store.BlockStore;
+import vmft.nbd.store.DiskCopy;
+import vmft.nbd.store.RemoteStore;
+import vmft.replica.runtime.World;
+import vmft.tls.TlsSettings;
+
+/** A replica's connection to its remote disk. */
+public final class DiskConnection implements DiskAttachment {
+  private final NbdUri uri;
+  private final ClientSettings settings;
+  private final BlockClient client;
+  private final NbdDiskLink link;
+  private RemoteDisk disk;
+
+  /** Used instead of {@link #link} while the disk becomes equal to another one; null if it is. */
+  private CopyingDiskLink copy;
+
+  private volatile EventSink events = event -> {};
+  private ClientState.Kind reported = ClientState.Kind.CONNECTED;
+
+  private DiskConnection(NbdUri uri, Optional<Holder> holder, ClientSettings settings) {
+    this.uri = uri;
+    this.settings = settings;
+    this.client = Disks.open(() -> NbdClient.open(uri, holder, settings, this::onState));
+    this.link = new NbdDiskLink(client);
+    try {
+      Disks.requireSectors(uri, client.info());
+    } catch (VmftException e) {
+      client.close();
+      throw e;
+    }
+  }
+
+  /** Connects to a shared disk without claiming it. */
+  public static DiskConnection toShared(NbdUri uri, TlsSettings tls) {
+    return new DiskConnection(uri, Optional.empty(), ClientSettings.defaults().withTls(tls));
+  }
+
+  /** Connects to a separate disk and claims it, since no other replica uses it. */
+  public static DiskConnection toSeparate(NbdUri uri, TlsSettings tls) {
+    return new DiskConnection(
+        uri,
+        Optional.of(new Holder(new Term(MachineId.create("separate"), 1), true)),
+        ClientSettings.defaults().withTls(tls).withContexts(BlockDigest.CONTEXTS));
+  }
+
+  /**
+   * Connects to the separate disk of a replica that joins a running machine. It becomes equal to
+   * the live replica's disk while the machine runs.
+   *
+   * @param live address of the live replica's disk
+   * @param expected what the machine has
+   */
+  static DiskConnection toJoin(NbdUri uri, NbdUri live, RemoteDisk expected, TlsSettings tls) {
+    DiskConnection own = toSeparate(uri, tls);
+    Optional<String> fault = own.faultOf(expected);
+    if (fault.isPresent()) {
+      own.close();
+      throw VmftException.badInput(fault.get());
+    }
+    own.disk = expected;
+    own.copy =
+        new CopyingDiskLink(
+            own.link,
+            own.store(),
+            () -> RemoteStore.openComplete(live, own.settings),
+            line -> own.events.note(line));
+    return own;
+  }
+
+  private Optional<String> faultOf(RemoteDisk expected) {
+    ExportInfo info = client.info();
+    if (info.bytes() != expected.bytes()) {
+      return Optional.of(
+          "disk %s: expected %d bytes like the live replica's disk, found %d"
+              .formatted(uri, expected.bytes(), info.bytes()));
+    }
+    return info.readOnly()
+        ? Optional.of("disk %s is read-only; the machine must be able to write".formatted(uri))
+        : Optional.empty();
+  }
+
+  /**
+   * Describes the disk for the machine's configuration, which must be the same on both replicas. A
+   * shared disk is identified by its name, a separate one by a digest of its content.
+   */
+  public RemoteDisk kind(RemoteDisk.Use use, boolean writable) {
+    String identity =
+        use == RemoteDisk.Use.SEPARATE
+            ? "sha256:" + digest()
+            : uri.export().isEmpty() ? "default" : uri.export().replaceAll("\\s", "-");
+    disk = new RemoteDisk(use, client.info().bytes(), writable, identity);
+    return disk;
+  }
+
+  private String digest() {
+    try {
+      return DiskCopy.digest(store(), DiskCopy.Progress.NONE);
+    } catch (IOException e) {
+      throw new VmftException(Failure.UNREACHABLE, e.getMessage(), e);
+    }
+  }
+
+  private RemoteStore store() {
+    return new RemoteStore(uri.toString(), client, false);
+  }
+
+  /** How many bytes of how many were copied. */
+  public record Copied(long bytes, long of) {}
+
+  /** Makes a separate disk equal to another one. */
+  public Copied levelWith(NbdUri from, DiskCopy.Progress progress) {
+    try (BlockStore source = RemoteStore.openFrozen(from, settings)) {
+      return new Copied(DiskCopy.level(source, store(), progress), source.bytes());
+    } catch (IOException e) {
+      throw new VmftException(Failure.UNREACHABLE, e.getMessage(), e);
+    }
+  }
+
+  @Override
+  public DiskConnection tell(EventSink sink) {
+    events = sink;
+    link.onFault(sink::note);
+    return this;
+  }
+
+  @Override
+  public void begin(Pairing pairing) throws InterruptedException {
+    if (disk.use() == RemoteDisk.Use.SEPARATE) {
+      warnOf(client.info());
+      return;
+    }
+    CompletableFuture<ExportInfo> opened = new CompletableFuture<>();
+    client.reopen(
+        NbdDiskLink.holderOf(pairing.term(), true),
+        new BlockClient.OpenCallback() {
+          @Override
+          public void onOpened(ExportInfo info) {
+            opened.complete(info);
+          }
+
+          @Override
+          public void onRefused(String why) {
+            opened.completeExceptionally(new NbdException(NbdException.Reason.FENCED, why));
+          }
+        });
+    Optional<String> fault = check(await(opened));
+    if (fault.isPresent()) {
+      throw VmftException.badInput(fault.get());
+    }
+  }
+
+  @Override
+  public void beginOncePaired() {
+    if (disk.use() == RemoteDisk.Use.SEPARATE) {
+      warnOf(client.info());
+    } else {
+      link.beginWithNextOpening(this::check);
+    }
+  }
+
+  /** Returns why the machine cannot use the disk, in one line. */
+  private Optional<String> check(ExportInfo info) {
+    if (disk.writable() && info.readOnly()) {
+      return Optional.of("disk %s is read-only; append ,mode=ro to use it that way".formatted(uri));
+    }
+    warnOf(info);
+    if (disk.writable() && !info.fenced()) {
+      events.note(
+          ("disk %s: the server does not fence, so late writes from an old primary can corrupt"
+                  + " the disk after a takeover; see docs/DISK.md")
+              .formatted(uri));
+    }
+    return Optional.empty();
+  }
+
+  private void warnOf(ExportInfo info) {
+    if (disk.writable()) {
+      Disks.weakness(uri, info).ifPresent(events::note);
+    }
+  }
+
+  private ExportInfo await(CompletableFuture<ExportInfo> opened) throws InterruptedException {
+    long timeoutMillis = settings.openTimeout().toMillis();
+    try {
+      return opened.get(timeoutMillis, TimeUnit.MILLISECONDS);
+    } catch (ExecutionException e) {
+      throw new VmftException(Failure.UNREACHABLE, e.getCause().getMessage(), e);
+    } catch (TimeoutException e) {
+      throw new VmftException(
+          Failure.UNREACHABLE,
+          "disk %s: no answer within %d ms: %s".formatted(uri, timeoutMillis, client.state().why()),
+          e);
+    }
+  }
+
+  @Override
+  public World addTo(World world) {
+    return world.withDisk(copy == null ? link : copy);
+  }
+
+  private synchronized void onState(ClientState state) {
+    if (state.kind() == reported || state.kind() == ClientState.Kind.OPENING) {
+      return;
+    }
+    reported = state.kind();
+    switch (reported) {
+      case STALLED -> events.note("disk stalled: " + state.why());
+      case CONNECTED -> events.note("disk connected again");
+      case SHUT_OUT -> {
+        events.note("disk shut out: " + state.why());
+        link.onShutOut(state.why());
+      }
+      case OPENING, CLOSED -> {}
+    }
+  }
+
+  @Override
+  public void close() {
+    if (copy != null) {
+      copy.close();
+    }
+    client.close();
+  }
+}

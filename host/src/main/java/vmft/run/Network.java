@@ -1,0 +1,59 @@
+package vmft.run;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import vmft.channel.HostAndPort;
+import vmft.console.GuestConsole;
+import vmft.core.Failure;
+import vmft.core.VmftException;
+import vmft.net.netty.SwitchClient;
+import vmft.net.tap.BridgePort;
+import vmft.packet.FrameSink;
+import vmft.replica.runtime.NetworkInput;
+import vmft.replica.runtime.World;
+import vmft.run.MachineOffer.Services;
+import vmft.tls.TlsSettings;
+
+/**
+ * The machine's cable.
+ *
+ * @param cable null if the machine has no network
+ */
+public record Network(FrameSink cable, Runnable unplug) implements AutoCloseable {
+  World world(GuestConsole console) {
+    return cable == null ? World.withoutNetwork(console) : new World(cable, console);
+  }
+
+  @Override
+  public void close() {
+    unplug.run();
+  }
+
+  /** Connects a machine in the background; the switch may start later. */
+  public static Network attach(Services services, NetworkInput input, TlsSettings tls) {
+    if (services.bridge() != null) {
+      return attachToBridge(services, input);
+    }
+    return services.network() == null
+        ? new Network(null, () -> {})
+        : attach(HostAndPort.parse(services.network()).toSocketAddress(), input, tls);
+  }
+
+  public static Network attach(InetSocketAddress ethernet, NetworkInput input, TlsSettings tls) {
+    SwitchClient cable = SwitchClient.connect(ethernet, tls, input);
+    return new Network(cable, cable::close);
+  }
+
+  private static Network attachToBridge(Services services, NetworkInput input) {
+    if (services.network() != null) {
+      throw VmftException.badInput(
+          "--bridge and --switch cannot be combined; the guest has one card");
+    }
+    try {
+      BridgePort cable = BridgePort.open(services.bridge(), input);
+      return new Network(cable, cable::close);
+    } catch (IOException e) {
+      throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
+    }
+  }
+}

@@ -1,0 +1,29 @@
+package vmft.run;
+
+import vmft.core.Term;
+import vmft.log.Pairing;
+import vmft.machine.Machine;
+import vmft.run.MachineOffer.Services;
+import vmft.snapshot.Checkpoint;
+
+/**
+ * A machine that a replica on this host is about to run. Whoever runs it closes machine and disk.
+ *
+ * @param self identifies it
+ * @param guestFiles see {@link vmft.image.GuestFiles#text}
+ * @param disk outside the machine
+ * @param services what it uses on other hosts
+ * @param at where it stands; null before power-on
+ */
+public record PreparedMachine(
+    Machine machine,
+    Pairing self,
+    String guestFiles,
+    DiskAttachment disk,
+    Services services,
+    Checkpoint at) {
+
+  public PreparedMachine in(Term term) {
+    return new PreparedMachine(machine, self.in(term), guestFiles, disk, services, at);
+  }
+}

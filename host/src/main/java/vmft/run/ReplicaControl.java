@@ -1,0 +1,276 @@
+package vmft.run;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import vmft.channel.netty.Responder;
+import vmft.control.ControlSocket;
+import vmft.control.ControlSocket.Request;
+import vmft.control.ReplicaReport;
+import vmft.core.MachineId;
+import vmft.image.GuestFiles;
+import vmft.json.Json;
+import vmft.log.Pairing;
+import vmft.protocol.ReplicaState;
+import vmft.replay.MachineSnapshot;
+import vmft.replica.LiveReplica;
+import vmft.replica.ReplicaStatus;
+import vmft.replica.runtime.RunningReplica;
+import vmft.run.MachineOffer.Services;
+import vmft.snapshot.Checkpoint;
+import vmft.store.ImageIdentity;
+import vmft.store.SnapshotFile;
+import vmft.tas.raft.ArbiterGroup;
+import vmft.trace.TraceException;
+
+/**
+ * Answers {@code vmft status} and other commands about one replica, and questions of other hosts.
+ */
+public final class ReplicaControl implements Responder, AutoCloseable {
+  /** Longer than a change takes while test-and-set answers. */
+  private static final long CHANGE_SECONDS = 10;
+
+  private static final long POLL_MILLIS = 2;
+
+  private final Pairing machine;
+  private final String guestFiles;
+  private final Services services;
+  private final String connectionOptions;
+  private final ReplicaWatch watch;
+  private final boolean supervised;
+  private final GuestShelf shelf;
+
+  /** Null before {@link #serve}. */
+  private volatile RunningReplica replica;
+
+  /** Waiting spares must leave most of the threads for questions to others. */
+  private final Semaphore watchers = new Semaphore(4);
+
+  /**
+   * @param prepared what the replica runs; its name counts until the pair has agreed on one
+   * @param connectionOptions see {@link ReplicaSetup}
+   * @param watch hears of every milestone
+   * @param supervised see {@link ReplicaReport#supervised}
+   */
+  ReplicaControl(
+      PreparedMachine prepared, String connectionOptions, ReplicaWatch watch, boolean supervised) {
+    this.watch = watch;
+    this.machine = prepared.self();
+    this.guestFiles = prepared.guestFiles();
+    this.services = prepared.services();
+    this.connectionOptions = connectionOptions;
+    this.supervised = supervised;
+    this.shelf = new GuestShelf(GuestFile.of(machine, GuestFiles.parse(guestFiles)));
+  }
+
+  /** Starts to answer. The caller closes the result before the replica. */
+  public ControlSocket serve(RunningReplica running) {
+    replica = running;
+    ControlSocket socket = new ControlSocket(this::answer);
+    socket.start();
+    return socket;
+  }
+
+  @Override
+  public void close() {
+    shelf.close();
+  }
+
+  /** Answers other hosts. They cannot change anything. */
+  @Override
+  public InputStream to(String subject) throws IOException {
+    if (replica == null) {
+      throw new IOException("it is still starting");
+    }
+    return switch (subject) {
+      case OfferedMachine.STATUS -> text(Json.line(report(null)));
+      case OfferedMachine.CHANGE -> text(Json.line(reportChange()));
+      case MachineOffer.QUESTION -> text(Json.line(offer()));
+      default -> shelf.read(subject);
+    };
+  }
+
+  private ReplicaReport reportChange() throws IOException {
+    if (!watchers.tryAcquire()) {
+      throw new IOException("enough spares wait already");
+    }
+    try {
+      replica.awaitUnprotected(OfferedMachine.WATCH);
+      return report(null);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("the process ends");
+    } finally {
+      watchers.release();
+    }
+  }
+
+  private static InputStream text(String text) {
+    return new ByteArrayInputStream(text.getBytes(UTF_8));
+  }
+
+  private MachineOffer offer() throws IOException {
+    if (!replica.status().state().isLive()) {
+      throw new IOException(
+          "it does not run the machine; ask the other replica, at " + replica.partnerAddress());
+    }
+    String files = GuestFiles.parse(guestFiles).withSnapshot(null).text();
+    return new MachineOffer(
+        ImageIdentity.startingFrom(null, machine), files, services, replica.arbiter());
+  }
+
+  private ReplicaReport answer(Request request) {
+    try {
+      return switch (request.kind()) {
+        case STATUS -> report(null);
+        case FAILOVER -> change(LiveReplica::handOver);
+        case UNPROTECT -> change(LiveReplica::unprotect);
+        case REPROTECT -> change(LiveReplica::reprotect);
+        case SNAPSHOT -> save(Path.of(request.file()), false);
+        case SUSPEND -> suspend(Path.of(request.file()));
+      };
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return report("the process ends");
+    }
+  }
+
+  /** Waits until the pair has changed: this replica has halted, or continues without a backup. */
+  private ReplicaReport change(BiConsumer<LiveReplica, Consumer<Optional<String>>> change)
+      throws InterruptedException {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(CHANGE_SECONDS);
+    String obstacle = obstacle(replica.change(change));
+    if (obstacle != null) {
+      return report(obstacle);
+    }
+    while (!hasChanged()) {
+      if (System.nanoTime() > deadline) {
+        return report("test-and-set does not answer; the machine pauses until it does");
+      }
+      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+    }
+    return report(null);
+  }
+
+  private static String obstacle(CompletableFuture<Optional<String>> answer)
+      throws InterruptedException {
+    try {
+      return answer.get(CHANGE_SECONDS, TimeUnit.SECONDS).orElse(null);
+    } catch (ExecutionException | TimeoutException e) {
+      return "the replica does not answer";
+    }
+  }
+
+  /** A backup would take the machine over, so it has to end first. */
+  private ReplicaReport suspend(Path file) throws InterruptedException {
+    if (replica.status().isProtected()) {
+      Path folder = file.toAbsolutePath().getParent();
+      if (!Files.isWritable(folder)) {
+        return report("cannot write to the folder " + folder);
+      }
+      String obstacle = obstacle(replica.checkSaving());
+      if (obstacle != null) {
+        return report(obstacle);
+      }
+      ReplicaReport unprotected = change(LiveReplica::unprotect);
+      if (unprotected.obstacle() != null) {
+        return unprotected;
+      }
+    }
+    return save(file, true);
+  }
+
+  /**
+   * Writes the machine to a file, which can take minutes.
+   *
+   * @param end whether the replica ends afterwards; otherwise the guest runs on meanwhile
+   */
+  private ReplicaReport save(Path file, boolean end) {
+    CompletableFuture<Optional<String>> written = new CompletableFuture<>();
+    CompletableFuture<Optional<String>> begun =
+        end
+            ? replica.suspend(
+                (at, snapshot) -> {
+                  written.complete(write(file, at, snapshot));
+                  return written.join().isEmpty();
+                })
+            : replica.save(
+                (at, snapshot) -> {
+                  var unused = written.completeAsync(() -> write(file, at, snapshot));
+                });
+    var unused = begun.thenAccept(obstacle -> obstacle.ifPresent(it -> written.complete(obstacle)));
+    return report(written.join().orElse(null));
+  }
+
+  /** Returns why that failed, in one line. */
+  private Optional<String> write(Path file, Checkpoint at, MachineSnapshot snapshot) {
+    try (snapshot) {
+      SnapshotFile.write(file, UUID.randomUUID().toString(), machine, guestFiles, at, snapshot);
+      return Optional.empty();
+    } catch (IOException e) {
+      return Optional.of("cannot write " + file + ": " + TraceException.reason(e));
+    } catch (IllegalStateException e) { // the machine has ended
+      return Optional.of(e.getMessage());
+    }
+  }
+
+  private boolean hasChanged() {
+    ReplicaState state = replica.status().state();
+    return state.isFinal() || state.isUnprotected();
+  }
+
+  private ReplicaReport report(String obstacle) {
+    ReplicaStatus status = replica.status();
+    long age = System.nanoTime() - replica.protectionChangedAt();
+    long now = ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now());
+    return new ReplicaReport(
+        obstacle,
+        now,
+        name(),
+        ProcessHandle.current().pid(),
+        Objects.toString(replica.address(), null),
+        Objects.toString(replica.partnerAddress(), null),
+        protectionCommand(),
+        supervised,
+        now - age / 1000,
+        watch.takeover(),
+        status);
+  }
+
+  /** The pair may not have agreed on a name yet. */
+  private String name() {
+    return Objects.requireNonNullElse(replica.status().machine(), machine.machine().name());
+  }
+
+  /** What to type on another host, or on this one, to protect the machine; null if impossible. */
+  public String protectionCommand() {
+    if (replica.address() == null) {
+      return null;
+    }
+    String arbiter = replica.arbiter();
+    String command =
+        ArbiterGroup.isCluster(arbiter)
+            ? "./vmft up " + MachineId.displayName(name())
+            : "./vmft backup --join "
+                + replica.address()
+                + (arbiter.isEmpty() ? " --tas ID=HOST:PORT,…" : "");
+    return command + connectionOptions;
+  }
+}

@@ -1,0 +1,101 @@
+package vmft.run;
+
+import java.nio.file.Path;
+import java.util.function.Function;
+import vmft.control.ControlSocket;
+import vmft.event.EventSink;
+import vmft.machine.Machine;
+import vmft.replica.ReplicaStatus;
+import vmft.replica.runtime.NetworkInput;
+import vmft.replica.runtime.RunningReplica;
+import vmft.replica.runtime.World;
+import vmft.run.MachineOffer.Services;
+import vmft.tls.TlsSettings;
+
+/**
+ * What every replica of this process works with.
+ *
+ * @param trace where to record the log; null for nowhere
+ * @param console opens the console, which reports to the given sink
+ * @param connectionOptions what advice for a new backup appends to its command; may be empty
+ */
+public record ReplicaSetup(
+    TlsSettings tls,
+    EventSink events,
+    Audience audience,
+    Path trace,
+    Function<EventSink, ReplicaConsole> console,
+    String connectionOptions) {
+  /** Who reads the events. */
+  public enum Audience {
+    /** Gets one line for each change of protection. */
+    OPERATOR,
+    /** Also gets every step of a failover. */
+    VERBOSE_OPERATOR,
+    /** Gets every milestone and regular samples of the status, and supervises this process. */
+    PROGRAM
+  }
+
+  /** What one replica works with. */
+  public record Surroundings(
+      PreparedMachine prepared,
+      World world,
+      NetworkInput input,
+      ReplicaConsole console,
+      Tracing tracing,
+      ReplicaControl control,
+      ReplicaWatch watch) {
+    public EventSink events() {
+      return watch.sink();
+    }
+  }
+
+  /** The steps in which kinds of replica differ. */
+  public interface Steps {
+    RunningReplica start(Surroundings with) throws InterruptedException;
+
+    /** Connects the machine's network card. */
+    default Network connect(Services services, NetworkInput input, TlsSettings tls, EventSink sink)
+        throws InterruptedException {
+      return Network.attach(services, input, tls);
+    }
+
+    /** Called once the replica answers questions and takes input. */
+    default void started(RunningReplica replica, Surroundings with) throws InterruptedException {}
+
+    /** Called before the console closes. */
+    default void ended(Surroundings with) {}
+  }
+
+  /**
+   * Runs a replica with its disk, network, console and trace until it ends.
+   *
+   * @param prepared closed afterwards
+   */
+  public ReplicaEnd run(PreparedMachine prepared, Steps steps) throws InterruptedException {
+    NetworkInput input = new NetworkInput();
+    boolean supervised = audience == Audience.PROGRAM;
+    try (Machine machine = prepared.machine();
+        ReplicaWatch watch =
+            new ReplicaWatch(events, supervised, audience == Audience.VERBOSE_OPERATOR);
+        DiskAttachment disk = prepared.disk().tell(watch.sink());
+        Network network = steps.connect(prepared.services(), input, tls, watch.sink());
+        ReplicaConsole opened = console.apply(watch.sink());
+        Tracing tracing = Tracing.to(trace, watch.sink());
+        ReplicaControl control =
+            new ReplicaControl(prepared, connectionOptions, watch, supervised)) {
+      World world = disk.addTo(network.world(opened)).answering(control);
+      Surroundings with = new Surroundings(prepared, world, input, opened, tracing, control, watch);
+      try (RunningReplica replica = steps.start(with);
+          ControlSocket socket = control.serve(replica)) {
+        opened.readInto(replica);
+        watch.protectWith(control::protectionCommand);
+        steps.started(replica, with);
+        ReplicaStatus end = watch.awaitEnd(replica);
+        ReplicaWatch.reportEnd(end, machine, with.events());
+        steps.ended(with);
+        return new ReplicaEnd(end, machine.exitCode());
+      }
+    }
+  }
+}

@@ -1,0 +1,158 @@
+package vmft.run;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.UUID;
+import java.util.function.Consumer;
+import vmft.core.Failure;
+import vmft.core.Version;
+import vmft.core.VmftException;
+import vmft.event.EventSink;
+import vmft.image.GuestFiles;
+import vmft.log.LogEntry;
+import vmft.log.Pairing;
+import vmft.replay.MachineSnapshot;
+import vmft.replica.runtime.RunningReplica;
+import vmft.snapshot.Checkpoint;
+import vmft.store.ImageIdentity;
+import vmft.store.SnapshotFile;
+import vmft.store.TraceCheckpoints;
+import vmft.trace.TraceException;
+import vmft.trace.TraceHeader;
+import vmft.trace.TraceHeader.Role;
+import vmft.trace.TraceWriter;
+
+/**
+ * Writes the trace file of a replica, if the user asked for one. The file starts once the machine
+ * is known; for a backup, that is after pairing. Ctrl-C completes it.
+ */
+public final class Tracing implements AutoCloseable {
+  private final Path path;
+  private final EventSink events;
+  private final Thread onExit = new Thread(this::finish, "trace-closer");
+  private volatile TraceWriter writer;
+
+  private CheckpointSaver checkpoints;
+
+  /** Writes the state with which the trace starts; null if it starts at power-on. */
+  private volatile Thread originWriter;
+
+  private Tracing(Path path, EventSink events) {
+    this.path = path;
+    this.events = events;
+  }
+
+  /**
+   * @param path null for no trace
+   */
+  public static Tracing to(Path path, EventSink events) {
+    return new Tracing(path, events);
+  }
+
+  /**
+   * Starts the file.
+   *
+   * @param guestFiles where a replay can find the guest; see {@link vmft.image.GuestFiles#text}
+   * @return receives the log entries
+   */
+  public Consumer<LogEntry> begin(Pairing pairing, Role role, String guestFiles) {
+    if (path == null) {
+      return entry -> {};
+    }
+    TraceHeader header =
+        new TraceHeader(
+            Version.ofTheBuild(), pairing, role, System.currentTimeMillis(), guestFiles);
+    try {
+      writer = TraceWriter.create(path, header, events::note);
+      TraceCheckpoints.delete(path);
+    } catch (IOException e) {
+      throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
+    }
+    Runtime.getRuntime().addShutdownHook(onExit);
+    checkpoints = new CheckpointSaver(path, header, events::note);
+    return checkpoints.andThen(writer::append);
+  }
+
+  /**
+   * Saves states of the machine beside the trace from now on, so that replays can start there. With
+   * a backup, both replicas would have to pause for that.
+   */
+  public void saveCheckpoints(RunningReplica unprotected) {
+    if (checkpoints != null) {
+      checkpoints.start(unprotected, CheckpointSaver.FIRST);
+    }
+  }
+
+  /** The file for the state with which a trace starts. */
+  public static Path origin(Path trace) {
+    return trace.resolveSibling(trace.getFileName() + ".vm");
+  }
+
+  /** A backup joins a running machine: the trace starts with the state that it gets. */
+  public Origin fromRunningMachine(String guestFiles) {
+    return path == null ? null : new Origin(guestFiles);
+  }
+
+  /** The state with which a trace starts. It is saved in a file beside the trace. */
+  public final class Origin {
+    private final String id = UUID.randomUUID().toString();
+    private final Path file = origin(path);
+    private final String guestFiles;
+    private Pairing machine;
+
+    private Origin(String guestFiles) {
+      this.guestFiles = guestFiles;
+    }
+
+    public Consumer<LogEntry> begin(Pairing pairing) {
+      machine = pairing;
+      String files = GuestFiles.parse(guestFiles).withSnapshot(file.toAbsolutePath()).text();
+      return Tracing.this.begin(ImageIdentity.startingFrom(id, pairing), Role.BACKUP, files);
+    }
+
+    /** Writes the file on another thread. {@link #begin} comes first. */
+    public void save(Checkpoint at, MachineSnapshot state) {
+      originWriter = new Thread(() -> write(at, state), "trace-origin");
+      originWriter.start();
+    }
+
+    private void write(Checkpoint at, MachineSnapshot state) {
+      try (state) {
+        SnapshotFile.write(file, id, machine, guestFiles, at, state);
+      } catch (IOException | IllegalStateException e) { // the latter if the machine has ended
+        String reason = e instanceof IOException io ? TraceException.reason(io) : e.getMessage();
+        String problem = "trace %s cannot be replayed: cannot write %s: %s";
+        events.note(problem.formatted(path, file, reason));
+      }
+    }
+  }
+
+  /** Whether the disk keeps up with the log. */
+  public boolean keepsUp() {
+    return writer == null || writer.keepsUp();
+  }
+
+  private void finish() {
+    writer.close();
+    try {
+      if (originWriter != null) {
+        originWriter.join();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  @Override
+  public void close() {
+    if (writer == null) {
+      return;
+    }
+    finish();
+    try {
+      Runtime.getRuntime().removeShutdownHook(onExit);
+    } catch (IllegalStateException e) {
+      // The process is exiting already.
+    }
+  }
+}

@@ -1,0 +1,2 @@
+/** One replica on this host, with its guest, disk, network, console and trace. */
+package vmft.run;

@@ -1,0 +1,100 @@
+package vmft.watch;
+
+import java.io.File;
+import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import vmft.core.Daemon;
+
+/** Runs the operator's command for each event, one after the other, so that messages keep order. */
+public final class Notifier implements Consumer<MachineEvent>, AutoCloseable {
+  /** More than one failure of all hosts causes. */
+  private static final int MAX_WAITING = 100;
+
+  /** A mail server may take some seconds. A command that hangs must not stop later alarms. */
+  public static final Duration PATIENCE = Duration.ofSeconds(30);
+
+  private final String command;
+  private final Duration patience;
+  private final Consumer<String> notes;
+  private final ThreadPoolExecutor thread =
+      new ThreadPoolExecutor(
+          1,
+          1,
+          0,
+          TimeUnit.SECONDS,
+          new ArrayBlockingQueue<>(MAX_WAITING),
+          Daemon.threads("on-event"));
+
+  /**
+   * @param command for the shell
+   * @param patience after which a command is killed
+   * @param notes receives one line for each command that fails
+   */
+  public Notifier(String command, Duration patience, Consumer<String> notes) {
+    this.command = command;
+    this.patience = patience;
+    this.notes = notes;
+  }
+
+  @Override
+  public void accept(MachineEvent event) {
+    try {
+      thread.execute(() -> run(event));
+    } catch (RejectedExecutionException e) {
+      notes.accept("--on-event: too many events wait, so this one is dropped: " + event.text());
+    }
+  }
+
+  private void run(MachineEvent event) {
+    try {
+      // The output goes to stderr, because stdout may be for programs.
+      ProcessBuilder shell =
+          new ProcessBuilder("sh", "-c", "exec >&2\n" + command)
+              .redirectInput(Redirect.from(new File("/dev/null")))
+              .redirectOutput(Redirect.DISCARD)
+              .redirectError(Redirect.INHERIT);
+      shell
+          .environment()
+          .putAll(
+              Map.of(
+                  "VMFT_EVENT", event.kind().toString(),
+                  "VMFT_MACHINE", event.machine(),
+                  "VMFT_TEXT", event.text()));
+      await(shell.start(), event);
+    } catch (IOException e) {
+      notes.accept("--on-event: cannot run a shell: " + e.getMessage());
+    }
+  }
+
+  private void await(Process process, MachineEvent event) {
+    try {
+      if (!process.waitFor(patience.toMillis(), TimeUnit.MILLISECONDS)) {
+        notes.accept(
+            "--on-event: the command was killed, because it took more than %d s for: %s"
+                .formatted(patience.toSeconds(), event.text()));
+      } else if (process.exitValue() != 0) {
+        notes.accept(
+            "--on-event: the command failed with exit code %d for: %s"
+                .formatted(process.exitValue(), event.text()));
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } finally {
+      process.descendants().forEach(ProcessHandle::destroyForcibly);
+      process.destroyForcibly();
+    }
+  }
+
+  /** Kills a running command. */
+  @Override
+  public void close() {
+    thread.shutdownNow();
+  }
+}

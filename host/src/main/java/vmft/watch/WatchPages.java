@@ -1,0 +1,56 @@
+package vmft.watch;
+
+import java.util.List;
+import java.util.stream.Collectors;
+import vmft.json.Json;
+import vmft.picture.Picture;
+
+/** What a host shows over HTTP. Nothing there changes a machine. */
+public final class WatchPages {
+  private static final String OK = "200 OK";
+
+  private static final String PAGE = Picture.live();
+
+  /**
+   * What a browser gets.
+   *
+   * @param status of HTTP, such as {@code 200 OK}
+   */
+  public record Page(String status, String type, String text) {
+    /** For people and scripts. */
+    public static Page text(String status, String text) {
+      return new Page(status, "text/plain", text);
+    }
+  }
+
+  private WatchPages() {}
+
+  /**
+   * Creates the page at a path.
+   *
+   * @param machines all that are known
+   */
+  public static Page at(String path, List<MachineHistory> machines) {
+    return switch (path) {
+      case "/" -> new Page(OK, "text/html", PAGE);
+      case "/data" -> new Page(OK, "application/json", Json.line(LivePicture.of(machines)));
+      case "/health" -> health(machines);
+      case "/metrics" -> new Page(OK, "text/plain; version=0.0.4", Metrics.of(machines));
+      default ->
+          Page.text(
+              "404 Not Found", "There are / for people, /health, and /metrics for Prometheus.\n");
+    };
+  }
+
+  /** Fails if a machine is not protected, so that any monitoring can use it. */
+  private static Page health(List<MachineHistory> machines) {
+    boolean healthy = machines.stream().allMatch(MachineHistory::isProtected);
+    return Page.text(healthy ? OK : "503 Service Unavailable", sentences(machines));
+  }
+
+  private static String sentences(List<MachineHistory> machines) {
+    return machines.isEmpty()
+        ? "No machine is running.\n"
+        : machines.stream().map(it -> it.sentence() + "\n").collect(Collectors.joining());
+  }
+}

@@ -1,0 +1,57 @@
+package vmft.event;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+import vmft.json.Json;
+import vmft.protocol.ReplicaState;
+import vmft.replica.ReplicaStatus;
+
+/** Programs that start vmft read its events as JSON. */
+final class EventTest {
+  private static final ReplicaStatus STATUS =
+      new ReplicaStatus(
+          ReplicaState.HALTED,
+          "why",
+          null,
+          true,
+          1,
+          new ReplicaStatus.Pace(2, 3, 0.5, 10),
+          new ReplicaStatus.Log(4, 5, 8),
+          new ReplicaStatus.Pending(6, 7, 9),
+          "kv-1",
+          1,
+          false,
+          null,
+          "weak");
+
+  @Test
+  void survivesJson() {
+    Event event = Event.status(STATUS, 10, 11);
+    assertThat(Event.parse(event.toJson())).contains(event);
+    assertThat(event.toJson()).contains("\"isProtected\":true").doesNotContain("\n");
+  }
+
+  @Test
+  void statusHasTheReleasedFields() throws Exception {
+    String released =
+        """
+        {"state":"HALTED","reason":"why","isProtected":true,"count":1,"lagInstructions":2,
+         "lagNanos":3,"cpuShare":0.5,"entries":4,"logBytes":5,"heldOutputs":6,
+         "unacknowledgedBytes":7,"digestsCompared":8,"diskRequests":9,"machine":"kv-1",
+         "generation":1,"protectionOff":false,"weakness":"weak","holdNanos":10}
+        """;
+    assertThat(Json.MAPPER.readTree(Json.line(STATUS))).isEqualTo(Json.MAPPER.readTree(released));
+    assertThat(Json.read(released.replace("{", "{\"ofALaterRelease\":{},"), ReplicaStatus.class))
+        .contains(STATUS);
+    assertThat(Json.read("{}", ReplicaStatus.class).orElseThrow().pace().holdNanos()).isZero();
+  }
+
+  @Test
+  void ignoresOtherOutput() {
+    assertThat(Event.parse("")).isEmpty();
+    assertThat(Event.parse("Killed")).isEmpty();
+    assertThat(Event.parse("5 apples")).isEmpty();
+    assertThat(Event.parse("{\"detail\":\"no name\"}")).isEmpty();
+  }
+}

@@ -1,0 +1,101 @@
+package vmft.run;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.HexFormat;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import vmft.core.Sha256;
+
+class GuestCacheTest {
+  private static final int MAX_BYTES = 25;
+
+  @TempDir private Path parent;
+  private Path folder;
+  private GuestCache cache;
+
+  @BeforeEach
+  void create() {
+    folder = parent.resolve("not/yet/there");
+    cache = new GuestCache(folder, MAX_BYTES);
+  }
+
+  private static GuestFile file(String content) {
+    byte[] digest = Sha256.create().digest(content.getBytes(US_ASCII));
+    return new GuestFile(Path.of("/there/Image"), HexFormat.of().formatHex(digest), 100);
+  }
+
+  private Path add(String content) throws IOException {
+    return cache.get(file(content), copy -> copy.write(content.getBytes(US_ASCII)));
+  }
+
+  private static void failIfAsked() throws IOException {
+    throw new IOException("asked");
+  }
+
+  @Test
+  void copiesEachFileOnce() throws IOException {
+    Path first = add("kernel");
+    assertThat(first).hasContent("kernel");
+    assertThat(cache.get(file("kernel"), copy -> failIfAsked())).isEqualTo(first);
+  }
+
+  @Test
+  void damagedCopyIsReplaced() throws IOException {
+    Files.writeString(add("kernel"), "kernfl");
+    assertThat(add("kernel")).hasContent("kernel");
+  }
+
+  @Test
+  void wrongOrUnfinishedFileIsNotKept() {
+    assertThatThrownBy(() -> cache.get(file("kernel"), copy -> copy.write('x')))
+        .isInstanceOf(IOException.class)
+        .hasMessageStartingWith("/there/Image has changed since the guest started");
+    assertThatThrownBy(
+            () ->
+                cache.get(
+                    file("kernel"),
+                    copy -> {
+                      copy.write('k');
+                      failIfAsked();
+                    }))
+        .hasMessage("asked");
+    assertThat(folder).isEmptyDirectory();
+  }
+
+  @Test
+  void deletesWhatHasNotBeenUsedForLongest() throws IOException {
+    Path oldest = use(add("0123456789"), 1);
+    Path old = use(add("1234567890"), 2);
+    Path recent = use(add("2345678901"), 3);
+    cache.prune(Set.of());
+    assertThat(folder).isDirectoryContaining(recent::equals).isDirectoryContaining(old::equals);
+    assertThat(oldest).doesNotExist();
+
+    Path large = use(add("x".repeat(MAX_BYTES + 1)), 1);
+    cache.prune(Set.of(large));
+    assertThat(folder.toFile().list()).containsExactly(large.getFileName().toString());
+  }
+
+  @Test
+  void filesThatAnotherProcessWritesAreLeftAlone() throws IOException {
+    add("kernel");
+    Path writing = Files.createFile(folder.resolve("1.unfinished"));
+    Path abandoned = use(Files.createFile(folder.resolve("2.unfinished")), 1);
+    cache.prune(Set.of());
+    assertThat(writing).exists();
+    assertThat(abandoned).doesNotExist();
+  }
+
+  private static Path use(Path file, int second) throws IOException {
+    return Files.setLastModifiedTime(file, FileTime.fromMillis(second * 1000L));
+  }
+}

@@ -1,0 +1,224 @@
+package vmft.playback;
+
+import java.io.IOException;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import vmft.core.Failure;
+import vmft.core.VmftException;
+import vmft.device.disk.DiskImage;
+import vmft.device.disk.ImageDisk;
+import vmft.image.DiskFile;
+import vmft.image.GuestFiles;
+import vmft.image.GuestImage;
+import vmft.machine.Machine;
+import vmft.machine.MachineConfig;
+import vmft.replay.DivergenceException;
+import vmft.setup.Engine;
+import vmft.setup.Guests;
+import vmft.store.ImageIdentity;
+import vmft.store.SnapshotFile;
+import vmft.trace.TraceHeader;
+import vmft.trace.TraceReader;
+
+/**
+ * Creates the machine of a trace, a snapshot or another replica again. Image, disk and
+ * configuration must be the same.
+ */
+public final class TracedMachine {
+  private final Path source;
+  private final TraceHeader header;
+  private final MachineConfig config;
+  private final GuestImage image;
+  private final DiskImage disk;
+  private final GuestFiles files;
+
+  /** Where the machine starts; null for power-on. */
+  private final SnapshotFile snapshot;
+
+  private TracedMachine(Path source, TraceHeader header, GuestFiles named) {
+    this.source = source;
+    this.header = header;
+    this.config = config();
+    GuestFiles recorded = recordedFiles();
+    this.files = recorded.overriddenBy(named);
+    boolean imageNamed = !named.withDisk(null).withSnapshot(null).equals(GuestFiles.NONE);
+    this.image = imageNamed ? Guests.load(files, config) : findImage(recorded);
+    requireSame("guest image", ImageIdentity.of(header.pairing()).image(), image.sha256());
+    // The log contains all data from a remote disk, so only a disk image is needed.
+    this.disk =
+        config.disk().orElse(null) instanceof ImageDisk expected
+            ? openDisk(expected, files.disk())
+            : null;
+    this.snapshot =
+        ImageIdentity.of(header.pairing()).snapshot() != null
+            ? openSnapshot(files.snapshot())
+            : null;
+  }
+
+  private SnapshotFile openSnapshot(Path path) {
+    SnapshotFile found = SnapshotFile.open(path);
+    if (!found.description().pairing().imageDigest().equals(header.pairing().imageDigest())) {
+      throw failure(
+          Failure.BAD_INPUT,
+          "it starts from a snapshot that %s has replaced; name the old one with --snapshot",
+          path);
+    }
+    return found;
+  }
+
+  /**
+   * @param source the file or the replica that the header is from
+   * @param named files chosen by the user. Others are taken from where the recording found them, or
+   *     from the guests included in vmft.
+   * @throws OtherRelease if only another release can replay the trace
+   */
+  public static TracedMachine of(Path source, TraceHeader header, GuestFiles named) {
+    if (!MachineConfig.isOfThisBoard(header.pairing().configuration())) {
+      throw new OtherRelease(source, header);
+    }
+    return new TracedMachine(source, header, named);
+  }
+
+  /** Where the guest was found, as far as files were named. */
+  public GuestFiles files() {
+    return files;
+  }
+
+  /** Creates a new machine that can continue what the other did. May be called repeatedly. */
+  public Machine create(Engine engine) {
+    Machine machine = blank(engine);
+    if (snapshot != null) {
+      snapshot.restore(machine);
+    }
+    return machine;
+  }
+
+  /** Creates an equal machine whose state is yet to be restored. May be called repeatedly. */
+  public Machine blank(Engine engine) {
+    return engine.machine(config, image, disk);
+  }
+
+  /** Creates a new machine on the engine that recorded the trace. May be called repeatedly. */
+  public Machine start() {
+    return start(null);
+  }
+
+  /**
+   * Creates a new machine on the given engine.
+   *
+   * @param chosen null for the one that recorded the trace
+   */
+  public Machine start(Engine chosen) {
+    String expected = header.pairing().engine();
+    Engine recorded = Engine.of(expected);
+    Engine engine = chosen == null ? recorded : chosen;
+    Machine machine = create(engine);
+    String found = machine.engineIdentity();
+    if (engine == recorded && !found.equals(expected)) {
+      machine.close();
+      if (engine == Engine.JIT) {
+        throw new OtherRelease(source, header);
+      }
+      throw failure(
+          Failure.MISSING,
+          "recorded with engine %s, but this is engine %s; install that version, or use another"
+              + " --engine",
+          expected,
+          found);
+    }
+    return machine;
+  }
+
+  /** Where replays of this trace can start. */
+  public TraceStarts starts(TraceReader trace) throws IOException {
+    return new TraceStarts(trace, () -> start(Engine.JIT), () -> blank(Engine.JIT));
+  }
+
+  /** Saves the machine as it was at a moment of its trace. */
+  public void save(TraceReader trace, Moment moment, Path file) throws IOException {
+    TraceStarts starts = starts(trace);
+    long count = moment.in(Recording.of(trace));
+    int start = starts.counts().size() - 1;
+    while (start > 0 && starts.counts().get(start) > count) {
+      start--;
+    }
+    try (OfflineReplay replay = starts.replay(start)) {
+      Machine machine = replay.machine();
+      replay.runTo(count);
+      if (machine.hasRemoteDisk()) {
+        throw failure(Failure.BAD_INPUT, "its disk is on a server, and has changed since then");
+      }
+      if (machine.poweredOff()) {
+        throw failure(
+            Failure.BAD_INPUT,
+            "the machine is off at count %d; choose an earlier moment with --at",
+            machine.count());
+      }
+      SnapshotFile.write(file, header.pairing(), header.kernelHint(), machine);
+    } catch (DivergenceException e) {
+      throw failure(Failure.DIVERGED, "%s", e.getMessage());
+    }
+  }
+
+  private MachineConfig config() {
+    try {
+      return MachineConfig.parse(header.pairing().configuration());
+    } catch (IllegalArgumentException e) {
+      throw failure(Failure.BAD_INPUT, "%s; use the vmft version that recorded it", e.getMessage());
+    }
+  }
+
+  private GuestFiles recordedFiles() {
+    try {
+      return GuestFiles.parse(header.kernelHint());
+    } catch (InvalidPathException e) {
+      return GuestFiles.NONE; // recorded on another operating system
+    }
+  }
+
+  private GuestImage findImage(GuestFiles recorded) {
+    GuestFiles included = recorded.map(path -> Guests.resolve(path.toFile().getName()));
+    return Stream.of(recorded, included)
+        .filter(files -> files.isStartable() && files.exist())
+        .map(files -> Guests.load(files, config))
+        .filter(found -> found.sha256().equals(ImageIdentity.of(header.pairing()).image()))
+        .findFirst()
+        .orElseThrow(
+            () ->
+                failure(
+                    Failure.BAD_INPUT,
+                    "cannot find the guest image, recorded from %s with sha256 %s; name it with"
+                        + " %s",
+                    header.kernelHint().replace("\n", ", "),
+                    ImageIdentity.of(header.pairing()).image(),
+                    source.toAbsolutePath().equals(recorded.snapshot()) ? "--kernel" : "--image"));
+  }
+
+  private DiskFile openDisk(ImageDisk recorded, Path path) {
+    if (path == null) {
+      throw failure(
+          Failure.BAD_INPUT,
+          "the machine had a disk with sha256 %s; name it with --disk",
+          recorded.sha256());
+    }
+    DiskFile found = Guests.openDisk(path);
+    requireSame("disk", recorded.sha256(), found.sha256());
+    return found;
+  }
+
+  private void requireSame(String what, String expected, String found) {
+    if (!expected.equals(found)) {
+      throw failure(
+          Failure.BAD_INPUT,
+          "expected the %s with sha256 %s, found one with %s",
+          what,
+          expected,
+          found);
+    }
+  }
+
+  private VmftException failure(Failure failure, String message, Object... values) {
+    return new VmftException(failure, source + ": " + message.formatted(values));
+  }
+}

@@ -1,0 +1,89 @@
+package vmft.setup;
+
+import java.io.IOException;
+import java.io.Reader;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.Properties;
+import java.util.Set;
+import vmft.core.Spelling;
+import vmft.core.VmftException;
+import vmft.image.GuestFiles;
+
+/**
+ * A folder with a {@code guest.properties}. The file names the guest's parts and how to start it:
+ * {@code kernel}, {@code initrd}, {@code bios}, {@code dtb}, {@code append}, {@code memory-mib},
+ * and {@code disk}, an image that the guest changes. Paths are relative to the folder. Other names
+ * belong to demos and tests.
+ *
+ * @param append boot arguments, or null
+ * @param memoryMiB size of RAM, or null
+ */
+public record GuestFolder(GuestFiles files, String append, Integer memoryMiB) {
+  private static final String PROPERTIES = "guest.properties";
+
+  private static final Set<String> NAMES =
+      Set.of("kernel", "initrd", "bios", "dtb", "append", "memory-mib", "disk");
+
+  /** Shorter ones resemble too many others. */
+  private static final int SHORTEST_MISTAKE = 5;
+
+  public static boolean isOne(Path path) {
+    return Files.isRegularFile(path.resolve(PROPERTIES));
+  }
+
+  public static GuestFolder read(Path folder) {
+    Path file = folder.resolve(PROPERTIES);
+    Properties properties = new Properties();
+    try (Reader reader = Files.newBufferedReader(file)) {
+      properties.load(reader);
+    } catch (IOException | IllegalArgumentException e) {
+      throw bad(file, "expected lines of name=value: " + e.getMessage());
+    }
+    properties.stringPropertyNames().forEach(name -> requireNoMistake(file, name));
+    return new GuestFolder(
+        files(file, properties), properties.getProperty("append"), memory(file, properties));
+  }
+
+  private static GuestFiles files(Path file, Properties properties) {
+    try {
+      return new GuestFiles(
+              path(properties.getProperty("kernel")),
+              path(properties.getProperty("initrd")),
+              properties.getProperty("bios"),
+              path(properties.getProperty("dtb")),
+              path(properties.getProperty("disk")),
+              null)
+          .map(file::resolveSibling);
+    } catch (InvalidPathException e) {
+      throw bad(file, "expected paths of files: " + e.getReason());
+    }
+  }
+
+  /** Demos and tests have names of their own, but a wrong one must not change the machine. */
+  private static void requireNoMistake(Path file, String name) {
+    String meant =
+        name.startsWith("memory") ? " Did you mean memory-mib?" : Spelling.didYouMean(name, NAMES);
+    if (!NAMES.contains(name) && name.length() >= SHORTEST_MISTAKE && !meant.isEmpty()) {
+      throw bad(file, "unknown name '" + name + "'." + meant);
+    }
+  }
+
+  private static Path path(String text) {
+    return text == null ? null : Path.of(text);
+  }
+
+  private static Integer memory(Path file, Properties properties) {
+    String text = properties.getProperty("memory-mib");
+    try {
+      return text == null ? null : MemorySize.parseMiB(text.strip());
+    } catch (IllegalArgumentException e) {
+      throw bad(file, "memory-mib: " + e.getMessage());
+    }
+  }
+
+  private static VmftException bad(Path file, String problem) {
+    return VmftException.badInput(file + ": " + problem);
+  }
+}

@@ -1,0 +1,98 @@
+package vmft.setup;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import vmft.core.Failure;
+import vmft.core.Spelling;
+import vmft.core.VmftException;
+import vmft.image.BadImageException;
+import vmft.image.DiskFile;
+import vmft.image.GuestFiles;
+import vmft.image.GuestImage;
+import vmft.machine.MachineConfig;
+
+/** Finds guests by name and reads their files. */
+public final class Guests {
+  /** Folders of the guests that were built or come with vmft; none without the launcher. */
+  private static final List<Path> GUESTS =
+      Stream.of(System.getenv().getOrDefault("VMFT_GUESTS", "").split(":"))
+          .filter(folder -> !folder.isEmpty())
+          .map(Path::of)
+          .toList();
+
+  private Guests() {}
+
+  /**
+   * Finds a guest: a file or folder of that name, or else the guest that comes with vmft. The
+   * result need not exist.
+   */
+  public static Path resolve(String guest) {
+    Path path = Path.of(guest);
+    boolean usable = Files.isRegularFile(path) || GuestFolder.isOne(path);
+    if (usable || path.getNameCount() > 1) {
+      return path;
+    }
+    String image = guest.endsWith(".elf") ? guest : guest + ".elf";
+    return GUESTS.stream()
+        .flatMap(guests -> Stream.of(guests.resolve(guest), guests.resolve(image)))
+        .filter(found -> GuestFolder.isOne(found) || Files.isRegularFile(found))
+        .findFirst()
+        .orElse(path);
+  }
+
+  /** Like {@link #resolve}, but refuses a guest that does not exist. */
+  public static Path existing(String guest) {
+    Path path = resolve(guest);
+    if (Files.exists(path)) {
+      return path;
+    }
+    if (path.getNameCount() > 1) {
+      throw VmftException.badInput("guest %s does not exist", guest);
+    }
+    List<String> names = guestNames();
+    throw VmftException.badInput(
+        "no guest named '%s'.%s Available: %s. To build one: ./vmft image linux --package NAME",
+        guest, Spelling.didYouMean(guest, names), String.join(", ", names));
+  }
+
+  /** The guests that come with vmft or were built by 'vmft image'. */
+  private static List<String> guestNames() {
+    return GUESTS.stream()
+        .flatMap(Guests::filesIn)
+        .filter(file -> file.toString().endsWith(".elf") || GuestFolder.isOne(file))
+        .map(file -> file.getFileName().toString().replace(".elf", ""))
+        .filter(
+            name -> !name.contains("-") || name.matches("(linux|debian).*")) // variants for tests
+        .sorted()
+        .toList();
+  }
+
+  private static Stream<Path> filesIn(Path folder) {
+    try (Stream<Path> files = Files.list(folder)) {
+      return files.toList().stream();
+    } catch (IOException e) {
+      return Stream.empty();
+    }
+  }
+
+  /** Reads the files of a guest for a machine. */
+  public static GuestImage load(GuestFiles files, MachineConfig config) {
+    try {
+      return files.load(config.imageRange());
+    } catch (BadImageException e) {
+      throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
+    }
+  }
+
+  /** Opens a disk image that never changes. */
+  public static DiskFile openDisk(Path path) {
+    try {
+      return DiskFile.open(path);
+    } catch (BadImageException e) {
+      throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
+    }
+  }
+}

@@ -1,0 +1,70 @@
+package vmft.setup;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import vmft.core.Term;
+import vmft.engine.CpuEngine;
+import vmft.engine.jit.JitEngine;
+import vmft.engine.unicorn.UnicornEngine;
+import vmft.image.BadImageException;
+import vmft.image.GuestImage;
+import vmft.log.Pairing;
+import vmft.machine.Machine;
+import vmft.machine.MachineConfig;
+import vmft.trace.TraceHeader;
+
+/** The guests included in vmft, on small machines. */
+public final class TestGuests {
+  public static final MachineConfig CONFIG = MachineConfig.DEFAULT.withMemoryMiB(8);
+
+  /** The engine that users get by default. */
+  public static final CpuEngine.Factory ENGINE =
+      JitEngine.isSupported() ? JitEngine::create : UnicornEngine::create;
+
+  private TestGuests() {}
+
+  /** Finds the image the build has made: an ELF file, or a Linux kernel in its folder. */
+  public static Path path(String guest) {
+    String build = System.getenv().getOrDefault("VMFT_GUESTS", "../guest-images/build");
+    Path folder = Path.of(build).toAbsolutePath().normalize();
+    Path kernel = folder.resolve(guest).resolve("Image");
+    Path path = Files.exists(kernel) ? kernel : folder.resolve(guest + ".elf");
+    if (!Files.exists(path)) {
+      throw new AssertionError(path + ": expected a guest image, found none; build guest-images");
+    }
+    return path;
+  }
+
+  public static GuestImage image(Path path) {
+    try {
+      return GuestImage.load(path, CONFIG.imageRange());
+    } catch (BadImageException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  public static Machine machine(Path path) {
+    return machine(path, ENGINE);
+  }
+
+  public static Machine machine(Path path, CpuEngine.Factory engine) {
+    int harts = path.getFileName().toString().startsWith("harts") ? 4 : 1;
+    return new Machine(CONFIG.withHarts(harts), image(path), engine);
+  }
+
+  public static TraceHeader header(Path image, Machine machine) {
+    Pairing pairing =
+        new Pairing(
+            new Term("test", 1),
+            image(image).sha256(),
+            CONFIG.canonicalText(),
+            machine.engineIdentity(),
+            1_700_000_000_000_000_000L);
+    return new TraceHeader(
+        "test",
+        pairing,
+        TraceHeader.Role.UNPROTECTED,
+        System.currentTimeMillis(),
+        image.toString());
+  }
+}

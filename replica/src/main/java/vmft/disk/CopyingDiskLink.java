@@ -1,0 +1,175 @@
+package vmft.disk;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import vmft.core.Daemon;
+import vmft.core.Term;
+import vmft.device.disk.DiskRequest;
+import vmft.nbd.store.BlockStore;
+import vmft.nbd.store.DiskCopy;
+import vmft.replica.runtime.DiskLink;
+
+/**
+ * A joining replica's link to its separate disk, which has to become equal to the live replica's.
+ *
+ * <p>The copy starts with the first request, a flush, which the replica makes once it has received
+ * the machine's state. The live disk then has at least every write that was complete in that state.
+ * The replica repeats all later ones in order, so it does not matter which of them the copy has.
+ * The answer to the first request tells it that everything has been copied.
+ */
+public final class CopyingDiskLink implements DiskLink, AutoCloseable {
+  /** Small, because a request may have to wait for it. */
+  private static final int CHUNK = 1 << 20;
+
+  private static final long TIMEOUT = TimeUnit.SECONDS.toNanos(30);
+
+  /** Opens the live replica's disk. */
+  @FunctionalInterface
+  public interface Source {
+    /** Returns a view that includes every write that its machine has seen complete. */
+    BlockStore open() throws IOException;
+  }
+
+  private final DiskLink link;
+  private final BlockStore disk;
+  private final Source source;
+  private final Consumer<String> operator;
+  private final ExecutorService threads =
+      Executors.newFixedThreadPool(CopyOrder.MAX_COPYING, Daemon.threads("disk-copy"));
+
+  /** Guarded by this object. */
+  private final CopyOrder order;
+
+  private volatile Listener listener;
+
+  /** Null before the first request, like the next one. */
+  private volatile CompletableFuture<BlockStore> opening;
+
+  private DiskRequest first;
+
+  private volatile boolean complete;
+  private final AtomicBoolean ended = new AtomicBoolean();
+  private volatile long copiedAt;
+
+  /**
+   * @param link to the replica's own disk
+   * @param disk the same disk
+   * @param operator learns in one line that the copy is complete
+   */
+  public CopyingDiskLink(DiskLink link, BlockStore disk, Source source, Consumer<String> operator) {
+    this.link = link;
+    this.disk = disk;
+    this.source = source;
+    this.operator = operator;
+    this.order = new CopyOrder(disk.bytes(), CHUNK, this::copyLater);
+  }
+
+  @Override
+  public void listen(Listener to) {
+    listener = to;
+    link.listen(to);
+  }
+
+  @Override
+  public void open(Term term) {
+    link.open(term);
+  }
+
+  @Override
+  public void submit(DiskRequest request) {
+    if (complete) {
+      link.submit(request);
+      return;
+    }
+    synchronized (this) {
+      if (opening == null) {
+        first = request;
+        copiedAt = System.nanoTime();
+        opening = CompletableFuture.supplyAsync(this::openSource, threads);
+        order.begin();
+        return;
+      }
+      order.await(request.offset(), request.length(), () -> link.submit(request));
+    }
+  }
+
+  private BlockStore openSource() {
+    try {
+      return source.open();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e.getMessage(), e);
+    }
+  }
+
+  private void copyLater(int chunk) {
+    try {
+      threads.execute(() -> copy(chunk));
+    } catch (RejectedExecutionException e) {
+      // closed or failed
+    }
+  }
+
+  private void copy(int chunk) {
+    try {
+      BlockStore from = opening.join();
+      long offset = (long) chunk * CHUNK;
+      DiskCopy.level(from, disk, offset, (int) Math.min(CHUNK, disk.bytes() - offset));
+      copiedAt = System.nanoTime();
+      synchronized (this) {
+        order.onCopied(chunk);
+        complete = order.isComplete();
+      }
+      if (complete) {
+        operator.accept("the disk has been copied from the live replica");
+        link.submit(first);
+        close();
+      }
+    } catch (IOException e) {
+      fail(e.getMessage());
+    } catch (CompletionException e) {
+      fail(e.getCause().getMessage());
+    }
+  }
+
+  /** The replica ends; another one can continue the copy with what is still different. */
+  private void fail(String why) {
+    if (!ended.getAndSet(true)) {
+      close();
+      listener.onLost("cannot copy the live replica's disk: " + why);
+    }
+  }
+
+  @Override
+  public boolean isReachable() {
+    if (!complete && opening != null && System.nanoTime() - copiedAt > TIMEOUT) {
+      fail("nothing has arrived for 30 s");
+    }
+    return link.isReachable();
+  }
+
+  /** Ends the copy. The link to the disk stays usable if the copy is complete. */
+  @Override
+  public void close() {
+    ended.set(true);
+    threads.shutdown();
+    if (opening != null) {
+      opening.thenAcceptAsync(CopyingDiskLink::close); // closing a client takes time
+    }
+  }
+
+  private static void close(BlockStore store) {
+    try {
+      store.close();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

@@ -1,0 +1,125 @@
+package vmft.disk;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.Objects;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import vmft.core.Daemon;
+import vmft.core.Term;
+import vmft.device.disk.DiskAnswer;
+import vmft.device.disk.DiskRequest;
+import vmft.nbd.store.BlockStore;
+import vmft.replica.runtime.DiskLink;
+
+/**
+ * A machine's link to an image file that it changes. A thread carries out the requests in their
+ * order, because a flush can take seconds. While it has nothing to do, transfers within the host's
+ * memory happen at once: passing them on would take longer.
+ */
+public final class FileDiskLink implements DiskLink, AutoCloseable {
+  private static final long CLOSE_SECONDS = 10;
+
+  private final BlockStore store;
+  private final ExecutorService worker = Executors.newSingleThreadExecutor(Daemon.threads("disk"));
+
+  /** Requests that the worker has not answered. */
+  private final AtomicInteger passedOn = new AtomicInteger();
+
+  private volatile Listener listener;
+  private volatile Consumer<String> operator = line -> {};
+
+  /** The last fault that the operator was told. Each one may concern many requests. */
+  private volatile String lastFault = "";
+
+  /**
+   * @param store is closed by the link
+   */
+  public FileDiskLink(BlockStore store) {
+    this.store = Objects.requireNonNull(store, "store");
+  }
+
+  /** Sets who learns, in one line each, why requests fail. */
+  public void onFault(Consumer<String> to) {
+    operator = to;
+  }
+
+  @Override
+  public void listen(Listener to) {
+    listener = to;
+  }
+
+  @Override
+  public void open(Term term) {
+    listener.onOpened();
+  }
+
+  @Override
+  public void submit(DiskRequest request) {
+    boolean transfer =
+        request.operation() == DiskRequest.Operation.READ
+            || request.operation() == DiskRequest.Operation.WRITE;
+    if (transfer && passedOn.get() == 0 && store.isCached(request.offset(), request.length())) {
+      answer(request);
+      return;
+    }
+    passedOn.incrementAndGet();
+    worker.execute(
+        () -> {
+          answer(request);
+          passedOn.decrementAndGet();
+        });
+  }
+
+  private void answer(DiskRequest request) {
+    byte[] data =
+        new byte[request.operation() == DiskRequest.Operation.READ ? request.length() : 0];
+    try {
+      carryOut(request, data);
+      listener.onAnswer(new DiskAnswer(request.number(), true, data));
+    } catch (IOException e) {
+      report(String.valueOf(e.getMessage()));
+      listener.onAnswer(DiskAnswer.failed(request.number()));
+    }
+  }
+
+  private void report(String fault) {
+    if (!fault.equals(lastFault)) {
+      lastFault = fault;
+      operator.accept("disk: " + fault + "; the guest gets I/O errors");
+    }
+  }
+
+  private void carryOut(DiskRequest request, byte[] data) throws IOException {
+    long offset = request.offset();
+    int length = request.length();
+    switch (request.operation()) {
+      case READ -> store.read(offset, ByteBuffer.wrap(data));
+      case WRITE -> store.write(offset, ByteBuffer.wrap(request.data()));
+      case FLUSH -> store.flush();
+      case DISCARD -> store.trim(offset, length);
+      case WRITE_ZEROES -> store.writeZeroes(offset, length, false);
+      case WRITE_ZEROES_AND_UNMAP -> store.writeZeroes(offset, length, true);
+    }
+  }
+
+  /** Carries out what has been submitted, unless the storage hangs. */
+  @Override
+  public void close() {
+    worker.shutdown();
+    try {
+      if (!worker.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS)) {
+        report("the storage hangs, the last writes may be lost");
+      }
+      store.close();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

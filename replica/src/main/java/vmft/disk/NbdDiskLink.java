@@ -1,0 +1,128 @@
+package vmft.disk;
+
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import vmft.core.MachineId;
+import vmft.core.Term;
+import vmft.device.disk.DiskAnswer;
+import vmft.device.disk.DiskRequest;
+import vmft.nbd.Holder;
+import vmft.nbd.client.BlockClient;
+import vmft.nbd.client.ClientState;
+import vmft.nbd.client.ExportInfo;
+import vmft.nbd.wire.NbdError;
+import vmft.replica.runtime.DiskLink;
+
+/**
+ * A replica's link to a remote disk. Requests come from the replica's thread, answers from the
+ * client's.
+ */
+public final class NbdDiskLink implements DiskLink {
+  private final BlockClient client;
+  private volatile Listener listener;
+  private volatile Consumer<String> operator = line -> {};
+
+  /** The last fault that the operator was told. Each one may concern many requests. */
+  private NbdError lastFault = NbdError.OK;
+
+  /** Checks the disk of a machine that is starting; null once it is open. */
+  private volatile Function<ExportInfo, Optional<String>> begin;
+
+  /**
+   * @param client is not closed by the link
+   */
+  public NbdDiskLink(BlockClient client) {
+    this.client = Objects.requireNonNull(client, "client");
+  }
+
+  /** Who opens the disk in this term. */
+  public static Holder holderOf(Term term, boolean begins) {
+    String machine = term.machine().name().replaceAll("[^A-Za-z0-9-]", "-");
+    // Machines of the same name differ at the end, so keep that.
+    int excess = Math.max(0, machine.length() - Holder.MAX_NAME);
+    MachineId id = term.machine().withName(machine.substring(excess));
+    return new Holder(new Term(id, term.number()), begins);
+  }
+
+  /** Sets who learns, in one line each, why requests fail. */
+  public void onFault(Consumer<String> to) {
+    operator = to;
+  }
+
+  @Override
+  public void listen(Listener to) {
+    listener = to;
+  }
+
+  /** Must be called when the client is shut out. */
+  public void onShutOut(String reason) {
+    Listener current = listener;
+    if (current != null) {
+      current.onLost(reason);
+    }
+  }
+
+  /**
+   * The next {@link #open} is for a machine that is starting, which may take the disk of another.
+   *
+   * @param check returns why the machine cannot use the disk, in one line
+   */
+  public void beginWithNextOpening(Function<ExportInfo, Optional<String>> check) {
+    begin = check;
+  }
+
+  @Override
+  public void open(Term term) {
+    Function<ExportInfo, Optional<String>> check = begin;
+    begin = null;
+    client.reopen(
+        holderOf(term, check != null),
+        new BlockClient.OpenCallback() {
+          @Override
+          public void onOpened(ExportInfo info) {
+            Optional<String> fault = check == null ? Optional.empty() : check.apply(info);
+            fault.ifPresentOrElse(listener::onLost, listener::onOpened);
+          }
+
+          @Override
+          public void onRefused(String why) {
+            listener.onLost(why);
+          }
+        });
+  }
+
+  @Override
+  public void submit(DiskRequest request) {
+    long offset = request.offset();
+    int length = request.length();
+    BlockClient.IoCallback done = status -> answer(request, status, new byte[0]);
+    switch (request.operation()) {
+      case READ -> client.read(offset, length, (status, data) -> answer(request, status, data));
+      case WRITE -> client.write(offset, request.data(), done);
+      case FLUSH -> client.flush(done);
+      case DISCARD -> client.trim(offset, length, done);
+      case WRITE_ZEROES -> client.writeZeroes(offset, length, false, done);
+      case WRITE_ZEROES_AND_UNMAP -> client.writeZeroes(offset, length, true, done);
+    }
+  }
+
+  @Override
+  public boolean isReachable() {
+    ClientState.Kind kind = client.state().kind();
+    return kind == ClientState.Kind.CONNECTED || kind == ClientState.Kind.OPENING;
+  }
+
+  private void answer(DiskRequest request, NbdError status, byte[] data) {
+    if (status != NbdError.OK && status != lastFault) {
+      lastFault = status;
+      String fault = status == NbdError.ENOSPC ? "its server has no space left" : "error " + status;
+      operator.accept("disk: " + fault + "; the guest gets I/O errors");
+    }
+    listener.onAnswer(
+        status == NbdError.OK
+            ? new DiskAnswer(request.number(), true, data)
+            : DiskAnswer.failed(request.number()));
+  }
+}

@@ -1,0 +1,74 @@
+package vmft.protocol;
+
+import java.util.Optional;
+import vmft.channel.Heartbeat;
+import vmft.channel.Message;
+import vmft.core.Term;
+import vmft.replay.Output;
+
+/** An effect that the protocol wants. The replica carries actions out in the order given. */
+public sealed interface Action {
+  /** Send a message over the logging channel. */
+  record Send(Message message) implements Action {}
+
+  /** Send a heartbeat over UDP. */
+  record SendHeartbeat(Heartbeat heartbeat) implements Action {}
+
+  /** Close the logging channel and never use it again. */
+  record CloseChannel(String reason) implements Action {}
+
+  /**
+   * Claim the next term.
+   *
+   * @param probeFirst whether test-and-set must answer a probe first. The partner was silent, so
+   *     perhaps this host hears nobody, and it could win without learning of it
+   */
+  record ClaimTerm(Term term, boolean probeFirst) implements Action {}
+
+  /**
+   * Ask whether test-and-set answers, and repeat the last claim that this replica has won. {@link
+   * ReplicaProtocol#onArbiter} takes the answer.
+   *
+   * @param servers in the form of {@code --tas}; later claims go to them as well
+   * @param won null if there is none
+   */
+  record AskArbiter(String servers, Term won) implements Action {}
+
+  /**
+   * Tell the operator what has become of the change of the pair.
+   *
+   * @param obstacle why it has been given up, in one line; empty if it has begun
+   */
+  record ChangeDecided(Optional<String> obstacle) implements Action {}
+
+  /**
+   * Capture the live machine's state for a joining backup, and send it while the guest runs.
+   *
+   * @param onlyChanges whether that backup has the state from before
+   */
+  record TakeSnapshot(boolean onlyChanges) implements Action {}
+
+  /** Continue from where the running machine stood; its state follows in {@link RestorePart}s. */
+  record StartFrom(Message.Snapshot snapshot) implements Action {}
+
+  /** Restore the next part of the machine's state. */
+  record RestorePart(byte[] data) implements Action {}
+
+  /** Take the shared disk over; its server then rejects requests of earlier terms. */
+  record OpenDisk(Term term) implements Action {}
+
+  /** Replay is complete and the term is won: run the machine live. */
+  record TakeOver() implements Action {}
+
+  /**
+   * Speak for the machine on the network; the switch drops frames of earlier terms. Comes before
+   * any output, so that the switch accepts it.
+   */
+  record ShowTerm(Term term) implements Action {}
+
+  /** Let an output leave this host. */
+  record Release(Output output) implements Action {}
+
+  /** The primary has released this output, so a takeover need not repeat it. */
+  record Discard(Output output) implements Action {}
+}

@@ -1,0 +1,486 @@
+package vmft.protocol;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import vmft.channel.Heartbeat;
+import vmft.channel.Message.Acknowledgement;
+import vmft.channel.Message.Batch;
+import vmft.engine.GuestClock;
+import vmft.log.EntryEncoder;
+import vmft.log.Invariants;
+import vmft.log.LogEntry;
+import vmft.log.LogPosition;
+import vmft.log.Pairing;
+import vmft.protocol.FailureDetector.Signal;
+
+/**
+ * A live replica's link to its backup: the log that the backup has not acknowledged, its signs of
+ * life, and how far it is behind.
+ */
+final class BackupLink {
+  /** Much longer than a busy host needs to compare two configurations. */
+  private static final long PAIRING_TIMEOUT = TimeUnit.SECONDS.toNanos(30);
+
+  /** Clients hardly notice a takeover that is this much longer. */
+  private static final long MAX_LAG_TO_BEGIN = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /** Longer than a healthy backup waits for its disk. */
+  private static final long MAX_STANDSTILL = TimeUnit.SECONDS.toNanos(10);
+
+  /**
+   * A new pair keeps its roles for this many limits, so that a network that comes and goes does not
+   * move the machine each time.
+   */
+  private static final int NETWORK_STAY = 5;
+
+  /**
+   * Longer than the backup needs to notice that the disk's server is gone. It must not take the
+   * machine over when that returns without power: only the primary can repeat what it has lost.
+   */
+  private static final long DISK_LIMIT = TimeUnit.SECONDS.toNanos(40);
+
+  /** A longer time between two turns means that this process itself stood still. */
+  private static final long MAX_TURN = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /** Of a machine that a newer release takes over; its guest may change faster than they travel. */
+  private static final int MAX_SNAPSHOTS = 30;
+
+  /** How long clients may wait for the last of them; less while the next ones could be shorter. */
+  private static final long MAX_PAUSE = TimeUnit.SECONDS.toNanos(1);
+
+  private static final int SNAPSHOTS_TO_MAX_PAUSE = 10;
+
+  private record Unacknowledged(LogPosition end, int bytes, long horizon, long sentAt) {}
+
+  private final Pairing pairing;
+
+  /** Whether it takes the machine over, and gets further snapshots instead of the log. */
+  private final boolean takesOver;
+
+  private final ProtocolSettings settings;
+  private final GuestClock clock;
+  private final Patience patience;
+  private final LagMeter lag = new LagMeter();
+  private final Throttle throttle = new Throttle();
+
+  /** Null until the backup has accepted the pairing, like the next two. */
+  private Partner partner;
+
+  private BackupAdvantage network;
+  private BackupAdvantage disk;
+
+  private final EntryEncoder unsent = new EntryEncoder();
+  private final Deque<Unacknowledged> unacknowledged = new ArrayDeque<>();
+  private int snapshots;
+  private long snapshotAt;
+
+  /** When the backup had restored the last snapshot. */
+  private long restoredAt;
+
+  private LogPosition end = LogPosition.START;
+  private LogPosition sentEnd = LogPosition.START;
+  private LogPosition acknowledgedEnd = LogPosition.START;
+
+  /** Outputs logged from here on wait for the backup; null before it may take over. */
+  private LogPosition protectedFrom;
+
+  /** Whether the backup has the machine's whole state, so that it can replay. */
+  private boolean hasState;
+
+  private long unacknowledgedBytes;
+
+  /** The shortest time from a batch to its acknowledgement; 0 until one is known. */
+  private long roundTrip;
+
+  /** The time from the newest acknowledged batch to its acknowledgement. */
+  private long acknowledgedAfter;
+
+  private boolean flushAtOnce;
+  private long lastBatchAt;
+  private long lastHorizon;
+  private long executed;
+
+  /** For how long the backup has executed nothing although it could. */
+  private long standstill;
+
+  private long lastTurnAt;
+
+  private Obstacle obstacle = Obstacle.NONE;
+
+  private long obstacleSince;
+
+  /** The backup has received the log at least up to this count. */
+  private long acknowledgedHorizon;
+
+  private long pairingDeadline = Long.MIN_VALUE;
+
+  /**
+   * @param takesOver see {@link vmft.channel.Message.Hello}
+   * @param clock guest time on this host; a successor continues from it
+   */
+  BackupLink(
+      Pairing pairing,
+      boolean takesOver,
+      ProtocolSettings settings,
+      GuestClock clock,
+      Patience patience) {
+    this.pairing = pairing;
+    this.takesOver = takesOver;
+    this.settings = settings;
+    this.clock = clock;
+    this.patience = patience;
+  }
+
+  // ---- pairing ---------------------------------------------------------------------------------
+
+  /**
+   * The backup gets the machine's state and the log from there on.
+   *
+   * @param logEnd the state includes the effect of every entry before this position
+   * @param count where the machine stands
+   */
+  void onSnapshotTaken(LogPosition logEnd, long count, long now) {
+    Invariants.check(
+        partner == null || takesOver, "gets one snapshot: machine=%s", pairing.machine());
+    if (partner == null) {
+      pair(now);
+    }
+    snapshots++;
+    snapshotAt = now;
+    hasState = false;
+    lag.onHorizon(count, now);
+    end = logEnd;
+    sentEnd = logEnd;
+    acknowledgedEnd = logEnd;
+    lastHorizon = count;
+    lastBatchAt = now;
+    lastTurnAt = now;
+  }
+
+  private void pair(long now) {
+    partner = Partner.backup(pairing, settings.silence(), patience, now);
+    partner.setJoining(true);
+    long limit = settings.networkLimit().toNanos();
+    network = new BackupAdvantage(limit, now + NETWORK_STAY * limit, now);
+    disk = new BackupAdvantage(DISK_LIMIT, now, now);
+  }
+
+  boolean takesOver() {
+    return takesOver;
+  }
+
+  /**
+   * Whether the guest can rest while the next snapshot travels, so that it is the last. That takes
+   * about as long as the one before.
+   */
+  boolean nextMayBeLast() {
+    long limit = MAX_PAUSE * Math.min(snapshots, SNAPSHOTS_TO_MAX_PAUSE) / SNAPSHOTS_TO_MAX_PAUSE;
+    return restoredAt - snapshotAt <= limit;
+  }
+
+  /** Whether a newer release has had enough time to take the machine over. */
+  boolean isLate(long nanos, long now) {
+    return takesOver && hasState && (snapshots >= MAX_SNAPSHOTS || now - restoredAt >= nanos);
+  }
+
+  boolean isPaired() {
+    return partner != null;
+  }
+
+  void beginProtection() {
+    partner.setJoining(false);
+    protectedFrom = end;
+  }
+
+  /** Whether a takeover by this backup would be quick. */
+  boolean isCloseBehind(long now) {
+    return hasState && lag(now) <= MAX_LAG_TO_BEGIN;
+  }
+
+  /** Starts with the first call, because connecting may have taken longer than the timeout. */
+  boolean pairingTimedOut(long now) {
+    if (pairingDeadline == Long.MIN_VALUE) {
+      pairingDeadline = now + PAIRING_TIMEOUT;
+    }
+    return now >= pairingDeadline;
+  }
+
+  long pairingDeadline() {
+    return pairingDeadline;
+  }
+
+  Pairing pairing() {
+    return pairing;
+  }
+
+  Claim newClaim() {
+    return new Claim(pairing.term().next(), settings.questions().pause().toNanos());
+  }
+
+  // ---- the log ---------------------------------------------------------------------------------
+
+  void append(LogEntry entry) {
+    if (takesOver) {
+      return;
+    }
+    unsent.append(entry);
+    end = end.plus(1);
+    flushAtOnce |= entry instanceof LogEntry.OutputProduced || entry instanceof LogEntry.PoweredOff;
+  }
+
+  /**
+   * Whether a batch is due. The last instructions before a guest came to rest need none of their
+   * own: the entry that wakes it or the keep-alive reports them, which halves the batches of an
+   * idle guest.
+   *
+   * @param running whether the guest runs on at once
+   */
+  boolean flushDue(long now, long count, boolean running) {
+    long waited = now - lastBatchAt;
+    return flushAtOnce
+        || unsent.sizeInBytes() >= settings.log().maxBatchBytes()
+        || waited >= settings.log().keepAliveInterval().toNanos()
+        || (waited >= settings.log().flushInterval().toNanos()
+            && !takesOver
+            && (unsent.sizeInBytes() > 0 || (running && count > lastHorizon)));
+  }
+
+  /**
+   * Takes all unsent entries into a batch. A replica that takes the machine over learns only the
+   * time: it must not run the guest.
+   *
+   * @param count where the guest stands: no later entry has a smaller one
+   * @param released outputs with entries before this position have left
+   */
+  Batch takeBatch(long now, long count, LogPosition released) {
+    long horizon = takesOver ? lastHorizon : count;
+    LogPosition releasedEnd = takesOver ? end : released;
+    Invariants.checkAtMost(lastHorizon, horizon, "replay horizon never shrinks");
+    int entries = unsent.entryCount();
+    byte[] packed = unsent.take();
+    Batch batch = new Batch(sentEnd, entries, packed, horizon, releasedEnd, clock.ticksAt(now));
+    sentEnd = batch.end();
+    Invariants.check(sentEnd.equals(end), "all entries sent: sentEnd=%s end=%s", sentEnd, end);
+    if (entries > 0) {
+      unacknowledged.addLast(new Unacknowledged(sentEnd, packed.length, horizon, now));
+      unacknowledgedBytes += packed.length;
+    }
+    flushAtOnce = false;
+    lastBatchAt = now;
+    lastHorizon = horizon;
+    lag.onHorizon(horizon, now);
+    return batch;
+  }
+
+  /**
+   * @return false if the backup acknowledges entries that were never sent
+   */
+  boolean acknowledge(Acknowledgement ack, long now) {
+    if (ack.receivedEnd().compareTo(sentEnd) > 0) {
+      return false;
+    }
+    if (ack.receivedEnd().compareTo(acknowledgedEnd) > 0) {
+      acknowledgedEnd = ack.receivedEnd();
+    }
+    if (obstacle.needsOnlyTime()) {
+      obstacleSince = now; // a backup whose copy stands still gives up itself
+    }
+    obstacle = Obstacle.of(ack.obstacle());
+    boolean meansLastSnapshot = !takesOver || ack.receivedEnd().equals(end);
+    boolean restored = meansLastSnapshot && obstacle != Obstacle.STATE_INCOMPLETE;
+    restoredAt = restored && !hasState ? now : restoredAt;
+    hasState = restored;
+    while (!unacknowledged.isEmpty()
+        && acknowledgedEnd.isAtLeast(unacknowledged.peekFirst().end())) {
+      Unacknowledged batch = unacknowledged.removeFirst();
+      unacknowledgedBytes -= batch.bytes();
+      acknowledgedHorizon = batch.horizon();
+      acknowledgedAfter = now - batch.sentAt();
+      if (hasState) { // before that, the log may queue behind it
+        roundTrip = roundTrip == 0 ? acknowledgedAfter : Math.min(roundTrip, acknowledgedAfter);
+      }
+    }
+    boolean catchesUp = ack.executedCount() > executed && ack.executedCount() < acknowledgedHorizon;
+    if (ack.executedCount() > executed) {
+      executed = ack.executedCount();
+      standstill = 0;
+    }
+    lag.onExecuted(executed);
+    network.onBackup(ack.networkConnected());
+    disk.onBackup(obstacle != Obstacle.DISK_UNREACHABLE);
+    // A backup that catches up may have a full buffer. It receives nothing until it has room.
+    boolean stalls = protectedFrom != null && (!catchesUp || delay(now) > Patience.MAXIMUM);
+    partner.onMessage(Signal.ACKNOWLEDGEMENTS, stalls ? now - delay(now) : now, now);
+    return true;
+  }
+
+  /** For how long the oldest unacknowledged batch has waited, in nanoseconds. */
+  private long delay(long now) {
+    return unacknowledged.isEmpty() ? 0 : now - unacknowledged.peekFirst().sentAt();
+  }
+
+  /** Whether the backup holds the whole log. */
+  boolean isInStep() {
+    return acknowledgedEnd.equals(end);
+  }
+
+  /**
+   * @param releasedEnd outputs with entries before this position have left
+   */
+  void checkInvariants(LogPosition releasedEnd, LogPosition logEnd) {
+    boolean obeysOutputRule =
+        protectedFrom == null
+            || protectedFrom.isAtLeast(releasedEnd)
+            || acknowledgedEnd.isAtLeast(releasedEnd);
+    Invariants.check(
+        obeysOutputRule && sentEnd.isAtLeast(acknowledgedEnd) && logEnd.isAtLeast(sentEnd),
+        "released <= acknowledged <= sent <= appended: %s %s %s %s",
+        releasedEnd,
+        acknowledgedEnd,
+        sentEnd,
+        logEnd);
+  }
+
+  // ---- signs of life ---------------------------------------------------------------------------
+
+  void onHeartbeat(Heartbeat heartbeat, long now) {
+    if (partner != null) {
+      partner.onHeartbeat(heartbeat, now);
+    }
+  }
+
+  Optional<String> suspicion(long now) {
+    return partner.suspicion(now);
+  }
+
+  /** Whether the backup reaches the clients' network. */
+  boolean networkConnected() {
+    return network.backupReaches();
+  }
+
+  boolean reachesDisk() {
+    return disk.backupReaches();
+  }
+
+  /** Why the backup could not take over, in one line; empty if it could. */
+  String obstacle() {
+    return isStuck() ? "the backup has replayed nothing for 10 s" : obstacle.text();
+  }
+
+  /** Whether something has kept the backup from taking over for at least this long. */
+  boolean isUselessFor(long nanos, long now) {
+    return obstacle != Obstacle.NONE && now - obstacleSince >= nanos;
+  }
+
+  /** Whether the backup's replay stands, so that no takeover would ever end. */
+  boolean isStuck() {
+    return standstill >= MAX_STANDSTILL;
+  }
+
+  /** See {@link BackupAdvantage#exists}. */
+  boolean aloneReachesClients(boolean primaryReaches, long now) {
+    return network.exists(primaryReaches, now);
+  }
+
+  /** See {@link BackupAdvantage#exists}. */
+  boolean aloneReachesDisk(boolean primaryReaches, long now) {
+    return disk.exists(primaryReaches, now);
+  }
+
+  /** Why outputs have waited for so long that clients notice, in one line; null if they do not. */
+  String reasonForDelay(long now) {
+    return delay(now) <= patience.limit(now)
+        ? null
+        : String.format(
+            Locale.ROOT, "the backup has not acknowledged the log for %.1f s", delay(now) / 1e9);
+  }
+
+  Optional<Heartbeat> heartbeatIfDue(long now) {
+    return partner.heartbeatIfDue(now);
+  }
+
+  // ---- pace ------------------------------------------------------------------------------------
+
+  /**
+   * Starts a turn: adjusts the guest's share of its CPU to the backup's lag. A backup without the
+   * machine's state cannot replay, however slow the guest is, and neither can one that is stuck.
+   */
+  void onTurn(long now) {
+    boolean behind = hasState && lag.lag(now) > 0;
+    standstill = behind ? standstill + Math.min(now - lastTurnAt, MAX_TURN) : 0;
+    lastTurnAt = now;
+    throttle.onTurn(now, behind && !isStuck() ? lag(now) : 0, lastHorizon, executed);
+  }
+
+  void onGuestRan() {
+    throttle.onRun();
+  }
+
+  /** Whether the guest must rest in this turn, because the backup is behind. */
+  boolean restsGuest() {
+    return throttle.rests();
+  }
+
+  /** Whether the backup owes acknowledgements for more log than this replica keeps. */
+  boolean isFull() {
+    return unacknowledgedBytes() > settings.log().maxUnacknowledgedBytes();
+  }
+
+  long maxHeldOutputBytes() {
+    return settings.log().maxHeldOutputBytes();
+  }
+
+  long nextDeadline() {
+    long flushAt =
+        lastBatchAt
+            + (unsent.sizeInBytes() > 0
+                ? settings.log().flushInterval().toNanos()
+                : settings.log().keepAliveInterval().toNanos());
+    return Math.min(Math.min(partner.nextDeadline(), flushAt), throttle.restsUntil());
+  }
+
+  /** A running guest stops this often, so that the backup learns how far it may replay. */
+  long flushInterval() {
+    return settings.log().flushInterval().toNanos();
+  }
+
+  // ---- figures ---------------------------------------------------------------------------------
+
+  LogPosition acknowledgedEnd() {
+    return acknowledgedEnd;
+  }
+
+  LogPosition sentEnd() {
+    return sentEnd;
+  }
+
+  /** Packed bytes that the backup has not acknowledged, sent or not. */
+  long unacknowledgedBytes() {
+    return unacknowledgedBytes + unsent.sizeInBytes();
+  }
+
+  /** Instructions that the backup had retired when it last reported. */
+  long executed() {
+    return executed;
+  }
+
+  /**
+   * How long the backup needs to replay what it has received, in nanoseconds. News of its progress
+   * is always a round trip old, which is no lag.
+   */
+  long lag(long now) {
+    return Math.max(0, lag.lag(now) - roundTrip);
+  }
+
+  /** How long the newest acknowledged batch has waited, in nanoseconds. */
+  long acknowledgedAfter() {
+    return acknowledgedAfter;
+  }
+
+  double cpuShare() {
+    return throttle.share();
+  }
+}

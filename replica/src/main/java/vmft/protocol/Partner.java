@@ -1,0 +1,106 @@
+package vmft.protocol;
+
+import java.util.Optional;
+import vmft.channel.Heartbeat;
+import vmft.log.Pairing;
+import vmft.protocol.FailureDetector.Signal;
+import vmft.protocol.ProtocolSettings.Silence;
+
+/** The other replica of the pair: its signs of life as heard here, and heartbeats sent to it. */
+final class Partner {
+  private final Pairing pairing;
+  private final Heartbeat.Sender self;
+  private final Heartbeat.Sender other;
+  private final FailureDetector detector;
+  private final long heartbeatInterval;
+  private long nextHeartbeatAt = Long.MIN_VALUE;
+  private long heartbeatsSent;
+
+  private Partner(
+      Pairing pairing,
+      Silence limits,
+      Patience patience,
+      Heartbeat.Sender self,
+      Heartbeat.Sender other,
+      Signal traffic,
+      long now) {
+    this.pairing = pairing;
+    this.self = self;
+    this.other = other;
+    this.heartbeatInterval = limits.heartbeatInterval().toNanos();
+    this.detector = new FailureDetector(limits, patience, now, Signal.HEARTBEAT, traffic);
+  }
+
+  /** The backup, as its primary sees it. */
+  static Partner backup(Pairing pairing, Silence limits, Patience patience, long now) {
+    return new Partner(
+        pairing,
+        limits,
+        patience,
+        Heartbeat.Sender.PRIMARY,
+        Heartbeat.Sender.BACKUP,
+        Signal.ACKNOWLEDGEMENTS,
+        now);
+  }
+
+  /** The primary, as its backup sees it. */
+  static Partner primary(Pairing pairing, Silence limits, Patience patience, long now) {
+    return new Partner(
+        pairing,
+        limits,
+        patience,
+        Heartbeat.Sender.BACKUP,
+        Heartbeat.Sender.PRIMARY,
+        Signal.LOG_TRAFFIC,
+        now);
+  }
+
+  /** See {@link FailureDetector#setJoining}. */
+  void setJoining(boolean joining) {
+    detector.setJoining(joining);
+  }
+
+  void onSignal(Signal signal, long now) {
+    detector.onSignal(signal, now);
+  }
+
+  /**
+   * A message has arrived on the channel. It also proves as much as a heartbeat, so that a flood of
+   * datagrams, in which heartbeats get lost, raises no suspicion.
+   *
+   * @param heard see {@link FailureDetector#onSignal(Signal, long, long)}
+   */
+  void onMessage(Signal signal, long heard, long now) {
+    detector.onSignal(signal, heard, now);
+    detector.onSignal(Signal.HEARTBEAT, now);
+  }
+
+  /** Ignores heartbeats of other machines and terms: anything can arrive over UDP. */
+  void onHeartbeat(Heartbeat heartbeat, long now) {
+    if (heartbeat.sender() == other && heartbeat.term().equals(pairing.term())) {
+      detector.onSignal(Signal.HEARTBEAT, now);
+    }
+  }
+
+  /** Why the partner may be dead; empty while it seems alive. */
+  Optional<String> suspicion(long now) {
+    return detector.suspicion(now);
+  }
+
+  Optional<Heartbeat> heartbeatIfDue(long now) {
+    if (now < nextHeartbeatAt) {
+      return Optional.empty();
+    }
+    nextHeartbeatAt = now + heartbeatInterval;
+    return Optional.of(new Heartbeat(pairing.term(), self, heartbeatsSent++));
+  }
+
+  /** When to listen or send a heartbeat next, in monotonic nanoseconds. */
+  long nextDeadline() {
+    return Math.min(nextHeartbeatAt, detector.nextDeadline());
+  }
+
+  long nextHeartbeatAt() {
+    return nextHeartbeatAt;
+  }
+}

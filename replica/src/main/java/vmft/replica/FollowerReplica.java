@@ -1,0 +1,306 @@
+package vmft.replica;
+
+import java.lang.invoke.MethodHandles;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import vmft.channel.Message;
+import vmft.console.ConsoleState;
+import vmft.console.ConsoleState.Phase;
+import vmft.device.disk.RemoteDisk;
+import vmft.engine.GuestClock;
+import vmft.log.LogEntry;
+import vmft.log.LogEntry.OutputKind;
+import vmft.log.LogEntry.StateDigested;
+import vmft.log.LogPosition;
+import vmft.log.MalformedDataException;
+import vmft.log.Pairing;
+import vmft.net.AddressObserver;
+import vmft.protocol.Action;
+import vmft.protocol.FollowerProtocol;
+import vmft.protocol.LiveProtocol;
+import vmft.protocol.ProtocolSettings;
+import vmft.protocol.ReplicaProtocol;
+import vmft.protocol.ReplicaState;
+import vmft.replay.DivergenceException;
+import vmft.replay.MachineSnapshot;
+import vmft.replay.Output;
+import vmft.replay.Recorder;
+import vmft.replay.ReplayableMachine;
+import vmft.replay.Replayer;
+import vmft.replay.Replayer.DigestCheck;
+import vmft.replay.RunLoop;
+import vmft.snapshot.Checkpoint;
+
+/**
+ * A backup: replays the primary's log. When it has won test-and-set and replayed everything, it
+ * hands its machine to a {@link LiveReplica}, its {@link #successor}.
+ */
+public final class FollowerReplica extends Replica {
+  static {
+    // Compiled code assumes that no other subclasses exist. Loading these during a takeover would
+    // make the JVM discard it.
+    initialize(LiveReplica.class);
+    initialize(LiveProtocol.class);
+    initialize(FollowerProtocol.class);
+    initialize(Recorder.class);
+  }
+
+  private final ProtocolSettings settings;
+  private final Consumer<LogEntry> trace;
+  private final LoggedFrames loggedFrames = new LoggedFrames();
+  private final FollowerDisk disk;
+  private final Replayer log;
+  private final FollowerProtocol protocol;
+  private RunLoop loop;
+  private final AddressObserver address = new AddressObserver();
+  private LiveReplica successor;
+  private boolean reading = true;
+  private long turnAt;
+  private long digestsCompared;
+
+  /** Receives the state with which this replica joined a machine; null if it is not wanted. */
+  private BiConsumer<Checkpoint, MachineSnapshot> origin;
+
+  private Checkpoint joinedAt;
+
+  /**
+   * @param own what this replica would run, to be compared with the primary's offer
+   * @param trace receives every log entry, in order, also after a takeover
+   */
+  public FollowerReplica(
+      ReplayableMachine machine,
+      Pairing own,
+      ProtocolSettings settings,
+      ReplicaPorts ports,
+      Consumer<LogEntry> trace) {
+    super(machine, ports, new Milestones(ports));
+    this.settings = settings;
+    this.trace = trace;
+    this.disk = new FollowerDisk(machine, ports);
+    this.log = new Replayer(LogPosition.START, this::compareDigest, disk);
+    boolean takesDiskOver = machine.hasRemoteDisk() && machine.diskUse() != RemoteDisk.Use.SEPARATE;
+    this.protocol =
+        new FollowerProtocol(
+            own, settings, log, takesDiskOver, trace.andThen(loggedFrames::observe), milestones);
+    this.loop = new RunLoop(machine, log, this::onOutput);
+    machine.answerFromLog();
+  }
+
+  private static void initialize(Class<?> type) {
+    try {
+      MethodHandles.lookup().ensureInitialized(type);
+      var unused = type.getNestMembers(); // loads the states
+    } catch (IllegalAccessException e) {
+      throw new IllegalStateException(e); // they are public
+    }
+  }
+
+  /** See {@link FollowerProtocol#join}. */
+  public void join(long now) {
+    protocol.join(now);
+    carryOutActions();
+  }
+
+  /**
+   * Passes on the state of a machine that this replica {@linkplain #join joins}, from which the
+   * trace can be replayed.
+   *
+   * @param receiver can read the snapshot while the replica runs on, and closes it
+   */
+  public void passOnOrigin(BiConsumer<Checkpoint, MachineSnapshot> receiver) {
+    origin = receiver;
+  }
+
+  @Override
+  public void onDiskOpened(long now) {
+    milestones.now = now;
+    disk.onOpened();
+    protocol.onDiskOpened();
+    milestones.report(Milestone.Kind.DISK_OPENED, "");
+  }
+
+  /** Only disk answers matter here; the primary gets the same frames and console bytes. */
+  @Override
+  public void onInput(Input input) {
+    if (input instanceof Input.DiskAnswered answered) {
+      disk.onAnswer(answered.answer(), turnAt);
+    }
+  }
+
+  // ---- the duty cycle --------------------------------------------------------------------------
+
+  @Override
+  public void acknowledge(long now) {
+    protocol.onOwnDisk(disk.isComplete());
+    protocol.onTick(now, machine.count());
+    carryOutActions();
+  }
+
+  @Override
+  long takeTurn(long now) {
+    turnAt = now;
+    acknowledge(now);
+    boolean ran = protocol.mayRun() && replay(now);
+    protocol.afterRun(now, machine.count(), log.isReplayed(machine), machine.poweredOff());
+    carryOutActions();
+    regulateReading();
+    return ran || successor != null ? now : deadline();
+  }
+
+  /**
+   * @return whether there may be more to replay at once
+   */
+  private boolean replay(long now) {
+    try {
+      ports.stopGuestAt(protocol.nextDeadline());
+      disk.retryIfDue(now);
+      RunLoop.Turn turn = loop.turn(now, Long.MAX_VALUE);
+      disk.submitNew();
+      machine.takeNotes(); // the primary has told its operator
+      return turn == RunLoop.Turn.RAN || (machine.poweredOff() && !log.isReplayed(machine));
+    } catch (DivergenceException e) {
+      protocol.onDivergence(e.getMessage());
+      return false;
+    }
+  }
+
+  private long deadline() {
+    if (!protocol.mayRun()) {
+      return protocol.nextDeadline();
+    }
+    boolean waitsOnlyForDisk =
+        state() == ReplicaState.CATCHING_UP && (!protocol.diskReady() || !log.isReplayed(machine));
+    return waitsOnlyForDisk
+        ? disk.nextDeadline()
+        : Math.min(protocol.nextDeadline(), disk.nextDeadline());
+  }
+
+  /** The channel's flow control tells the primary that the receive buffer is full. */
+  private void regulateReading() {
+    boolean read = !protocol.receiveBufferFull();
+    if (read != reading) {
+      reading = read;
+      ports.readChannel(read);
+    }
+  }
+
+  private void compareDigest(StateDigested expected, ReplayableMachine standing) {
+    if (!protocol.followsOlderRelease()) {
+      DigestCheck.strict(expected, standing);
+      digestsCompared++;
+    }
+  }
+
+  private void onOutput(Output output, LogPosition entry) {
+    if (output.kind() == OutputKind.FRAME) {
+      address.observe(output.data());
+    }
+    protocol.onOutput(output, entry);
+  }
+
+  @Override
+  void carryOut(Action action) {
+    if (action instanceof Action.StartFrom start) {
+      startFrom(start.snapshot());
+    } else if (action instanceof Action.RestorePart part) {
+      restore(part.data());
+    } else if (action instanceof Action.Discard discard) {
+      ports.transmittedByPrimary(discard.output());
+    } else if (action instanceof Action.OpenDisk open) {
+      ports.openDisk(open.term());
+    } else if (action instanceof Action.TakeOver) {
+      takeOver();
+    } else {
+      throw new IllegalStateException("follower: action=" + action);
+    }
+  }
+
+  private void startFrom(Message.Snapshot snapshot) {
+    joinedAt = new Checkpoint(snapshot.count(), snapshot.guestTicks(), snapshot.consoleTaken());
+    address.observe(snapshot.announcement());
+    ports.continueConsole(snapshot.consoleWritten(), snapshot.consoleOutput());
+    loop = new RunLoop(machine, log, this::onOutput, snapshot.consoleTaken());
+  }
+
+  private void restore(byte[] part) {
+    try {
+      if (machine.restore(part)) {
+        if (!protocol.takesOver()) {
+          passOrigin();
+        }
+        protocol.onRestored();
+      }
+    } catch (MalformedDataException e) {
+      protocol.onRestoreFailed(e.getMessage());
+    }
+  }
+
+  private void passOrigin() {
+    if (origin != null) {
+      origin.accept(joinedAt, machine.snapshot());
+    }
+  }
+
+  private void takeOver() {
+    if (protocol.takesOver()) { // the last of several snapshots is the origin
+      passOrigin();
+    }
+    GuestClock clock = protocol.continuingClock(turnAt, machine.count());
+    successor =
+        LiveReplica.takeOver(
+            this,
+            protocol.takeOver(clock, trace),
+            disk,
+            log.unloggedOutputs(),
+            loggedFrames,
+            address,
+            clock,
+            settings.digests(),
+            loop.consoleTaken(),
+            turnAt);
+  }
+
+  @Override
+  public Replica successor() {
+    return successor == null ? this : successor;
+  }
+
+  @Override
+  ReplicaProtocol protocol() {
+    return protocol;
+  }
+
+  // ---- what others see -------------------------------------------------------------------------
+
+  /** What the pair has in common; null before pairing. */
+  public Pairing pairing() {
+    return protocol.pairing();
+  }
+
+  @Override
+  public ConsoleState console() {
+    long taken = loop.consoleTaken();
+    Phase phase = state() == ReplicaState.POWERED_OFF ? Phase.OFF : Phase.WAITING;
+    return new ConsoleState(phase, taken, taken);
+  }
+
+  @Override
+  public ReplicaStatus status(long now) {
+    return new ReplicaStatus(
+        state(),
+        reason(),
+        protocol.haltCause(),
+        state() == ReplicaState.BACKUP,
+        machine.count(),
+        new ReplicaStatus.Pace(
+            Math.max(0, log.horizon() - machine.count()), protocol.lagNanos(now), 1, 0),
+        new ReplicaStatus.Log(
+            log.receivedEnd().value(), protocol.receivedLogBytes(), digestsCompared),
+        new ReplicaStatus.Pending(protocol.heldOutputs(), 0, machine.diskRequests().size()),
+        pairing() == null ? null : pairing().machine().name(),
+        pairing() == null ? 0 : pairing().term().number(),
+        false,
+        null,
+        null);
+  }
+}

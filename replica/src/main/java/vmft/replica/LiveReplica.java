@@ -1,0 +1,633 @@
+package vmft.replica;
+
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiPredicate;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import vmft.channel.Message;
+import vmft.console.ConsoleState;
+import vmft.console.ConsoleState.Phase;
+import vmft.core.Term;
+import vmft.device.disk.DiskAnswer;
+import vmft.device.disk.DiskRequest;
+import vmft.device.disk.RemoteDisk.Use;
+import vmft.engine.GuestClock;
+import vmft.log.LogEntry;
+import vmft.log.LogEntry.Command;
+import vmft.log.LogEntry.OutputKind;
+import vmft.log.LogPosition;
+import vmft.log.Pairing;
+import vmft.net.AddressObserver;
+import vmft.protocol.Action;
+import vmft.protocol.LiveProtocol;
+import vmft.protocol.ProtocolSettings;
+import vmft.protocol.ReplicaProtocol;
+import vmft.protocol.ReplicaState;
+import vmft.replay.DigestSchedule;
+import vmft.replay.InputQueue;
+import vmft.replay.MachineSnapshot;
+import vmft.replay.Output;
+import vmft.replay.Recorder;
+import vmft.replay.ReplayableMachine;
+import vmft.replay.RunLoop;
+import vmft.snapshot.Checkpoint;
+
+/**
+ * A replica that runs its guest from live events and records them. With a backup it obeys the
+ * output rule; without one, outputs leave at once.
+ */
+public final class LiveReplica extends Replica {
+  private static final long ANNOUNCE_INTERVAL = TimeUnit.SECONDS.toNanos(1);
+
+  private static final long NOT_HELD = Long.MIN_VALUE;
+
+  /** How soon a guest that waits for the host's files and pipes is tried again. */
+  private static final long HOST_POLL = TimeUnit.MILLISECONDS.toNanos(5);
+
+  private final LiveProtocol protocol;
+  private final LiveDisk disk;
+  private final InputQueue inputs = new InputQueue();
+  private final Recorder recorder;
+  private final RunLoop loop;
+
+  private final AddressObserver address;
+
+  /** Frames that the machine has received before a takeover. */
+  private final LoggedFrames loggedFrames;
+
+  /** After a takeover the network must learn where the machine lives now. */
+  private long announceAt = Long.MAX_VALUE;
+
+  /** What a joining backup has not been sent yet; null if there is nothing. */
+  private MachineSnapshot snapshot;
+
+  /** Number of the last snapshot for a joining backup. */
+  private int snapshotNumber;
+
+  /** Waits for {@link Action.ChangeDecided}; null if nobody does. */
+  private Consumer<Optional<String>> operator;
+
+  /** The shared disk, to be opened once the backup has accepted the new machine; null if it is. */
+  private Term diskToOpen;
+
+  private boolean diskOpening;
+
+  private final HandOverFlush handOverFlush = new HandOverFlush();
+  private final GuestClock clock;
+
+  /** When a debugger began to hold the guest, in monotonic nanoseconds. */
+  private long heldSince = NOT_HELD;
+
+  private LiveReplica(
+      ReplayableMachine machine,
+      ReplicaPorts ports,
+      Milestones milestones,
+      LiveProtocol protocol,
+      LiveDisk disk,
+      GuestClock clock,
+      DigestSchedule digests,
+      LoggedFrames loggedFrames,
+      AddressObserver address,
+      long consoleTaken) {
+    super(machine, ports, milestones);
+    this.loggedFrames = loggedFrames;
+    this.protocol = protocol;
+    this.disk = disk;
+    this.address = address;
+    this.clock = clock;
+    this.recorder =
+        new Recorder(inputs, clock, ports::randomBytes, this::record, digests, machine.count());
+    this.loop = new RunLoop(machine, recorder, this::onOutput, consoleTaken);
+    machine.answerLive(clock);
+  }
+
+  /** A machine that has no past on this host. */
+  private LiveReplica(
+      ReplayableMachine machine,
+      ReplicaPorts ports,
+      Milestones milestones,
+      LiveProtocol protocol,
+      GuestClock clock,
+      DigestSchedule digests,
+      long consoleTaken) {
+    this(
+        machine,
+        ports,
+        milestones,
+        protocol,
+        LiveDisk.of(machine, ports),
+        clock,
+        digests,
+        new LoggedFrames(),
+        new AddressObserver(),
+        consoleTaken);
+  }
+
+  /**
+   * Powers on a machine without a backup.
+   *
+   * @param epochNanos wall clock now, in nanoseconds since 1970 UTC
+   * @param trace receives every log entry, in order
+   * @param now guest time starts here
+   */
+  public static LiveReplica unprotected(
+      ReplayableMachine machine,
+      long epochNanos,
+      ReplicaPorts ports,
+      Consumer<LogEntry> trace,
+      DigestSchedule digests,
+      long now) {
+    machine.powerOn(epochNanos);
+    Milestones milestones = new Milestones(ports);
+    GuestClock clock = new GuestClock(0, now);
+    return new LiveReplica(
+        machine,
+        ports,
+        milestones,
+        LiveProtocol.unprotected(clock, trace, milestones),
+        clock,
+        digests,
+        0);
+  }
+
+  /**
+   * Powers on a machine that this replica has won the right to run; see {@link
+   * LiveProtocol#elected}.
+   *
+   * @param protectedFirst whether the guest starts only once a backup protects it
+   * @param trace receives every log entry, in order
+   * @param now guest time starts here
+   */
+  public static LiveReplica elected(
+      boolean protectedFirst,
+      ReplayableMachine machine,
+      Pairing pairing,
+      String servers,
+      ProtocolSettings settings,
+      ReplicaPorts ports,
+      Consumer<LogEntry> trace,
+      long now) {
+    machine.powerOn(pairing.powerOnEpochNanos());
+    Milestones milestones = new Milestones(ports);
+    GuestClock clock = new GuestClock(0, now);
+    LiveReplica live =
+        new LiveReplica(
+            machine,
+            ports,
+            milestones,
+            LiveProtocol.elected(
+                protectedFirst, pairing, servers, settings, clock, trace, milestones),
+            clock,
+            DigestSchedule.OFF,
+            0);
+    live.diskToOpen = live.sharesDisk() ? pairing.term() : null;
+    return live;
+  }
+
+  /**
+   * Continues a machine without a backup that has been restored from a snapshot.
+   *
+   * @param from where the machine stands
+   * @param trace receives every log entry, in order
+   */
+  public static LiveReplica restored(
+      ReplayableMachine machine,
+      Checkpoint from,
+      ReplicaPorts ports,
+      Consumer<LogEntry> trace,
+      DigestSchedule digests,
+      long now) {
+    Milestones milestones = new Milestones(ports);
+    GuestClock clock = new GuestClock(from.guestTicks(), now);
+    clock.resume(from.guestTicks(), from.count());
+    return new LiveReplica(
+        machine,
+        ports,
+        milestones,
+        LiveProtocol.unprotected(clock, trace, milestones),
+        clock,
+        digests,
+        from.consoleTaken());
+  }
+
+  /**
+   * Continues a machine that {@code follower} has replayed to the end of the log.
+   *
+   * @param protocol of the follower's {@linkplain vmft.protocol.FollowerProtocol#takeOver takeover}
+   * @param unlogged outputs of the machine that the log does not have
+   * @param loggedFrames frames that it does have
+   * @param address where the network has seen the machine
+   */
+  static LiveReplica takeOver(
+      FollowerReplica follower,
+      LiveProtocol protocol,
+      FollowerDisk followerDisk,
+      Iterable<Output> unlogged,
+      LoggedFrames loggedFrames,
+      AddressObserver address,
+      GuestClock clock,
+      DigestSchedule digests,
+      long consoleTaken,
+      long now) {
+    LiveDisk disk = followerDisk.toLive();
+    LiveReplica live =
+        new LiveReplica(
+            follower.machine,
+            follower.ports,
+            follower.milestones,
+            protocol,
+            disk,
+            clock,
+            digests,
+            loggedFrames,
+            address,
+            consoleTaken);
+    loggedFrames.onTakeover(now);
+    for (Output output : unlogged) {
+      live.onOutput(output, live.record(output.entry()));
+    }
+    int resubmitted = disk.takeOver();
+    followerDisk.takeUnusedAnswers().forEach(live::onDiskAnswer);
+    if (resubmitted > 0) {
+      live.milestones.report(Milestone.Kind.DISK_REQUESTS_REISSUED, Integer.toString(resubmitted));
+    }
+    if (live.announce(now)) {
+      live.milestones.report(Milestone.Kind.ADDRESS_ANNOUNCED, "");
+    }
+    protocol.afterRun(now, live.machine.count(), false); // releases what the old primary held
+    live.carryOutActions();
+    return live;
+  }
+
+  /** Lets a backup join a machine that was started without one. */
+  public void acceptBackup(Pairing identity) {
+    protocol.acceptBackup(identity);
+  }
+
+  // ---- what arrives ----------------------------------------------------------------------------
+
+  /** A newer release gets no log, from which it could repeat writes to a disk of its own. */
+  @Override
+  public Optional<String> refusalOf(Message first) {
+    return super.refusalOf(first)
+        .or(
+            () ->
+                machine.diskUse() == Use.SEPARATE && protocol.isNewerRelease((Message.Join) first)
+                    ? Optional.of(
+                        "each replica has a disk of its own, so the machine cannot move to another"
+                            + " release while it runs")
+                    : Optional.empty());
+  }
+
+  @Override
+  public void onInput(Input input) {
+    if (input instanceof Input.Frame frame) {
+      if (!loggedFrames.take(frame.bytes(), milestones.now)) {
+        inputs.addFrame(frame.bytes());
+      }
+    } else if (input instanceof Input.ConsoleByte console) {
+      inputs.addConsoleBytes(new byte[] {console.value()});
+    } else if (input instanceof Input.ConsoleText text) {
+      if (text.position() == loop.consoleTaken() + inputs.consoleWaiting()) {
+        inputs.addConsoleBytes(text.bytes());
+      }
+    } else if (input instanceof Input.DiskAnswered answered) {
+      onDiskAnswer(answered.answer());
+    } else if (input instanceof Input.Operator operator) {
+      inputs.addCommand(operator.command());
+    }
+  }
+
+  /**
+   * Lets the backup continue the machine, as an operator wants; see {@link LiveProtocol#handOver}.
+   *
+   * @param answer learns, within seconds, why that is given up, in one line; empty if it has begun
+   */
+  public void handOver(Consumer<Optional<String>> answer) {
+    change(() -> protocol.handOver("an operator asked for it"), answer);
+  }
+
+  /**
+   * See {@link LiveProtocol#unprotect}.
+   *
+   * @param answer as in {@link #handOver}
+   */
+  public void unprotect(Consumer<Optional<String>> answer) {
+    change(protocol::unprotect, answer);
+  }
+
+  /** The answer comes at once, or with {@link Action.ChangeDecided}. */
+  private void change(Supplier<Optional<String>> plan, Consumer<Optional<String>> answer) {
+    Optional<String> obstacle = plan.get();
+    if (obstacle.isPresent()) {
+      answer.accept(obstacle);
+    } else {
+      operator = answer;
+    }
+  }
+
+  /** See {@link LiveProtocol#reprotect}. */
+  public void reprotect(Consumer<Optional<String>> answer) {
+    answer.accept(protocol.reprotect());
+  }
+
+  /** A request that both replicas submitted around a takeover may be answered twice. */
+  private void onDiskAnswer(DiskAnswer answer) {
+    if (handOverFlush.takes(answer)) {
+      return;
+    }
+    disk.onAnswer(answer.request());
+    machine
+        .diskRequest(answer.request())
+        .ifPresent(request -> inputs.addDiskAnswer(handOverFlush.adjust(answer, request)));
+  }
+
+  private boolean sharesDisk() {
+    return machine.hasRemoteDisk() && machine.diskUse() != Use.SEPARATE;
+  }
+
+  /** A machine that its backup refuses must not take the disk from the one that has it. */
+  private void openDiskOncePaired() {
+    if (diskToOpen != null && state().isLive()) {
+      diskOpening = true;
+      ports.openDisk(diskToOpen);
+      diskToOpen = null;
+    }
+  }
+
+  private boolean isDiskOpen() {
+    return diskToOpen == null && !diskOpening;
+  }
+
+  @Override
+  public void onDiskOpened(long now) {
+    diskOpening = false;
+  }
+
+  // ---- the duty cycle --------------------------------------------------------------------------
+
+  @Override
+  long takeTurn(long now) {
+    protocol.onTick(now);
+    if (diskOpening && protocol.hasLostDisk()) {
+      // The guest has not started, so the backup can start it where the disk is.
+      protocol.onDiskLost("only the backup reaches the disk");
+    }
+    if (state().isLive()) { // while it claims the next term, nothing has changed for clients
+      milestones.onClientsWait(protocol.clientsWait(now));
+    }
+    carryOutActions();
+    disk.onBackupExecuted(protocol.backupExecuted());
+    boolean sending = sendSnapshot();
+    holdClock(now);
+    boolean ran = mayRun() && runGuest(now);
+    if (protocol.mayRun() && now >= announceAt) {
+      announce(now);
+    }
+    boolean flushed =
+        handOverFlush.isDone(protocol.guestRests() && sharesDisk() && isDiskOpen(), ports::submit);
+    // A disk that is not open yet would refuse the backup.
+    protocol.onDiskFlushed(isDiskOpen() && (flushed || protocol.hasLostDisk()));
+    protocol.afterRun(now, machine.count(), ran);
+    carryOutActions();
+    openDiskOncePaired();
+    if (ran || sending) {
+      return now;
+    }
+    return Math.min(protocol.nextDeadline(), guestDue(now));
+  }
+
+  private long guestDue(long now) {
+    if (mayRun()) {
+      return Math.min(recorder.timerDue(machine), announceAt);
+    }
+    boolean waitsForHost = protocol.mayRun() && state() != ReplicaState.PRIMARY;
+    return waitsForHost ? now + HOST_POLL : Long.MAX_VALUE;
+  }
+
+  private void holdClock(long now) {
+    boolean held = state() == ReplicaState.UNPROTECTED && ports.guestHeld();
+    if (held && heldSince == NOT_HELD) {
+      heldSince = now;
+    } else if (!held && heldSince != NOT_HELD) {
+      clock.standStill(now - heldSince);
+      machine.answerLive(clock);
+      heldSince = NOT_HELD;
+    }
+  }
+
+  /**
+   * A full channel makes a protected guest wait. Without a backup, nothing that the guest writes to
+   * the host's files and pipes should be lost, so the guest waits for them.
+   */
+  private boolean mayRun() {
+    return protocol.mayRun()
+        && heldSince == NOT_HELD
+        && isDiskOpen()
+        && (state() == ReplicaState.PRIMARY ? ports.channelWritable() : ports.hostKeepsUp());
+  }
+
+  /**
+   * @return whether the guest may run on at once
+   */
+  private boolean runGuest(long now) {
+    long deadline = Math.min(protocol.runDeadline(now), recorder.timerDue(machine));
+    ports.stopGuestAt(Math.min(deadline, announceAt));
+    RunLoop.Turn turn = loop.turn(now, Long.MAX_VALUE);
+    disk.submitNew();
+    for (String note : machine.takeNotes()) {
+      milestones.report(Milestone.Kind.DEVICE_STOPPED, note);
+    }
+    if (turn == RunLoop.Turn.POWERED_OFF) {
+      recorder.recordLastDigest(machine);
+      protocol.onMachineOff(machine.count(), "the machine was switched off");
+    } else if (turn == RunLoop.Turn.DEAD) {
+      protocol.onMachineOff(machine.count(), "the guest is dead");
+    }
+    return turn == RunLoop.Turn.RAN;
+  }
+
+  /** Whether the machine writes to a disk that is not part of a snapshot. */
+  public boolean hasRemoteDisk() {
+    return machine.hasRemoteDisk();
+  }
+
+  /**
+   * Captures the machine between two turns.
+   *
+   * @param since see {@link ReplayableMachine#snapshot(int)}; 0 for the whole machine
+   * @param receiver takes the snapshot, which can be read while the guest runs on, and closes it
+   * @return what the receiver returned
+   */
+  public boolean save(int since, BiPredicate<Checkpoint, MachineSnapshot> receiver) {
+    MachineSnapshot taken = snapshotAtCheckpoint(since);
+    return receiver.test(
+        new Checkpoint(machine.count(), recorder.guestTicks(), loop.consoleTaken()), taken);
+  }
+
+  private MachineSnapshot snapshotAtCheckpoint(int since) {
+    if (state() != ReplicaState.PAIRING) { // a new machine stands at a checkpoint
+      LogEntry.Control checkpoint = new LogEntry.Control(machine.count(), Command.CHECKPOINT);
+      record(checkpoint);
+      machine.apply(checkpoint);
+    }
+    return machine.snapshot(since);
+  }
+
+  /**
+   * Sends the next part of the snapshot between two runs of the guest, so that the transfer takes
+   * only a share of its time.
+   *
+   * @return whether there is more to send at once
+   */
+  private boolean sendSnapshot() {
+    if (!protocol.sendsSnapshot()) { // perhaps the next backup has said Hello already
+      dropSnapshot();
+    }
+    if (snapshot == null || !snapshot.isReady() || !ports.channelWritable()) {
+      return false;
+    }
+    byte[] part;
+    try {
+      part = snapshot.nextPart();
+    } catch (IllegalStateException e) { // the machine runs on without this backup
+      dropSnapshot();
+      ports.closeChannel(e.getMessage());
+      return false;
+    }
+    if (part == null) {
+      dropSnapshot();
+      return false;
+    }
+    protocol.onSnapshotPart(part);
+    return true;
+  }
+
+  private void dropSnapshot() {
+    if (snapshot != null) {
+      snapshot.close();
+      snapshot = null;
+    }
+  }
+
+  private void takeSnapshot(boolean onlyChanges) {
+    dropSnapshot();
+    recorder.startDigests(protocol.digests(), machine.count());
+    int since = onlyChanges ? snapshotNumber : 0;
+    MachineSnapshot taken;
+    if (protocol.isUpgrading()) {
+      recorder.recordDigest(machine); // acknowledgements name a snapshot by its place in the log
+      taken = machine.snapshotForUpgrade(since);
+    } else {
+      taken = snapshotAtCheckpoint(since);
+    }
+    snapshotNumber = taken.number();
+    snapshot = ports.readAhead(taken);
+    protocol.onSnapshotTaken(
+        new Message.Snapshot(
+            protocol.logEnd(),
+            machine.count(),
+            recorder.guestTicks(),
+            loop.consoleTaken(),
+            ports.consoleWritten(),
+            address.announcement().orElse(new byte[0]),
+            ports.consoleOutput()),
+        milestones.now);
+  }
+
+  private LogPosition record(LogEntry entry) {
+    return protocol.append(entry, disk.forBackup(entry));
+  }
+
+  private void onOutput(Output output, LogPosition entry) {
+    if (output.kind() == OutputKind.FRAME) {
+      address.observe(output.data());
+    }
+    protocol.onOutput(output, entry);
+  }
+
+  /**
+   * Announces the machine's address by gratuitous ARP. It is repeated, because an announcement can
+   * get lost or be undone by a late frame of the old primary, and a guest that only answers would
+   * then be unreachable. A replica that claims the next term stays silent: its successor may
+   * announce.
+   *
+   * @return whether the address is known
+   */
+  private boolean announce(long now) {
+    announceAt = now + ANNOUNCE_INTERVAL;
+    if (state().isLive()) {
+      address.announcement().ifPresent(ports::announceAddress);
+    }
+    return address.announcement().isPresent();
+  }
+
+  @Override
+  void carryOut(Action action) {
+    if (action instanceof Action.TakeSnapshot wanted) {
+      takeSnapshot(wanted.onlyChanges());
+      return;
+    }
+    if (action instanceof Action.ChangeDecided decided) {
+      if (operator != null) {
+        operator.accept(decided.obstacle());
+        operator = null;
+      }
+      return;
+    }
+    if (!(action instanceof Action.Release release)) {
+      throw new IllegalStateException("live replica: action=" + action);
+    }
+    Output output = release.output();
+    if (output.kind() == OutputKind.DISK) {
+      disk.release(DiskRequest.parse(output.data())); // the disk's own fence rejects late requests
+    } else {
+      ports.transmit(output);
+    }
+  }
+
+  @Override
+  ReplicaProtocol protocol() {
+    return protocol;
+  }
+
+  // ---- what others see -------------------------------------------------------------------------
+
+  @Override
+  public ConsoleState console() {
+    Phase phase =
+        switch (state()) {
+          case POWERED_OFF -> Phase.OFF;
+          case HALTED -> Phase.WAITING;
+          default -> Phase.LIVE;
+        };
+    long taken = loop.consoleTaken();
+    return new ConsoleState(phase, taken, taken + inputs.consoleWaiting());
+  }
+
+  @Override
+  public ReplicaStatus status(long now) {
+    boolean isProtected = state() == ReplicaState.PRIMARY;
+    Pairing pairing = protocol.pairing();
+    return new ReplicaStatus(
+        state(),
+        reason(),
+        protocol.haltCause(),
+        isProtected,
+        machine.count(),
+        new ReplicaStatus.Pace(
+            isProtected ? machine.count() - protocol.backupExecuted() : 0,
+            protocol.lagNanos(now),
+            protocol.cpuShare(),
+            protocol.holdNanos()),
+        new ReplicaStatus.Log(protocol.logEnd().value(), protocol.sentLogBytes(), 0),
+        new ReplicaStatus.Pending(
+            protocol.heldOutputs(), protocol.unacknowledgedBytes(), machine.diskRequests().size()),
+        pairing == null ? null : pairing.machine().name(),
+        pairing == null ? 0 : pairing.term().number(),
+        protocol.protectionOff(),
+        protocol.clientsWait(now),
+        protocol.weakness());
+  }
+}

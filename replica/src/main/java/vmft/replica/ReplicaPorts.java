@@ -1,0 +1,115 @@
+package vmft.replica;
+
+import vmft.channel.Heartbeat;
+import vmft.channel.Message;
+import vmft.core.Term;
+import vmft.device.disk.DiskRequest;
+import vmft.protocol.Action.AskArbiter;
+import vmft.replay.MachineSnapshot;
+import vmft.replay.Output;
+
+/**
+ * Everything through which a replica reaches the outside. Called on the replica's thread; no method
+ * blocks.
+ */
+public interface ReplicaPorts {
+  /** Sends over the logging channel. A message to a closed channel is dropped. */
+  void send(Message message);
+
+  void sendHeartbeat(Heartbeat heartbeat);
+
+  void closeChannel(String reason);
+
+  /** Stops or resumes reading from the logging channel; flow control then reaches the sender. */
+  void readChannel(boolean enabled);
+
+  /** Whether the logging channel can take more. If it is closed, the answer means nothing. */
+  boolean channelWritable();
+
+  /** Whether the host's files and pipes take what the machine writes to them. */
+  default boolean hostKeepsUp() {
+    return true;
+  }
+
+  /** Whether a debugger holds the guest, which has no backup. Time stands still for it. */
+  default boolean guestHeld() {
+    return false;
+  }
+
+  /** Prepares a snapshot to be read between two runs of the guest; the result closes it. */
+  default MachineSnapshot readAhead(MachineSnapshot snapshot) {
+    return snapshot;
+  }
+
+  /**
+   * Claims a term at test-and-set; the answer arrives at {@link Replica#onVerdict}.
+   *
+   * @param probeFirst see {@link vmft.protocol.Action.ClaimTerm}
+   */
+  void claimTerm(Term term, boolean probeFirst);
+
+  /** Asks whether test-and-set answers; the answer arrives at {@link Replica#onArbiter}. */
+  void askArbiter(AskArbiter question);
+
+  /** Transmits a frame or console bytes. */
+  void transmit(Output output);
+
+  /** Bytes of console output that have left this replica or its primary since power-on. */
+  long consoleWritten();
+
+  /** The last of these bytes, for a console that is attached later. */
+  byte[] consoleOutput();
+
+  /**
+   * This replica joins a running machine.
+   *
+   * @param written bytes of console output since power-on
+   * @param output the last of them
+   */
+  void continueConsole(long written, byte[] output);
+
+  /** An output of the machine has left the primary, before any that leaves here. */
+  void transmittedByPrimary(Output output);
+
+  /** Whether frames reach the switch now; false for a machine without a network. */
+  boolean networkConnected();
+
+  /** Whether this host reaches the remote disk of the machine; true for a machine without one. */
+  default boolean diskReachable() {
+    return true;
+  }
+
+  /** Shows the switch that this replica speaks for the machine; earlier terms are fenced off. */
+  void showTerm(Term term);
+
+  /**
+   * Announces that the machine's frames must come here from now on.
+   *
+   * @param gratuitousArp the frame that does so
+   */
+  void announceAddress(byte[] gratuitousArp);
+
+  /**
+   * Opens the shared disk in this term, which fences off all earlier ones. {@link
+   * Replica#onDiskOpened} follows, however long the disk server is unreachable.
+   */
+  void openDisk(Term term);
+
+  /**
+   * Submits a request to the remote disk. The answer arrives as {@link Input.DiskAnswered}, in any
+   * order. An unreachable disk server is waited for.
+   */
+  void submit(DiskRequest request);
+
+  /** Random bytes for the guest. */
+  byte[] randomBytes(int count);
+
+  /**
+   * The guest is about to run. It must stop at {@code deadline} (monotonic nanoseconds), or earlier
+   * when something is deposited for the replica.
+   */
+  void stopGuestAt(long deadline);
+
+  /** Reports a milestone to the operator. */
+  void milestone(Milestone milestone);
+}

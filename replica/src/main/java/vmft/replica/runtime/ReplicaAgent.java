@@ -1,0 +1,256 @@
+package vmft.replica.runtime;
+
+import java.time.Duration;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import vmft.console.ConsoleState;
+import vmft.console.GuestConsole;
+import vmft.replay.ReplayableMachine;
+import vmft.replica.Replica;
+import vmft.replica.ReplicaStatus;
+
+/**
+ * The thread of a replica and its duty cycle: apply what others have deposited, let the replica
+ * take a turn, sleep until the next one is due or something is deposited.
+ *
+ * <p>{@link #deposit}, {@link #deliver} and {@link #status} are for any thread. A deposit stops a
+ * running guest within microseconds.
+ */
+final class ReplicaAgent implements AutoCloseable {
+  /** Something that arrived for the replica; called between two of its turns. */
+  @FunctionalInterface
+  interface Deposit {
+    void applyTo(Replica replica, long now);
+  }
+
+  /** Makes the replica take a turn. */
+  static final Deposit NOTHING = (to, now) -> {};
+
+  /** Much shorter than the silence after which the other replica suspects this one. */
+  private static final long MAX_DRAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+  private final ReplayableMachine machine;
+  private final GuestConsole console;
+  private final Alarm alarm;
+  private final Queue<Deposit> inbox = new ConcurrentLinkedQueue<>();
+  private final CountDownLatch ended = new CountDownLatch(1);
+  private Thread thread;
+
+  /** Has one permit while the thread sleeps. Its holder may use the replica. */
+  private final Semaphore asleep = new Semaphore(0);
+
+  /** Replaced on the agent's thread when a follower takes over. */
+  private Replica replica;
+
+  private ConsoleState consoleState = ConsoleState.START;
+  private volatile ReplicaStatus status;
+  private volatile long protectionChangedAt;
+  private volatile boolean closed;
+  private volatile boolean sleeping;
+  private volatile Throwable failure;
+
+  /**
+   * @param console learns when the state of its input changes
+   */
+  ReplicaAgent(ReplayableMachine machine, GuestConsole console) {
+    this.machine = machine;
+    this.console = console;
+    this.alarm = new Alarm("alarm", machine::requestStop);
+  }
+
+  /** Stops the running guest at the time that the replica sets. */
+  Alarm alarm() {
+    return alarm;
+  }
+
+  /** Prepares the duty cycle; {@link #status} works from now on. */
+  void drive(Replica first) {
+    replica = first;
+    protectionChangedAt = System.nanoTime();
+    status = replica.status(protectionChangedAt);
+  }
+
+  /** Starts the duty cycle. Machine and replica belong to its thread from now on. */
+  void start(String name) {
+    thread = new Thread(this::run, name);
+    thread.start();
+  }
+
+  void deposit(Deposit deposit) {
+    inbox.add(deposit);
+    machine.requestStop();
+    if (sleeping) {
+      LockSupport.unpark(thread);
+    }
+  }
+
+  /**
+   * Like {@link #deposit}, for what clients wait for. If the replica sleeps, the caller applies it,
+   * because to wake a thread takes longer than a round trip on a fast network.
+   */
+  void deliver(Deposit urgent) {
+    deposit(applyIfAsleep(urgent) ? NOTHING : urgent);
+  }
+
+  private boolean applyIfAsleep(Deposit urgent) {
+    if (!asleep.tryAcquire()) {
+      return false;
+    }
+    try {
+      if (closed || !inbox.isEmpty()) { // earlier deposits come first
+        return false;
+      }
+      long now = System.nanoTime();
+      urgent.applyTo(replica, now);
+      replica.acknowledge(now);
+    } catch (Throwable e) { // as in run
+      failure = e;
+      closed = true;
+    } finally {
+      asleep.release();
+    }
+    return true;
+  }
+
+  /** A recent status. */
+  ReplicaStatus status() {
+    return status;
+  }
+
+  /** When the machine became protected or lost its protection, in monotonic nanoseconds. */
+  long protectionChangedAt() {
+    return protectionChangedAt;
+  }
+
+  /** Waits while the machine is protected, but not longer than a timeout. */
+  synchronized void awaitUnprotected(Duration timeout) throws InterruptedException {
+    long end = System.nanoTime() + timeout.toNanos();
+    for (long left = timeout.toNanos(); left > 0 && status.isProtected(); ) {
+      TimeUnit.NANOSECONDS.timedWait(this, left);
+      left = end - System.nanoTime();
+    }
+  }
+
+  /**
+   * Waits until the replica has reached a final state or the agent is closed.
+   *
+   * @throws IllegalStateException if the replica's thread failed
+   */
+  void awaitEnd() throws InterruptedException {
+    ended.await();
+    if (failure != null) {
+      throw new IllegalStateException("the replica's thread failed: " + failure, failure);
+    }
+  }
+
+  /** Returns whether the replica has ended within the timeout. */
+  boolean awaitEnd(Duration timeout) throws InterruptedException {
+    return ended.await(timeout.toNanos(), TimeUnit.NANOSECONDS);
+  }
+
+  private void run() {
+    try {
+      while (!closed && !status.state().isFinal()) {
+        cycle();
+      }
+    } catch (Throwable e) { // a bug: the process must not continue half alive
+      failure = e;
+    } finally {
+      status = replica.status(System.nanoTime());
+      alarm.close();
+      ended.countDown();
+    }
+  }
+
+  private void cycle() {
+    drainInbox();
+    if (closed) {
+      return;
+    }
+    long due = replica.turn(System.nanoTime());
+    replica = replica.successor();
+    long after = System.nanoTime();
+    ReplicaStatus next = replica.status(after);
+    if (next.isProtected() != status.isProtected()) {
+      onProtectionChanged(next, after);
+    }
+    status = next;
+    updateConsole();
+    if (due > after && !replica.state().isFinal()) {
+      sleepUntil(due, after);
+    }
+  }
+
+  private synchronized void onProtectionChanged(ReplicaStatus next, long now) {
+    protectionChangedAt = now;
+    status = next;
+    notifyAll();
+  }
+
+  private void updateConsole() {
+    ConsoleState state = replica.console();
+    if (!state.equals(consoleState)) {
+      consoleState = state;
+      console.changed(state);
+    }
+  }
+
+  /**
+   * Applies what has arrived, but not longer than a turn may wait: the state of a large machine
+   * arrives faster than a busy host restores it. Reads the clock for each deposit, because an
+   * acknowledgement counts only while it is fresh.
+   */
+  private void drainInbox() {
+    long now = System.nanoTime();
+    long end = now + MAX_DRAIN_NANOS;
+    for (Deposit deposit = next(now, end); deposit != null; deposit = next(now, end)) {
+      deposit.applyTo(replica, now);
+      now = System.nanoTime();
+    }
+  }
+
+  private Deposit next(long now, long end) {
+    return now < end ? inbox.poll() : null;
+  }
+
+  private void sleepUntil(long due, long now) {
+    sleeping = true;
+    if (inbox.isEmpty() && !closed) { // later deposits see "sleeping" and wake this thread
+      asleep.release();
+      if (due == Long.MAX_VALUE) {
+        LockSupport.park(this);
+      } else {
+        LockSupport.parkNanos(this, due - now);
+      }
+      asleep.acquireUninterruptibly();
+    }
+    sleeping = false;
+  }
+
+  /** Ends the duty cycle before the next turn. Only for deposits. */
+  void end() {
+    closed = true;
+  }
+
+  /** Ends the duty cycle and waits for it. */
+  @Override
+  public void close() {
+    closed = true;
+    machine.requestStop();
+    if (thread == null) { // never started
+      alarm.close();
+      ended.countDown();
+      return;
+    }
+    LockSupport.unpark(thread);
+    try {
+      thread.join();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

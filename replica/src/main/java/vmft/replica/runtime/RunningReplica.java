@@ -1,0 +1,602 @@
+package vmft.replica.runtime;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.BiPredicate;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import vmft.channel.HostAndPort;
+import vmft.console.ConsoleState;
+import vmft.console.GuestConsole.Keyboard;
+import vmft.core.Term;
+import vmft.device.disk.DiskAnswer;
+import vmft.log.LogEntry;
+import vmft.log.Pairing;
+import vmft.protocol.Action.AskArbiter;
+import vmft.protocol.ProtocolSettings;
+import vmft.protocol.ReplicaState;
+import vmft.replay.DigestSchedule;
+import vmft.replay.MachineSnapshot;
+import vmft.replay.ReplayableMachine;
+import vmft.replica.FollowerReplica;
+import vmft.replica.Input;
+import vmft.replica.LiveReplica;
+import vmft.replica.Milestone;
+import vmft.replica.ReplicaStatus;
+import vmft.snapshot.Checkpoint;
+import vmft.tas.TestAndSet.Verdict;
+import vmft.tls.TlsException;
+import vmft.tls.TlsSettings;
+
+/**
+ * A replica that runs on this host, with its thread and its sockets. Start one with {@link
+ * #unprotected}, {@link #elected}, {@link #backup} or {@link #join}. All methods are for any
+ * thread.
+ */
+public final class RunningReplica implements AutoCloseable {
+  /** Test-and-set may start later than the replicas of a new machine. */
+  private static final Duration ARBITER_START = Duration.ofSeconds(30);
+
+  /** What the arbiter's log can hold, in bytes; host names have no others than ASCII. */
+  private static final int MAX_CLAIMANT = 255;
+
+  private final ReplicaAgent agent;
+  private final PartnerConnection partner;
+  private final HostPorts ports;
+
+  /**
+   * Claims terms under this name, whichever servers decide. Ends with the replica's address, so
+   * that the newest term of a machine tells where it runs.
+   */
+  private String claimant = UUID.randomUUID().toString();
+
+  private Function<String, TermClaimer> arbiters;
+
+  /** See {@link #arbiter()}. */
+  private volatile String arbiter = "";
+
+  private TermClaimer claimer;
+
+  /**
+   * What the replicas of a pair are made of.
+   *
+   * @param machine not switched on yet; belongs to the replica from now on
+   * @param own what this replica would run; a primary's counts for both
+   * @param listen TCP port of the logging channel and UDP port of heartbeats, where a backup waits
+   *     for its primary, and an unprotected replica for a new backup; 0 takes a free one
+   * @param tls for the connection to the other replica
+   * @param network receives frames for the machine
+   * @param world where outputs go
+   * @param arbiter the test-and-set replicas, in the form that {@code arbiters} takes
+   * @param claimer connected to them; closed with the replica
+   * @param arbiters connects to test-and-set replicas. Throws IllegalArgumentException with one
+   *     line if the text names none.
+   * @param milestones called on the replica's thread
+   */
+  public record Parts(
+      ReplayableMachine machine,
+      Pairing own,
+      HostAndPort listen,
+      TlsSettings tls,
+      ProtocolSettings settings,
+      NetworkInput network,
+      World world,
+      String arbiter,
+      TermClaimer claimer,
+      Function<String, TermClaimer> arbiters,
+      Consumer<Milestone> milestones) {}
+
+  private RunningReplica(
+      ReplayableMachine machine,
+      World world,
+      NetworkInput network,
+      Consumer<Milestone> milestones) {
+    agent = new ReplicaAgent(machine, world.console());
+    partner = new PartnerConnection(agent, join -> useArbiter(join.arbiter()));
+    ports =
+        new HostPorts(
+            partner,
+            world,
+            agent.alarm(),
+            this::claim,
+            this::ask,
+            milestones,
+            () -> agent.deposit(ReplicaAgent.NOTHING));
+    network.connect(agent);
+    world.disk().ifPresent(disk -> disk.listen(new DiskInput(agent)));
+  }
+
+  private RunningReplica(Parts parts) {
+    this(parts.machine(), parts.world(), parts.network(), parts.milestones());
+    arbiters = parts.arbiters();
+    claimer = parts.claimer();
+    arbiter = parts.arbiter();
+  }
+
+  /** Deposits answers of the remote disk. The device bounds the number of outstanding requests. */
+  private record DiskInput(ReplicaAgent agent) implements DiskLink.Listener {
+    @Override
+    public void onAnswer(DiskAnswer answer) {
+      agent.deposit((to, now) -> to.onInput(new Input.DiskAnswered(answer)));
+    }
+
+    @Override
+    public void onOpened() {
+      agent.deposit((to, now) -> to.onDiskOpened(now));
+    }
+
+    @Override
+    public void onLost(String reason) {
+      agent.deposit((to, now) -> to.onDiskLost(reason, now));
+    }
+  }
+
+  /**
+   * Starts a machine without a backup.
+   *
+   * @param epochNanos wall clock now, in nanoseconds since 1970 UTC
+   * @param trace receives every log entry, on the replica's thread
+   */
+  public static RunningReplica unprotected(
+      ReplayableMachine machine,
+      long epochNanos,
+      World world,
+      NetworkInput network,
+      Consumer<LogEntry> trace,
+      DigestSchedule digests,
+      Consumer<Milestone> milestones) {
+    RunningReplica running = new RunningReplica(machine, world, network, milestones);
+    running.agent.drive(
+        LiveReplica.unprotected(
+            machine, epochNanos, running.ports, trace, digests, System.nanoTime()));
+    running.agent.start("replica");
+    return running;
+  }
+
+  /**
+   * Continues a machine without a backup that has been restored from a snapshot.
+   *
+   * @param from where the machine stands
+   * @param trace receives every log entry, on the replica's thread
+   */
+  public static RunningReplica restored(
+      ReplayableMachine machine,
+      Checkpoint from,
+      World world,
+      NetworkInput network,
+      Consumer<LogEntry> trace,
+      DigestSchedule digests,
+      Consumer<Milestone> milestones) {
+    RunningReplica running = new RunningReplica(machine, world, network, milestones);
+    running.agent.drive(
+        LiveReplica.restored(machine, from, running.ports, trace, digests, System.nanoTime()));
+    running.agent.start("replica");
+    return running;
+  }
+
+  /**
+   * Starts a machine if this replica wins the right to run it, in the term of {@code parts.own()}.
+   * Backups can join it at once.
+   *
+   * @param trace receives every log entry, on the replica's thread
+   * @return empty if another replica has won. Blocks while test-and-set does not answer, because
+   *     the claim could still win.
+   * @throws IOException with one line if the address to listen on cannot be used
+   */
+  public static Optional<RunningReplica> elected(Parts parts, Consumer<LogEntry> trace)
+      throws IOException {
+    RunningReplica running = new RunningReplica(parts);
+    running.open(() -> running.listen(parts));
+    return running.startElected(parts, false, trace);
+  }
+
+  /** Waits for other replicas, and tells the arbiter from now on where that is. */
+  private void listen(Parts parts) throws IOException {
+    partner.listen(parts.listen(), parts.tls());
+    String withAddress = claimant + " " + partner.address();
+    claimant = withAddress.length() <= MAX_CLAIMANT ? withAddress : claimant;
+  }
+
+  /**
+   * The same with a backup that waits for a machine. The guest starts once it is protected.
+   *
+   * @param patience how long to retry the connection
+   * @throws IOException also if test-and-set or the backup does not answer
+   */
+  public static Optional<RunningReplica> electedWith(
+      HostAndPort backup, Duration patience, Parts parts, Consumer<LogEntry> trace)
+      throws IOException {
+    RunningReplica running = new RunningReplica(parts);
+    running.open(
+        () -> {
+          running.listen(parts);
+          if (!running.claimer.awaitAnswer(ARBITER_START)) {
+            throw new IOException(
+                "test-and-set does not answer at %s; start its servers with exactly this list"
+                    .formatted(parts.arbiter()));
+          }
+          running.partner.connect(backup, parts.tls(), parts.own().term().number(), patience);
+        });
+    return running.startElected(parts, true, trace);
+  }
+
+  private Optional<RunningReplica> startElected(
+      Parts parts, boolean protectedFirst, Consumer<LogEntry> trace) {
+    if (!claimer.awaitVerdict(parts.own().term(), claimant)) {
+      close();
+      return Optional.empty();
+    }
+    agent.drive(
+        LiveReplica.elected(
+            protectedFirst,
+            parts.machine(),
+            parts.own(),
+            parts.arbiter(),
+            parts.settings(),
+            ports,
+            trace,
+            System.nanoTime()));
+    agent.start("primary");
+    return Optional.of(this);
+  }
+
+  /**
+   * Listens for a primary and starts the backup.
+   *
+   * @param trace creates the receiver of log entries once the pairing is known
+   * @throws IOException with one line if the address cannot be used
+   */
+  public static RunningReplica backup(Parts parts, Function<Pairing, Consumer<LogEntry>> trace)
+      throws IOException {
+    RunningReplica running = new RunningReplica(parts);
+    running.agent.drive(running.follower(parts, trace).replica);
+    running.open(() -> running.listen(parts));
+    running.agent.start("backup");
+    return running;
+  }
+
+  /**
+   * Starts a backup for a machine that runs already.
+   *
+   * @param live where its unprotected replica listens
+   * @param patience how long to retry the connection
+   * @param trace creates the receiver of log entries once the pairing is known
+   * @param origin receives the state with which the trace starts, and closes it; called after
+   *     {@code trace}. Null if it is not wanted.
+   * @throws IOException with one line if no replica answers or the address to listen on cannot be
+   *     used
+   */
+  public static RunningReplica join(
+      Parts parts,
+      HostAndPort live,
+      Duration patience,
+      Function<Pairing, Consumer<LogEntry>> trace,
+      BiConsumer<Checkpoint, MachineSnapshot> origin)
+      throws IOException {
+    RunningReplica running = new RunningReplica(parts);
+    LateTrace entries = running.follower(parts, trace);
+    FollowerReplica replica = entries.replica;
+    if (origin != null) {
+      replica.passOnOrigin(
+          (at, state) -> {
+            entries.begin();
+            origin.accept(at, state);
+          });
+    }
+    running.agent.drive(replica);
+    running.open(
+        () -> {
+          running.listen(parts);
+          running.partner.connect(live, parts.tls(), 0, patience);
+        });
+    replica.join(System.nanoTime());
+    running.agent.start("backup");
+    return running;
+  }
+
+  /**
+   * Lets a new backup join this machine, which was started without one.
+   *
+   * @param machine identifies it
+   * @param listen port 0 takes a free one; see {@link #address}
+   * @param tls decides whether a backup needs a certificate
+   * @param claimers see {@link Parts#arbiters}
+   * @throws IOException with one line if the address cannot be used
+   */
+  public void acceptBackup(
+      Pairing machine, HostAndPort listen, TlsSettings tls, Function<String, TermClaimer> claimers)
+      throws IOException {
+    agent.deposit(
+        (to, now) -> {
+          arbiters = claimers;
+          ((LiveReplica) to).acceptBackup(machine);
+        });
+    partner.listen(listen, tls);
+  }
+
+  private LateTrace follower(Parts parts, Function<Pairing, Consumer<LogEntry>> trace) {
+    LateTrace entries = new LateTrace(trace);
+    entries.replica =
+        new FollowerReplica(parts.machine(), parts.own(), parts.settings(), ports, entries);
+    entries.replica.useArbiter(parts.arbiter(), System.nanoTime());
+    return entries;
+  }
+
+  /** The trace of a backup, which knows what it traces only when the first entry arrives. */
+  private static final class LateTrace implements Consumer<LogEntry> {
+    private final Function<Pairing, Consumer<LogEntry>> create;
+    private FollowerReplica replica;
+    private Consumer<LogEntry> trace;
+
+    LateTrace(Function<Pairing, Consumer<LogEntry>> create) {
+      this.create = create;
+    }
+
+    @Override
+    public void accept(LogEntry entry) {
+      begin();
+      trace.accept(entry);
+    }
+
+    void begin() {
+      if (trace == null) {
+        trace = create.apply(replica.pairing());
+      }
+    }
+  }
+
+  /**
+   * Connects to these test-and-set replicas, unless it is connected to them.
+   *
+   * @return one line if the text names none
+   */
+  private Optional<String> useArbiter(String wanted) {
+    if (claimer == null || !wanted.equals(arbiter)) {
+      try {
+        TermClaimer next = arbiters.apply(wanted);
+        closeClaimer();
+        claimer = next;
+        arbiter = wanted;
+      } catch (IllegalArgumentException e) {
+        return Optional.of(e.getMessage());
+      }
+    }
+    return Optional.empty();
+  }
+
+  private void claim(Term term, boolean probeFirst) {
+    claimer.claim(
+        term,
+        claimant,
+        probeFirst,
+        verdict -> agent.deposit((to, now) -> to.onVerdict(verdict, now)));
+  }
+
+  private void ask(AskArbiter question) {
+    Consumer<Verdict> answer =
+        verdict -> agent.deposit((to, now) -> to.onArbiter(question, verdict, now));
+    if (useArbiter(question.servers()).isPresent()) {
+      answer.accept(Verdict.UNKNOWN);
+    } else {
+      claimer.ask(question.won(), claimant, answer);
+    }
+  }
+
+  private void closeClaimer() {
+    if (claimer != null) {
+      claimer.close();
+    }
+  }
+
+  /** Opens sockets; closes everything if that fails. */
+  private void open(Opening sockets) throws IOException {
+    try {
+      sockets.run();
+    } catch (IOException | TlsException e) {
+      close();
+      throw e;
+    }
+  }
+
+  @FunctionalInterface
+  private interface Opening {
+    void run() throws IOException;
+  }
+
+  // ---- status and input ---------------------------------------------------------------------
+
+  public ReplicaStatus status() {
+    return agent.status();
+  }
+
+  /** Where this replica waits for another one; null if it does not. */
+  public HostAndPort address() {
+    return partner.address();
+  }
+
+  /** Where the other replica listens, also after its death; null if there was none. */
+  public HostAndPort partnerAddress() {
+    return partner.partnerAddress();
+  }
+
+  /**
+   * The test-and-set replicas that decide about this machine; empty before it has a backup. A new
+   * backup can bring others.
+   */
+  public String arbiter() {
+    return arbiter;
+  }
+
+  /** When the machine became protected or lost its protection, in monotonic nanoseconds. */
+  public long protectionChangedAt() {
+    return agent.protectionChangedAt();
+  }
+
+  /** Waits while the machine is protected, but not longer than a timeout. */
+  public void awaitUnprotected(Duration timeout) throws InterruptedException {
+    agent.awaitUnprotected(timeout);
+  }
+
+  /** Bytes on the logging channel in both directions, framing included. */
+  public long channelBytes() {
+    return partner.bytesSent() + partner.bytesReceived();
+  }
+
+  /** Bytes that this replica has sent on the logging channel, framing included. */
+  public long channelBytesSent() {
+    return partner.bytesSent();
+  }
+
+  public void input(Input input) {
+    agent.deposit((to, now) -> to.onInput(input));
+  }
+
+  /**
+   * Captures the machine, if this replica is live.
+   *
+   * @param receiver called on the replica's thread, so the guest stands still until it returns. It
+   *     closes the snapshot, now or later.
+   * @return like {@link #change}
+   */
+  public CompletableFuture<Optional<String>> save(
+      BiConsumer<Checkpoint, MachineSnapshot> receiver) {
+    return save(
+        (at, snapshot) -> {
+          receiver.accept(at, snapshot);
+          return false;
+        },
+        ReplicaState::isLive);
+  }
+
+  /**
+   * As {@link #save}, for a copy that reads the data of remote disks from the log.
+   *
+   * @param since number of an earlier snapshot, for one with the changes; 0 for the whole machine
+   */
+  public CompletableFuture<Optional<String>> observe(
+      int since, BiConsumer<Checkpoint, MachineSnapshot> receiver) {
+    return change(
+        (live, answer) -> {
+          if (live.state().isLive()) {
+            live.save(
+                since,
+                (at, snapshot) -> {
+                  receiver.accept(at, snapshot);
+                  return false;
+                });
+          }
+          answer.accept(
+              live.state().isLive() ? Optional.empty() : Optional.of("the machine has ended"));
+        });
+  }
+
+  /**
+   * Captures the machine and ends this replica. That needs a machine without a backup, which would
+   * continue it as well.
+   *
+   * @param receiver as in {@link #save}; returns whether the replica ends here
+   */
+  public CompletableFuture<Optional<String>> suspend(
+      BiPredicate<Checkpoint, MachineSnapshot> receiver) {
+    return save(receiver, ReplicaState::isUnprotected);
+  }
+
+  /** Says, like {@link #change}, why this machine can never be saved. */
+  public CompletableFuture<Optional<String>> checkSaving() {
+    return change((live, answer) -> answer.accept(obstacleToSaving(live)));
+  }
+
+  private static Optional<String> obstacleToSaving(LiveReplica live) {
+    return live.hasRemoteDisk()
+        ? Optional.of(
+            "its disk is on a server or has mode=rw, so it could change before the machine"
+                + " continues")
+        : Optional.empty();
+  }
+
+  private CompletableFuture<Optional<String>> save(
+      BiPredicate<Checkpoint, MachineSnapshot> receiver, Predicate<ReplicaState> allowed) {
+    return change(
+        (live, answer) -> {
+          if (obstacleToSaving(live).isPresent()) {
+            answer.accept(obstacleToSaving(live));
+          } else if (!allowed.test(live.state())) {
+            answer.accept(Optional.of("its backup could continue it as well; try again"));
+          } else {
+            if (live.save(0, receiver)) {
+              agent.end();
+            }
+            answer.accept(Optional.empty());
+          }
+        });
+  }
+
+  /**
+   * Lets the live replica change the pair: hand over, or turn protection off or on.
+   *
+   * @return why that is impossible, in one line; empty if it has begun. It never completes if the
+   *     replica has ended.
+   */
+  public CompletableFuture<Optional<String>> change(
+      BiConsumer<LiveReplica, Consumer<Optional<String>>> change) {
+    CompletableFuture<Optional<String>> answer = new CompletableFuture<>();
+    agent.deposit(
+        (to, now) -> {
+          if (to instanceof LiveReplica live) {
+            change.accept(live, answer::complete);
+          } else {
+            answer.complete(Optional.of("the machine runs on the other host"));
+          }
+        });
+    return answer;
+  }
+
+  /** Takes input from remote consoles. */
+  public Keyboard keyboard() {
+    return (position, bytes, answer) ->
+        agent.deposit(
+            (to, now) -> {
+              long before = to.console().end();
+              to.onInput(new Input.ConsoleText(position, bytes));
+              ConsoleState state = to.console();
+              answer.accept(state.end() > before, state);
+            });
+  }
+
+  /**
+   * Waits for the end, but not longer than a timeout.
+   *
+   * @return whether the machine is off or this replica has halted
+   */
+  public boolean awaitEnd(Duration timeout) throws InterruptedException {
+    return agent.awaitEnd(timeout);
+  }
+
+  /**
+   * Waits until the machine is off or this replica has halted.
+   *
+   * @return the final status
+   * @throws IllegalStateException if the replica's thread failed
+   */
+  public ReplicaStatus awaitEnd() throws InterruptedException {
+    agent.awaitEnd();
+    return agent.status();
+  }
+
+  @Override
+  public void close() {
+    agent.close();
+    closeClaimer();
+    ports.close();
+    try {
+      partner.close();
+    } catch (Exception e) {
+      throw new IllegalStateException("cannot close the connection to the partner", e);
+    }
+  }
+}

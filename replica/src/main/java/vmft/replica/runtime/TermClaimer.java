@@ -1,0 +1,133 @@
+package vmft.replica.runtime;
+
+import static java.util.concurrent.CompletableFuture.completedStage;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.slf4j.LoggerFactory;
+import vmft.core.Daemon;
+import vmft.core.Term;
+import vmft.tas.TestAndSet;
+import vmft.tas.TestAndSet.Verdict;
+
+/** A replica's connection to the test-and-set servers of one list. */
+public final class TermClaimer implements AutoCloseable {
+  private static final long RETRY_PAUSE = TimeUnit.MILLISECONDS.toNanos(100);
+
+  private final CompletableFuture<TestAndSet> testAndSet;
+  private final Duration timeout;
+  private final Consumer<Boolean> probes;
+
+  /**
+   * @param service opens a client, on another thread because it loads many classes
+   * @param timeout for one claim
+   * @param probes receives the result of every regular question: whether a majority answered
+   */
+  public TermClaimer(Supplier<TestAndSet> service, Duration timeout, Consumer<Boolean> probes) {
+    this.timeout = timeout;
+    this.probes = probes;
+    var unused = LoggerFactory.getILoggerFactory(); // SLF4J complains if two threads load it
+    testAndSet =
+        CompletableFuture.supplyAsync(service, TermClaimer::start)
+            .thenCompose(client -> connect(client, timeout));
+  }
+
+  /**
+   * Asks a first question. Its answer takes longest, and a new backup protects nothing until it has
+   * one. Others wait for it, because a second one at that time would only delay both.
+   */
+  private static CompletionStage<TestAndSet> connect(TestAndSet client, Duration timeout) {
+    return client.reachable(timeout).thenApply(answered -> client);
+  }
+
+  /** Runs what may take seconds, because the replica's thread must not wait for it. */
+  private static void start(Runnable task) {
+    Daemon.start("test-and-set-client-slow", task);
+  }
+
+  /**
+   * @param claimant see {@link TestAndSet#testAndSet}
+   * @param probeFirst see {@link vmft.protocol.Action.ClaimTerm}
+   * @param answer called once, on another thread
+   */
+  void claim(Term term, String claimant, boolean probeFirst, Consumer<Verdict> answer) {
+    var unused = ask(term, claimant, probeFirst).thenAccept(answer);
+  }
+
+  /**
+   * Asks whether a majority answers. The probe also keeps connections open for a later claim.
+   *
+   * @param won a term to claim again; null if there is none
+   * @param claimant that has won it
+   * @param answer called once, on another thread; {@code WON} if there is no term
+   */
+  void ask(Term won, String claimant, Consumer<Verdict> answer) {
+    var unused =
+        ask(won, claimant, true)
+            .thenApply(
+                verdict -> {
+                  answer.accept(verdict);
+                  return verdict != Verdict.UNKNOWN;
+                })
+            .thenAcceptAsync(probes); // it may look for the cause
+  }
+
+  /** Blocks until a majority answers, but not much longer than a timeout. */
+  boolean awaitAnswer(Duration patience) {
+    long end = System.nanoTime() + patience.toNanos();
+    while (System.nanoTime() < end) {
+      CompletableFuture<Verdict> answer = new CompletableFuture<>();
+      ask(null, "", answer::complete);
+      if (answer.join() != Verdict.UNKNOWN) {
+        return true;
+      }
+      LockSupport.parkNanos(RETRY_PAUSE);
+    }
+    return false;
+  }
+
+  /** Claims a term until a majority has answered, and returns whether it is won. */
+  boolean awaitVerdict(Term term, String claimant) {
+    while (true) {
+      CompletableFuture<Verdict> answer = new CompletableFuture<>();
+      claim(term, claimant, false, answer::complete);
+      Verdict verdict = answer.join();
+      if (verdict != Verdict.UNKNOWN) {
+        return verdict == Verdict.WON;
+      }
+      LockSupport.parkNanos(RETRY_PAUSE);
+    }
+  }
+
+  /** A client that cannot be opened knows no answer. */
+  private CompletionStage<Verdict> ask(Term term, String claimant, boolean probeFirst) {
+    return testAndSet
+        .thenCompose(service -> ask(service, term, claimant, probeFirst))
+        .exceptionally(failure -> Verdict.UNKNOWN);
+  }
+
+  private CompletionStage<Verdict> ask(
+      TestAndSet service, Term term, String claimant, boolean probeFirst) {
+    if (!probeFirst) {
+      return term == null
+          ? completedStage(Verdict.WON)
+          : service.testAndSet(term, claimant, timeout);
+    }
+    return service
+        .reachable(timeout)
+        .thenCompose(
+            answers ->
+                answers ? ask(service, term, claimant, false) : completedStage(Verdict.UNKNOWN));
+  }
+
+  /** Returns at once, although connections may take seconds to close. */
+  @Override
+  public void close() {
+    var unused = testAndSet.thenAcceptAsync(TestAndSet::close, TermClaimer::start);
+  }
+}

@@ -1,0 +1,116 @@
+package vmft.disk;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Random;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import vmft.device.disk.DiskAnswer;
+import vmft.device.disk.DiskRequest;
+import vmft.device.disk.DiskRequest.Operation;
+import vmft.nbd.store.BlockStore;
+import vmft.nbd.store.FileStore;
+import vmft.replica.runtime.DiskLink;
+
+@Timeout(60)
+class CopyingDiskLinkTest {
+  private static final int BYTES = (5 << 20) + 512;
+  private static final DiskRequest FIRST = new DiskRequest(-1, Operation.FLUSH, 0, 0);
+
+  @TempDir private Path folder;
+
+  private final BlockingQueue<Object> heard = new LinkedBlockingQueue<>();
+  private final CountDownLatch liveDiskAnswers = new CountDownLatch(1);
+  private byte[] live;
+  private Path own;
+  private FileDiskLink plain;
+  private CopyingDiskLink link;
+
+  @BeforeEach
+  void createDisks() throws IOException {
+    live = new byte[BYTES];
+    new Random(3).nextBytes(live);
+    Files.write(folder.resolve("live"), live);
+    byte[] old = live.clone();
+    new Random(4).nextBytes(old);
+    System.arraycopy(live, 0, old, 0, BYTES / 2);
+    own = Files.write(folder.resolve("own"), old);
+  }
+
+  private void connect(CopyingDiskLink.Source source) throws IOException {
+    FileStore store = FileStore.open(own, false);
+    plain = new FileDiskLink(store);
+    link = new CopyingDiskLink(plain, store, source, line -> {});
+    link.listen(
+        new DiskLink.Listener() {
+          @Override
+          public void onAnswer(DiskAnswer answer) {
+            heard.add(answer.request());
+          }
+
+          @Override
+          public void onOpened() {}
+
+          @Override
+          public void onLost(String reason) {
+            heard.add(reason);
+          }
+        });
+  }
+
+  private BlockStore openLive() throws IOException {
+    try {
+      liveDiskAnswers.await();
+    } catch (InterruptedException e) {
+      throw new IOException(e);
+    }
+    return FileStore.open(folder.resolve("live"), true);
+  }
+
+  @AfterEach
+  void disconnect() {
+    link.close();
+    plain.close();
+  }
+
+  private Object next() throws InterruptedException {
+    return heard.poll(30, TimeUnit.SECONDS);
+  }
+
+  @Test
+  void guestsWritesOutliveTheCopy() throws Exception {
+    connect(this::openLive);
+    byte[] written = new byte[4096];
+    new Random(5).nextBytes(written);
+    link.submit(FIRST);
+    link.submit(new DiskRequest(7, Operation.WRITE, 4 << 20, written.length, written));
+    assertThat(heard.poll(100, TimeUnit.MILLISECONDS)).as("it waits for the copy").isNull();
+    liveDiskAnswers.countDown();
+    assertThat(next()).isEqualTo(7L);
+    assertThat(next()).isEqualTo(-1L);
+    ByteBuffer.wrap(live).position(4 << 20).put(written);
+    assertThat(Files.readAllBytes(own)).isEqualTo(live);
+  }
+
+  @Test
+  void replicaEndsIfTheLiveDiskIsLost() throws Exception {
+    connect(
+        () -> {
+          throw new IOException("it burns");
+        });
+    link.submit(FIRST);
+    assertThat(next()).isEqualTo("cannot copy the live replica's disk: it burns");
+    assertThat(heard.poll(100, TimeUnit.MILLISECONDS)).as("once").isNull();
+  }
+}

@@ -1,0 +1,141 @@
+package vmft.protocol;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import vmft.channel.Message.Acknowledgement;
+import vmft.channel.Message.Batch;
+import vmft.core.Term;
+import vmft.engine.GuestClock;
+import vmft.log.EntryCodec;
+import vmft.log.LogEntry.TimerExpired;
+import vmft.log.LogPosition;
+import vmft.log.Pairing;
+
+class BackupLinkTest {
+  private static final long MS = 1_000_000;
+  private static final ProtocolSettings SETTINGS = ProtocolSettings.defaults();
+
+  private final GuestClock clock = new GuestClock(0, 0);
+  private final BackupLink link =
+      new BackupLink(
+          new Pairing(new Term("machine", 1), "image", "", "engine", 0),
+          false,
+          SETTINGS,
+          clock,
+          new Patience(SETTINGS.silence()));
+  private long horizon;
+
+  @BeforeEach
+  void pair() {
+    link.onSnapshotTaken(LogPosition.START, 0, 0);
+    link.acknowledge(new Acknowledgement(LogPosition.START, 0, true), 0);
+    link.beginProtection();
+  }
+
+  @Test
+  void batchContainsEverythingSinceThePreviousOne() throws Exception {
+    append(1, 2);
+    take();
+    append(3);
+    Batch batch = take();
+    assertThat(batch.first()).isEqualTo(new LogPosition(2));
+    assertThat(EntryCodec.unpack(batch.entries(), batch.entryCount()))
+        .containsExactly(new TimerExpired(3));
+  }
+
+  @Test
+  void emptyBatchMovesTheHorizon() {
+    Batch batch = link.takeBatch(0, 50, LogPosition.START);
+    assertThat(batch.entryCount()).isZero();
+    assertThat(batch.horizon()).isEqualTo(50);
+    assertThat(link.unacknowledgedBytes()).isZero();
+  }
+
+  @Test
+  void unacknowledgedBytesIncludeUnsentEntries() {
+    append(1);
+    long one = link.unacknowledgedBytes();
+    take();
+    append(2);
+    assertThat(link.unacknowledgedBytes()).isEqualTo(2 * one);
+  }
+
+  @Test
+  void acknowledgementsAreCumulative() {
+    for (int i = 1; i <= 5; i++) {
+      append(i);
+      take();
+    }
+    assertThat(acknowledge(4)).isTrue();
+    assertThat(acknowledge(2)).isTrue();
+    assertThat(link.acknowledgedEnd()).isEqualTo(new LogPosition(4));
+    assertThat(link.isInStep()).isFalse();
+    acknowledge(5);
+    assertThat(link.isInStep()).isTrue();
+    assertThat(link.unacknowledgedBytes()).isZero();
+  }
+
+  @Test
+  void refusesAcknowledgementOfUnsentEntries() {
+    append(1);
+    assertThat(acknowledge(1)).isFalse();
+    take();
+    assertThat(acknowledge(1)).isTrue();
+  }
+
+  @Test
+  void longRoundTripIsNoLag() {
+    long roundTrip = 400;
+    for (long millis = 1; millis <= 2_000; millis++) {
+      append(millis);
+      link.takeBatch(millis * MS, millis, LogPosition.START);
+      if (millis > roundTrip) {
+        long executed = millis - roundTrip;
+        link.acknowledge(
+            new Acknowledgement(new LogPosition(executed), executed, true), millis * MS);
+      }
+    }
+    assertThat(link.isCloseBehind(2_000 * MS)).isTrue();
+    assertThat(link.isCloseBehind(2_200 * MS)).isFalse();
+    assertThat(link.acknowledgedAfter()).isEqualTo(roundTrip * MS);
+  }
+
+  /** A large disk takes long, and the backup gives up itself if the copy stands still. */
+  @Test
+  void backupMayCopyItsDiskForAsLongAsItTakes() {
+    long minute = 60_000 * MS;
+    lack(Obstacle.DISK_INCOMPLETE, 0);
+    lack(Obstacle.DISK_INCOMPLETE, minute);
+    assertThat(link.isUselessFor(minute / 2, minute)).isFalse();
+    assertThat(link.obstacle()).isEqualTo("the backup is still copying the disk");
+    lack(Obstacle.DISK_UNREACHABLE, minute);
+    lack(Obstacle.DISK_UNREACHABLE, 2 * minute);
+    assertThat(link.isUselessFor(minute / 2, 2 * minute)).isTrue();
+  }
+
+  private void lack(Obstacle obstacle, long now) {
+    link.acknowledge(new Acknowledgement(LogPosition.START, 0, true, obstacle.text()), now);
+  }
+
+  @Test
+  void obstacleOfAnotherReleaseIsOne() {
+    link.acknowledge(new Acknowledgement(LogPosition.START, 0, true, "the backup is on fire"), 0);
+    assertThat(link.obstacle()).isEqualTo("the backup lacks something");
+  }
+
+  private void append(long... counts) {
+    for (long count : counts) {
+      link.append(new TimerExpired(count));
+    }
+  }
+
+  private Batch take() {
+    return link.takeBatch(0, ++horizon, LogPosition.START);
+  }
+
+  private boolean acknowledge(long end) {
+    return link.acknowledge(new Acknowledgement(new LogPosition(end), 0, true), 0);
+  }
+}

@@ -1,0 +1,114 @@
+package vmft.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import vmft.channel.Message.Acknowledgement;
+import vmft.channel.Message.Welcome;
+import vmft.core.Term;
+import vmft.device.disk.DiskAnswer;
+import vmft.device.disk.DiskRequest;
+import vmft.device.disk.DiskRequest.Operation;
+import vmft.device.disk.RemoteDisk.Use;
+import vmft.log.LogPosition;
+import vmft.log.Pairing;
+import vmft.protocol.ProtocolSettings;
+import vmft.protocol.ReplicaState;
+import vmft.replay.DigestSchedule;
+import vmft.replay.ScriptedMachine;
+
+class LiveReplicaTest {
+  private final RecordedPorts ports = new RecordedPorts();
+
+  /** As the flush after a write, or the next part of a large read. */
+  @Test
+  void requestThatFollowsFromAnAnswerLeavesBeforeGuestRunsOn() {
+    List<DiskRequest> submitted = new ArrayList<>();
+    ScriptedMachine machine =
+        new ScriptedMachine()
+            .withDisk(Use.SHARED)
+            .block(1, guest -> guest.ask(Operation.READ, 0, 0))
+            .waits(1)
+            .block(1, guest -> submitted.addAll(ports.takeRequests()))
+            .waits(1);
+    LiveReplica replica =
+        LiveReplica.unprotected(machine, 0, ports, entry -> {}, DigestSchedule.OFF, 0);
+    replica.turn(1);
+    assertThat(ports.takeRequests()).hasSize(1);
+    machine.afterEvent = guest -> guest.ask(Operation.FLUSH, 0, 0);
+    replica.onInput(new Input.DiskAnswered(DiskAnswer.done(0)));
+    replica.turn(2);
+    replica.turn(3);
+    assertThat(submitted).extracting(DiskRequest::operation).containsExactly(Operation.FLUSH);
+  }
+
+  /** The disk still belongs to another machine, so its server would refuse the backup. */
+  @Test
+  void machineStaysUntilItsDiskIsOpen() {
+    LiveReplica replica = primary();
+    replica.handOver(obstacle -> {});
+    replica.turn(5);
+    assertThat(replica.state()).isEqualTo(ReplicaState.PRIMARY);
+    replica.onDiskOpened(6);
+    replica.turn(7);
+    DiskRequest flush = ports.takeRequests().get(0);
+    replica.onInput(new Input.DiskAnswered(DiskAnswer.done(flush.number())));
+    replica.turn(8);
+    assertThat(replica.state()).isEqualTo(ReplicaState.HANDING_OVER);
+  }
+
+  /** The flush that precedes other hand-overs would never be answered. */
+  @Test
+  void machineLeavesAHostThatHasLostTheDisk() {
+    LiveReplica replica = primary();
+    replica.onDiskOpened(5);
+    ports.diskReachable = false;
+    for (int tenths = 1; tenths < 405; tenths++) {
+      assertThat(replica.state()).isIn(ReplicaState.PRIMARY, ReplicaState.HANDING_OVER);
+      long now = tenths * 100_000_000L;
+      replica.onMessage(new Acknowledgement(LogPosition.START, 1, true), now);
+      replica.turn(now);
+    }
+    assertThat(replica.state()).isEqualTo(ReplicaState.HANDING_OVER);
+  }
+
+  /** Its guest has not started, so the backup can start it where the disk is. */
+  @Test
+  void machineThatNeverReachedItsDiskIsLeftToTheBackup() {
+    LiveReplica replica = primary();
+    ports.diskReachable = false;
+    for (int tenths = 1; tenths < 405; tenths++) {
+      long now = tenths * 100_000_000L;
+      replica.onMessage(new Acknowledgement(LogPosition.START, 1, true), now);
+      replica.turn(now);
+    }
+    assertThat(replica.state()).isEqualTo(ReplicaState.HALTED);
+    assertThat(replica.reason()).isEqualTo("only the backup reaches the disk");
+  }
+
+  private LiveReplica primary() {
+    Pairing pairing = new Pairing(new Term("machine", 1), "image", "memory=1", "engine", 0);
+    ScriptedMachine machine = new ScriptedMachine().withDisk(Use.SHARED).waits(1);
+    LiveReplica replica =
+        LiveReplica.elected(
+            true, machine, pairing, "", ProtocolSettings.defaults(), ports, entry -> {}, 0);
+    replica.turn(1);
+    replica.onMessage(new Welcome(), 2);
+    replica.onMessage(new Acknowledgement(LogPosition.START, 0, true), 3);
+    replica.turn(4);
+    return replica;
+  }
+
+  @Test
+  void operatorLearnsWhyGuestsDeviceStopped() {
+    ScriptedMachine machine = new ScriptedMachine().withDisk(Use.SHARED);
+    machine.block(1, guest -> guest.note("virtio disk stopped")).waits(1);
+    LiveReplica replica =
+        LiveReplica.unprotected(machine, 0, ports, entry -> {}, DigestSchedule.OFF, 0);
+    replica.turn(1);
+    assertThat(ports.milestones)
+        .containsExactly(new Milestone(Milestone.Kind.DEVICE_STOPPED, 1, "virtio disk stopped"));
+  }
+}

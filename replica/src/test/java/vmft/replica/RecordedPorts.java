@@ -1,0 +1,114 @@
+package vmft.replica;
+
+import java.util.ArrayList;
+import java.util.List;
+import vmft.channel.Heartbeat;
+import vmft.channel.Message;
+import vmft.core.Term;
+import vmft.device.disk.DiskRequest;
+import vmft.protocol.Action.AskArbiter;
+import vmft.replay.Output;
+
+/** Ports that remember what went out to the disk, and take the rest for granted. */
+public final class RecordedPorts implements ReplicaPorts {
+  private final List<DiskRequest> submitted = new ArrayList<>();
+  final List<Milestone> milestones = new ArrayList<>();
+  boolean keepsUp = true;
+  boolean diskReachable = true;
+
+  /** Numbers of the requests submitted since the last call. */
+  List<Long> takeSubmitted() {
+    return takeRequests().stream().map(DiskRequest::number).toList();
+  }
+
+  /** Requests submitted since the last call. */
+  List<DiskRequest> takeRequests() {
+    List<DiskRequest> taken = List.copyOf(submitted);
+    submitted.clear();
+    return taken;
+  }
+
+  @Override
+  public void submit(DiskRequest request) {
+    submitted.add(request);
+  }
+
+  @Override
+  public boolean diskReachable() {
+    return diskReachable;
+  }
+
+  @Override
+  public void openDisk(Term term) {}
+
+  @Override
+  public void send(Message message) {}
+
+  @Override
+  public void sendHeartbeat(Heartbeat heartbeat) {}
+
+  @Override
+  public void closeChannel(String reason) {}
+
+  @Override
+  public void readChannel(boolean enabled) {}
+
+  @Override
+  public boolean channelWritable() {
+    return true;
+  }
+
+  @Override
+  public boolean hostKeepsUp() {
+    return keepsUp;
+  }
+
+  @Override
+  public void claimTerm(Term term, boolean probeFirst) {}
+
+  @Override
+  public void askArbiter(AskArbiter question) {}
+
+  @Override
+  public void transmit(Output output) {}
+
+  @Override
+  public boolean networkConnected() {
+    return true;
+  }
+
+  @Override
+  public void showTerm(Term term) {}
+
+  @Override
+  public void transmittedByPrimary(Output output) {}
+
+  @Override
+  public long consoleWritten() {
+    return 0;
+  }
+
+  @Override
+  public byte[] consoleOutput() {
+    return new byte[0];
+  }
+
+  @Override
+  public void continueConsole(long written, byte[] output) {}
+
+  @Override
+  public void announceAddress(byte[] gratuitousArp) {}
+
+  @Override
+  public byte[] randomBytes(int count) {
+    return new byte[count];
+  }
+
+  @Override
+  public void stopGuestAt(long deadline) {}
+
+  @Override
+  public void milestone(Milestone milestone) {
+    milestones.add(milestone);
+  }
+}

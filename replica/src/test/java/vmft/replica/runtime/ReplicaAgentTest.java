@@ -1,0 +1,84 @@
+package vmft.replica.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import vmft.device.disk.RemoteDisk.Use;
+import vmft.replay.DigestSchedule;
+import vmft.replay.ScriptedMachine;
+import vmft.replica.LiveReplica;
+import vmft.replica.RecordedPorts;
+
+/** The guest waits for an interrupt, so its replica sleeps whenever nothing arrives. */
+@Timeout(120)
+class ReplicaAgentTest {
+  private final ScriptedMachine machine = new ScriptedMachine().withDisk(Use.SHARED).waits(1);
+  private final ReplicaAgent agent = new ReplicaAgent(machine, bytes -> {});
+  private final Thread caller = Thread.currentThread();
+
+  @BeforeEach
+  void start() {
+    agent.drive(
+        LiveReplica.unprotected(
+            machine, 0, new RecordedPorts(), entry -> {}, DigestSchedule.OFF, System.nanoTime()));
+    agent.start("replica");
+  }
+
+  @AfterEach
+  void stop() {
+    agent.close();
+  }
+
+  @Test
+  void deliveriesNeverOvertakeDeposits() {
+    List<Integer> applied = new ArrayList<>();
+    Random random = new Random(1);
+    int sent = 0;
+    for (int[] byCaller = {0}; sent < 5000 || byCaller[0] < 100; sent++) {
+      int number = sent;
+      ReplicaAgent.Deposit arrival =
+          (to, now) -> {
+            applied.add(number);
+            if (Thread.currentThread().equals(caller)) {
+              byCaller[0]++;
+            }
+          };
+      if (random.nextBoolean()) {
+        agent.deposit(arrival);
+      } else {
+        agent.deliver(arrival);
+      }
+      if (random.nextInt(4) == 0) {
+        LockSupport.parkNanos(random.nextInt(100_000));
+      }
+    }
+    CompletableFuture<List<Integer>> all = new CompletableFuture<>();
+    agent.deposit((to, now) -> all.complete(List.copyOf(applied)));
+    assertThat(all.join()).isEqualTo(IntStream.range(0, sent).boxed().toList());
+  }
+
+  @Test
+  void bugOnCallersThreadEndsReplica() throws InterruptedException {
+    ReplicaAgent.Deposit faulty =
+        (to, now) -> {
+          if (Thread.currentThread().equals(caller)) {
+            throw new IllegalStateException("planted");
+          }
+        };
+    do {
+      agent.deliver(faulty);
+    } while (!agent.awaitEnd(Duration.ofMillis(10)));
+    assertThatThrownBy(agent::awaitEnd).hasRootCauseMessage("planted");
+  }
+}

@@ -1,2 +1,0 @@
-/** What all parts of vmft need from the computer that they run on. */
-package vmft.host;
