@@ -28,7 +28,7 @@ import vmft.tls.CertificateAuthority;
  * <p>Thread-safe where it starts and stops processes.
  */
 public final class Cluster implements AutoCloseable {
-  static final Duration START_TIMEOUT = Duration.ofSeconds(180);
+  static final Duration START_TIMEOUT = Duration.ofMinutes(3);
 
   /**
    * For processes without a guest: C1 alone starts fast and leaves the cores to the replicas. It

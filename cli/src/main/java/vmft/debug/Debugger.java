@@ -241,7 +241,7 @@ public final class Debugger implements AutoCloseable {
   /** The last stop that applies behind a checkpoint and before a position. */
   private Hit lastHit(MachineCheckpoint from, Position end, DebugStops until) throws IOException {
     Hit only = scan(from, end, until, FEW);
-    if (only != Hit.MANY) {
+    if (!Hit.MANY.equals(only)) {
       return only;
     }
     // A breakpoint may be hit a million times. So search short stretches first, from the end on.

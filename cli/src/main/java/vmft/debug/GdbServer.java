@@ -30,8 +30,10 @@ public final class GdbServer {
   private static final int MAX_STOPS = 1000;
   private static final int MAX_WATCHED_BYTES = 4096;
   private static final String HELP =
-      "when             show the instruction count and the guest's time\n"
-          + "goto COUNT|TIME  let the next 'continue' go there, such as 2987485 or 1.5s\n";
+      """
+      when             show the instruction count and the guest's time
+      goto COUNT|TIME  let the next 'continue' go there, such as 2987485 or 1.5s
+      """;
 
   /**
    * @param kind as in packet {@code Z}: 2 writes, 3 reads, 4 both
@@ -164,8 +166,8 @@ public final class GdbServer {
     if (Character.toLowerCase(rest.charAt(5)) != 's') {
       return resume(true);
     }
-    String[] action = rest.split("[;:]");
-    return step(action.length < 3 ? thread : thread(action[2]));
+    String[] action = rest.split("[;:]", -1);
+    return step(action.length < 3 || action[2].isEmpty() ? thread : thread(action[2]));
   }
 
   private String resume(boolean forwards) throws IOException {
@@ -318,7 +320,7 @@ public final class GdbServer {
 
   /** A part of the target description. */
   private String describe(String arguments) {
-    String[] parts = arguments.split("[:,]");
+    String[] parts = arguments.split("[:,]", -1);
     if (parts.length != 5 || !parts[0].equals("features") || !parts[2].equals("target.xml")) {
       return "E00";
     }
@@ -333,7 +335,7 @@ public final class GdbServer {
   }
 
   private String monitor(String command) throws IOException {
-    String[] words = command.split("\\s+");
+    String[] words = command.strip().split("\\s+", -1);
     if (words[0].equals("when") && words.length == 1) {
       return debugger.when() + "\n";
     }

@@ -78,7 +78,7 @@ final class ChosenClock extends GuestClock {
   long steer(long deadline) {
     if (count >= jumpsAt) {
       jumped += Math.max(0, deadline - ticks);
-      ticks = Math.max(ticks, deadline);
+      ticks = Math.max(ticks, (double) deadline);
       chooseJump();
     }
     double missing = Math.ceil(Math.max(1, (deadline - ticks) / TICKS_PER_INSTRUCTION));
@@ -87,7 +87,7 @@ final class ChosenClock extends GuestClock {
 
   /** Lets the time pass for which a guest waits. */
   void skipTo(long deadline) {
-    ticks = Math.max(ticks, deadline);
+    ticks = Math.max(ticks, (double) deadline);
   }
 
   /** Guest time since the start, without the jumps. */

@@ -1,5 +1,6 @@
 package vmft.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.PrintWriter;
@@ -19,7 +20,8 @@ final class CertsCommandTest {
 
   private int certify(String... arguments) {
     CommandLine vmft = Main.commandLine();
-    vmft.setOut(new PrintWriter(new StringWriter())).setErr(new PrintWriter(System.err, true));
+    vmft.setOut(new PrintWriter(new StringWriter()))
+        .setErr(new PrintWriter(System.err, true, UTF_8));
     List<String> line = new ArrayList<>(List.of("certs", "--dir", folder.toString()));
     line.addAll(List.of(arguments));
     return vmft.execute(line.toArray(String[]::new));

@@ -22,7 +22,7 @@ final class HostCommandTest {
     try (TestHosts hosts = new TestHosts(folder, "a", "b", "c");
         ArbiterRecords records = hosts.records()) {
       CompletableFuture<Integer> c = hosts.startHost("c");
-      hosts.startHost("b");
+      var unused = hosts.startHost("b");
       CompletableFuture<Integer> a = hosts.startHost("a");
       TestHosts.await(() -> records.replace(hosts.list().machine("m"), 0, "first"));
       String certs = hosts.certs("b").toString();

@@ -10,10 +10,13 @@ import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -360,8 +363,9 @@ class JoinedMachineTest {
       keepBusy(replica, flood);
       try {
         for (int turn = 0; turn < 10; turn++) {
-          ReplicaStatus last = replica.status(); // each turn has another one
-          await(() -> replica.status() != last);
+          Set<ReplicaStatus> seen = Collections.newSetFromMap(new IdentityHashMap<>());
+          seen.add(replica.status()); // each turn publishes a new one, even with equal values
+          await(() -> !seen.contains(replica.status()));
         }
       } finally {
         flood.set(false);

@@ -35,7 +35,7 @@ final class UpCommandTest {
   void fiveHostsThatStartAtOnceAgreeAndSparesReplaceTheDead() throws Exception {
     try (TestHosts hosts = new TestHosts(folder, NAMES)) {
       for (String name : NAMES) {
-        hosts.startHost(name);
+        var unused = hosts.startHost(name);
       }
       for (int round = 0; round < ROUNDS; round++) {
         String machine = "idle-" + round;

@@ -102,7 +102,7 @@ class DebuggerTest {
       long bottom = guest.hart().x()[2] - 8 * WORDS;
       List<List<Position>> changes = changes(debugger, bottom);
       for (int word = 0; word < WORDS; word++) {
-        AddressRange range = new AddressRange(bottom + 8 * word, 8);
+        AddressRange range = new AddressRange(bottom + 8L * word, 8);
         DebugStops stops = new DebugStops(false, Set.of(), List.of(range), List.of());
         debugger.goTo(50_000);
         for (Position change : changes.get(word)) {
@@ -130,12 +130,12 @@ class DebuggerTest {
     long[] values = new long[WORDS];
     for (int word = 0; word < WORDS; word++) {
       changes.add(new ArrayList<>());
-      values[word] = debugger.machine().memory().getLong(bottom + 8 * word);
+      values[word] = debugger.machine().memory().getLong(bottom + 8L * word);
     }
     for (int i = 0; i < 2000; i++) {
       debugger.step();
       for (int word = 0; word < WORDS; word++) {
-        long value = debugger.machine().memory().getLong(bottom + 8 * word);
+        long value = debugger.machine().memory().getLong(bottom + 8L * word);
         if (value != values[word]) {
           changes.get(word).add(debugger.position());
           values[word] = value;

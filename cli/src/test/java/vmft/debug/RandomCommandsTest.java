@@ -121,7 +121,7 @@ class RandomCommandsTest {
           change(breakpoints.contains(address) ? "z" : "Z", List.of(address), List.of());
         }
         case 2 -> {
-          long address = debugger.machine().hart().x()[2] + 8 * random.nextInt(-16, 16);
+          long address = debugger.machine().hart().x()[2] + 8L * random.nextInt(-16, 16);
           int kind = random.nextInt(2, 5);
           String range = "%d,%x,%x".formatted(kind, address, 1 << random.nextInt(4));
           change("Z", List.of(), List.of(range));

@@ -37,7 +37,7 @@ public record PictureData(long time, String title, List<Machine> machines) {
    * One replica.
    *
    * @param host differs from that of the machine's other replica
-   * @param role {@code live}, {@code backup} or {@code lost}
+   * @param role "live", "backup" or "lost"
    * @param instructions that its guest has executed
    * @param outputsHeld until the backup acknowledges them
    */

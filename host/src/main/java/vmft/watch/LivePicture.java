@@ -52,8 +52,8 @@ final class LivePicture {
       // The live replica has not answered yet, but its backup hears it.
       pair.add(new Replica(replicas.get(0).partnerPlace(), "live", null, null));
     }
-    for (ReplicaReport replica : replicas) {
-      pair.add(replica(replica, replica == replicas.get(0) && !machine.isSilent()));
+    for (int i = 0; i < replicas.size(); i++) {
+      pair.add(replica(replicas.get(i), i == 0 && !machine.isSilent()));
     }
     return pair;
   }

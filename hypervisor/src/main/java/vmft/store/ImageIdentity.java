@@ -34,7 +34,7 @@ public record ImageIdentity(String image, String snapshot) {
   /** The digest of each part of the guest. */
   public Map<String, String> parts() {
     Map<String, String> digests = new HashMap<>();
-    for (String part : image.split(",")) {
+    for (String part : image.split(",", -1)) {
       String[] pair = part.split("=", 2);
       digests.put(pair.length == 2 ? pair[0] : "kernel", pair[pair.length - 1]);
     }

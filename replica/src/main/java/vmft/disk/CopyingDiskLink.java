@@ -161,7 +161,8 @@ public final class CopyingDiskLink implements DiskLink, AutoCloseable {
     ended.set(true);
     threads.shutdown();
     if (opening != null) {
-      opening.thenAcceptAsync(CopyingDiskLink::close); // closing a client takes time
+      // Closing a client takes time. The copy only read from it, so a failure loses nothing.
+      var unused = opening.thenAcceptAsync(CopyingDiskLink::close);
     }
   }
 

@@ -1,49 +1,27 @@
 package vmft.sim;
 
 import java.util.Locale;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** A rule of the protocol that {@link Story} can switch off, named after the paper's words. */
 public enum Rule {
-  OUTPUT_RULE(
-      StoryWorkload.COUNTER,
-      "the primary answers before the backup has the log",
-      BrokenRules::outputsIgnoreAcknowledgements),
-  TEST_AND_SET(
-      StoryWorkload.COUNTER,
-      "a replica that loses its partner goes live at once",
-      BrokenRules::goesLiveWithoutTestAndSet),
+  OUTPUT_RULE(StoryWorkload.COUNTER, "the primary answers before the backup has the log"),
+  TEST_AND_SET(StoryWorkload.COUNTER, "a replica that loses its partner goes live at once"),
   REPLAY_BEFORE_LIVE(
-      StoryWorkload.COUNTER,
-      "the backup goes live before it has replayed the whole log",
-      BrokenRules::goesLiveBeforeReplayEnds),
-  DISCARD_DUPLICATES(
-      StoryWorkload.COUNTER,
-      "a client takes a repeated answer for a new one",
-      BrokenRules::clientsTakeRepeats),
+      StoryWorkload.COUNTER, "the backup goes live before it has replayed the whole log"),
+  DISCARD_DUPLICATES(StoryWorkload.COUNTER, "a client takes a repeated answer for a new one"),
   DETERMINISTIC_REPLAY(
-      StoryWorkload.RANDOM_NUMBER,
-      "the backup's guest draws random numbers of its own",
-      BrokenRules::backupDrawsOwnNumbers),
-  BOUNCE_BUFFER(
-      StoryWorkload.INSTRUCTION_COUNT,
-      "data gets into memory while the guest runs",
-      BrokenRules::backupCopiesPacketsLate),
-  REISSUE_PENDING_IOS(
-      StoryWorkload.FILE,
-      "the backup assumes that pending disk writes are done",
-      BrokenRules::diskRequestsAreNotReissued);
+      StoryWorkload.RANDOM_NUMBER, "the backup's guest draws random numbers of its own"),
+  BOUNCE_BUFFER(StoryWorkload.INSTRUCTION_COUNT, "data gets into memory while the guest runs"),
+  REISSUE_PENDING_IOS(StoryWorkload.FILE, "the backup assumes that pending disk writes are done");
 
   private final StoryWorkload workload;
   private final String broken;
-  private final Supplier<PlantedBug> bug;
 
-  Rule(StoryWorkload workload, String broken, Supplier<PlantedBug> bug) {
+  Rule(StoryWorkload workload, String broken) {
     this.workload = workload;
     this.broken = broken;
-    this.bug = bug;
   }
 
   /** What clients do to notice that the rule is broken. */
@@ -57,7 +35,15 @@ public enum Rule {
   }
 
   PlantedBug bug() {
-    return bug.get();
+    return switch (this) {
+      case OUTPUT_RULE -> BrokenRules.outputsIgnoreAcknowledgements();
+      case TEST_AND_SET -> BrokenRules.goesLiveWithoutTestAndSet();
+      case REPLAY_BEFORE_LIVE -> BrokenRules.goesLiveBeforeReplayEnds();
+      case DISCARD_DUPLICATES -> BrokenRules.clientsTakeRepeats();
+      case DETERMINISTIC_REPLAY -> BrokenRules.backupDrawsOwnNumbers();
+      case BOUNCE_BUFFER -> BrokenRules.backupCopiesPacketsLate();
+      case REISSUE_PENDING_IOS -> BrokenRules.diskRequestsAreNotReissued();
+    };
   }
 
   /**

@@ -117,8 +117,8 @@ final class SimGuest {
           switch (request.command()) {
             case ADD -> ++counters[request.counter()];
             case GET -> counters[request.counter()];
-            case TOKEN -> counters[request.counter()] = machine.readSeed();
-            case COUNT -> counters[request.counter()] = machine.count();
+            case TOKEN -> set(request.counter(), machine.readSeed());
+            case COUNT -> set(request.counter(), machine.count());
             case POWER_OFF, APPEND, READ -> 0;
           };
     }
@@ -128,6 +128,11 @@ final class SimGuest {
     if (request.command() == SimClient.Command.POWER_OFF) {
       machine.powerOff();
     }
+  }
+
+  private long set(int counter, long value) {
+    counters[counter] = value;
+    return value;
   }
 
   private void reply(SimMachine machine, SimClient.RequestFrame request) {

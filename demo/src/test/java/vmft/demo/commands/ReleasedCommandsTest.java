@@ -108,14 +108,14 @@ class ReleasedCommandsTest {
 
   @Test
   void everyReleasedOptionIsKnown() {
-    for (String line : OPTIONS.replaceAll("\\s*\\n\\s{2,}", " ").split("\\n")) {
+    for (String line : OPTIONS.replaceAll("\\s*\\n\\s{2,}", " ").lines().toList()) {
       String[] parts = line.split(":", 2);
       CommandLine command = vmft;
-      for (String name : parts[0].split(" ")) {
+      for (String name : parts[0].split(" ", -1)) {
         command = command.getSubcommands().get(name);
         assertThat(command).as(parts[0]).isNotNull();
       }
-      for (String option : parts[1].strip().split(" ")) {
+      for (String option : parts[1].strip().split(" ", -1)) {
         assertThat(option.isEmpty() || command.getCommandSpec().findOption(option) != null)
             .as("%s %s", parts[0], option)
             .isTrue();

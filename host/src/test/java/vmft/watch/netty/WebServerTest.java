@@ -16,7 +16,6 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,8 +25,6 @@ import vmft.watch.WatchPages.Page;
 
 @Timeout(120)
 class WebServerTest {
-  private static final Function<String, Page> ECHO = path -> Page.text("200 OK", path + "é");
-
   @TempDir private Path folder;
 
   @Test
@@ -87,6 +84,7 @@ class WebServerTest {
   }
 
   private static WebServer listen(TlsSettings tls) throws IOException {
-    return WebServer.listen(new InetSocketAddress("localhost", 0), tls, ECHO);
+    return WebServer.listen(
+        new InetSocketAddress("localhost", 0), tls, path -> Page.text("200 OK", path + "é"));
   }
 }

@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
 import vmft.channel.HostAndPort;
 import vmft.channel.Message;
 import vmft.channel.Message.Answer;
@@ -25,7 +26,7 @@ public final class Inquiry implements LogChannel.Listener {
   private final OutputStream answer;
   private final long maxBytes;
   private final CompletableFuture<Void> end = new CompletableFuture<>();
-  private volatile long received;
+  private final AtomicLong received = new AtomicLong();
 
   private Inquiry(OutputStream answer, long maxBytes) {
     this.answer = answer;
@@ -88,10 +89,10 @@ public final class Inquiry implements LogChannel.Listener {
         end.get(silence.toMillis(), TimeUnit.MILLISECONDS);
         return;
       } catch (TimeoutException e) {
-        if (received == before) {
+        if (received.get() == before) {
           throw e;
         }
-        before = received;
+        before = received.get();
       }
     }
   }
@@ -111,8 +112,7 @@ public final class Inquiry implements LogChannel.Listener {
 
   private void take(Answer part) {
     try {
-      received += part.data().length;
-      if (received > maxBytes) {
+      if (received.addAndGet(part.data().length) > maxBytes) {
         throw new IOException("expected at most " + maxBytes + " bytes, found more");
       }
       answer.write(part.data());
@@ -126,7 +126,7 @@ public final class Inquiry implements LogChannel.Listener {
 
   @Override
   public void onClosed(String reason) {
-    String advice = received == 0 ? "; run the same version of vmft on both hosts" : "";
+    String advice = received.get() == 0 ? "; run the same version of vmft on both hosts" : "";
     end.completeExceptionally(new IOException(reason + advice));
   }
 }

@@ -10,6 +10,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -90,6 +91,13 @@ class InquiryTest {
     public int read() {
       endlessBytes.incrementAndGet();
       return 'x';
+    }
+
+    @Override
+    public int read(byte[] buffer, int offset, int length) {
+      endlessBytes.addAndGet(length);
+      Arrays.fill(buffer, offset, offset + length, (byte) 'x');
+      return length;
     }
   }
 

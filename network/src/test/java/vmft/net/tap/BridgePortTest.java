@@ -1,5 +1,6 @@
 package vmft.net.tap;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -191,6 +192,7 @@ class BridgePortTest {
 
   private static String output(NetworkNamespace where, String... command) throws Exception {
     return where.call(
-        () -> new String(new ProcessBuilder(command).start().getInputStream().readAllBytes()));
+        () ->
+            new String(new ProcessBuilder(command).start().getInputStream().readAllBytes(), UTF_8));
   }
 }

@@ -59,10 +59,11 @@ final class ArrivalLimit implements ServerInterceptor, AutoCloseable {
       if (client != null) {
         Runnable close =
             () -> {
-              var unused = connection.close();
+              var unusedClose = connection.close();
             };
         newcomers.add(client, close);
-        connection.closeFuture().addListener(closed -> newcomers.forget(client, close));
+        var unused =
+            connection.closeFuture().addListener(closed -> newcomers.forget(client, close));
       }
       context.fireChannelRead(accepted);
     }
