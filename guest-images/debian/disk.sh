@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Builds the disk of a Debian guest. This computer downloads and unpacks the packages. Their scripts need a RISC-V processor, so
 # the guest boots once and runs them itself. Nothing here needs root.
 

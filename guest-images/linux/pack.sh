@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Packs the root file system. The result is reproducible: names are sorted, times are zero, root owns everything, and nothing
 # is compressed, so no compressor version matters.
 

@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Resolves, downloads and verifies the packages of a Linux guest with a private apt configuration. The system's sources, lists
 # and packages stay untouched, and nothing is installed.
 
@@ -58,6 +59,7 @@ fetch_resolved() {
   say "resolving dependencies"
   PLAN=$(image_cache)/plan
   run_logged "$APT_LOG" resolve_packages "$PLAN" "$@" || return 1
+  # shellcheck disable=SC2034  # for tree.sh and pack.sh
   KERNEL_PACKAGE=$(cut -d ' ' -f 1 "$PLAN" | grep '^linux-image-[0-9]')
   say "downloading $(wc -l <"$PLAN") packages, unless they are in the cache (about 120 MB for the first image)"
   run_logged "$APT_LOG" download_packages "$PLAN"

@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Lays out the root file system of a Linux guest from packages and the files in this folder.
 
 # Folders of packages that guests do not need.

@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Builds what changed, runs the tests, formats the sources.
 #
 # The build has three parts: guests (make, about a second), Java (Maven), and the shim, which connects the Unicorn engine and is
@@ -207,6 +208,7 @@ test_all() {
   local part status=0
   ensure_test_guest
   prepare_tests
+  check_scripts
   for part in guests shim java; do begin_stamp "$part"; done
   # Error Prone looks only at what is compiled, so nothing may remain from a quick build.
   (($# > 0)) || rm -rf "$VMFT_HOME"/*/target/classes
@@ -227,6 +229,19 @@ test_all() {
   return "$status"
 }
 
+check_scripts() (
+  ensure shellcheck
+  cd "$VMFT_HOME" && shell_scripts | xargs -d '\n' -n 16 -P 2 shellcheck --format=gcc >&2 9<&- ||
+    fail 1 "shellcheck found faults in the scripts above; https://www.shellcheck.net/wiki/ explains each code"
+)
+
+# The shell scripts in the current folder and below it, by their name or their first line.
+shell_scripts() {
+  # shellcheck disable=SC2016  # a program for awk
+  find . \( -name .git -o -name target -o -path ./guest-images/build -o -path ./runs \) -prune -o -type f -size -1000k -print0 |
+    LC_ALL=C xargs -0 awk 'FILENAME ~ /\.(ba)?sh$/ || /^#!.*[\/ ](ba|da|a)?sh( |$)/ || /^# shellcheck shell=/ { print FILENAME } { nextfile }'
+}
+
 in_ci() {
   [[ -n ${CI-} && ${CI-} != false ]]
 }
@@ -238,7 +253,7 @@ report_skipped_tests() {
   skipped=$(skipped_tests)
   [[ -n $skipped ]] || return 0
   say "$(wc -l <<<"$skipped") tests were skipped:"
-  sed 's/^/  /' <<<"$skipped" >&2
+  echo "  ${skipped//$'\n'/$'\n'  }" >&2
   in_ci || return 0
   forbidden=$(grep -vFf <(sed '/^#/d; /^$/d; s/ .*/#/' "$VMFT_HOME/.ci/may-skip") <<<"$skipped") || return 0
   printf 'vmft: these tests must run in CI; install what they need, or add their class to .ci/may-skip:\n%s\n' "$forbidden" >&2
@@ -251,6 +266,7 @@ test_reports() {
 
 # "CLASS#METHOD REASON" for each test that this run skipped.
 skipped_tests() {
+  # shellcheck disable=SC2016  # a program for awk
   test_reports | xargs -0r awk '
     /<testcase / {
       class = $0; sub(/.* classname="/, "", class); sub(/".*/, "", class); sub(/.*\./, "", class)

@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # vmft image: builds Linux guests from Debian packages. This part reads the options, allows one build at a time and skips the work
 # if nothing changed. The rest is in guest-images/linux: packages.sh downloads, tree.sh lays out the root file system, pack.sh
 # packs it. guest-images/debian/disk.sh adds a disk with an installed Debian.

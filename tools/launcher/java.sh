@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Finds the JDK and runs vmft.cli.Main. Processes that vmft starts use the exported variables too:
 #   VMFT_HOME       root of the clone or package
 #   VMFT_JAVA_OPTS  its options, separated by blanks
@@ -131,6 +132,7 @@ read_java_version() {
 # empty files prevent further attempts.
 
 archive_classes() {
+  # shellcheck disable=SC2034  # for run_logged
   local PROGRESS='^$' # the output of a failover would only confuse
   rm -f "$JARS"/classes-*
   # Killed processes leave temporary files behind.

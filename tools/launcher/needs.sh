@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # What vmft needs on this computer: how to detect it, which Debian packages provide it, how to install it.
 
 # Needed by 'vmft image', see image.sh.
@@ -29,6 +30,7 @@ why() {
     chromedriver) echo "Chromium with its driver: shows the page that vmft draws" ;;
     gdb-multiarch) echo "gdb for other processors: looks into recorded guests" ;;
     dtc) echo "device tree compiler: checks the device trees that vmft generates" ;;
+    shellcheck) echo "ShellCheck: checks the shell scripts" ;;
     asciidoctor) echo "Asciidoctor: writes the man pages of a package" ;;
     zip) echo "zip: leaves out of a package what its system cannot use" ;;
     unicorn) echo "Unicorn 2.1.4 or later, below 2.2, with headers: the second CPU engine, for --engine unicorn and ./vmft test" ;;
@@ -52,7 +54,7 @@ packages_of() {
     ssh) echo openssh-client ;;
     dtc) echo device-tree-compiler ;;
     chromedriver) echo chromium-driver ;;
-    dpkg | cpio | fakeroot | passt | e2fsprogs | nbdkit | fio | gdb-multiarch | asciidoctor | zip) echo "$1" ;;
+    dpkg | cpio | fakeroot | passt | e2fsprogs | nbdkit | fio | gdb-multiarch | shellcheck | asciidoctor | zip) echo "$1" ;;
   esac
 }
 
@@ -207,13 +209,13 @@ doctor() {
 
 # report STATUS PART...: prints one line for each thing that building these parts needs. Fails if something is missing.
 report() {
-  local need all=yes missing=$1
+  local need all=yes if_absent=$1
   shift
   for need in $(needs_of "$@"); do
     if has "$need"; then
       printf 'ok       %-8s %s\n' "$need" "$(found "$need")"
     else
-      printf '%-8s %-8s %s\n' "$missing" "$need" "$(why "$need"). $(cure "$need")"
+      printf '%-8s %-8s %s\n' "$if_absent" "$need" "$(why "$need"). $(cure "$need")"
       all=no
     fi
   done

@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Messages, and progress of long steps. Everything here goes to stderr; stdout belongs to the command.
 
 say() {

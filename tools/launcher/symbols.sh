@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # vmft image symbols: what gdb needs to show a Linux guest as its developers see it: the debug information of the kernel and of the
 # modules that guests load, the source code, and the kernel's own commands for gdb.
 

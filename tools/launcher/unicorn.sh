@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Unicorn, the CPU engine, and a private apt for downloads that leave the system's packages alone.
 #
 # Unicorn in Debian 12 and 13 is too old. The package from Debian's testing suite runs on both; vmft downloads it, verifies its
@@ -72,7 +73,7 @@ fetch_unicorn() {
   mkdir -p "$work/lists/partial" "$work/archives/partial" "$work/debs" "$work/root"
   : >"$work/status"
   printf 'deb [arch=%s signed-by=%s] %s %s main\n' \
-    "$(dpkg --print-architecture)" "$DEBIAN_KEYRING" "$(debian_mirror)" "$suite" >"$work/sources.list"
+    "$(dpkg --print-architecture)" "$DEBIAN_KEYRING" "$(debian_mirror Debian)" "$suite" >"$work/sources.list"
   run_logged "$(cache_dir)/unicorn.log" download_unicorn "$work" || return 1
   for deb in "$work"/debs/*.deb; do
     dpkg -x "$deb" "$work/root" || return 1

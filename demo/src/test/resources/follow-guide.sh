@@ -19,6 +19,7 @@ install() {
 
 # at HOST COMMAND: in a shell of that host, with its own home, host names and list of replicas.
 at() {
+  # shellcheck disable=SC2016  # the host's shell expands these
   HOME=$FOLDER/$1 "$VMFT_LAB" on "$1" unshare --mount bash -c '
     mount --bind ~/hosts /etc/hosts
     mount --bind ~/processes "/tmp/vmft-$(id -un)"

@@ -125,7 +125,7 @@ final class FakeMachine {
 
   /** Everything that a build needs. */
   FakeMachine withAllTools(String jdkVersion) throws IOException {
-    for (String name : List.of("cc", "riscv64-unknown-elf-gcc")) {
+    for (String name : List.of("cc", "riscv64-unknown-elf-gcc", "shellcheck")) {
       tool(name, "");
     }
     tool("make", MAKE_THAT_BUILDS);

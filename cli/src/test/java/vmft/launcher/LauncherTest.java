@@ -330,6 +330,29 @@ class LauncherTest {
   }
 
   @Test
+  void testChecksEveryShellScriptAndFailsWithShellcheck() throws Exception {
+    machine.withAllTools("17.0.1").tool("shellcheck", "[[ $* != *by-line* ]]");
+    machine.bash(
+        """
+        mkdir new target
+        echo '#!/bin/busybox sh' >new/by-line
+        echo '#!/bin/sh' >target/built
+        echo 'true' >new/by-name.sh
+        echo '# shellcheck shell=dash' >new/by-directive
+        printf '#!/usr/bin/python3\\n#!/bin/sh\\n' >new/python
+        """);
+
+    Result result = machine.vmft("test");
+
+    assertThat(result.exit()).isEqualTo(1);
+    assertThat(result.err()).contains("shellcheck found faults");
+    assertThat(String.join(" ", machine.callsOf("shellcheck")))
+        .contains("./vmft", "./new/by-line", "./new/by-name.sh", "./new/by-directive")
+        .doesNotContain("python", "built", "pom.xml");
+    assertThat(machine.callsOf("mvn")).isEmpty();
+  }
+
+  @Test
   void namedTestRunsInItsModuleWithOneMavenRun() throws Exception {
     addTestClass();
     machine.tool(
