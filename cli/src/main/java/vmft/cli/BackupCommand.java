@@ -58,7 +58,7 @@ final class BackupCommand extends PairCommand implements ProtectedRun.Role {
     return ProtectedRun.freePort(host);
   }
 
-  /** A new backup may use other test-and-set replicas than the machine so far. */
+  /** A new backup may use other arbiter replicas than the machine so far. */
   @Override
   String arbiter() {
     if (join == null) {
@@ -108,7 +108,7 @@ final class BackupCommand extends PairCommand implements ProtectedRun.Role {
     try {
       RunningReplica backup =
           RunningReplica.backup(
-              parts, pairing -> with.tracing().begin(pairing, TraceHeader.Role.BACKUP, files));
+              parts, identity -> with.tracing().begin(identity, TraceHeader.Role.BACKUP, files));
       with.events()
           .ready(
               "Backup (process %d) is waiting for a primary at %s."

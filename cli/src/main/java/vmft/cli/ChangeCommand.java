@@ -23,7 +23,7 @@ import vmft.protocol.ReplicaState;
 
 /** Makes the live replica of a running machine do something. It must be on this host. */
 abstract class ChangeCommand implements Callable<Integer> {
-  /** Longer than the replica itself waits for test-and-set. */
+  /** Longer than the replica itself waits for the arbiter. */
   private static final Duration PATIENCE = Duration.ofSeconds(15);
 
   private static final Duration TIME_TO_SAVE = Duration.ofHours(1);

@@ -25,7 +25,7 @@ import vmft.explore.Goal;
 import vmft.explore.Strategy;
 import vmft.image.GuestFiles;
 import vmft.log.LogEntry;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
 import vmft.packet.EthernetFrame;
@@ -140,7 +140,7 @@ final class ExploreCommand implements Callable<Integer> {
       if (machine.hasRemoteDisk()) {
         throw VmftException.badInput("--disk must be an image file here");
       }
-      Pairing identity = options.pairing("explored", machine);
+      MachineIdentity identity = options.identity("explored", machine);
       List<byte[]> sent = framesFor(MachineConfig.parse(identity.configuration()).mac());
       machine.powerOn(identity.powerOnEpochNanos());
       if (!after.isEmpty() && !Exploration.boot(machine, after, BOOT_SECONDS)) {
@@ -228,9 +228,9 @@ final class ExploreCommand implements Callable<Integer> {
 
   /** Writes the trace, and the state in which it starts unless that is power-on. */
   private void save(
-      Found found, Exploration exploration, Machine machine, Pairing identity, Path file) {
+      Found found, Exploration exploration, Machine machine, MachineIdentity identity, Path file) {
     try {
-      Pairing self = identity;
+      MachineIdentity self = identity;
       GuestFiles files = GuestFiles.parse(options.hint());
       exploration.restart(machine);
       if (machine.count() > 0) {

@@ -18,7 +18,7 @@ import vmft.core.VmftException;
 import vmft.engine.CpuEngine;
 import vmft.image.GuestFiles;
 import vmft.image.GuestImage;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
 import vmft.machine.MachineConfig.Cpu;
@@ -259,8 +259,8 @@ public final class MachineOptions {
    *
    * @param name display name, to which a unique suffix is added; null for the guest's name
    */
-  public Pairing pairing(String name, Machine machine) {
-    return new Pairing(
+  public MachineIdentity identity(String name, Machine machine) {
+    return new MachineIdentity(
         new Term(MachineId.create(name == null ? guestName() : name), 1),
         image().sha256(),
         config().canonicalText(),

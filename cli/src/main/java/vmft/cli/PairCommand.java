@@ -22,7 +22,7 @@ abstract class PairCommand extends ReplicaCommand {
       names = TAS,
       paramLabel = TAS_SYNTAX,
       description =
-          "The test-and-set replicas, as given to 'vmft tas --group'. A backup that joins a machine"
+          "The arbiter replicas, as given to 'vmft tas --group'. A backup that joins a machine"
               + " uses the same as that, unless you name others.")
   private ArbiterGroup group;
 
@@ -56,7 +56,7 @@ abstract class PairCommand extends ReplicaCommand {
   @Option(names = "--verbose", description = "Print every step of a failover.")
   private boolean verbose;
 
-  /** The test-and-set replicas, if no option names them. */
+  /** The arbiter replicas, if no option names them. */
   String arbiter() {
     throw new ParameterException(
         spec().commandLine(), "Missing required option: '%s=%s'".formatted(TAS, TAS_SYNTAX));

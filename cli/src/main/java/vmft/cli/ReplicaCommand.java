@@ -59,7 +59,7 @@ abstract class ReplicaCommand implements Callable<Integer> {
   final PreparedMachine described(String name) {
     Machine machine = options.machine();
     return new PreparedMachine(
-        machine, options.pairing(name, machine), options.hint(), options.disk(), services(), null);
+        machine, options.identity(name, machine), options.hint(), options.disk(), services(), null);
   }
 
   /** What the options name on other hosts. */

@@ -17,7 +17,7 @@ import vmft.core.VmftException;
 import vmft.debug.MachineDebugger;
 import vmft.event.EventSink;
 import vmft.log.LogEntry;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.machine.Machine;
 import vmft.playback.Moment;
 import vmft.playback.TracedMachine;
@@ -133,7 +133,7 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
               + " backup could not use them; start ./vmft switch and ./vmft disk serve instead");
     }
     PreparedMachine machine = with.prepared();
-    Pairing self = machine.self();
+    MachineIdentity self = machine.self();
     Consumer<LogEntry> log = with.tracing().begin(self, Role.UNPROTECTED, machine.guestFiles());
     machine.disk().begin(self);
     World world =
@@ -266,12 +266,12 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
     TraceHeader description = saved.description();
     Machine machine =
         TracedMachine.of(snapshot, description, options().namedFiles())
-            .create(Engine.of(description.pairing().engine()));
-    MachineId copy = MachineId.create(description.pairing().machine().name());
+            .create(Engine.of(description.identity().engine()));
+    MachineId copy = MachineId.create(description.identity().machine().name());
     return new PreparedMachine(
         machine,
-        saved.pairing(copy, machine.engineIdentity()),
-        description.kernelHint(),
+        saved.identity(copy, machine.engineIdentity()),
+        description.guestFiles(),
         options().disk(),
         services(),
         saved.at());

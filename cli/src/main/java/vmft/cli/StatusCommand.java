@@ -173,8 +173,7 @@ final class StatusCommand implements Callable<Integer> {
     }
     if (first.status().isProtected()) {
       long rate = logRates.getOrDefault(first.process(), 0L);
-      out.printf(
-          "  generation %d, %,d kB of log per second%n", first.status().generation(), rate / 1000);
+      out.printf("  term %d, %,d kB of log per second%n", first.status().term(), rate / 1000);
     }
   }
 
@@ -210,7 +209,7 @@ final class StatusCommand implements Callable<Integer> {
           case UNPROTECTED, ADDING_BACKUP -> "runs it";
           case PAIRING, JOINING -> "is starting";
           case HANDING_OVER -> "hands it over to the backup";
-          case CLAIMING_TO_STAY_LIVE, CLAIMING_TO_TAKE_OVER -> "asks test-and-set who continues";
+          case CLAIMING_TO_STAY_LIVE, CLAIMING_TO_TAKE_OVER -> "asks the arbiter who continues";
           case CATCHING_UP -> "takes it over";
           case POWERED_OFF, HALTED -> "has stopped";
         };

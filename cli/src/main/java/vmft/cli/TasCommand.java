@@ -14,10 +14,10 @@ import vmft.event.EventSink;
 import vmft.tas.raft.ArbiterGroup;
 import vmft.tas.raft.ArbiterServer;
 
-/** Runs one replica of the test-and-set service until the process ends. */
+/** Runs one replica of the arbiter until the process ends. */
 @Command(
     name = "tas",
-    description = "Run one replica of test-and-set, the arbiter that decides who takes over.",
+    description = "Run one replica of the arbiter, which decides who takes over.",
     mixinStandardHelpOptions = true)
 final class TasCommand implements Callable<Integer> {
   /** A group whose replicas start together needs less, and then nothing is printed. */
@@ -54,13 +54,13 @@ final class TasCommand implements Callable<Integer> {
           // Already announced.
         }
       }
-      sink.ready("test-and-set " + id + " is ready on port " + server.port(), server.port());
+      sink.ready("arbiter " + id + " is ready on port " + server.port(), server.port());
       String reason = server.stopped().toCompletableFuture().join();
-      throw new VmftException(Failure.FAILED, "test-and-set " + id + ": " + reason);
+      throw new VmftException(Failure.FAILED, "arbiter " + id + ": " + reason);
     } catch (ArbiterServer.StartException e) {
       throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
     } catch (CompletionException e) {
-      throw new VmftException(Failure.FAILED, "test-and-set " + id + ": " + e, e);
+      throw new VmftException(Failure.FAILED, "arbiter " + id + ": " + e, e);
     }
   }
 

@@ -132,8 +132,8 @@ public final class TraceCommand implements Runnable {
 
   private static Machine compare(TraceReader trace, TraceReader other, List<Path> files)
       throws IOException {
-    String machine = trace.header().pairing().machine().name();
-    String otherMachine = other.header().pairing().machine().name();
+    String machine = trace.header().identity().machine().name();
+    String otherMachine = other.header().identity().machine().name();
     if (!machine.equals(otherMachine)) {
       throw VmftException.badInput(
           "expected the traces of both replicas of a machine, found %s and %s",

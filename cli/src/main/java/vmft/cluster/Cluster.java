@@ -157,12 +157,12 @@ public final class Cluster implements AutoCloseable {
 
   private VmftProcess startArbiter(int replica) throws IOException {
     String id = arbiterId(replica);
-    Path flags = folder.resolve("tas-" + id);
+    Path claims = folder.resolve("tas-" + id);
     return start(
         "tas-" + id,
         folder,
         SMALL_JVM,
-        List.of("tas", "--id", id, "--group", arbiterGroup(), "--dir", flags.toString()));
+        List.of("tas", "--id", id, "--group", arbiterGroup(), "--dir", claims.toString()));
   }
 
   private static String arbiterId(int replica) {

@@ -21,7 +21,7 @@ import vmft.replica.ReplicaStatus;
  * replaced. Confined to one thread.
  */
 public final class Pair implements AutoCloseable {
-  /** A replica that has lost test-and-set ends much sooner, unless its process is frozen. */
+  /** A replica that has lost the claim ends much sooner, unless its process is frozen. */
   private static final long TIME_TO_END = TimeUnit.SECONDS.toNanos(5);
 
   /** Guest memory lives outside the heap. */
@@ -212,16 +212,16 @@ public final class Pair implements AutoCloseable {
 
   /** The replica that runs the machine. A frozen one last said so in an earlier term. */
   public VmftProcess live() {
-    return liveGeneration(backup) > liveGeneration(primary) ? backup : primary;
+    return liveTerm(backup) > liveTerm(primary) ? backup : primary;
   }
 
-  private static long liveGeneration(VmftProcess replica) {
+  private static long liveTerm(VmftProcess replica) {
     return replica == null || !replica.isAlive()
         ? 0
         : replica
             .status()
             .filter(status -> status.state().isLive())
-            .map(ReplicaStatus::generation)
+            .map(ReplicaStatus::term)
             .orElse(0L);
   }
 

@@ -93,7 +93,7 @@ public final class VmftProcess extends ChildProcess {
 
   /** The first event of a kind, if the process has reported one. */
   public Optional<Event> first(Milestone.Kind kind) {
-    return first(named(kind.name()));
+    return first(named(kind.eventName()));
   }
 
   private synchronized Optional<Event> first(Predicate<Event> wanted) {
@@ -110,7 +110,7 @@ public final class VmftProcess extends ChildProcess {
   }
 
   public Optional<Event> await(Milestone.Kind kind, Duration timeout) throws InterruptedException {
-    return await(named(kind.name()), timeout);
+    return await(named(kind.eventName()), timeout);
   }
 
   /**

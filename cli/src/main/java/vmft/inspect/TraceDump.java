@@ -24,7 +24,7 @@ import vmft.log.LogEntry.RandomBytes;
 import vmft.log.LogEntry.SeedRead;
 import vmft.log.LogEntry.StateDigested;
 import vmft.log.LogPosition;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.packet.ArpPacket;
 import vmft.packet.EthernetFrame;
 import vmft.packet.Ipv4Packet;
@@ -93,16 +93,16 @@ public final class TraceDump {
   }
 
   private static Map<String, Object> describe(TraceHeader header) {
-    Pairing pairing = header.pairing();
+    MachineIdentity identity = header.identity();
     Map<String, Object> fields = new LinkedHashMap<>();
-    fields.put("machine", pairing.machine().name());
-    fields.put("generation", Long.toString(pairing.term().number()));
+    fields.put("machine", identity.machine().name());
+    fields.put("generation", Long.toString(identity.term().number()));
     fields.put("role", word(header.role()));
     fields.put("started", Instant.ofEpochMilli(header.startedAtMillis()).toString());
-    fields.put("image", header.kernelHint().replace("\n", ", "));
-    fields.put("sha256", pairing.imageDigest());
-    fields.put("configuration", pairing.configuration().strip().replace("\n", ", "));
-    fields.put("engine", pairing.engine());
+    fields.put("image", header.guestFiles().replace("\n", ", "));
+    fields.put("sha256", identity.imageDigest());
+    fields.put("configuration", identity.configuration().strip().replace("\n", ", "));
+    fields.put("engine", identity.engine());
     fields.put("vmft", header.vmftVersion());
     return fields;
   }

@@ -71,7 +71,7 @@ public final class TraceReport {
                         it.getKey().label(), it.getValue().entries(), it.getValue().bytes()))
             .toList();
     return new Machine(
-        trace.header().pairing().machine().name(),
+        trace.header().identity().machine().name(),
         null,
         sentence,
         List.of(),

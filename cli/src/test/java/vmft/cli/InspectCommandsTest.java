@@ -31,7 +31,7 @@ import vmft.log.LogEntry.RandomBytes;
 import vmft.log.LogEntry.SeedRead;
 import vmft.log.LogEntry.StateDigested;
 import vmft.log.LogEntry.TimerExpired;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.log.StateDigest;
 import vmft.machine.MachineConfig;
 import vmft.packet.ArpPacket;
@@ -297,9 +297,9 @@ class InspectCommandsTest {
   private static Path rewritten(Path trace, Path to, String engine) {
     try {
       TraceHeader header = Recordings.headerOf(trace);
-      Pairing pairing = header.pairing();
+      MachineIdentity identity = header.identity();
       return Recordings.write(
-          header(pairing.imageDigest(), engine, header.kernelHint()),
+          header(identity.imageDigest(), engine, header.guestFiles()),
           Recordings.entries(trace),
           to);
     } catch (IOException e) {
@@ -308,9 +308,10 @@ class InspectCommandsTest {
   }
 
   private static TraceHeader header(String sha256, String engine, String kernel) {
-    Pairing pairing =
-        new Pairing(new Term("demo", 1), sha256, MachineConfig.DEFAULT.canonicalText(), engine, 0);
-    return new TraceHeader("test", pairing, TraceHeader.Role.UNPROTECTED, 0, kernel);
+    MachineIdentity identity =
+        new MachineIdentity(
+            new Term("demo", 1), sha256, MachineConfig.DEFAULT.canonicalText(), engine, 0);
+    return new TraceHeader("test", identity, TraceHeader.Role.UNPROTECTED, 0, kernel);
   }
 
   private static int indexOfFirstBlock(byte[] bytes) {

@@ -42,7 +42,7 @@ import vmft.debug.MachineDebugger;
 import vmft.image.GuestImage;
 import vmft.log.LogEntry;
 import vmft.log.LogEntry.Command;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
 import vmft.protocol.ProtocolSettings;
@@ -136,7 +136,7 @@ class JoinedMachineTest {
       RunningReplica.Parts parts = parts(copy, identity(loaded, copy), TlsSettings.LOCAL_ONLY);
       try (RunningReplica backup =
           RunningReplica.join(
-              parts, live.address(), Duration.ofSeconds(20), pairing -> entry -> {}, null)) {
+              parts, live.address(), Duration.ofSeconds(20), identity -> entry -> {}, null)) {
         await(() -> live.status().isProtected() && backup.status().isProtected());
         debugger.serve(
             live,
@@ -175,7 +175,7 @@ class JoinedMachineTest {
       RunningReplica.Parts parts = parts(copy, identity(loaded, copy), own);
       try (RunningReplica backup =
           RunningReplica.join(
-              parts, live.address(), Duration.ofSeconds(20), pairing -> entry -> {}, null)) {
+              parts, live.address(), Duration.ofSeconds(20), identity -> entry -> {}, null)) {
         await(() -> live.status().isProtected() && backup.status().isProtected());
         HostAndPort partner = live.partnerAddress();
         for (RunningReplica replica : List.of(live, backup)) {
@@ -204,10 +204,10 @@ class JoinedMachineTest {
         RunningReplica backup =
             RunningReplica.backup(
                 parts(copy, identity(loaded, copy), TlsSettings.LOCAL_ONLY),
-                pairing -> entry -> {})) {
+                identity -> entry -> {})) {
       try (RunningReplica refused = startPrimary(loaded, other, "others", backup)) {
         assertThat(refused.awaitEnd().reason())
-            .endsWith("test-and-set: primary has 'others', backup has 'flags'");
+            .endsWith("arbiter: primary has 'others', backup has 'flags'");
       }
       try (RunningReplica primary = startPrimary(loaded, machine, "flags", backup)) {
         await(() -> primary.status().isProtected() && backup.status().isProtected());
@@ -218,7 +218,7 @@ class JoinedMachineTest {
   private RunningReplica startPrimary(
       GuestImage loaded, Machine machine, String arbiter, RunningReplica backup)
       throws IOException {
-    Pairing own = identity(loaded, machine).in(new Term("machine of " + arbiter, 1));
+    MachineIdentity own = identity(loaded, machine).in(new Term("machine of " + arbiter, 1));
     return RunningReplica.electedWith(
             backup.address(),
             Duration.ofSeconds(20),
@@ -238,7 +238,7 @@ class JoinedMachineTest {
       RunningReplica.Parts parts = parts(copy, identity(loaded, copy), TlsSettings.LOCAL_ONLY);
       try (RunningReplica backup =
           RunningReplica.join(
-              parts, live.address(), Duration.ofSeconds(20), pairing -> entry -> {}, null)) {
+              parts, live.address(), Duration.ofSeconds(20), identity -> entry -> {}, null)) {
         await(() -> live.status().isProtected() && backup.status().isProtected());
         await(() -> backup.address().equals(live.partnerAddress()));
 
@@ -333,12 +333,12 @@ class JoinedMachineTest {
     }
   }
 
-  private RunningReplica.Parts parts(Machine machine, Pairing identity, TlsSettings tls) {
+  private RunningReplica.Parts parts(Machine machine, MachineIdentity identity, TlsSettings tls) {
     return parts(machine, identity, tls, "flags");
   }
 
   private RunningReplica.Parts parts(
-      Machine machine, Pairing identity, TlsSettings tls, String servers) {
+      Machine machine, MachineIdentity identity, TlsSettings tls, String servers) {
     return new RunningReplica.Parts(
         machine,
         identity,
@@ -354,6 +354,7 @@ class JoinedMachineTest {
   }
 
   /** The state of a large machine arrives like this at a busy host. */
+  @SuppressWarnings("ReferenceEquality") // a new status object marks a new turn
   @Test
   void replicaTakesTurnsWhileMessagesNeverStop() throws Exception {
     GuestImage loaded = GuestImage.load(image, CONFIG.imageRange());
@@ -398,14 +399,14 @@ class JoinedMachineTest {
         milestone -> {});
   }
 
-  private static Pairing identity(GuestImage image, Machine machine) {
-    return new Pairing(
+  private static MachineIdentity identity(GuestImage image, Machine machine) {
+    return new MachineIdentity(
         new Term("test", 1), image.sha256(), CONFIG.canonicalText(), machine.engineIdentity(), 0);
   }
 
   private TermClaimer claimer(String group) {
     if (group.isEmpty()) {
-      throw new IllegalArgumentException("expected test-and-set replicas, found none");
+      throw new IllegalArgumentException("expected arbiter replicas, found none");
     }
     return new TermClaimer(() -> arbiter, Duration.ofSeconds(2), reachable -> {});
   }
@@ -457,7 +458,7 @@ class JoinedMachineTest {
     }
   }
 
-  /** Test-and-set in this process. */
+  /** The arbiter in this process. */
   private static final class Flags implements TestAndSet {
     private final Map<Term, String> winners = new ConcurrentHashMap<>();
 

@@ -12,7 +12,7 @@ import vmft.core.Term;
 import vmft.core.Version;
 import vmft.core.VmftException;
 import vmft.image.GuestFiles;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.machine.MachineConfig;
 import vmft.playback.OtherRelease;
 import vmft.playback.TracedMachine;
@@ -49,7 +49,8 @@ class OtherReleaseTest {
   private static TraceHeader header(String version, String board) {
     String configuration =
         MachineConfig.DEFAULT.canonicalText().replaceFirst("riscv-virt-\\d+", board);
-    Pairing pairing = new Pairing(new Term("test", 1), "0f", configuration, "jit 3", 0);
-    return new TraceHeader(version, pairing, TraceHeader.Role.UNPROTECTED, 0, "");
+    MachineIdentity identity =
+        new MachineIdentity(new Term("test", 1), "0f", configuration, "jit 3", 0);
+    return new TraceHeader(version, identity, TraceHeader.Role.UNPROTECTED, 0, "");
   }
 }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.core.Term;
 import vmft.image.GuestImage;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
 import vmft.replay.DigestSchedule;
@@ -54,8 +54,8 @@ class SavedMachineTest {
                 entry -> {},
                 DigestSchedule.OFF,
                 milestone -> {})) {
-      Pairing pairing =
-          new Pairing(
+      MachineIdentity identity =
+          new MachineIdentity(
               new Term("test", 1),
               loaded.sha256(),
               CONFIG.canonicalText(),
@@ -68,7 +68,7 @@ class SavedMachineTest {
               (at, snapshot) -> {
                 try (snapshot) {
                   size.complete(
-                      SnapshotFile.write(file, "id", pairing, image.toString(), at, snapshot));
+                      SnapshotFile.write(file, "id", identity, image.toString(), at, snapshot));
                 } catch (Exception e) {
                   size.completeExceptionally(e);
                 }

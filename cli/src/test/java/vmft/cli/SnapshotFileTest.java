@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.core.Term;
 import vmft.core.VmftException;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.machine.MachineConfig;
 import vmft.replay.MachineSnapshot;
 import vmft.snapshot.Checkpoint;
@@ -29,7 +29,8 @@ class SnapshotFileTest {
   private byte[] savedMachine() throws IOException {
     Path file = folder.resolve("good.vm");
     String configuration = MachineConfig.DEFAULT.canonicalText();
-    Pairing machine = new Pairing(new Term("m", 1), "0a", configuration, "jit 6", 0);
+    MachineIdentity machine =
+        new MachineIdentity(new Term("m", 1), "0a", configuration, "jit 6", 0);
     MachineSnapshot empty =
         new MachineSnapshot() {
           @Override

@@ -101,7 +101,7 @@ class StatusCommandTest {
   void logRateIsNotNegativeAfterATakeover() throws IOException {
     logBytes = 1_000_000;
     try (ControlSocket socket = listen()) {
-      assertThat(vmft("status", "test-1")).containsPattern("generation 1, [0-9,]+ kB of log");
+      assertThat(vmft("status", "test-1")).containsPattern("term 1, [0-9,]+ kB of log");
     }
   }
 

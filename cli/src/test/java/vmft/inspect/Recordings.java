@@ -52,7 +52,7 @@ public final class Recordings {
     try (Machine machine = TestGuests.machine(image, engine)) {
       TraceHeader header = TestGuests.header(image, machine);
       try (TraceWriter writer = TraceWriter.create(trace, header, Recordings::fail)) {
-        long epochNanos = header.pairing().powerOnEpochNanos();
+        long epochNanos = header.identity().powerOnEpochNanos();
         new LiveRecording(digests, TestGuests.CONFIG.mac(), SEED, timeout)
             .run(machine, epochNanos, writer::append);
       }
@@ -71,7 +71,7 @@ public final class Recordings {
   public static Path recordWithCheckpoints(Path image, int checkpoints, Path trace) {
     try (Machine machine = TestGuests.machine(image)) {
       TraceHeader header = TestGuests.header(image, machine);
-      long epochNanos = header.pairing().powerOnEpochNanos();
+      long epochNanos = header.identity().powerOnEpochNanos();
       CheckpointSaver saver = new CheckpointSaver(trace, header, Recordings::fail);
       try (TraceWriter writer = TraceWriter.create(trace, header, Recordings::fail);
           RunningReplica replica =

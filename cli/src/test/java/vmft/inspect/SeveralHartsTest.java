@@ -42,7 +42,7 @@ class SeveralHartsTest {
     List<LogEntry> entries = new ArrayList<>();
     try (Machine machine = machine(harts, cpu, JitEngine::create)) {
       TraceHeader header = TestGuests.header(GUEST, machine);
-      Recordings.runLive(machine, DIGESTS, header.pairing().powerOnEpochNanos(), entries::add);
+      Recordings.runLive(machine, DIGESTS, header.identity().powerOnEpochNanos(), entries::add);
       assertThat(machine.exitCode()).isZero();
       return Recordings.write(header, entries, folder.resolve("trace"));
     }

@@ -3,7 +3,7 @@ package vmft.core;
 import java.util.Objects;
 
 /**
- * The right to run a machine. Terms count from 1, and test-and-set gives each one to one replica at
+ * The right to run a machine. Terms count from 1, and the arbiter gives each one to one replica at
  * most. Whoever runs the machine shows its term to the switch and to the disk, which then refuse
  * all earlier ones.
  */

@@ -17,7 +17,7 @@ import com.fasterxml.jackson.databind.util.StdConverter;
 import java.util.Optional;
 import vmft.core.MachineId;
 import vmft.core.Term;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 
 /** How vmft writes records as JSON: their components and nothing else, nulls left out. */
 @SuppressWarnings("UnusedVariable") // fields of mix-ins only carry annotations
@@ -32,8 +32,8 @@ public final class Json {
               JsonInclude.Value.construct(JsonInclude.Include.NON_NULL, JsonInclude.Include.ALWAYS))
           .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
           .addMixIn(MachineId.class, NameWithoutKey.class)
-          .addMixIn(Pairing.class, WithoutTerm.class)
-          .addMixIn(Term.class, InPairing.class)
+          .addMixIn(MachineIdentity.class, WithoutTerm.class)
+          .addMixIn(Term.class, InIdentity.class)
           .build();
 
   private interface NameWithoutKey {
@@ -46,31 +46,31 @@ public final class Json {
     }
   }
 
-  /** Pairings contain {@code "machine":NAME,"generation":{"number":N}} instead of a term. */
+  /** Identities contain {@code "machine":NAME,"generation":{"number":N}} instead of a term. */
   private abstract static class WithoutTerm {
     @JsonUnwrapped private Term term;
   }
 
-  private abstract static class InPairing {
+  private abstract static class InIdentity {
     @JsonProperty("generation")
     @JsonSerialize(converter = Boxed.class)
     @JsonDeserialize(converter = Unboxed.class)
     private long number;
   }
 
-  private record Generation(long number) {}
+  private record TermNumber(long number) {}
 
-  private static final class Boxed extends StdConverter<Long, Generation> {
+  private static final class Boxed extends StdConverter<Long, TermNumber> {
     @Override
-    public Generation convert(Long number) {
-      return new Generation(number);
+    public TermNumber convert(Long number) {
+      return new TermNumber(number);
     }
   }
 
-  private static final class Unboxed extends StdConverter<Generation, Long> {
+  private static final class Unboxed extends StdConverter<TermNumber, Long> {
     @Override
-    public Long convert(Generation generation) {
-      return generation.number;
+    public Long convert(TermNumber term) {
+      return term.number;
     }
   }
 

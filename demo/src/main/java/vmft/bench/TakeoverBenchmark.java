@@ -126,8 +126,7 @@ final class TakeoverBenchmark {
 
   private static double millisUntil(Milestone.Kind kind, VmftProcess survivor, long killed)
       throws InterruptedException {
-    Predicate<Event> wanted =
-        event -> event.name().equals(kind.name()) && event.atMicros() > killed;
+    Predicate<Event> wanted = event -> event.is(kind) && event.atMicros() > killed;
     Event reported =
         survivor
             .await(wanted, TIMEOUT)

@@ -19,7 +19,7 @@ import vmft.engine.GuestClock;
 import vmft.log.LogEntry;
 import vmft.log.LogEntry.OutputKind;
 import vmft.log.LogPosition;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
 import vmft.playback.OfflineReplay;
@@ -104,8 +104,8 @@ public final class TestRunner {
 
   private TestResult record(TestProgram program, Path trace, String version) throws IOException {
     try (Machine machine = machine(program)) {
-      Pairing pairing =
-          new Pairing(
+      MachineIdentity identity =
+          new MachineIdentity(
               new Term("conformance", 1),
               program.image().sha256(),
               config.canonicalText(),
@@ -114,14 +114,14 @@ public final class TestRunner {
       TraceHeader header =
           new TraceHeader(
               version,
-              pairing,
+              identity,
               Role.UNPROTECTED,
               System.currentTimeMillis(),
               program.path().toAbsolutePath().toString());
       AtomicReference<String> problem = new AtomicReference<>(); // set on the writer's thread
       TestResult result;
       try (TraceWriter writer = TraceWriter.create(trace, header, problem::set)) {
-        result = run(program, machine, pairing.powerOnEpochNanos(), writer::append);
+        result = run(program, machine, identity.powerOnEpochNanos(), writer::append);
       }
       if (problem.get() != null) {
         throw new IOException(problem.get());

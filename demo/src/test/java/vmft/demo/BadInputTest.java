@@ -53,9 +53,9 @@ class BadInputTest {
       assertFails(2, Map.of(), List.of("switch", "--listen", address), port);
       assertFails(2, Map.of(), List.of("backup", "kv", "--tas", GROUP, "--listen", address), port);
       String group = "t1=" + address + ",t2=127.0.0.1:8,t3=127.0.0.1:9";
-      String flags = folder.resolve("flags").toString();
+      String claims = folder.resolve("flags").toString();
       assertFails(
-          2, Map.of(), List.of("tas", "--id", "t1", "--group", group, "--dir", flags), port);
+          2, Map.of(), List.of("tas", "--id", "t1", "--group", group, "--dir", claims), port);
     }
   }
 

@@ -96,7 +96,7 @@ class TestAndSetOutageTest {
 
       assertThat(pair.primary().awaitExit(TIMEOUT)).hasValue(4);
       assertThat(pair.primary().first(Milestone.Kind.HALTED).orElseThrow().detail())
-          .contains("lost test-and-set");
+          .contains("lost the claim");
       clients.stop();
       assertThat(HistoryChecker.check(clients.history())).isEmpty();
     }

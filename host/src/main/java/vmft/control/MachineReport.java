@@ -28,7 +28,7 @@ public record MachineReport(String name, List<ReplicaReport> replicas) {
    * most.
    */
   private static final Comparator<ReplicaReport> KNOWLEDGE =
-      Comparator.<ReplicaReport>comparingLong(it -> it.status().generation())
+      Comparator.<ReplicaReport>comparingLong(it -> it.status().term())
           .thenComparing(it -> it.status().state().isClaiming())
           .thenComparing(it -> it.status().state().isLive());
 

@@ -66,7 +66,7 @@ public record Event(
 
   public static Event of(Milestone milestone) {
     long at = MONOTONIC_TO_WALL_MICROS + TimeUnit.NANOSECONDS.toMicros(milestone.nanos());
-    return new Event(at, milestone.kind().name(), milestone.detail(), 0, null, 0, 0);
+    return new Event(at, milestone.kind().eventName(), milestone.detail(), 0, null, 0, 0);
   }
 
   private static long nowMicros() {
@@ -84,11 +84,16 @@ public record Event(
 
   /** What a replica did in a failover, for people; empty if the event is no part of one. */
   public Optional<String> step() {
-    return Arrays.stream(Milestone.Kind.values())
-        .filter(kind -> kind.name().equals(name))
-        .map(kind -> describe(kind, detail))
-        .filter(what -> !what.isEmpty())
-        .findAny();
+    return kind().map(kind -> describe(kind, detail)).filter(what -> !what.isEmpty());
+  }
+
+  /** Whether this event reports a milestone of that kind. */
+  public boolean is(Milestone.Kind kind) {
+    return kind.eventName().equals(name);
+  }
+
+  private Optional<Milestone.Kind> kind() {
+    return Arrays.stream(Milestone.Kind.values()).filter(this::is).findAny();
   }
 
   private static String describe(Milestone.Kind kind, String detail) {
@@ -97,7 +102,7 @@ public record Event(
       case LAST_MESSAGE -> "received the primary's last message";
       case SUSPECTED -> "turns to the arbiter: " + detail;
       case CLAIM_SENT -> "claims the machine at the arbiter";
-      case CLAIM_UNANSWERED, FLAG_WON, LOG_REPLAYED -> detail;
+      case CLAIM_UNANSWERED, TERM_WON, LOG_REPLAYED -> detail;
       case DISK_OPENED -> "opened the disk, which locks the old primary out";
       case DISK_REQUESTS_REISSUED -> "reissued " + detail + " unfinished disk requests";
       case ADDRESS_ANNOUNCED -> "announced its new location (gratuitous ARP)";
@@ -118,7 +123,11 @@ public record Event(
     var time = Instant.EPOCH.plus(atMicros, ChronoUnit.MICROS).atZone(ZoneId.systemDefault());
     return isText()
         ? SECONDS.format(time) + " " + detail
-        : MILLIS.format(time) + " " + name.toLowerCase(Locale.ROOT).replace('_', ' ') + suffix();
+        : MILLIS.format(time) + " " + label() + suffix();
+  }
+
+  private String label() {
+    return kind().map(Enum::name).orElse(name).toLowerCase(Locale.ROOT).replace('_', ' ');
   }
 
   /** Whether the detail says everything. */

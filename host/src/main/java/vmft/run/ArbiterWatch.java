@@ -20,7 +20,7 @@ import vmft.tas.raft.RaftTestAndSet;
 import vmft.tls.TlsSettings;
 
 /**
- * Warns when no failover is possible because test-and-set has no majority. Takes the result of each
+ * Warns when no failover is possible because the arbiter has no majority. Takes the result of each
  * probe. Short outages, and services that start after the replicas, are not worth a line.
  */
 public final class ArbiterWatch implements Consumer<Boolean> {
@@ -34,7 +34,7 @@ public final class ArbiterWatch implements Consumer<Boolean> {
   private int failures;
 
   /**
-   * Connects to test-and-set replicas and watches them.
+   * Connects to arbiter replicas and watches them.
    *
    * @param tls decides whether connections are encrypted
    * @param events receives warnings
@@ -70,7 +70,7 @@ public final class ArbiterWatch implements Consumer<Boolean> {
       return;
     }
     if (failures >= FAILURES_BEFORE_WARNING) {
-      events.note("Test-and-set answers again: failover is possible.");
+      events.note("The arbiter answers again: failover is possible.");
     }
     failures = 0;
   }
@@ -81,9 +81,9 @@ public final class ArbiterWatch implements Consumer<Boolean> {
     present.members().forEach(member -> up.put(member, accepts(member)));
     String problem =
         Collections.frequency(up.values(), true) < present.majority()
-            ? "fewer than %d of the %d test-and-set replicas answer (%s)"
+            ? "fewer than %d of the %d arbiter replicas answer (%s)"
                 .formatted(present.majority(), up.size(), states(up))
-            : "the test-and-set replicas are running but have not elected a leader, or do not"
+            : "the arbiter replicas are running but have not elected a leader, or do not"
                 + " accept this host's certificate";
     return "WARNING: no failover possible: " + problem + ". Retrying.";
   }

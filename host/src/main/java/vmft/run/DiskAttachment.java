@@ -2,7 +2,7 @@ package vmft.run;
 
 import vmft.disk.FileDiskLink;
 import vmft.event.EventSink;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.replica.runtime.World;
 
 /** The connection to a machine's disk, if the disk is not part of the machine's state. */
@@ -17,7 +17,7 @@ public interface DiskAttachment extends AutoCloseable {
   }
 
   /** Claims a shared disk for a machine that is about to start. */
-  default void begin(Pairing pairing) throws InterruptedException {}
+  default void begin(MachineIdentity identity) throws InterruptedException {}
 
   /** Lets the replica claim a shared disk itself, once its backup has accepted the machine. */
   default void beginOncePaired() {}

@@ -14,7 +14,7 @@ import vmft.device.disk.RemoteDisk;
 import vmft.disk.CopyingDiskLink;
 import vmft.disk.NbdDiskLink;
 import vmft.event.EventSink;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.nbd.BlockDigest;
 import vmft.nbd.Holder;
 import vmft.nbd.NbdException;
@@ -151,14 +151,14 @@ public final class DiskConnection implements DiskAttachment {
   }
 
   @Override
-  public void begin(Pairing pairing) throws InterruptedException {
+  public void begin(MachineIdentity identity) throws InterruptedException {
     if (disk.use() == RemoteDisk.Use.SEPARATE) {
       warnOf(client.info());
       return;
     }
     CompletableFuture<ExportInfo> opened = new CompletableFuture<>();
     client.reopen(
-        NbdDiskLink.holderOf(pairing.term(), true),
+        NbdDiskLink.holderOf(identity.term(), true),
         new BlockClient.OpenCallback() {
           @Override
           public void onOpened(ExportInfo info) {

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 import vmft.core.Sha256;
 import vmft.device.disk.ImageDisk;
 import vmft.image.GuestFiles;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.machine.MachineConfig;
 import vmft.setup.Guests;
 import vmft.store.ImageIdentity;
@@ -34,7 +34,7 @@ record GuestFile(Path path, String sha256, long maxBytes) {
    *
    * @throws IllegalArgumentException with one line if a digest is missing
    */
-  static List<GuestFile> of(Pairing machine, GuestFiles files) {
+  static List<GuestFile> of(MachineIdentity machine, GuestFiles files) {
     MachineConfig config = MachineConfig.parse(machine.configuration());
     Map<String, String> digests = ImageIdentity.of(machine).parts();
     List<GuestFile> found = new ArrayList<>();

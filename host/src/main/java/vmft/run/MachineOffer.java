@@ -14,7 +14,7 @@ import vmft.core.VmftException;
 import vmft.device.disk.RemoteDisk;
 import vmft.image.GuestFiles;
 import vmft.json.Json;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.machine.MachineConfig;
 import vmft.nbd.NbdUri;
 import vmft.tas.raft.ArbiterGroup;
@@ -25,9 +25,10 @@ import vmft.tls.TlsSettings;
  *
  * @param machine identifies the machine and its files
  * @param guestFiles where the live replica has found them; see {@link vmft.image.GuestFiles#text}
- * @param arbiter the test-and-set replicas that decide about the machine; empty if it has none yet
+ * @param arbiter the arbiter replicas that decide about the machine; empty if it has none yet
  */
-public record MachineOffer(Pairing machine, String guestFiles, Services services, String arbiter) {
+public record MachineOffer(
+    MachineIdentity machine, String guestFiles, Services services, String arbiter) {
   /** The question to which a replica answers with its offer. */
   static final String QUESTION = "offer";
 
@@ -165,18 +166,18 @@ public record MachineOffer(Pairing machine, String guestFiles, Services services
   }
 
   /**
-   * Returns the test-and-set replicas that both will use.
+   * Returns the arbiter replicas that both will use.
    *
    * @throws VmftException if this host does not learn them from the offer
    */
   public String arbiterFor(HostAndPort live) {
     if (arbiter.isEmpty()) {
       throw VmftException.badInput(
-          "the machine at %s has no test-and-set replicas yet; name them with --tas", live);
+          "the machine at %s has no arbiter replicas yet; name them with --tas", live);
     }
     ArbiterGroup.parse(arbiter)
         .members()
-        .forEach(it -> requireReachable(live, "a test-and-set replica", it.host(), "--tas"));
+        .forEach(it -> requireReachable(live, "an arbiter replica", it.host(), "--tas"));
     return arbiter;
   }
 

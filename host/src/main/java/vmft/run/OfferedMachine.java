@@ -17,7 +17,7 @@ import vmft.device.disk.RemoteDisk;
 import vmft.engine.jit.JitEngine;
 import vmft.image.GuestFiles;
 import vmft.json.Json;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.machine.Machine;
 import vmft.nbd.NbdUri;
 import vmft.playback.TracedMachine;
@@ -160,7 +160,7 @@ public record OfferedMachine(
     Services services = services(given);
     DiskAttachment disk = disk();
     Machine machine = create();
-    Pairing self =
+    MachineIdentity self =
         offer
             .machine()
             .in(new Term(offer.machine().machine(), 1))

@@ -1,7 +1,7 @@
 package vmft.run;
 
 import vmft.core.Term;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.machine.Machine;
 import vmft.run.MachineOffer.Services;
 import vmft.snapshot.Checkpoint;
@@ -17,7 +17,7 @@ import vmft.snapshot.Checkpoint;
  */
 public record PreparedMachine(
     Machine machine,
-    Pairing self,
+    MachineIdentity self,
     String guestFiles,
     DiskAttachment disk,
     Services services,

@@ -101,7 +101,7 @@ public record ProtectedRun(
       RunningReplica.Parts parts, HostAndPort live, Duration patience, Tracing.Origin origin)
       throws IOException {
     return origin == null
-        ? RunningReplica.join(parts, live, patience, pairing -> entry -> {}, null)
+        ? RunningReplica.join(parts, live, patience, identity -> entry -> {}, null)
         : RunningReplica.join(parts, live, patience, origin::begin, origin::save);
   }
 

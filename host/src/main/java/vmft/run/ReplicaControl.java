@@ -27,7 +27,7 @@ import vmft.control.ReplicaReport;
 import vmft.core.MachineId;
 import vmft.image.GuestFiles;
 import vmft.json.Json;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.protocol.ReplicaState;
 import vmft.replay.MachineSnapshot;
 import vmft.replica.LiveReplica;
@@ -44,12 +44,12 @@ import vmft.trace.TraceException;
  * Answers {@code vmft status} and other commands about one replica, and questions of other hosts.
  */
 public final class ReplicaControl implements Responder, AutoCloseable {
-  /** Longer than a change takes while test-and-set answers. */
+  /** Longer than a change takes while the arbiter answers. */
   private static final long CHANGE_SECONDS = 10;
 
   private static final long POLL_MILLIS = 2;
 
-  private final Pairing machine;
+  private final MachineIdentity machine;
   private final String guestFiles;
   private final Services services;
   private final String connectionOptions;
@@ -162,7 +162,7 @@ public final class ReplicaControl implements Responder, AutoCloseable {
     }
     while (!hasChanged()) {
       if (System.nanoTime() > deadline) {
-        return report("test-and-set does not answer; the machine pauses until it does");
+        return report("the arbiter does not answer; the machine pauses until it does");
       }
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
     }

@@ -134,7 +134,7 @@ public final class ReplicaWatch implements Consumer<Milestone>, AutoCloseable {
     if (!reportedNoVerdict) {
       reportedNoVerdict = true;
       say(
-          "PAUSED: the other replica is silent, and test-and-set does not answer. The machine"
+          "PAUSED: the other replica is silent, and the arbiter does not answer. The machine"
               + " continues when it does. Retrying.");
     }
   }

@@ -10,7 +10,7 @@ import vmft.core.VmftException;
 import vmft.event.EventSink;
 import vmft.image.GuestFiles;
 import vmft.log.LogEntry;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.replay.MachineSnapshot;
 import vmft.replica.runtime.RunningReplica;
 import vmft.snapshot.Checkpoint;
@@ -55,13 +55,13 @@ public final class Tracing implements AutoCloseable {
    * @param guestFiles where a replay can find the guest; see {@link vmft.image.GuestFiles#text}
    * @return receives the log entries
    */
-  public Consumer<LogEntry> begin(Pairing pairing, Role role, String guestFiles) {
+  public Consumer<LogEntry> begin(MachineIdentity identity, Role role, String guestFiles) {
     if (path == null) {
       return entry -> {};
     }
     TraceHeader header =
         new TraceHeader(
-            Version.ofTheBuild(), pairing, role, System.currentTimeMillis(), guestFiles);
+            Version.ofTheBuild(), identity, role, System.currentTimeMillis(), guestFiles);
     try {
       writer = TraceWriter.create(path, header, events::note);
       TraceCheckpoints.delete(path);
@@ -98,16 +98,16 @@ public final class Tracing implements AutoCloseable {
     private final String id = UUID.randomUUID().toString();
     private final Path file = origin(path);
     private final String guestFiles;
-    private Pairing machine;
+    private MachineIdentity machine;
 
     private Origin(String guestFiles) {
       this.guestFiles = guestFiles;
     }
 
-    public Consumer<LogEntry> begin(Pairing pairing) {
-      machine = pairing;
+    public Consumer<LogEntry> begin(MachineIdentity identity) {
+      machine = identity;
       String files = GuestFiles.parse(guestFiles).withSnapshot(file.toAbsolutePath()).text();
-      return Tracing.this.begin(ImageIdentity.startingFrom(id, pairing), Role.BACKUP, files);
+      return Tracing.this.begin(ImageIdentity.startingFrom(id, identity), Role.BACKUP, files);
     }
 
     /** Writes the file on another thread. {@link #begin} comes first. */

@@ -275,8 +275,7 @@ public final class UpLoop implements ProtectedRun.Role {
       ReplicaStatus end = ended.status();
       lastReason = "";
       if (end.state() == ReplicaState.POWERED_OFF) {
-        records.replace(
-            machine(), end.generation(), MachineRecord.OFF); // the other replica may, too
+        records.replace(machine(), end.term(), MachineRecord.OFF); // the other replica may, too
       }
       if (end.state() != ReplicaState.HALTED) { // off, or suspended to a file
         return Optional.of(ended);

@@ -135,7 +135,7 @@ public final class MachineHistory {
   }
 
   private static long term(MachineReport machine) {
-    return machine.first().status().generation();
+    return machine.first().status().term();
   }
 
   public String name() {

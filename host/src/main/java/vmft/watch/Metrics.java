@@ -27,7 +27,7 @@ final class Metrics {
               "vmft_term",
               "gauge",
               "Number of the term in which the machine runs. It grows with each failure.",
-              ReplicaStatus::generation),
+              ReplicaStatus::term),
           new Series(
               "vmft_log_entries_total",
               "counter",

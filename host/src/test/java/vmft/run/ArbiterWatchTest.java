@@ -25,7 +25,7 @@ class ArbiterWatchTest {
       assertThat(events)
           .extracting(Event::detail)
           .containsExactly(
-              "WARNING: no failover possible: fewer than 2 of the 3 test-and-set replicas answer"
+              "WARNING: no failover possible: fewer than 2 of the 3 arbiter replicas answer"
                   + " (t1 ok, t2 no answer, t3 no answer). Retrying.");
       watch.accept(true);
       assertThat(events).last().extracting(Event::detail).asString().contains("answers again");

@@ -15,7 +15,7 @@ import vmft.core.Term;
 import vmft.core.VmftException;
 import vmft.image.GuestImage;
 import vmft.json.Json;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
 import vmft.protocol.ReplicaState;
@@ -35,9 +35,9 @@ class MachineOfferTest {
 
   @TempDir private Path folder;
 
-  private static Pairing identity(Path image) throws Exception {
+  private static MachineIdentity identity(Path image) throws Exception {
     String digest = GuestImage.load(image, CONFIG.imageRange()).sha256();
-    return new Pairing(new Term("test", 1), digest, CONFIG.canonicalText(), "jit 6", 0);
+    return new MachineIdentity(new Term("test", 1), digest, CONFIG.canonicalText(), "jit 6", 0);
   }
 
   @Test
@@ -102,24 +102,25 @@ class MachineOfferTest {
         .feedTo(bytes -> MachineOffer.parse(new String(bytes, UTF_8)));
   }
 
-  private static String json(Pairing machine, String files, Services services, String arbiter) {
+  private static String json(
+      MachineIdentity machine, String files, Services services, String arbiter) {
     return Json.line(new MachineOffer(machine, files, services, arbiter));
   }
 
   /** Hosts keep offers, and ask replicas of other releases for them. */
   @Test
   void pairingHasTheFormOfEarlierReleases() {
-    Pairing machine = new Pairing(new Term("test", 3), "0f", "c", "jit 6", 5);
+    MachineIdentity machine = new MachineIdentity(new Term("test", 3), "0f", "c", "jit 6", 5);
     String json =
         "{\"machine\":\"test\",\"generation\":{\"number\":3},\"imageDigest\":\"0f\","
             + "\"configuration\":\"c\",\"engine\":\"jit 6\",\"powerOnEpochNanos\":5}";
     assertThat(Json.line(machine)).isEqualTo(json);
-    assertThat(Json.read(json, Pairing.class)).contains(machine);
+    assertThat(Json.read(json, MachineIdentity.class)).contains(machine);
   }
 
   @Test
   void filesWithoutDigestAreRefused() throws Exception {
-    Pairing machine = identity(TestGuests.path("echo"));
+    MachineIdentity machine = identity(TestGuests.path("echo"));
     Services none = new Services(null, null, null);
     for (String files :
         new String[] {

@@ -45,7 +45,7 @@ class ReplicaWatchTest {
   void lossOfTheBackupIsNoTakeover() {
     ReplicaWatch watch = new ReplicaWatch(events::add, false, false);
     watch.accept(new Milestone(Kind.SUSPECTED, SECOND, "no message for 1000 ms"));
-    watch.accept(new Milestone(Kind.LIVE, 2 * SECOND, "won test-and-set"));
+    watch.accept(new Milestone(Kind.LIVE, 2 * SECOND, "won the next term"));
     watch.close();
     assertThat(details())
         .first()

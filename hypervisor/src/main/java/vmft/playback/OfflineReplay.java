@@ -61,7 +61,7 @@ public final class OfflineReplay implements AutoCloseable {
   public OfflineReplay(Machine machine, TraceReader trace) {
     this(machine, Recording.of(trace), Recording.entries(trace.fromStart()), 0);
     if (startCount == 0) {
-      machine.powerOn(trace.header().pairing().powerOnEpochNanos());
+      machine.powerOn(trace.header().identity().powerOnEpochNanos());
     }
   }
 

@@ -42,12 +42,12 @@ public final class OtherRelease extends RuntimeException {
   public String release() {
     String commit = Version.commitOf(header.vmftVersion());
     if (commit.isEmpty()) {
-      String board = MachineConfig.boardOf(header.pairing().configuration());
+      String board = MachineConfig.boardOf(header.identity().configuration());
       String release = UNNAMED.get(board);
       if (release == null) {
         throw missing(
             "recorded by a build of vmft that is no release (%s, %s); replay it with that build",
-            board, header.pairing().engine());
+            board, header.identity().engine());
       }
       return release;
     }

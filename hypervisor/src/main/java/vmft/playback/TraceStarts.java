@@ -65,7 +65,7 @@ public final class TraceStarts implements Starts {
   public OfflineReplay replay(int number, int end) throws IOException {
     Machine machine = machine(number);
     if (machine.count() == 0) {
-      machine.powerOn(trace.header().pairing().powerOnEpochNanos());
+      machine.powerOn(trace.header().identity().powerOnEpochNanos());
     }
     LogPosition last = end < positions.size() ? positions.get(end) : Recording.END;
     return OfflineReplay.follow(machine, Recording.of(trace, last), positions.get(number));

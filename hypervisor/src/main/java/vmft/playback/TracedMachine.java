@@ -44,21 +44,21 @@ public final class TracedMachine {
     this.files = recorded.overriddenBy(named);
     boolean imageNamed = !named.withDisk(null).withSnapshot(null).equals(GuestFiles.NONE);
     this.image = imageNamed ? Guests.load(files, config) : findImage(recorded);
-    requireSame("guest image", ImageIdentity.of(header.pairing()).image(), image.sha256());
+    requireSame("guest image", ImageIdentity.of(header.identity()).image(), image.sha256());
     // The log contains all data from a remote disk, so only a disk image is needed.
     this.disk =
         config.disk().orElse(null) instanceof ImageDisk expected
             ? openDisk(expected, files.disk())
             : null;
     this.snapshot =
-        ImageIdentity.of(header.pairing()).snapshot() != null
+        ImageIdentity.of(header.identity()).snapshot() != null
             ? openSnapshot(files.snapshot())
             : null;
   }
 
   private SnapshotFile openSnapshot(Path path) {
     SnapshotFile found = SnapshotFile.open(path);
-    if (!found.description().pairing().imageDigest().equals(header.pairing().imageDigest())) {
+    if (!found.description().identity().imageDigest().equals(header.identity().imageDigest())) {
       throw failure(
           Failure.BAD_INPUT,
           "it starts from a snapshot that %s has replaced; name the old one with --snapshot",
@@ -74,7 +74,7 @@ public final class TracedMachine {
    * @throws OtherRelease if only another release can replay the trace
    */
   public static TracedMachine of(Path source, TraceHeader header, GuestFiles named) {
-    if (!MachineConfig.isOfThisBoard(header.pairing().configuration())) {
+    if (!MachineConfig.isOfThisBoard(header.identity().configuration())) {
       throw new OtherRelease(source, header);
     }
     return new TracedMachine(source, header, named);
@@ -110,7 +110,7 @@ public final class TracedMachine {
    * @param chosen null for the one that recorded the trace
    */
   public Machine start(Engine chosen) {
-    String expected = header.pairing().engine();
+    String expected = header.identity().engine();
     Engine recorded = Engine.of(expected);
     Engine engine = chosen == null ? recorded : chosen;
     Machine machine = create(engine);
@@ -155,7 +155,7 @@ public final class TracedMachine {
             "the machine is off at count %d; choose an earlier moment with --at",
             machine.count());
       }
-      SnapshotFile.write(file, header.pairing(), header.kernelHint(), machine);
+      SnapshotFile.write(file, header.identity(), header.guestFiles(), machine);
     } catch (DivergenceException e) {
       throw failure(Failure.DIVERGED, "%s", e.getMessage());
     }
@@ -163,7 +163,7 @@ public final class TracedMachine {
 
   private MachineConfig config() {
     try {
-      return MachineConfig.parse(header.pairing().configuration());
+      return MachineConfig.parse(header.identity().configuration());
     } catch (IllegalArgumentException e) {
       throw failure(Failure.BAD_INPUT, "%s; use the vmft version that recorded it", e.getMessage());
     }
@@ -171,7 +171,7 @@ public final class TracedMachine {
 
   private GuestFiles recordedFiles() {
     try {
-      return GuestFiles.parse(header.kernelHint());
+      return GuestFiles.parse(header.guestFiles());
     } catch (InvalidPathException e) {
       return GuestFiles.NONE; // recorded on another operating system
     }
@@ -182,7 +182,7 @@ public final class TracedMachine {
     return Stream.of(recorded, included)
         .filter(files -> files.isStartable() && files.exist())
         .map(files -> Guests.load(files, config))
-        .filter(found -> found.sha256().equals(ImageIdentity.of(header.pairing()).image()))
+        .filter(found -> found.sha256().equals(ImageIdentity.of(header.identity()).image()))
         .findFirst()
         .orElseThrow(
             () ->
@@ -190,8 +190,8 @@ public final class TracedMachine {
                     Failure.BAD_INPUT,
                     "cannot find the guest image, recorded from %s with sha256 %s; name it with"
                         + " %s",
-                    header.kernelHint().replace("\n", ", "),
-                    ImageIdentity.of(header.pairing()).image(),
+                    header.guestFiles().replace("\n", ", "),
+                    ImageIdentity.of(header.identity()).image(),
                     source.toAbsolutePath().equals(recorded.snapshot()) ? "--kernel" : "--image"));
   }
 

@@ -3,10 +3,10 @@ package vmft.store;
 import java.util.HashMap;
 import java.util.Map;
 import vmft.core.Term;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 
 /**
- * What a machine has started from, as {@link Pairing#imageDigest} has it.
+ * What a machine has started from, as {@link MachineIdentity#imageDigest} has it.
  *
  * @param image digest of the guest's only file, or {@code part=digest} pairs if there are several
  * @param snapshot id of the snapshot in which the machine started; null for power-on
@@ -14,7 +14,7 @@ import vmft.log.Pairing;
 public record ImageIdentity(String image, String snapshot) {
   private static final String SNAPSHOT = ",snapshot=";
 
-  public static ImageIdentity of(Pairing machine) {
+  public static ImageIdentity of(MachineIdentity machine) {
     String[] parts = machine.imageDigest().split(SNAPSHOT, 2);
     return new ImageIdentity(parts[0], parts.length == 1 ? null : parts[1]);
   }
@@ -24,7 +24,7 @@ public record ImageIdentity(String image, String snapshot) {
    *
    * @param snapshot its id; null for a machine that gets its state from another replica
    */
-  public static Pairing startingFrom(String snapshot, Pairing machine) {
+  public static MachineIdentity startingFrom(String snapshot, MachineIdentity machine) {
     String image = of(machine).image;
     return machine
         .in(new Term(machine.machine(), 1))

@@ -21,8 +21,8 @@ import vmft.image.GuestFiles;
 import vmft.json.Json;
 import vmft.log.LogEntry;
 import vmft.log.LogEntry.Command;
+import vmft.log.MachineIdentity;
 import vmft.log.MalformedDataException;
-import vmft.log.Pairing;
 import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
 import vmft.replay.MachineSnapshot;
@@ -54,7 +54,7 @@ public final class SnapshotFile {
       String id,
       String vmft,
       long savedAtMillis,
-      Pairing machine,
+      MachineIdentity machine,
       String guestFiles,
       Checkpoint at) {
 
@@ -76,7 +76,7 @@ public final class SnapshotFile {
   private final GuestFiles files;
 
   /** The saved machine, as one of this version. */
-  private final Pairing machine;
+  private final MachineIdentity machine;
 
   /**
    * @throws IllegalArgumentException if the header names files that cannot exist, or a machine that
@@ -86,7 +86,7 @@ public final class SnapshotFile {
     this.path = path;
     this.header = header;
     this.files = GuestFiles.parse(header.guestFiles).withSnapshot(path.toAbsolutePath());
-    Pairing saved = header.machine;
+    MachineIdentity saved = header.machine;
     this.machine = saved.withConfiguration(MachineConfig.continued(saved.configuration()));
   }
 
@@ -95,7 +95,7 @@ public final class SnapshotFile {
    *
    * @return id of the snapshot
    */
-  public static String write(Path path, Pairing machine, String guestFiles, Machine stopped)
+  public static String write(Path path, MachineIdentity machine, String guestFiles, Machine stopped)
       throws IOException {
     stopped.apply(new LogEntry.Control(stopped.count(), Command.CHECKPOINT));
     Checkpoint at = new Checkpoint(stopped.count(), stopped.guestTicks(), 0);
@@ -116,7 +116,7 @@ public final class SnapshotFile {
   public static long write(
       Path path,
       String id,
-      Pairing machine,
+      MachineIdentity machine,
       String guestFiles,
       Checkpoint at,
       MachineSnapshot snapshot)
@@ -204,7 +204,7 @@ public final class SnapshotFile {
   public TraceHeader description() {
     return new TraceHeader(
         header.vmft,
-        pairing(machine.machine(), machine.engine()),
+        identity(machine.machine(), machine.engine()),
         TraceHeader.Role.UNPROTECTED,
         header.savedAtMillis,
         files.text());
@@ -215,7 +215,7 @@ public final class SnapshotFile {
    *
    * @param engine that runs it
    */
-  public Pairing pairing(MachineId name, String engine) {
+  public MachineIdentity identity(MachineId name, String engine) {
     return ImageIdentity.startingFrom(header.id, machine).in(new Term(name, 1)).withEngine(engine);
   }
 

@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import java.nio.ByteBuffer;
+import vmft.log.IdentityCodec;
+import vmft.log.MachineIdentity;
 import vmft.log.MalformedDataException;
-import vmft.log.Pairing;
-import vmft.log.PairingCodec;
 import vmft.trace.wire.TraceProto;
 
 /**
@@ -14,14 +14,18 @@ import vmft.trace.wire.TraceProto;
  *
  * @param vmftVersion version and commit of the program that wrote the file; that release can replay
  *     it
- * @param pairing the machine; a replay needs the same image, configuration and engine
+ * @param identity the machine; a replay needs the same image, configuration and engine
  * @param role of the replica when it started the file
  * @param startedAtMillis wall clock when the file was started, in milliseconds since 1970 UTC
- * @param kernelHint where the writer found the guest image. A replay looks there first, and checks
- *     the digest.
+ * @param guestFiles where the writer found the guest's files, one per line. A replay looks there
+ *     first, and checks the digest.
  */
 public record TraceHeader(
-    String vmftVersion, Pairing pairing, Role role, long startedAtMillis, String kernelHint) {
+    String vmftVersion,
+    MachineIdentity identity,
+    Role role,
+    long startedAtMillis,
+    String guestFiles) {
   /** Increased by every change an older reader cannot ignore. */
   private static final int FORMAT_VERSION = 1;
 
@@ -60,10 +64,10 @@ public record TraceHeader(
     byte[] body =
         TraceProto.TraceHeader.newBuilder()
             .setVmftVersion(vmftVersion)
-            .setPairing(PairingCodec.encode(pairing))
+            .setPairing(IdentityCodec.encode(identity))
             .setRole(TraceProto.TraceHeader.Role.valueOf(role.name()))
             .setStartedAtMillis(startedAtMillis)
-            .setKernelHint(kernelHint)
+            .setKernelHint(guestFiles)
             .build()
             .toByteArray();
     return new TraceSection(TraceSection.Kind.HEADER, ByteBuffer.wrap(body));
@@ -86,7 +90,7 @@ public record TraceHeader(
         };
     return new TraceHeader(
         header.getVmftVersion(),
-        PairingCodec.decode(header.getPairing()),
+        IdentityCodec.decode(header.getPairing()),
         role,
         header.getStartedAtMillis(),
         header.getKernelHint());

@@ -8,7 +8,7 @@ import vmft.engine.jit.JitEngine;
 import vmft.engine.unicorn.UnicornEngine;
 import vmft.image.BadImageException;
 import vmft.image.GuestImage;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
 import vmft.trace.TraceHeader;
@@ -53,8 +53,8 @@ public final class TestGuests {
   }
 
   public static TraceHeader header(Path image, Machine machine) {
-    Pairing pairing =
-        new Pairing(
+    MachineIdentity identity =
+        new MachineIdentity(
             new Term("test", 1),
             image(image).sha256(),
             CONFIG.canonicalText(),
@@ -62,7 +62,7 @@ public final class TestGuests {
             1_700_000_000_000_000_000L);
     return new TraceHeader(
         "test",
-        pairing,
+        identity,
         TraceHeader.Role.UNPROTECTED,
         System.currentTimeMillis(),
         image.toString());

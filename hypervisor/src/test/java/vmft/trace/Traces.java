@@ -6,14 +6,15 @@ import java.util.ArrayList;
 import java.util.List;
 import vmft.core.Term;
 import vmft.log.LogEntry;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 
 /** Writes and reads trace files for the tests. */
 final class Traces {
   static final TraceHeader HEADER =
       new TraceHeader(
           "0.1.0",
-          new Pairing(new Term("demo", 2), "cafe", "ram=64M\nnet=on", "unicorn 2.1", 1L << 60),
+          new MachineIdentity(
+              new Term("demo", 2), "cafe", "ram=64M\nnet=on", "unicorn 2.1", 1L << 60),
           TraceHeader.Role.PRIMARY,
           1_700_000_000_000L,
           "kv.elf");

@@ -62,7 +62,7 @@ public final class Frames {
      */
     public byte[] encode(Message message) {
       if (message instanceof Message.Hello hello) {
-        adopt(hello.pairing().term().number());
+        adopt(hello.identity().term().number());
       }
       byte[] frame =
           wrap(

@@ -6,13 +6,13 @@ import java.util.Optional;
 import vmft.channel.wire.ChannelProto;
 import vmft.core.Checksum;
 import vmft.core.Term;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 
 /**
  * A sign of life. Replicas exchange heartbeats over UDP, independently of the log, and suspect a
  * partner that falls silent. The receiver ignores heartbeats of other machines or terms.
  *
- * @param term as in {@link Pairing}
+ * @param term as in {@link MachineIdentity}
  * @param sequence increases by one with each heartbeat from the same sender
  */
 public record Heartbeat(Term term, Sender sender, long sequence) {

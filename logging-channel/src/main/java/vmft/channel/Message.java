@@ -2,7 +2,7 @@ package vmft.channel;
 
 import java.util.Objects;
 import vmft.log.LogPosition;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 
 /**
  * The messages primary and backup exchange over the logging channel. The primary opens with {@link
@@ -22,8 +22,8 @@ public sealed interface Message {
   /**
    * A new backup asks a running machine for {@link Hello}.
    *
-   * @param arbiter the test-and-set replicas that both will use
-   * @param machineVersion see {@link Pairing#machineVersion}
+   * @param arbiter the arbiter replicas that both will use
+   * @param machineVersion see {@link MachineIdentity#machineVersion}
    */
   record Join(String arbiter, int machineVersion) implements Message {
     public Join {
@@ -36,14 +36,14 @@ public sealed interface Message {
    *
    * @param longestSilence between two signs of life that the primary expects from healthy hosts, in
    *     nanoseconds; 0 if it has no experience yet
-   * @param arbiter the test-and-set replicas that both will use
+   * @param arbiter the arbiter replicas that both will use
    * @param takesOver whether the backup is of a newer release, which cannot replay the log: it then
    *     continues the machine itself
    */
-  record Hello(Pairing pairing, long longestSilence, String arbiter, boolean takesOver)
+  record Hello(MachineIdentity identity, long longestSilence, String arbiter, boolean takesOver)
       implements Message {
     public Hello {
-      Objects.requireNonNull(pairing, "pairing");
+      Objects.requireNonNull(identity, "identity");
       Objects.requireNonNull(arbiter, "arbiter");
     }
   }

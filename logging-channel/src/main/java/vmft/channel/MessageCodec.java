@@ -16,11 +16,11 @@ import vmft.channel.wire.ChannelProto;
 import vmft.channel.wire.ChannelProto.Envelope;
 import vmft.core.MachineId;
 import vmft.core.MachineId.Reader;
+import vmft.log.IdentityCodec;
 import vmft.log.Invariants;
 import vmft.log.LogPosition;
+import vmft.log.MachineIdentity;
 import vmft.log.MalformedDataException;
-import vmft.log.Pairing;
-import vmft.log.PairingCodec;
 
 /** Converts a {@link Message} to and from the types of {@code channel.proto}. */
 public final class MessageCodec {
@@ -61,11 +61,11 @@ public final class MessageCodec {
       envelope
           .getHelloBuilder()
           .setProtocolVersion(PROTOCOL_VERSION)
-          .setPairing(PairingCodec.encode(hello.pairing()))
+          .setPairing(IdentityCodec.encode(hello.identity()))
           .setLongestSilence(hello.longestSilence())
           .setArbiter(hello.arbiter())
           .setTakesOver(hello.takesOver())
-          .setMachineKey(ByteString.copyFrom(hello.pairing().machine().keyFor(Reader.REPLICA)));
+          .setMachineKey(ByteString.copyFrom(hello.identity().machine().keyFor(Reader.REPLICA)));
     } else if (message instanceof Welcome) {
       envelope.setWelcome(ChannelProto.Welcome.getDefaultInstance());
     } else if (message instanceof Refusal refusal) {
@@ -196,15 +196,15 @@ public final class MessageCodec {
 
   private static Hello decode(ChannelProto.Hello hello, long term) throws MalformedDataException {
     checkVersion(hello.getProtocolVersion(), hello.getTakesOver());
-    Pairing pairing = PairingCodec.decode(hello.getPairing(), machine(hello));
-    if (pairing.term().number() != term) {
+    MachineIdentity identity = IdentityCodec.decode(hello.getPairing(), machine(hello));
+    if (identity.term().number() != term) {
       throw new MalformedDataException(
           String.format(
-              "hello: expected term %d as in its frame, found %s", term, pairing.term().number()));
+              "hello: expected term %d as in its frame, found %s", term, identity.term().number()));
     }
     checkRange(hello.getLongestSilence(), Long.MAX_VALUE, "hello: longest silence");
     return new Hello(
-        pairing, hello.getLongestSilence(), oneLine(hello.getArbiter()), hello.getTakesOver());
+        identity, hello.getLongestSilence(), oneLine(hello.getArbiter()), hello.getTakesOver());
   }
 
   private static MachineId machine(ChannelProto.Hello hello) throws MalformedDataException {

@@ -79,7 +79,7 @@ class FramesTest {
   @Test
   void rejectsAnyFlippedBit() {
     byte[] frame =
-        encoder.encode(new Hello(new RandomMessages(5).pairing(TERM), 0, "t1=a:1", false));
+        encoder.encode(new Hello(new RandomMessages(5).identity(TERM), 0, "t1=a:1", false));
     for (int bit = 0; bit < frame.length * 8; bit++) {
       byte[] damaged = frame.clone();
       damaged[bit / 8] ^= (byte) (1 << bit % 8);
@@ -169,7 +169,7 @@ class FramesTest {
     assertThat(live.term()).isZero();
 
     Frames.Decoder answers = new Frames.Decoder(0);
-    Hello hello = new Hello(new RandomMessages(5).pairing(TERM), 0, "t1=a:1", false);
+    Hello hello = new Hello(new RandomMessages(5).identity(TERM), 0, "t1=a:1", false);
     answers.decode(ByteBuffer.wrap(new Frames.Encoder(0).encode(hello)));
     assertThat(answers.term()).isEqualTo(TERM);
 
@@ -220,8 +220,8 @@ class FramesTest {
   }
 
   @Test
-  void rejectsHelloWhoseGenerationDiffersFromItsFrame() {
-    byte[] frame = encoder.encode(new Hello(new RandomMessages(5).pairing(1), 0, "t1=a:1", false));
+  void rejectsHelloWhoseTermDiffersFromItsFrame() {
+    byte[] frame = encoder.encode(new Hello(new RandomMessages(5).identity(1), 0, "t1=a:1", false));
     assertRefused(frame, "hello: expected term 3 as in its frame, found 1");
   }
 

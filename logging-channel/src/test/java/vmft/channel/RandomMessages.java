@@ -16,7 +16,7 @@ import vmft.channel.Message.Welcome;
 import vmft.core.Term;
 import vmft.log.EntryCodec;
 import vmft.log.LogPosition;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.log.RandomEntries;
 
 /** Generates messages of every type from a seed. */
@@ -31,7 +31,7 @@ public final class RandomMessages {
     return switch (random.nextInt(12)) {
       case 0 ->
           new Hello(
-              pairing(term), anyLong(), "t1=host:" + random.nextInt(9_999), random.nextBoolean());
+              identity(term), anyLong(), "t1=host:" + random.nextInt(9_999), random.nextBoolean());
       case 1 -> new Welcome();
       case 2 -> new Refusal("reason " + random.nextInt());
       case 3 ->
@@ -51,8 +51,8 @@ public final class RandomMessages {
     };
   }
 
-  public Pairing pairing(long term) {
-    return new Pairing(
+  public MachineIdentity identity(long term) {
+    return new MachineIdentity(
         new Term("machine-" + random.nextInt(), term),
         Long.toHexString(random.nextLong()),
         "ram=64M\nnet=" + random.nextBoolean(),

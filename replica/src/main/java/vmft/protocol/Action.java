@@ -20,13 +20,13 @@ public sealed interface Action {
   /**
    * Claim the next term.
    *
-   * @param probeFirst whether test-and-set must answer a probe first. The partner was silent, so
+   * @param probeFirst whether the arbiter must answer a probe first. The partner was silent, so
    *     perhaps this host hears nobody, and it could win without learning of it
    */
   record ClaimTerm(Term term, boolean probeFirst) implements Action {}
 
   /**
-   * Ask whether test-and-set answers, and repeat the last claim that this replica has won. {@link
+   * Ask whether the arbiter answers, and repeat the last claim that this replica has won. {@link
    * ReplicaProtocol#onArbiter} takes the answer.
    *
    * @param servers in the form of {@code --tas}; later claims go to them as well

@@ -9,8 +9,8 @@ import vmft.protocol.Action.AskArbiter;
 import vmft.tas.TestAndSet.Verdict;
 
 /**
- * Test-and-set as one replica knows it: which servers decide about the machine, whether they
- * answer, and the last term that this replica has won.
+ * The arbiter as one replica knows it: which servers decide about the machine, whether they answer,
+ * and the last term that this replica has won.
  *
  * <p>The replica asks them regularly, so that nothing begins that needs a claim while they are
  * silent. The question repeats the last won claim. So claims that the servers have forgotten return
@@ -153,7 +153,7 @@ final class Arbiter {
   /** Says in one line that the servers are silent; names both lists if there are two. */
   String describeSilence() {
     boolean other = !previousServers.isEmpty() && !names(previousServers);
-    return "test-and-set does not answer at "
+    return "the arbiter does not answer at "
         + servers
         + (other
             ? "; this machine uses " + previousServers

@@ -13,7 +13,7 @@ import vmft.log.EntryEncoder;
 import vmft.log.Invariants;
 import vmft.log.LogEntry;
 import vmft.log.LogPosition;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.protocol.FailureDetector.Signal;
 
 /**
@@ -55,7 +55,7 @@ final class BackupLink {
 
   private record Unacknowledged(LogPosition end, int bytes, long horizon, long sentAt) {}
 
-  private final Pairing pairing;
+  private final MachineIdentity identity;
 
   /** Whether it takes the machine over, and gets further snapshots instead of the log. */
   private final boolean takesOver;
@@ -122,12 +122,12 @@ final class BackupLink {
    * @param clock guest time on this host; a successor continues from it
    */
   BackupLink(
-      Pairing pairing,
+      MachineIdentity identity,
       boolean takesOver,
       ProtocolSettings settings,
       GuestClock clock,
       Patience patience) {
-    this.pairing = pairing;
+    this.identity = identity;
     this.takesOver = takesOver;
     this.settings = settings;
     this.clock = clock;
@@ -144,7 +144,7 @@ final class BackupLink {
    */
   void onSnapshotTaken(LogPosition logEnd, long count, long now) {
     Invariants.check(
-        partner == null || takesOver, "gets one snapshot: machine=%s", pairing.machine());
+        partner == null || takesOver, "gets one snapshot: machine=%s", identity.machine());
     if (partner == null) {
       pair(now);
     }
@@ -161,7 +161,7 @@ final class BackupLink {
   }
 
   private void pair(long now) {
-    partner = Partner.backup(pairing, settings.silence(), patience, now);
+    partner = Partner.backup(identity, settings.silence(), patience, now);
     partner.setJoining(true);
     long limit = settings.networkLimit().toNanos();
     network = new BackupAdvantage(limit, now + NETWORK_STAY * limit, now);
@@ -212,12 +212,12 @@ final class BackupLink {
     return pairingDeadline;
   }
 
-  Pairing pairing() {
-    return pairing;
+  MachineIdentity identity() {
+    return identity;
   }
 
   Claim newClaim() {
-    return new Claim(pairing.term().next(), settings.questions().pause().toNanos());
+    return new Claim(identity.term().next(), settings.questions().pause().toNanos());
   }
 
   // ---- the log ---------------------------------------------------------------------------------

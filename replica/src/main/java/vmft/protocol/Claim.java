@@ -3,8 +3,8 @@ package vmft.protocol;
 import vmft.core.Term;
 
 /**
- * A replica's claim for the next term of its machine. It asks once at a time and retries until
- * test-and-set answers: a replica that cannot ask must neither go live nor halt.
+ * A replica's claim for the next term of its machine. It asks once at a time and retries until the
+ * arbiter answers: a replica that cannot ask must neither go live nor halt.
  */
 final class Claim {
   private final Term term;

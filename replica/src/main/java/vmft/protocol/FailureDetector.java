@@ -8,7 +8,7 @@ import vmft.protocol.ProtocolSettings.Silence;
 /**
  * Suspects the other replica when one of its signals stays out for too long. Each signal counts
  * separately: a host can hang in such a way that its heartbeats continue and its log does not
- * (paper §2.3). Suspicion proves nothing; test-and-set decides.
+ * (paper §2.3). Suspicion proves nothing; the arbiter decides.
  */
 final class FailureDetector {
   /** What a live replica sends regularly. */

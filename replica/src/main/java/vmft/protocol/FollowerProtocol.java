@@ -32,8 +32,8 @@ import vmft.log.LogEntry;
 import vmft.log.LogEntry.OutputProduced;
 import vmft.log.LogEntry.PoweredOff;
 import vmft.log.LogPosition;
+import vmft.log.MachineIdentity;
 import vmft.log.MalformedDataException;
-import vmft.log.Pairing;
 import vmft.protocol.FailureDetector.Signal;
 import vmft.replay.DivergenceException;
 import vmft.replay.Output;
@@ -41,7 +41,7 @@ import vmft.replay.Replayer;
 
 /**
  * The backup's half of the FT protocol. It receives and acknowledges the log. When the primary
- * falls silent it takes over, but only after it has won test-and-set and replayed every entry that
+ * falls silent it takes over, but only after it has won the next term and replayed every entry that
  * it received.
  *
  * <p>It waits for a new machine, or {@linkplain #join joins} one that runs already. It can claim
@@ -63,7 +63,7 @@ public final class FollowerProtocol extends ReplicaProtocol {
    */
   private static final long HANDED_OVER_COURTESY = TimeUnit.SECONDS.toNanos(5);
 
-  private final Pairing own;
+  private final MachineIdentity own;
   private final Consumer<LogEntry> trace;
   private final Replayer log;
   private final boolean takesDiskOver;
@@ -72,7 +72,7 @@ public final class FollowerProtocol extends ReplicaProtocol {
   private State current = new Waiting();
 
   /** The primary's offer; null before pairing. */
-  private Pairing pairing;
+  private MachineIdentity identity;
 
   /** Whether it joins a machine of an older release. */
   private boolean newerRelease;
@@ -93,7 +93,7 @@ public final class FollowerProtocol extends ReplicaProtocol {
    * @param takesDiskOver whether a takeover includes a shared disk
    */
   public FollowerProtocol(
-      Pairing own,
+      MachineIdentity own,
       ProtocolSettings settings,
       Replayer log,
       boolean takesDiskOver,
@@ -234,7 +234,7 @@ public final class FollowerProtocol extends ReplicaProtocol {
     return LiveProtocol.afterTakeover(
         shared,
         winner.why,
-        pairing.in(winner.term),
+        identity.in(winner.term),
         log.receivedEnd(),
         log.endSeen(),
         clock,
@@ -292,8 +292,8 @@ public final class FollowerProtocol extends ReplicaProtocol {
   }
 
   /** What the pair has in common; null before pairing. */
-  public Pairing pairing() {
-    return pairing;
+  public MachineIdentity identity() {
+    return identity;
   }
 
   /** How long ago the primary stood where this replica stands, in nanoseconds. */
@@ -362,13 +362,13 @@ public final class FollowerProtocol extends ReplicaProtocol {
 
     private void onHello(Hello hello, long now) {
       newerRelease =
-          this instanceof Asking && own.machineVersion() > hello.pairing().machineVersion();
+          this instanceof Asking && own.machineVersion() > hello.identity().machineVersion();
       takesOver = newerRelease && hello.takesOver();
-      Pairing machine = newerRelease ? hello.pairing().continuedBy(own) : hello.pairing();
+      MachineIdentity machine = newerRelease ? hello.identity().continuedBy(own) : hello.identity();
       List<String> differences = own.differencesFrom(machine);
       if (!shared.arbiter().names(hello.arbiter())) {
         differences.add(
-            "test-and-set: primary has '%s', backup has '%s'"
+            "arbiter: primary has '%s', backup has '%s'"
                 .formatted(hello.arbiter(), shared.arbiter().servers()));
       }
       if (!differences.isEmpty()) {
@@ -378,11 +378,11 @@ public final class FollowerProtocol extends ReplicaProtocol {
       }
     }
 
-    private void accept(Pairing machine, long longestSilence, long now) {
-      pairing = machine;
+    private void accept(MachineIdentity machine, long longestSilence, long now) {
+      identity = machine;
       shared.patience().onSilence(longestSilence, now);
       Partner primary =
-          Partner.primary(pairing, shared.settings().silence(), shared.patience(), now);
+          Partner.primary(identity, shared.settings().silence(), shared.patience(), now);
       primary.setJoining(true);
       newestTicksAt = now;
       act(new Action.Send(new Welcome()));
@@ -573,7 +573,7 @@ public final class FollowerProtocol extends ReplicaProtocol {
       act(
           new Action.Send(
               new Acknowledgement(
-                  log.receivedEnd(), count, networkConnected(), obstacle().text())));
+                  log.receivedEnd(), count, networkConnected(), obstacle().wireText())));
       acknowledgeAtOnce = false;
       lastAcknowledgementAt = now;
     }
@@ -677,7 +677,7 @@ public final class FollowerProtocol extends ReplicaProtocol {
      */
     private Claim newClaim(long courtesy, boolean hampered) {
       Claim claim =
-          new Claim(pairing.term().next(), shared.settings().questions().pause().toNanos());
+          new Claim(identity.term().next(), shared.settings().questions().pause().toNanos());
       if (hampered) {
         claim.postpone(now() + courtesy);
       }
@@ -716,7 +716,7 @@ public final class FollowerProtocol extends ReplicaProtocol {
 
     @Override
     public void onWon() {
-      enter(new CatchingUp(primary, claim.term(), why), "won test-and-set");
+      enter(new CatchingUp(primary, claim.term(), why), "won the next term");
       if (takesDiskOver) {
         act(new Action.OpenDisk(claim.term()));
       }
@@ -724,7 +724,7 @@ public final class FollowerProtocol extends ReplicaProtocol {
 
     @Override
     public void onLost() {
-      enterHalted(HaltCause.PRIMARY_STAYS_LIVE, "lost test-and-set: the primary is still live");
+      enterHalted(HaltCause.PRIMARY_STAYS_LIVE, "lost the claim: the primary is still live");
     }
   }
 

@@ -4,9 +4,9 @@ package vmft.protocol;
 public enum HaltCause {
   /** Machine and log disagree. */
   DIVERGED,
-  /** This backup lost test-and-set to its primary. */
+  /** This backup lost the claim to its primary. */
   PRIMARY_STAYS_LIVE,
-  /** This replica was live, and another one has won test-and-set. */
+  /** This replica was live, and another one has won the next term. */
   REPLACED,
   /** Anything else, such as a refused pairing or a lost disk. */
   FAULT

@@ -28,14 +28,14 @@ import vmft.log.Invariants;
 import vmft.log.LogEntry;
 import vmft.log.LogEntry.PoweredOff;
 import vmft.log.LogPosition;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.replay.DigestSchedule;
 import vmft.replay.LogAppender;
 import vmft.replay.Output;
 
 /**
  * The live half of the FT protocol. With a backup it sends the log and releases outputs once they
- * are acknowledged. When the backup falls silent it must win test-and-set before it continues
+ * are acknowledged. When the backup falls silent it must win the next term before it continues
  * unprotected. Without a backup, by choice or after a takeover, outputs leave at once.
  *
  * <p>An unprotected machine can take a new backup while it runs. The backup gets the machine's
@@ -48,7 +48,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
 
   /**
    * How long a new backup may lack something that it needs for a takeover. On a very busy host its
-   * first question to test-and-set takes many seconds.
+   * first question to the arbiter takes many seconds.
    */
   private static final long JOIN_TIMEOUT = TimeUnit.SECONDS.toNanos(30);
 
@@ -56,7 +56,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
   private static final long REPLAN_PAUSE = TimeUnit.SECONDS.toNanos(10);
 
   private static final String NOT_TAKEN_OVER = "the other replica has not taken over within 3 s";
-  private static final String LOST = "lost test-and-set: the backup has taken the machine over";
+  private static final String LOST = "lost the claim: the backup has taken the machine over";
 
   private final GuestClock clock;
   private final Consumer<LogEntry> trace;
@@ -64,7 +64,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
   private State current = new Unprotected();
 
   /** What this replica and its present or next backup have in common; null if it takes none. */
-  private Pairing pairing;
+  private MachineIdentity identity;
 
   private LogPosition logEnd;
 
@@ -102,8 +102,8 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
   }
 
   /** Lets a backup join a machine that was started without one. */
-  public void acceptBackup(Pairing machine) {
-    pairing = machine;
+  public void acceptBackup(MachineIdentity machine) {
+    identity = machine;
   }
 
   /**
@@ -112,14 +112,14 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
    *
    * @param protectedFirst whether a backup waits on the open channel, and the guest starts only
    *     once that one protects it
-   * @param pairing in the term that this replica has won
-   * @param servers of test-and-set, in the form of {@code --tas}
+   * @param identity in the term that this replica has won
+   * @param servers of the arbiter, in the form of {@code --tas}
    * @param clock guest time on this host
    * @param trace receives every log entry, in order
    */
   public static LiveProtocol elected(
       boolean protectedFirst,
-      Pairing pairing,
+      MachineIdentity identity,
       String servers,
       ProtocolSettings settings,
       GuestClock clock,
@@ -132,13 +132,13 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
     Shared shared = new Shared(lifecycle, settings);
     LiveProtocol protocol = new LiveProtocol(shared, LogPosition.START, clock, trace);
     shared.outputs().stopWaiting();
-    protocol.acceptBackup(pairing);
+    protocol.acceptBackup(identity);
     protocol.useArbiter(servers, clock.originNanos());
-    shared.arbiter().onWon(pairing.term(), clock.originNanos());
+    shared.arbiter().onWon(identity.term(), clock.originNanos());
     if (protectedFirst) {
       protocol.current = protocol.greetBackup(PAIRING, false, clock.originNanos());
     } else {
-      protocol.act(new Action.ShowTerm(pairing.term()));
+      protocol.act(new Action.ShowTerm(identity.term()));
     }
     return protocol;
   }
@@ -154,7 +154,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
   static LiveProtocol afterTakeover(
       Shared shared,
       String why,
-      Pairing next,
+      MachineIdentity next,
       LogPosition logEnd,
       boolean off,
       GuestClock clock,
@@ -173,14 +173,14 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
       return Optional.of(
           "it already runs a machine. To protect that machine, start a backup there with --join");
     }
-    if (pairing == null || offReason != null) {
+    if (identity == null || offReason != null) {
       return Optional.of("its machine takes no backup");
     }
     if (protectionOff) {
       return Optional.of(
           "an operator has turned its protection off; to allow a backup again, type there:"
               + " ./vmft reprotect "
-              + pairing.machine().name());
+              + identity.machine().name());
     }
     return current instanceof Unprotected
         ? Optional.empty()
@@ -189,7 +189,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
 
   /** Whether the new replica cannot replay this machine's log, but continue the machine. */
   public boolean isNewerRelease(Join join) {
-    return join.machineVersion() > pairing.machineVersion();
+    return join.machineVersion() > identity.machineVersion();
   }
 
   /**
@@ -228,7 +228,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
   void handleReplaced() {
     if (state() == ADDING_BACKUP) {
       current.suspect(
-          "test-and-set at " + shared.arbiter().servers() + " knows another holder of the machine");
+          "the arbiter at " + shared.arbiter().servers() + " knows another holder of the machine");
     } else {
       halt(HaltCause.REPLACED, LOST);
     }
@@ -396,8 +396,8 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
   // ---- figures ---------------------------------------------------------------------------------
 
   /** What the replicas of the machine have in common; null if it takes no backup. */
-  public Pairing pairing() {
-    return pairing;
+  public MachineIdentity identity() {
+    return identity;
   }
 
   /** Whether the operator has turned protection off. */
@@ -427,7 +427,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
     if (!primary.backup.obstacle().isEmpty()) {
       return primary.backup.obstacle();
     }
-    return shared.arbiter().answers() ? null : "test-and-set has no majority";
+    return shared.arbiter().answers() ? null : "the arbiter has no majority";
   }
 
   public LogPosition logEnd() {
@@ -488,17 +488,17 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
     enter(new Ended(name, current), why);
   }
 
-  private void continueUnprotected(String why, Pairing next) {
-    pairing = next;
+  private void continueUnprotected(String why, MachineIdentity next) {
+    identity = next;
     shared.outputs().stopWaiting();
     enter(new Unprotected(), why);
   }
 
   private AddingBackup greetBackup(ReplicaState name, boolean takesOver, long now) {
     long silence = shared.patience().longestSilence(now);
-    act(new Action.Send(new Hello(pairing, silence, shared.arbiter().servers(), takesOver)));
+    act(new Action.Send(new Hello(identity, silence, shared.arbiter().servers(), takesOver)));
     return new AddingBackup(
-        name, new BackupLink(pairing, takesOver, shared.settings(), clock, shared.patience()));
+        name, new BackupLink(identity, takesOver, shared.settings(), clock, shared.patience()));
   }
 
   /** Owns what exists only in this state, and has its part of the public methods above. */
@@ -759,7 +759,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
       }
     }
 
-    /** From then on each replica needs test-and-set to continue without the other. */
+    /** From then on each replica needs the arbiter to continue without the other. */
     private boolean mayBeginProtection() {
       return shared.arbiter().answers()
           && backup.obstacle().isEmpty()
@@ -790,7 +790,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
       act(new Action.Send(new Begin(logEnd)));
       shared.outputs().startWaiting();
       backup.beginProtection();
-      act(new Action.ShowTerm(backup.pairing().term()));
+      act(new Action.ShowTerm(backup.identity().term()));
     }
 
     @Override
@@ -995,7 +995,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
     public void onWon() {
       act(new Action.ShowTerm(claim.term()));
       continueUnprotected(
-          protectionOff ? why : "its backup has failed: " + why, pairing.in(claim.term()));
+          protectionOff ? why : "its backup has failed: " + why, identity.in(claim.term()));
       release();
     }
 

@@ -1,19 +1,29 @@
 package vmft.protocol;
 
-/** Why a backup could not take over now. Acknowledgements contain the text. */
+/**
+ * Why a backup could not take over now. Acknowledgements contain the wire text, which never
+ * changes.
+ */
 enum Obstacle {
   NONE(""),
   STATE_INCOMPLETE("the backup is still receiving the machine's state"),
   DISK_UNREACHABLE("the backup does not reach the disk"),
   /** A new backup with a separate disk; copying may take long. */
   DISK_INCOMPLETE("the backup is still copying the disk"),
-  ARBITER_UNREACHABLE("the backup does not reach test-and-set"),
+  ARBITER_UNREACHABLE(
+      "the backup does not reach the arbiter", "the backup does not reach test-and-set"),
   /** Unknown to this release. */
   OTHER("the backup lacks something");
 
   private final String text;
+  private final String wireText;
 
   Obstacle(String text) {
+    this(text, text);
+  }
+
+  Obstacle(String text, String wireText) {
+    this.wireText = wireText;
     this.text = text;
   }
 
@@ -22,13 +32,17 @@ enum Obstacle {
     return this == NONE || this == STATE_INCOMPLETE || this == DISK_INCOMPLETE;
   }
 
-  static Obstacle of(String text) {
+  static Obstacle of(String wireText) {
     for (Obstacle obstacle : values()) {
-      if (obstacle.text.equals(text)) {
+      if (obstacle.wireText.equals(wireText)) {
         return obstacle;
       }
     }
     return OTHER;
+  }
+
+  String wireText() {
+    return wireText;
   }
 
   /** One line; empty for {@link #NONE}. */

@@ -2,13 +2,13 @@ package vmft.protocol;
 
 import java.util.Optional;
 import vmft.channel.Heartbeat;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.protocol.FailureDetector.Signal;
 import vmft.protocol.ProtocolSettings.Silence;
 
 /** The other replica of the pair: its signs of life as heard here, and heartbeats sent to it. */
 final class Partner {
-  private final Pairing pairing;
+  private final MachineIdentity identity;
   private final Heartbeat.Sender self;
   private final Heartbeat.Sender other;
   private final FailureDetector detector;
@@ -17,14 +17,14 @@ final class Partner {
   private long heartbeatsSent;
 
   private Partner(
-      Pairing pairing,
+      MachineIdentity identity,
       Silence limits,
       Patience patience,
       Heartbeat.Sender self,
       Heartbeat.Sender other,
       Signal traffic,
       long now) {
-    this.pairing = pairing;
+    this.identity = identity;
     this.self = self;
     this.other = other;
     this.heartbeatInterval = limits.heartbeatInterval().toNanos();
@@ -32,9 +32,9 @@ final class Partner {
   }
 
   /** The backup, as its primary sees it. */
-  static Partner backup(Pairing pairing, Silence limits, Patience patience, long now) {
+  static Partner backup(MachineIdentity identity, Silence limits, Patience patience, long now) {
     return new Partner(
-        pairing,
+        identity,
         limits,
         patience,
         Heartbeat.Sender.PRIMARY,
@@ -44,9 +44,9 @@ final class Partner {
   }
 
   /** The primary, as its backup sees it. */
-  static Partner primary(Pairing pairing, Silence limits, Patience patience, long now) {
+  static Partner primary(MachineIdentity identity, Silence limits, Patience patience, long now) {
     return new Partner(
-        pairing,
+        identity,
         limits,
         patience,
         Heartbeat.Sender.BACKUP,
@@ -77,7 +77,7 @@ final class Partner {
 
   /** Ignores heartbeats of other machines and terms: anything can arrive over UDP. */
   void onHeartbeat(Heartbeat heartbeat, long now) {
-    if (heartbeat.sender() == other && heartbeat.term().equals(pairing.term())) {
+    if (heartbeat.sender() == other && heartbeat.term().equals(identity.term())) {
       detector.onSignal(Signal.HEARTBEAT, now);
     }
   }
@@ -92,7 +92,7 @@ final class Partner {
       return Optional.empty();
     }
     nextHeartbeatAt = now + heartbeatInterval;
-    return Optional.of(new Heartbeat(pairing.term(), self, heartbeatsSent++));
+    return Optional.of(new Heartbeat(identity.term(), self, heartbeatsSent++));
   }
 
   /** When to listen or send a heartbeat next, in monotonic nanoseconds. */

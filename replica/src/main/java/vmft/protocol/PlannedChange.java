@@ -53,7 +53,7 @@ record PlannedChange(Kind kind, String why, boolean servesNobody, long since) {
     boolean backupKnows = kind == Kind.HAND_OVER && arbiter.isSilentForLong(now);
     if (!backupKnows && !arbiter.hasAnsweredSince(since)) {
       return Optional.of(
-          "test-and-set has no majority; start its replicas first: " + arbiter.servers());
+          "the arbiter has no majority; start its replicas first: " + arbiter.servers());
     }
     if (kind == Kind.UNPROTECT && !networkConnected && backup.networkConnected()) {
       return Optional.of("only the backup reaches the clients' network; use vmft failover");

@@ -59,7 +59,7 @@ public record ProtocolSettings(
   }
 
   /**
-   * How test-and-set is asked.
+   * How the arbiter is asked.
    *
    * @param timeout how long one question may take
    * @param pause before an unanswered question is repeated

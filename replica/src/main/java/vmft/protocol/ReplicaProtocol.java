@@ -10,7 +10,7 @@ import vmft.tas.TestAndSet.Verdict;
 
 /**
  * What both halves of the FT protocol have in common: they pass what arrives to their present
- * state, ask test-and-set, and collect actions.
+ * state, ask the arbiter, and collect actions.
  *
  * <p>Handlers take messages and the time as arguments and leave {@link Action actions}. Each drops
  * what is stale, changes state, and ends by checking the invariants. Times are monotonic
@@ -34,7 +34,7 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
   }
 
   /**
-   * Names the test-and-set servers that decide about the machine; before the first turn.
+   * Names the arbiter servers that decide about the machine; before the first turn.
    *
    * @param servers in the form of {@code --tas}
    */
@@ -113,7 +113,7 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
     checkInvariants();
   }
 
-  /** Test-and-set has answered an {@link Action.ClaimTerm}. */
+  /** The arbiter has answered an {@link Action.ClaimTerm}. */
   public final void onVerdict(Verdict verdict, long now) {
     advance(now);
     if (handler() instanceof Claiming claiming) {
@@ -121,7 +121,7 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
         case WON -> {
           shared.arbiter().onWon(claiming.claim().term(), now);
           claiming.onWon();
-          act(new Action.CloseChannel("won test-and-set")); // still open after a planned claim
+          act(new Action.CloseChannel("won the next term")); // still open after a planned claim
         }
         case LOST -> claiming.onLost();
         case UNKNOWN -> claiming.claim().onNoAnswer(now);
@@ -130,7 +130,7 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
     checkInvariants();
   }
 
-  /** Test-and-set has answered an {@link Action.AskArbiter}. */
+  /** The arbiter has answered an {@link Action.AskArbiter}. */
   public final void onArbiter(Action.AskArbiter question, Verdict verdict, long now) {
     advance(now);
     // While this replica claims a newer term, that claim decides.
@@ -142,7 +142,7 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
 
   /** Another replica holds the term that this one had won. */
   void handleReplaced() {
-    halt(HaltCause.REPLACED, "lost test-and-set: the machine runs on another replica");
+    halt(HaltCause.REPLACED, "lost the claim: the machine runs on another replica");
   }
 
   /** The disk server has accepted a later term, so another replica is live. */
@@ -164,7 +164,7 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
     suspicion.ifPresent(handler()::suspect);
   }
 
-  /** Asks test-and-set what is due: who continues, or only whether it answers. */
+  /** Asks the arbiter what is due: who continues, or only whether it answers. */
   final void askArbiterIfDue(long time) {
     if (state().isFinal()) {
       return;

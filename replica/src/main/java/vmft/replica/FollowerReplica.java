@@ -12,8 +12,8 @@ import vmft.log.LogEntry;
 import vmft.log.LogEntry.OutputKind;
 import vmft.log.LogEntry.StateDigested;
 import vmft.log.LogPosition;
+import vmft.log.MachineIdentity;
 import vmft.log.MalformedDataException;
-import vmft.log.Pairing;
 import vmft.net.AddressObserver;
 import vmft.protocol.Action;
 import vmft.protocol.FollowerProtocol;
@@ -32,7 +32,7 @@ import vmft.replay.RunLoop;
 import vmft.snapshot.Checkpoint;
 
 /**
- * A backup: replays the primary's log. When it has won test-and-set and replayed everything, it
+ * A backup: replays the primary's log. When it has won the next term and replayed everything, it
  * hands its machine to a {@link LiveReplica}, its {@link #successor}.
  */
 public final class FollowerReplica extends Replica {
@@ -69,7 +69,7 @@ public final class FollowerReplica extends Replica {
    */
   public FollowerReplica(
       ReplayableMachine machine,
-      Pairing own,
+      MachineIdentity own,
       ProtocolSettings settings,
       ReplicaPorts ports,
       Consumer<LogEntry> trace) {
@@ -273,8 +273,8 @@ public final class FollowerReplica extends Replica {
   // ---- what others see -------------------------------------------------------------------------
 
   /** What the pair has in common; null before pairing. */
-  public Pairing pairing() {
-    return protocol.pairing();
+  public MachineIdentity identity() {
+    return protocol.identity();
   }
 
   @Override
@@ -297,8 +297,8 @@ public final class FollowerReplica extends Replica {
         new ReplicaStatus.Log(
             log.receivedEnd().value(), protocol.receivedLogBytes(), digestsCompared),
         new ReplicaStatus.Pending(protocol.heldOutputs(), 0, machine.diskRequests().size()),
-        pairing() == null ? null : pairing().machine().name(),
-        pairing() == null ? 0 : pairing().term().number(),
+        identity() == null ? null : identity().machine().name(),
+        identity() == null ? 0 : identity().term().number(),
         false,
         null,
         null);

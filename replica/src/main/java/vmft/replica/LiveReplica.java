@@ -17,7 +17,7 @@ import vmft.log.LogEntry;
 import vmft.log.LogEntry.Command;
 import vmft.log.LogEntry.OutputKind;
 import vmft.log.LogPosition;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.net.AddressObserver;
 import vmft.protocol.Action;
 import vmft.protocol.LiveProtocol;
@@ -162,13 +162,13 @@ public final class LiveReplica extends Replica {
   public static LiveReplica elected(
       boolean protectedFirst,
       ReplayableMachine machine,
-      Pairing pairing,
+      MachineIdentity identity,
       String servers,
       ProtocolSettings settings,
       ReplicaPorts ports,
       Consumer<LogEntry> trace,
       long now) {
-    machine.powerOn(pairing.powerOnEpochNanos());
+    machine.powerOn(identity.powerOnEpochNanos());
     Milestones milestones = new Milestones(ports);
     GuestClock clock = new GuestClock(0, now);
     LiveReplica live =
@@ -177,11 +177,11 @@ public final class LiveReplica extends Replica {
             ports,
             milestones,
             LiveProtocol.elected(
-                protectedFirst, pairing, servers, settings, clock, trace, milestones),
+                protectedFirst, identity, servers, settings, clock, trace, milestones),
             clock,
             DigestSchedule.OFF,
             0);
-    live.diskToOpen = live.sharesDisk() ? pairing.term() : null;
+    live.diskToOpen = live.sharesDisk() ? identity.term() : null;
     return live;
   }
 
@@ -261,7 +261,7 @@ public final class LiveReplica extends Replica {
   }
 
   /** Lets a backup join a machine that was started without one. */
-  public void acceptBackup(Pairing identity) {
+  public void acceptBackup(MachineIdentity identity) {
     protocol.acceptBackup(identity);
   }
 
@@ -609,7 +609,7 @@ public final class LiveReplica extends Replica {
   @Override
   public ReplicaStatus status(long now) {
     boolean isProtected = state() == ReplicaState.PRIMARY;
-    Pairing pairing = protocol.pairing();
+    MachineIdentity identity = protocol.identity();
     return new ReplicaStatus(
         state(),
         reason(),
@@ -624,8 +624,8 @@ public final class LiveReplica extends Replica {
         new ReplicaStatus.Log(protocol.logEnd().value(), protocol.sentLogBytes(), 0),
         new ReplicaStatus.Pending(
             protocol.heldOutputs(), protocol.unacknowledgedBytes(), machine.diskRequests().size()),
-        pairing == null ? null : pairing.machine().name(),
-        pairing == null ? 0 : pairing.term().number(),
+        identity == null ? null : identity.machine().name(),
+        identity == null ? 0 : identity.term().number(),
         protocol.protectionOff(),
         protocol.clientsWait(now),
         protocol.weakness());

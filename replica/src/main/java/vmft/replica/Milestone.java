@@ -16,7 +16,7 @@ public record Milestone(Kind kind, long nanos, String detail) {
     SUSPECTED,
     CLAIM_SENT,
     CLAIM_UNANSWERED,
-    FLAG_WON,
+    TERM_WON,
     DISK_OPENED,
     LOG_REPLAYED,
     ADDRESS_ANNOUNCED,
@@ -29,6 +29,11 @@ public record Milestone(Kind kind, long nanos, String detail) {
     PROTECTED,
     DEVICE_STOPPED,
     HALTED,
-    POWERED_OFF
+    POWERED_OFF;
+
+    /** The name in JSON events, which stays as released. */
+    public String eventName() {
+      return this == TERM_WON ? "FLAG_WON" : name();
+    }
   }
 }

@@ -65,7 +65,7 @@ public abstract sealed class Replica permits LiveReplica, FollowerReplica {
           report(Milestone.Kind.SUSPECTED, reason);
         }
         case HANDING_OVER -> report(Milestone.Kind.HANDING_OVER, reason);
-        case CATCHING_UP -> report(Milestone.Kind.FLAG_WON, reason);
+        case CATCHING_UP -> report(Milestone.Kind.TERM_WON, reason);
         case UNPROTECTED -> {
           if (from == ReplicaState.ADDING_BACKUP) {
             report(Milestone.Kind.JOIN_FAILED, reason);
@@ -73,7 +73,7 @@ public abstract sealed class Replica permits LiveReplica, FollowerReplica {
             if (from == ReplicaState.CATCHING_UP) {
               report(Milestone.Kind.LOG_REPLAYED, "replayed the whole log");
             } else {
-              report(Milestone.Kind.FLAG_WON, "won test-and-set");
+              report(Milestone.Kind.TERM_WON, "won the next term");
             }
             report(Milestone.Kind.LIVE, reason);
           }
@@ -115,11 +115,11 @@ public abstract sealed class Replica permits LiveReplica, FollowerReplica {
     carryOutActions();
   }
 
-  /** Test-and-set has answered {@link ReplicaPorts#claimTerm}. */
+  /** The arbiter has answered {@link ReplicaPorts#claimTerm}. */
   public final void onVerdict(Verdict verdict, long now) {
     milestones.now = now;
     if (verdict == Verdict.UNKNOWN) {
-      milestones.report(Milestone.Kind.CLAIM_UNANSWERED, "test-and-set did not answer; retrying");
+      milestones.report(Milestone.Kind.CLAIM_UNANSWERED, "the arbiter did not answer; retrying");
     }
     protocol().onVerdict(verdict, now);
     carryOutActions();
@@ -130,7 +130,7 @@ public abstract sealed class Replica permits LiveReplica, FollowerReplica {
     protocol().useArbiter(servers, now);
   }
 
-  /** Test-and-set has answered {@link ReplicaPorts#askArbiter}. */
+  /** The arbiter has answered {@link ReplicaPorts#askArbiter}. */
   public final void onArbiter(Action.AskArbiter question, Verdict verdict, long now) {
     milestones.now = now;
     protocol().onArbiter(question, verdict, now);

@@ -42,13 +42,13 @@ public interface ReplicaPorts {
   }
 
   /**
-   * Claims a term at test-and-set; the answer arrives at {@link Replica#onVerdict}.
+   * Claims a term at the arbiter; the answer arrives at {@link Replica#onVerdict}.
    *
    * @param probeFirst see {@link vmft.protocol.Action.ClaimTerm}
    */
   void claimTerm(Term term, boolean probeFirst);
 
-  /** Asks whether test-and-set answers; the answer arrives at {@link Replica#onArbiter}. */
+  /** Asks whether the arbiter answers; the answer arrives at {@link Replica#onArbiter}. */
   void askArbiter(AskArbiter question);
 
   /** Transmits a frame or console bytes. */

@@ -1,6 +1,7 @@
 package vmft.replica;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import vmft.protocol.HaltCause;
 import vmft.protocol.ReplicaState;
@@ -13,7 +14,7 @@ import vmft.protocol.ReplicaState;
  * @param isProtected whether the machine survives the loss of either host
  * @param count instructions retired
  * @param machine unique name of the machine; null while it is not known
- * @param generation number of the term in which the machine runs; 0 if unknown
+ * @param term number of the term in which the machine runs; 0 if unknown
  * @param protectionOff whether the operator has turned protection off
  * @param clientsWait why clients get no answers, in one line; null if nothing keeps them waiting
  * @param weakness why the machine would not survive the loss of its host although it has a backup,
@@ -29,7 +30,7 @@ public record ReplicaStatus(
     @JsonUnwrapped Log log,
     @JsonUnwrapped Pending pending,
     String machine,
-    long generation,
+    @JsonProperty("generation") long term,
     boolean protectionOff,
     String clientsWait,
     String weakness) {

@@ -40,7 +40,7 @@ final class SeparateDisk extends LiveDisk {
   private boolean isProtected = true;
 
   /** Requests below this number were made before the present backup counted. */
-  private long generationStart;
+  private long termStart;
 
   /**
    * @param next number of the first request that was not added to {@code order}
@@ -87,7 +87,7 @@ final class SeparateDisk extends LiveDisk {
   void onBackupExecuted(long count) {
     boolean hasBackup = count != Long.MAX_VALUE;
     if (hasBackup && !isProtected) {
-      generationStart = machine.diskRequestsMade();
+      termStart = machine.diskRequestsMade();
     }
     isProtected = hasBackup;
   }
@@ -121,7 +121,7 @@ final class SeparateDisk extends LiveDisk {
 
   /** Whether the backup reads the same data from its own disk. */
   private boolean backupHas(long read) {
-    return isProtected && read >= generationStart && !isInDoubt(read);
+    return isProtected && read >= termStart && !isInDoubt(read);
   }
 
   private boolean isInDoubt(long read) {

@@ -11,7 +11,7 @@ import vmft.engine.GuestClock;
 import vmft.log.EntryCodec;
 import vmft.log.LogEntry.TimerExpired;
 import vmft.log.LogPosition;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 
 class BackupLinkTest {
   private static final long MS = 1_000_000;
@@ -20,7 +20,7 @@ class BackupLinkTest {
   private final GuestClock clock = new GuestClock(0, 0);
   private final BackupLink link =
       new BackupLink(
-          new Pairing(new Term("machine", 1), "image", "", "engine", 0),
+          new MachineIdentity(new Term("machine", 1), "image", "", "engine", 0),
           false,
           SETTINGS,
           clock,

@@ -32,7 +32,7 @@ import vmft.log.LogEntry.OutputKind;
 import vmft.log.LogEntry.PoweredOff;
 import vmft.log.LogEntry.TimerExpired;
 import vmft.log.LogPosition;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.replay.Output;
 import vmft.replay.Replayer;
 import vmft.replay.Replayer.DigestCheck;
@@ -40,8 +40,8 @@ import vmft.tas.TestAndSet.Verdict;
 
 class FollowerProtocolTest {
   private static final long MS = 1_000_000;
-  private static final Pairing OWN =
-      new Pairing(new Term("machine", 1), "image", "memory=1", "engine", 0);
+  private static final MachineIdentity OWN =
+      new MachineIdentity(new Term("machine", 1), "image", "memory=1", "engine", 0);
 
   private static final Snapshot STATE_AT_POWER_ON =
       new Snapshot(LogPosition.START, 0, 0, 0, 0, new byte[0], new byte[0]);
@@ -71,7 +71,10 @@ class FollowerProtocolTest {
   void refusalNamesTheDifference() {
     deliver(
         new Hello(
-            new Pairing(new Term("machine", 1), "other", "memory=1", "engine", 0), 0, "", false));
+            new MachineIdentity(new Term("machine", 1), "other", "memory=1", "engine", 0),
+            0,
+            "",
+            false));
     assertThat(sent(Refusal.class)).hasSize(1);
     assertThat(sent(Refusal.class).get(0).reason()).contains("guest image", "other", "image");
     assertThat(actions).hasAtLeastOneElementOfType(Action.CloseChannel.class);
@@ -84,7 +87,7 @@ class FollowerProtocolTest {
     backup.useArbiter("t1=a:1, t2=b:1", now);
     deliver(new Hello(OWN, 0, "t2=b:1,t1=c:1", false));
     assertThat(sent(Refusal.class).get(0).reason())
-        .isEqualTo("test-and-set: primary has 't2=b:1,t1=c:1', backup has 't1=a:1, t2=b:1'");
+        .isEqualTo("arbiter: primary has 't2=b:1,t1=c:1', backup has 't1=a:1, t2=b:1'");
     assertThat(backup.state()).isEqualTo(ReplicaState.PAIRING);
   }
 

@@ -30,7 +30,7 @@ import vmft.engine.GuestClock;
 import vmft.log.LogEntry.FrameReceived;
 import vmft.log.LogEntry.OutputKind;
 import vmft.log.LogPosition;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.replay.Output;
 import vmft.replay.Replayer;
 import vmft.replay.Replayer.DigestCheck;
@@ -39,11 +39,11 @@ import vmft.tas.TestAndSet.Verdict;
 /** A new backup joins a running machine. Both halves of the protocol talk to each other here. */
 class JoinTest {
   private static final long MS = 1_000_000;
-  private static final Pairing MACHINE =
-      new Pairing(new Term("machine", 1), "image", "memory=1", "engine", 0);
+  private static final MachineIdentity MACHINE =
+      new MachineIdentity(new Term("machine", 1), "image", "memory=1", "engine", 0);
   private static final Join JOIN = new Join("t1=host:1", 0);
-  private static final Pairing OWN =
-      new Pairing(new Term("other", 1), "image", "memory=1", "engine", 0);
+  private static final MachineIdentity OWN =
+      new MachineIdentity(new Term("other", 1), "image", "memory=1", "engine", 0);
 
   private final LiveProtocol live = elected(MACHINE.in(new Term("machine", 2)), "");
   private final List<Action> liveActions = new ArrayList<>();
@@ -55,13 +55,13 @@ class JoinTest {
   private boolean joinerStands;
   private boolean stateArrives = true;
 
-  /** What each group of test-and-set servers answers the live replica. */
+  /** What each group of arbiter servers answers the live replica. */
   private Function<String, Verdict> arbiter = servers -> Verdict.WON;
 
   private long now;
   private long count = 70;
 
-  private static LiveProtocol elected(Pairing machine, String servers) {
+  private static LiveProtocol elected(MachineIdentity machine, String servers) {
     return LiveProtocol.elected(
         false,
         machine,
@@ -93,7 +93,7 @@ class JoinTest {
   }
 
   @Test
-  void outputsLeaveAtOnceUntilTheGenerationBegins() {
+  void outputsLeaveAtOnceUntilTheTermBegins() {
     stateArrives = false;
     join(OWN);
     output("early");
@@ -112,7 +112,7 @@ class JoinTest {
   }
 
   @Test
-  void cannotClaimBeforeTheGenerationBegins() {
+  void cannotClaimBeforeTheTermBegins() {
     stateArrives = false;
     join(OWN);
     turns(8);
@@ -125,7 +125,7 @@ class JoinTest {
   }
 
   @Test
-  void claimsTheFlagOfItsGeneration() {
+  void claimsTheTermAfterItsOwn() {
     join(OWN);
     turns(8);
     joiner.onChannelClosed("reset");
@@ -174,8 +174,9 @@ class JoinTest {
 
   // ---- another release -------------------------------------------------------------------------
 
-  private static Pairing release(int version) {
-    return new Pairing(new Term("other", 1), "image", "board=b-" + version, "e " + version, 0);
+  private static MachineIdentity release(int version) {
+    return new MachineIdentity(
+        new Term("other", 1), "image", "board=b-" + version, "e " + version, 0);
   }
 
   private void joinNewerRelease() {
@@ -197,10 +198,10 @@ class JoinTest {
     assertThat(live.mayRun()).isFalse();
     assertThat(joiner.state()).isEqualTo(CLAIMING_TO_TAKE_OVER);
     assertThat(joinerActions).contains(new Action.ClaimTerm(new Term("machine", 3), false));
-    assertThat(joiner.pairing()).isEqualTo(release(2).in(new Term("machine", 2)));
+    assertThat(joiner.identity()).isEqualTo(release(2).in(new Term("machine", 2)));
 
     joiner.onVerdict(Verdict.WON, now);
-    live.onChannelClosed("won test-and-set");
+    live.onChannelClosed("won the next term");
     live.onVerdict(Verdict.LOST, now);
     assertThat(live.state()).isEqualTo(HALTED);
   }
@@ -264,7 +265,7 @@ class JoinTest {
     assertThat(live.state()).isEqualTo(UNPROTECTED);
   }
 
-  // ---- test-and-set ----------------------------------------------------------------------------
+  // ---- the arbiter ----------------------------------------------------------------------------
 
   /** The list may be misspelled, or too few of its servers run. */
   @Test
@@ -279,7 +280,7 @@ class JoinTest {
     assertThat(joiner.state()).isEqualTo(HALTED);
     assertThat(joiner.reason())
         .isEqualTo(
-            "cannot join the machine: test-and-set does not answer at t1=host:1; this machine uses"
+            "cannot join the machine: the arbiter does not answer at t1=host:1; this machine uses"
                 + " t1=old:1");
     assertThat(liveActions).last().isEqualTo(question("t1=old:1"));
   }
@@ -312,7 +313,7 @@ class JoinTest {
     arbiter = servers -> Verdict.LOST;
     turns(260);
     assertThat(live.state()).isEqualTo(HALTED);
-    assertThat(live.reason()).startsWith("lost test-and-set");
+    assertThat(live.reason()).startsWith("lost the claim");
   }
 
   private static Action question(String servers) {
@@ -375,7 +376,7 @@ class JoinTest {
   // ----------------------------------------------------------------------------------------------
 
   @Test
-  void eachBackupThatCouldClaimGetsAGenerationOfItsOwn() {
+  void eachBackupThatCouldClaimGetsATermOfItsOwn() {
     join(OWN);
     turns(8);
     live.onChannelClosed("reset");
@@ -383,7 +384,7 @@ class JoinTest {
     assertThat(live.state()).isEqualTo(CLAIMING_TO_STAY_LIVE);
     live.onVerdict(Verdict.WON, now);
     join(OWN);
-    assertThat(joiner.pairing().term().number()).isEqualTo(3);
+    assertThat(joiner.identity().term().number()).isEqualTo(3);
     turns(8);
     assertThat(terms()).extracting(Term::number).containsExactly(2L, 3L, 3L);
   }
@@ -415,7 +416,7 @@ class JoinTest {
 
   @Test
   void electedReplicaRunsAtOnceAndTakesABackup() {
-    Pairing third = MACHINE.in(new Term("machine", 3));
+    MachineIdentity third = MACHINE.in(new Term("machine", 3));
     LiveProtocol elected = elected(third, JOIN.arbiter());
     elected.onTick(now);
     assertThat(elected.mayRun()).isTrue();
@@ -432,7 +433,7 @@ class JoinTest {
 
   @Test
   void backupOfAnotherMachineIsNotAdded() {
-    join(new Pairing(new Term("other", 1), "another image", "memory=1", "engine", 0));
+    join(new MachineIdentity(new Term("other", 1), "another image", "memory=1", "engine", 0));
     assertThat(joiner.state()).isEqualTo(HALTED);
     assertThat(joiner.reason()).contains("guest image", "another image");
     assertThat(live.state()).isEqualTo(UNPROTECTED);
@@ -476,7 +477,7 @@ class JoinTest {
 
   // ---- vocabulary ------------------------------------------------------------------------------
 
-  private void join(Pairing own) {
+  private void join(MachineIdentity own) {
     log = new Replayer(LogPosition.START, DigestCheck::strict);
     joiner =
         new FollowerProtocol(own, Settings.SMALL, log, false, entry -> {}, (from, to, why) -> {});

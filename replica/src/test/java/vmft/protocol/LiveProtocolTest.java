@@ -31,14 +31,14 @@ import vmft.log.Invariants.InvariantViolation;
 import vmft.log.LogEntry.OutputKind;
 import vmft.log.LogEntry.TimerExpired;
 import vmft.log.LogPosition;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.replay.Output;
 import vmft.tas.TestAndSet.Verdict;
 
 class LiveProtocolTest {
   private static final long MS = 1_000_000;
-  private static final Pairing PAIRING =
-      new Pairing(new Term("machine", 1), "image", "memory=1", "engine", 0);
+  private static final MachineIdentity PAIRING =
+      new MachineIdentity(new Term("machine", 1), "image", "memory=1", "engine", 0);
 
   private final GuestClock clock = new GuestClock(0, 0);
   private final LiveProtocol primary = start();
@@ -336,7 +336,7 @@ class LiveProtocolTest {
   }
 
   @Test
-  void ignoresHeartbeatsOfOtherMachinesAndGenerations() {
+  void ignoresHeartbeatsOfOtherMachinesAndTerms() {
     pair();
     passTime(
         310,
@@ -397,7 +397,7 @@ class LiveProtocolTest {
     acknowledgeEverything();
     turn();
     assertThat(primary.state()).isEqualTo(HALTED);
-    assertThat(primary.reason()).contains("lost test-and-set");
+    assertThat(primary.reason()).contains("lost the claim");
     assertThat(primary.haltCause()).isEqualTo(HaltCause.REPLACED);
     assertThat(primary.mayRun()).isFalse();
     assertThat(released()).isEmpty();
@@ -633,7 +633,7 @@ class LiveProtocolTest {
     turn();
     acknowledgeEverything();
     assertThat(released()).containsExactly("a");
-    assertThat(primary.weakness()).contains("test-and-set");
+    assertThat(primary.weakness()).contains("the arbiter");
   }
 
   private void aliveWithoutArbiter() {

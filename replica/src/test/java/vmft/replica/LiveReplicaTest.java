@@ -13,7 +13,7 @@ import vmft.device.disk.DiskRequest;
 import vmft.device.disk.DiskRequest.Operation;
 import vmft.device.disk.RemoteDisk.Use;
 import vmft.log.LogPosition;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.protocol.ProtocolSettings;
 import vmft.protocol.ReplicaState;
 import vmft.replay.DigestSchedule;
@@ -89,11 +89,12 @@ class LiveReplicaTest {
   }
 
   private LiveReplica primary() {
-    Pairing pairing = new Pairing(new Term("machine", 1), "image", "memory=1", "engine", 0);
+    MachineIdentity identity =
+        new MachineIdentity(new Term("machine", 1), "image", "memory=1", "engine", 0);
     ScriptedMachine machine = new ScriptedMachine().withDisk(Use.SHARED).waits(1);
     LiveReplica replica =
         LiveReplica.elected(
-            true, machine, pairing, "", ProtocolSettings.defaults(), ports, entry -> {}, 0);
+            true, machine, identity, "", ProtocolSettings.defaults(), ports, entry -> {}, 0);
     replica.turn(1);
     replica.onMessage(new Welcome(), 2);
     replica.onMessage(new Acknowledgement(LogPosition.START, 0, true), 3);

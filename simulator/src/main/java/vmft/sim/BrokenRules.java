@@ -56,8 +56,8 @@ final class BrokenRules {
     inject(primary, () -> primary.depositMessage(primary.channel(), early, () -> {}));
   }
 
-  /** A replica that wants the next term assumes that it has won, without asking test-and-set. */
-  static PlantedBug goesLiveWithoutTestAndSet() {
+  /** A replica that wants the next term assumes that it has won, without asking the arbiter. */
+  static PlantedBug goesLiveWithoutArbiter() {
     return new PlantedBug() {
       @Override
       public SimPorts ports(SimHost host, SimRandom random) {

@@ -246,7 +246,7 @@ class Checkers {
   /** A claim can win after its replica has died, and even after a new one has taken its place. */
   void termWon(SimHost host) {
     Role role = host.role;
-    log.add(role, "wins test-and-set", "");
+    log.add(role, "wins the next term", "");
     holder = role;
     heirs.clear();
     if (host.isPresent()) {
@@ -279,7 +279,7 @@ class Checkers {
   private void wentLive(Role role) {
     Violation.unless(
         holder == role,
-        "a replica goes live only after it has won test-and-set",
+        "a replica goes live only after it has won the next term",
         () -> role + " went live, but the term belongs to " + holder);
     if (role == live) {
       return;
@@ -301,7 +301,7 @@ class Checkers {
     boolean readsItself = disk != null && disk.backupReads();
     lostWithItsDisk = readsItself && holder == role && disk.backupLacksData();
     // An unprotected primary does not wait for the backup, so the backup reads newer data than the
-    // log describes. It has lost test-and-set and must halt anyway.
+    // log describes. It has lost the claim and must halt anyway.
     boolean readTooLate = readsItself && role != live && holder == live;
     Violation.unless(
         lostWithItsDisk || readTooLate, "replicas never diverge", () -> role + ": " + reason);

@@ -30,10 +30,10 @@ final class Faults {
     /** Messages to the primary are slow. */
     ACKNOWLEDGEMENTS_SLOW,
     HEARTBEATS_LOST,
-    /** Test-and-set executes claims, but its replies are lost. */
+    /** The arbiter executes claims, but its replies are lost. */
     VERDICTS_LOST,
-    PRIMARY_WITHOUT_TEST_AND_SET,
-    BACKUP_WITHOUT_TEST_AND_SET,
+    PRIMARY_WITHOUT_ARBITER,
+    BACKUP_WITHOUT_ARBITER,
     /** The host has no network at all. */
     PRIMARY_ISOLATED,
     BACKUP_ISOLATED,
@@ -92,7 +92,7 @@ final class Faults {
       }
     }
     if (random.chance(20)) {
-      inject("test-and-set forgets all terms", world.arbiter::forget);
+      inject("the arbiter forgets all terms", world.arbiter::forget);
     }
   }
 
@@ -104,12 +104,12 @@ final class Faults {
     harmless = false;
     List<Fault> faults =
         switch (random.below(6)) {
-          case 0 -> List.of(Fault.PRIMARY_WITHOUT_TEST_AND_SET, Fault.BACKUP_WITHOUT_TEST_AND_SET);
-          case 1 -> List.of(Fault.BACKUP_WITHOUT_TEST_AND_SET);
+          case 0 -> List.of(Fault.PRIMARY_WITHOUT_ARBITER, Fault.BACKUP_WITHOUT_ARBITER);
+          case 1 -> List.of(Fault.BACKUP_WITHOUT_ARBITER);
           case 2 ->
               List.of(world.hasDisk() ? Fault.BACKUP_WITHOUT_DISK : Fault.BACKUP_WITHOUT_CLIENTS);
           case 3 -> List.of(Fault.PRIMARY_WITHOUT_CLIENTS);
-          case 4 -> List.of(Fault.PRIMARY_WITHOUT_CLIENTS, Fault.PRIMARY_WITHOUT_TEST_AND_SET);
+          case 4 -> List.of(Fault.PRIMARY_WITHOUT_CLIENTS, Fault.PRIMARY_WITHOUT_ARBITER);
           default ->
               List.of(world.hasDisk() ? Fault.PRIMARY_WITHOUT_DISK : Fault.PRIMARY_WITHOUT_CLIENTS);
         };
@@ -132,9 +132,7 @@ final class Faults {
 
   /** Whether the replica on this host, which is not live, may wait for something for ever. */
   boolean waitsForGood(Role role) {
-    return lasting
-        && role != world.checkers.live()
-        && !(reachesDisk(role) && reachesTestAndSet(role));
+    return lasting && role != world.checkers.live() && !(reachesDisk(role) && reachesArbiter(role));
   }
 
   void schedule() {
@@ -209,8 +207,8 @@ final class Faults {
     return !has(Fault.HEARTBEATS_LOST) && hostsConnected();
   }
 
-  boolean reachesTestAndSet(Role role) {
-    return !has(role, Fault.PRIMARY_WITHOUT_TEST_AND_SET, Fault.BACKUP_WITHOUT_TEST_AND_SET)
+  boolean reachesArbiter(Role role) {
+    return !has(role, Fault.PRIMARY_WITHOUT_ARBITER, Fault.BACKUP_WITHOUT_ARBITER)
         && !isolated(role);
   }
 

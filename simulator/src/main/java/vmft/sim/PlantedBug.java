@@ -60,7 +60,7 @@ interface PlantedBug {
     return true;
   }
 
-  /** Whether test-and-set answers a winner that asks again that it has won. */
+  /** Whether the arbiter answers a winner that asks again that it has won. */
   default boolean retriedClaimWins() {
     return true;
   }

@@ -37,7 +37,7 @@ public enum Rule {
   PlantedBug bug() {
     return switch (this) {
       case OUTPUT_RULE -> BrokenRules.outputsIgnoreAcknowledgements();
-      case TEST_AND_SET -> BrokenRules.goesLiveWithoutTestAndSet();
+      case TEST_AND_SET -> BrokenRules.goesLiveWithoutArbiter();
       case REPLAY_BEFORE_LIVE -> BrokenRules.goesLiveBeforeReplayEnds();
       case DISCARD_DUPLICATES -> BrokenRules.clientsTakeRepeats();
       case DETERMINISTIC_REPLAY -> BrokenRules.backupDrawsOwnNumbers();

@@ -13,8 +13,8 @@ import vmft.protocol.Action.AskArbiter;
 import vmft.tas.TestAndSet.Verdict;
 
 /**
- * Two groups of correct test-and-set servers behind an unreliable network: questions are delayed
- * and replies get lost. Every question is answered before its deadline, if necessary with {@link
+ * Two groups of correct arbiter servers behind an unreliable network: questions are delayed and
+ * replies get lost. Every question is answered before its deadline, if necessary with {@link
  * Verdict#UNKNOWN}.
  */
 final class SimArbiter {
@@ -133,19 +133,19 @@ final class SimArbiter {
   private Verdict asked(SimHost host, AskArbiter question) {
     return question.won() == null || !world.bug.repeatsWonClaims()
         ? Verdict.WON
-        : testAndSet(new Won(question.won(), host), question.servers());
+        : decide(new Won(question.won(), host), question.servers());
   }
 
   private Verdict claimed(SimHost host, String servers, Term term) {
     Won before = newest.get(servers);
-    Verdict verdict = testAndSet(new Won(term, host), servers);
+    Verdict verdict = decide(new Won(term, host), servers);
     if (!Objects.equals(before, newest.get(servers))) {
       world.checkers.termWon(host);
     }
     return verdict;
   }
 
-  private Verdict testAndSet(Won claim, String servers) {
+  private Verdict decide(Won claim, String servers) {
     Won present = newest.get(servers);
     if (present == null || present.term().number() < claim.term().number()) {
       newest.put(servers, claim);
@@ -156,7 +156,7 @@ final class SimArbiter {
   }
 
   private boolean reachableFrom(SimHost host) {
-    return world.faults.reachesTestAndSet(host.role);
+    return world.faults.reachesArbiter(host.role);
   }
 
   private long delay() {

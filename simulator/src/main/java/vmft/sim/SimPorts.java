@@ -22,7 +22,7 @@ class SimPorts implements ReplicaPorts {
   private final SimRandom random;
 
   /** Asked last; claims go there, too. */
-  private String testAndSet = SimArbiter.SERVERS;
+  private String arbiterServers = SimArbiter.SERVERS;
 
   SimPorts(SimHost host, SimRandom random) {
     this.host = host;
@@ -69,13 +69,13 @@ class SimPorts implements ReplicaPorts {
     host.act(
         () -> {
           world.log.add(role, "claims a term", term);
-          world.arbiter.claim(host, testAndSet, term);
+          world.arbiter.claim(host, arbiterServers, term);
         });
   }
 
   @Override
   public void askArbiter(AskArbiter question) {
-    testAndSet = question.servers();
+    arbiterServers = question.servers();
     host.act(() -> world.arbiter.ask(host, question));
   }
 

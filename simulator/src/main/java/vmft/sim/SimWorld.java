@@ -14,7 +14,7 @@ import vmft.core.Term;
 import vmft.device.disk.RemoteDisk.Use;
 import vmft.log.LogEntry;
 import vmft.log.LogEntry.DiskDataOmitted;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.nbd.Holder;
 import vmft.protocol.ProtocolSettings;
 import vmft.protocol.ProtocolSettings.Log;
@@ -26,7 +26,7 @@ import vmft.replica.LiveReplica;
 import vmft.replica.Replica;
 
 /**
- * Everything that exists in one run: two hosts with their replicas, the networks, test-and-set, the
+ * Everything that exists in one run: two hosts with their replicas, the networks, the arbiter, the
  * disks and the clients. The parts find each other here.
  */
 final class SimWorld {
@@ -178,9 +178,9 @@ final class SimWorld {
     }
   }
 
-  private Pairing pairing() {
+  private MachineIdentity identity() {
     String board = "board=simulated-" + release;
-    return new Pairing(new Term("simulated", 1), "simulated", board, "simulated 1", 0);
+    return new MachineIdentity(new Term("simulated", 1), "simulated", board, "simulated 1", 0);
   }
 
   private SimMachine machine(SimHost host, SimRandom draws) {
@@ -274,7 +274,7 @@ final class SimWorld {
     return LiveReplica.elected(
         true,
         machine,
-        pairing(),
+        identity(),
         SimArbiter.SERVERS,
         settings,
         bug.ports(host, random.fork()),
@@ -287,7 +287,7 @@ final class SimWorld {
     List<LogEntry> log = host.log();
     return new FollowerReplica(
         machine,
-        pairing(),
+        identity(),
         settings,
         bug.ports(host, draws.fork()),
         entry -> log.add(entry instanceof DiskDataOmitted ? source.get(log.size()) : entry));

@@ -3,11 +3,11 @@ package vmft.sim;
 import vmft.protocol.Action.AskArbiter;
 import vmft.tas.TestAndSet.Verdict;
 
-/** Bugs in what a replica asks test-and-set before it needs a term. */
+/** Bugs in what a replica asks the arbiter before it needs a term. */
 final class ArbiterBugs {
   private ArbiterBugs() {}
 
-  /** A replica believes that test-and-set answers, without asking. */
+  /** A replica believes that the arbiter answers, without asking. */
   static PlantedBug trustsTestAndSet() {
     return new PlantedBug() {
       @Override
@@ -24,7 +24,7 @@ final class ArbiterBugs {
     };
   }
 
-  /** Test-and-set hears that a live replica asks, but not which term it has won. */
+  /** The arbiter hears that a live replica asks, but not which term it has won. */
   static PlantedBug doesNotRepeatItsClaim() {
     return new PlantedBug() {
       @Override

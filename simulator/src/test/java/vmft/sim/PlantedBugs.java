@@ -61,7 +61,7 @@ final class PlantedBugs {
     };
   }
 
-  /** Test-and-set tells its winner that it has lost if the winner asks again. */
+  /** The arbiter tells its winner that it has lost if the winner asks again. */
   static PlantedBug retriedClaimLoses() {
     return new PlantedBug() {
       @Override

@@ -32,8 +32,8 @@ class PlantedBugsTest {
   @Test
   void findsReplicaThatGoesLiveWithoutTestAndSet() {
     assertFinds(
-        BrokenRules::goesLiveWithoutTestAndSet,
-        "a replica goes live only after it has won test-and-set");
+        BrokenRules::goesLiveWithoutArbiter,
+        "a replica goes live only after it has won the next term");
   }
 
   @Test
@@ -198,7 +198,7 @@ class PlantedBugsTest {
   @Test
   void findsReplicasThatShareATerm() {
     assertFinds(
-        JoinBugs::replicasShareATerm, "a replica goes live only after it has won test-and-set");
+        JoinBugs::replicasShareATerm, "a replica goes live only after it has won the next term");
   }
 
   @Test

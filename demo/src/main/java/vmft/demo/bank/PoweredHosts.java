@@ -129,7 +129,7 @@ public final class PoweredHosts implements AutoCloseable {
         handOver(up);
       }
       up.kill();
-      // The other replica claims the next term, for which test-and-set needs this host.
+      // The other replica claims the next term, for which the arbiter needs this host.
       await(() -> replicas().anyMatch(PoweredHosts::isAlone));
       hosts.process(host, "host").kill();
       hosts.start(host, List.of("host"));

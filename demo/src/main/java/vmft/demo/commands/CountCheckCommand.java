@@ -10,7 +10,7 @@ import vmft.cli.ExitStatus;
 import vmft.cli.MachineOptions;
 import vmft.conformance.CountCheck;
 import vmft.event.EventSink;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.machine.Machine;
 import vmft.replay.DigestSchedule;
 import vmft.replica.runtime.NetworkInput;
@@ -40,7 +40,7 @@ final class CountCheckCommand implements Callable<Integer> {
         DiskAttachment disk = options.disk().tell(events);
         ConsoleOptions.Console console =
             consoleOptions.open(TlsSettings.LOCAL_ONLY, false, events)) {
-      Pairing own = options.pairing("count-check", machine);
+      MachineIdentity own = options.identity("count-check", machine);
       disk.begin(own);
       run(machine, own, disk.addTo(World.withoutNetwork(console)), comparison);
     }
@@ -48,7 +48,7 @@ final class CountCheckCommand implements Callable<Integer> {
     return (comparison.holds() ? ExitStatus.OK : ExitStatus.DIVERGED).code();
   }
 
-  private void run(Machine machine, Pairing own, World world, CountCheck comparison)
+  private void run(Machine machine, MachineIdentity own, World world, CountCheck comparison)
       throws InterruptedException {
     try (RunningReplica replica =
         RunningReplica.unprotected(

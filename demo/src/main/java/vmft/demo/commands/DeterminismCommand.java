@@ -29,7 +29,7 @@ import vmft.inspect.Narrowing;
 import vmft.inspect.ReplayRuns;
 import vmft.inspect.TraceStatistics;
 import vmft.log.LogEntry;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.machine.Machine;
 import vmft.playback.OfflineReplay;
 import vmft.playback.ReplayResult;
@@ -140,10 +140,10 @@ final class DeterminismCommand implements Callable<Integer> {
             "--disk must be an image file here; for a remote disk, use 'vmft run --trace FILE' and"
                 + " 'vmft replay FILE'");
       }
-      Pairing pairing = options.pairing("recording", machine);
-      Consumer<LogEntry> sink = tracing.begin(pairing, Role.UNPROTECTED, options.hint());
+      MachineIdentity identity = options.identity("recording", machine);
+      Consumer<LogEntry> sink = tracing.begin(identity, Role.UNPROTECTED, options.hint());
       new LiveRecording(digests.withFullEach(FULL_EACH), options.config().mac(), seed, timeout)
-          .run(machine, pairing.powerOnEpochNanos(), sink);
+          .run(machine, identity.powerOnEpochNanos(), sink);
     }
   }
 

@@ -270,7 +270,7 @@ public final class SoakNetworkCommand extends Demo {
   private Stream<Event> events(Milestone.Kind kind) {
     return Stream.of(pair.primary(), pair.backup())
         .flatMap(replica -> replica.events().stream())
-        .filter(event -> event.name().equals(kind.name()));
+        .filter(event -> event.is(kind));
   }
 
   private static String lastEvent(VmftProcess replica) {

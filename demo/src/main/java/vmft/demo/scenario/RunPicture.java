@@ -124,8 +124,8 @@ final class RunPicture {
       if (before == null) {
         before = report;
       } else if (report.atMicros() - before.atMicros() >= width
-          && report.status().generation() >= before.status().generation()) {
-        // A lower generation comes from an old primary that does not know yet that it has lost.
+          && report.status().term() >= before.status().term()) {
+        // A lower term comes from an old primary that does not know yet that it has lost.
         samples.add(sample(before, report));
         before = report;
       }
@@ -157,7 +157,7 @@ final class RunPicture {
     double seconds = (after.atMicros() - before.atMicros()) / 1e6;
     ReplicaStatus old = before.status();
     ReplicaStatus status = after.status();
-    boolean sameReplica = old.generation() == status.generation();
+    boolean sameReplica = old.term() == status.term();
     return new Sample(
         after.atMicros() / 1000,
         sameReplica ? (status.count() - old.count()) / seconds : null,

@@ -221,7 +221,7 @@ public final class SoakCommand extends Demo {
       OptionalInt primaryExit, List<Event> ofPrimary, List<Event> ofBackup) {
     List<String> alarms =
         Stream.of(Milestone.Kind.SUSPECTED, Milestone.Kind.HALTED, Milestone.Kind.LIVE)
-            .map(Milestone.Kind::name)
+            .map(Milestone.Kind::eventName)
             .toList();
     return Stream.concat(ofPrimary.stream(), ofBackup.stream())
         .filter(event -> alarms.contains(event.name()))

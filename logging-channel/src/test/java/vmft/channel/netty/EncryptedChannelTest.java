@@ -34,7 +34,7 @@ import vmft.channel.HostAndPort;
 import vmft.channel.Message.Hello;
 import vmft.channel.Message.Welcome;
 import vmft.core.Term;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.tls.CertificateAuthority;
 import vmft.tls.TlsSettings;
 
@@ -43,7 +43,7 @@ import vmft.tls.TlsSettings;
 final class EncryptedChannelTest {
   private static final Hello HELLO =
       new Hello(
-          new Pairing(new Term("demo", 1), "cafe", "ram=64M", "unicorn 2.1", 0),
+          new MachineIdentity(new Term("demo", 1), "cafe", "ram=64M", "unicorn 2.1", 0),
           0,
           "t1=a:1",
           false);

@@ -26,7 +26,7 @@ import vmft.channel.Message.Hello;
 import vmft.channel.Message.Question;
 import vmft.channel.Message.Welcome;
 import vmft.core.Term;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.tls.TlsSettings;
 
 /** Hosts ask a replica questions while it talks to its partner. */
@@ -35,7 +35,7 @@ class InquiryTest {
   private static final Duration PATIENCE = Duration.ofSeconds(20);
   private static final Hello HELLO =
       new Hello(
-          new Pairing(new Term("demo", 1), "cafe", "ram=64M", "unicorn 2.1", 0),
+          new MachineIdentity(new Term("demo", 1), "cafe", "ram=64M", "unicorn 2.1", 0),
           0,
           "t1=a:1",
           false);
@@ -86,6 +86,7 @@ class InquiryTest {
     }
   }
 
+  @SuppressWarnings("InputStreamSlowMultibyteRead") // counts single bytes
   private final class Endless extends InputStream {
     @Override
     public int read() {

@@ -30,7 +30,7 @@ import vmft.channel.Message.Refusal;
 import vmft.channel.Message.Welcome;
 import vmft.core.Term;
 import vmft.log.LogPosition;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.tls.Newcomers;
 import vmft.tls.TlsSettings;
 
@@ -41,7 +41,7 @@ class LogChannelTest {
   private static final long TERM = 4;
   private static final Hello HELLO =
       new Hello(
-          new Pairing(new Term("demo", TERM), "cafe", "ram=64M", "unicorn 2.1", 0),
+          new MachineIdentity(new Term("demo", TERM), "cafe", "ram=64M", "unicorn 2.1", 0),
           0,
           "t1=a:1",
           false);

@@ -33,7 +33,7 @@ final class HostPorts implements ReplicaPorts, AutoCloseable {
   /**
    * @param alarm stops the running guest
    * @param claim claims a term and deposits the verdict
-   * @param ask asks test-and-set and deposits the answer
+   * @param ask asks the arbiter and deposits the answer
    * @param wake makes the replica take a turn
    */
   HostPorts(

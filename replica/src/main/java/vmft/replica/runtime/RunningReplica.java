@@ -16,7 +16,7 @@ import vmft.console.GuestConsole.Keyboard;
 import vmft.core.Term;
 import vmft.device.disk.DiskAnswer;
 import vmft.log.LogEntry;
-import vmft.log.Pairing;
+import vmft.log.MachineIdentity;
 import vmft.protocol.Action.AskArbiter;
 import vmft.protocol.ProtocolSettings;
 import vmft.protocol.ReplicaState;
@@ -39,7 +39,7 @@ import vmft.tls.TlsSettings;
  * thread.
  */
 public final class RunningReplica implements AutoCloseable {
-  /** Test-and-set may start later than the replicas of a new machine. */
+  /** The arbiter may start later than the replicas of a new machine. */
   private static final Duration ARBITER_START = Duration.ofSeconds(30);
 
   /** What the arbiter's log can hold, in bytes; host names have no others than ASCII. */
@@ -72,15 +72,15 @@ public final class RunningReplica implements AutoCloseable {
    * @param tls for the connection to the other replica
    * @param network receives frames for the machine
    * @param world where outputs go
-   * @param arbiter the test-and-set replicas, in the form that {@code arbiters} takes
+   * @param arbiter the arbiter replicas, in the form that {@code arbiters} takes
    * @param claimer connected to them; closed with the replica
-   * @param arbiters connects to test-and-set replicas. Throws IllegalArgumentException with one
-   *     line if the text names none.
+   * @param arbiters connects to arbiter replicas. Throws IllegalArgumentException with one line if
+   *     the text names none.
    * @param milestones called on the replica's thread
    */
   public record Parts(
       ReplayableMachine machine,
-      Pairing own,
+      MachineIdentity own,
       HostAndPort listen,
       TlsSettings tls,
       ProtocolSettings settings,
@@ -184,8 +184,8 @@ public final class RunningReplica implements AutoCloseable {
    * Backups can join it at once.
    *
    * @param trace receives every log entry, on the replica's thread
-   * @return empty if another replica has won. Blocks while test-and-set does not answer, because
-   *     the claim could still win.
+   * @return empty if another replica has won. Blocks while the arbiter does not answer, because the
+   *     claim could still win.
    * @throws IOException with one line if the address to listen on cannot be used
    */
   public static Optional<RunningReplica> elected(Parts parts, Consumer<LogEntry> trace)
@@ -206,7 +206,7 @@ public final class RunningReplica implements AutoCloseable {
    * The same with a backup that waits for a machine. The guest starts once it is protected.
    *
    * @param patience how long to retry the connection
-   * @throws IOException also if test-and-set or the backup does not answer
+   * @throws IOException also if the arbiter or the backup does not answer
    */
   public static Optional<RunningReplica> electedWith(
       HostAndPort backup, Duration patience, Parts parts, Consumer<LogEntry> trace)
@@ -217,7 +217,7 @@ public final class RunningReplica implements AutoCloseable {
           running.listen(parts);
           if (!running.claimer.awaitAnswer(ARBITER_START)) {
             throw new IOException(
-                "test-and-set does not answer at %s; start its servers with exactly this list"
+                "the arbiter does not answer at %s; start its servers with exactly this list"
                     .formatted(parts.arbiter()));
           }
           running.partner.connect(backup, parts.tls(), parts.own().term().number(), patience);
@@ -251,8 +251,8 @@ public final class RunningReplica implements AutoCloseable {
    * @param trace creates the receiver of log entries once the pairing is known
    * @throws IOException with one line if the address cannot be used
    */
-  public static RunningReplica backup(Parts parts, Function<Pairing, Consumer<LogEntry>> trace)
-      throws IOException {
+  public static RunningReplica backup(
+      Parts parts, Function<MachineIdentity, Consumer<LogEntry>> trace) throws IOException {
     RunningReplica running = new RunningReplica(parts);
     running.agent.drive(running.follower(parts, trace).replica);
     running.open(() -> running.listen(parts));
@@ -275,7 +275,7 @@ public final class RunningReplica implements AutoCloseable {
       Parts parts,
       HostAndPort live,
       Duration patience,
-      Function<Pairing, Consumer<LogEntry>> trace,
+      Function<MachineIdentity, Consumer<LogEntry>> trace,
       BiConsumer<Checkpoint, MachineSnapshot> origin)
       throws IOException {
     RunningReplica running = new RunningReplica(parts);
@@ -309,7 +309,10 @@ public final class RunningReplica implements AutoCloseable {
    * @throws IOException with one line if the address cannot be used
    */
   public void acceptBackup(
-      Pairing machine, HostAndPort listen, TlsSettings tls, Function<String, TermClaimer> claimers)
+      MachineIdentity machine,
+      HostAndPort listen,
+      TlsSettings tls,
+      Function<String, TermClaimer> claimers)
       throws IOException {
     agent.deposit(
         (to, now) -> {
@@ -319,7 +322,7 @@ public final class RunningReplica implements AutoCloseable {
     partner.listen(listen, tls);
   }
 
-  private LateTrace follower(Parts parts, Function<Pairing, Consumer<LogEntry>> trace) {
+  private LateTrace follower(Parts parts, Function<MachineIdentity, Consumer<LogEntry>> trace) {
     LateTrace entries = new LateTrace(trace);
     entries.replica =
         new FollowerReplica(parts.machine(), parts.own(), parts.settings(), ports, entries);
@@ -329,11 +332,11 @@ public final class RunningReplica implements AutoCloseable {
 
   /** The trace of a backup, which knows what it traces only when the first entry arrives. */
   private static final class LateTrace implements Consumer<LogEntry> {
-    private final Function<Pairing, Consumer<LogEntry>> create;
+    private final Function<MachineIdentity, Consumer<LogEntry>> create;
     private FollowerReplica replica;
     private Consumer<LogEntry> trace;
 
-    LateTrace(Function<Pairing, Consumer<LogEntry>> create) {
+    LateTrace(Function<MachineIdentity, Consumer<LogEntry>> create) {
       this.create = create;
     }
 
@@ -345,13 +348,13 @@ public final class RunningReplica implements AutoCloseable {
 
     void begin() {
       if (trace == null) {
-        trace = create.apply(replica.pairing());
+        trace = create.apply(replica.identity());
       }
     }
   }
 
   /**
-   * Connects to these test-and-set replicas, unless it is connected to them.
+   * Connects to these arbiter replicas, unless it is connected to them.
    *
    * @return one line if the text names none
    */
@@ -425,8 +428,8 @@ public final class RunningReplica implements AutoCloseable {
   }
 
   /**
-   * The test-and-set replicas that decide about this machine; empty before it has a backup. A new
-   * backup can bring others.
+   * The arbiter replicas that decide about this machine; empty before it has a backup. A new backup
+   * can bring others.
    */
   public String arbiter() {
     return arbiter;

@@ -15,11 +15,11 @@ import vmft.core.Term;
 import vmft.tas.TestAndSet;
 import vmft.tas.TestAndSet.Verdict;
 
-/** A replica's connection to the test-and-set servers of one list. */
+/** A replica's connection to the arbiter servers of one list. */
 public final class TermClaimer implements AutoCloseable {
   private static final long RETRY_PAUSE = TimeUnit.MILLISECONDS.toNanos(100);
 
-  private final CompletableFuture<TestAndSet> testAndSet;
+  private final CompletableFuture<TestAndSet> arbiter;
   private final Duration timeout;
   private final Consumer<Boolean> probes;
 
@@ -32,7 +32,7 @@ public final class TermClaimer implements AutoCloseable {
     this.timeout = timeout;
     this.probes = probes;
     var unused = LoggerFactory.getILoggerFactory(); // SLF4J complains if two threads load it
-    testAndSet =
+    arbiter =
         CompletableFuture.supplyAsync(service, TermClaimer::start)
             .thenCompose(client -> connect(client, timeout));
   }
@@ -47,7 +47,7 @@ public final class TermClaimer implements AutoCloseable {
 
   /** Runs what may take seconds, because the replica's thread must not wait for it. */
   private static void start(Runnable task) {
-    Daemon.start("test-and-set-client-slow", task);
+    Daemon.start("arbiter-client-slow", task);
   }
 
   /**
@@ -106,7 +106,7 @@ public final class TermClaimer implements AutoCloseable {
 
   /** A client that cannot be opened knows no answer. */
   private CompletionStage<Verdict> ask(Term term, String claimant, boolean probeFirst) {
-    return testAndSet
+    return arbiter
         .thenCompose(service -> ask(service, term, claimant, probeFirst))
         .exceptionally(failure -> Verdict.UNKNOWN);
   }
@@ -128,6 +128,6 @@ public final class TermClaimer implements AutoCloseable {
   /** Returns at once, although connections may take seconds to close. */
   @Override
   public void close() {
-    var unused = testAndSet.thenAcceptAsync(TestAndSet::close, TermClaimer::start);
+    var unused = arbiter.thenAcceptAsync(TestAndSet::close, TermClaimer::start);
   }
 }

@@ -5,23 +5,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 import vmft.core.Term;
 
-class PairingTest {
+class MachineIdentityTest {
   private static final String ONE = "1".repeat(64);
   private static final String TWO = "2".repeat(64);
   private static final String CONFIGURATION = "board=b\nmemory-mib=64\nboot-arguments=a=1 b";
 
-  private static Pairing of(String image, String configuration, String engine) {
-    return new Pairing(new Term("machine", 1), image, configuration, engine, 0);
+  private static MachineIdentity of(String image, String configuration, String engine) {
+    return new MachineIdentity(new Term("machine", 1), image, configuration, engine, 0);
   }
 
-  private static Pairing withImage(String image) {
+  private static MachineIdentity withImage(String image) {
     return of(image, CONFIGURATION, "engine 1");
   }
 
   @Test
   void primaryChoosesNameAndEpoch() {
-    Pairing backup = withImage(ONE);
-    Pairing primary = new Pairing(new Term("other", 1), ONE, CONFIGURATION, "engine 1", 1_000_000);
+    MachineIdentity backup = withImage(ONE);
+    MachineIdentity primary =
+        new MachineIdentity(new Term("other", 1), ONE, CONFIGURATION, "engine 1", 1_000_000);
     assertThat(backup.differencesFrom(primary)).isEmpty();
   }
 
@@ -33,8 +34,8 @@ class PairingTest {
 
   @Test
   void reportsOnlyTheFileThatDiffers() {
-    Pairing backup = withImage("kernel=" + ONE + ",initrd=" + ONE);
-    Pairing primary = withImage("kernel=" + ONE + ",initrd=" + TWO);
+    MachineIdentity backup = withImage("kernel=" + ONE + ",initrd=" + ONE);
+    MachineIdentity primary = withImage("kernel=" + ONE + ",initrd=" + TWO);
     assertThat(backup.differencesFrom(primary))
         .containsExactly("initrd: primary has sha256 " + TWO + ", backup has sha256 " + ONE);
   }
@@ -49,7 +50,7 @@ class PairingTest {
 
   @Test
   void differentEnginesCanPair() {
-    Pairing backup = of(ONE, CONFIGURATION, "one 1");
+    MachineIdentity backup = of(ONE, CONFIGURATION, "one 1");
     assertThat(backup.differencesFrom(of(ONE, CONFIGURATION, "other 5"))).isEmpty();
     assertThat(backup.differencesFrom(of(ONE, CONFIGURATION, "one 2"))).hasSize(1);
   }

@@ -24,7 +24,7 @@ import vmft.core.Term;
  *     different versions of one engine might not
  * @param powerOnEpochNanos wall clock at guest time 0, in nanoseconds since 1970 UTC
  */
-public record Pairing(
+public record MachineIdentity(
     Term term, String imageDigest, String configuration, String engine, long powerOnEpochNanos) {
   private static final Pattern BOARD = Pattern.compile("board=\\S*-(\\d{1,9})(?=\\s|$)");
 
@@ -33,20 +33,20 @@ public record Pairing(
   }
 
   /** The same machine in another term. */
-  public Pairing in(Term other) {
-    return new Pairing(other, imageDigest, configuration, engine, powerOnEpochNanos);
+  public MachineIdentity in(Term other) {
+    return new MachineIdentity(other, imageDigest, configuration, engine, powerOnEpochNanos);
   }
 
-  public Pairing withImage(String other) {
-    return new Pairing(term, other, configuration, engine, powerOnEpochNanos);
+  public MachineIdentity withImage(String other) {
+    return new MachineIdentity(term, other, configuration, engine, powerOnEpochNanos);
   }
 
-  public Pairing withConfiguration(String other) {
-    return new Pairing(term, imageDigest, other, engine, powerOnEpochNanos);
+  public MachineIdentity withConfiguration(String other) {
+    return new MachineIdentity(term, imageDigest, other, engine, powerOnEpochNanos);
   }
 
-  public Pairing withEngine(String other) {
-    return new Pairing(term, imageDigest, configuration, other, powerOnEpochNanos);
+  public MachineIdentity withEngine(String other) {
+    return new MachineIdentity(term, imageDigest, configuration, other, powerOnEpochNanos);
   }
 
   /**
@@ -59,7 +59,7 @@ public record Pairing(
   }
 
   /** The same machine as a replica of another release continues it. */
-  public Pairing continuedBy(Pairing other) {
+  public MachineIdentity continuedBy(MachineIdentity other) {
     String board = other.configuration.lines().findFirst().orElse("");
     String settings = configuration.replaceFirst(".*", Matcher.quoteReplacement(board));
     return withConfiguration(settings).withEngine(other.engine);
@@ -69,7 +69,7 @@ public record Pairing(
    * Compares this backup with a primary and describes each difference in one line. The primary
    * chooses the term and the wall clock, so those are not compared.
    */
-  public List<String> differencesFrom(Pairing primary) {
+  public List<String> differencesFrom(MachineIdentity primary) {
     List<String> differences = new ArrayList<>();
     boolean severalFiles = imageDigest.contains("=") || primary.imageDigest.contains("=");
     compare(primary.imageFiles(severalFiles), imageFiles(severalFiles), differences);
