@@ -13,7 +13,7 @@ import vmft.control.ControlSocket.Request.Kind;
 import vmft.control.ReplicaReport;
 import vmft.event.Event;
 import vmft.protocol.ReplicaState;
-import vmft.replica.Milestone;
+import vmft.replica.Facts;
 import vmft.replica.ReplicaStatus;
 
 /**
@@ -123,8 +123,7 @@ public final class Pair implements AutoCloseable {
   }
 
   private static boolean isPaired(Event event) {
-    return event.name().equals(Milestone.Kind.STATE_CHANGED.name())
-        && event.detail().startsWith("PAIRING to PRIMARY");
+    return event.facts().equals(Facts.transition(ReplicaState.PAIRING, ReplicaState.PRIMARY));
   }
 
   /**

@@ -18,6 +18,7 @@ import vmft.playback.OfflineReplay;
 import vmft.playback.Recording;
 import vmft.playback.Starts;
 import vmft.playback.TracedMachine;
+import vmft.protocol.Objection;
 import vmft.replay.MachineSnapshot;
 import vmft.replica.Input;
 import vmft.replica.runtime.RunningReplica;
@@ -128,7 +129,8 @@ public final class MachineDebugger {
                   log = next;
                   state.complete(snapshot);
                 })
-            .thenAccept(obstacle -> obstacle.ifPresent(why -> fail(state, why)));
+            .thenAccept(
+                obstacle -> obstacle.map(Objection::text).ifPresent(why -> fail(state, why)));
     try (MachineSnapshot snapshot = state.get()) {
       boolean complete = false;
       while (!complete) {

@@ -1,5 +1,6 @@
 package vmft.event;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
@@ -9,6 +10,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import vmft.json.Json;
+import vmft.replica.Facts;
 import vmft.replica.Milestone;
 import vmft.replica.ReplicaStatus;
 
@@ -23,6 +25,7 @@ import vmft.replica.ReplicaStatus;
  * @param status of a replica; null except in {@link #STATUS}
  * @param channelBytes bytes on the logging channel so far, in both directions
  * @param channelBytesSent bytes that this replica has sent on the logging channel so far
+ * @param facts what programs need from the detail; in JSON its components stand beside the others
  */
 public record Event(
     long atMicros,
@@ -31,7 +34,8 @@ public record Event(
     int port,
     ReplicaStatus status,
     long channelBytes,
-    long channelBytesSent) {
+    long channelBytesSent,
+    @JsonUnwrapped Facts facts) {
   /** The process accepts work. */
   public static final String READY = "READY";
 
@@ -49,24 +53,30 @@ public record Event(
   private static final DateTimeFormatter MILLIS = DateTimeFormatter.ofPattern("HH:mm:ss.SSS");
 
   public static Event ready(String detail, int port) {
-    return new Event(nowMicros(), READY, detail, port, null, 0, 0);
+    return new Event(nowMicros(), READY, detail, port, null, 0, 0, Facts.NONE);
   }
 
   public static Event status(ReplicaStatus status, long channelBytes, long channelBytesSent) {
-    return new Event(nowMicros(), STATUS, "", 0, status, channelBytes, channelBytesSent);
+    return new Event(
+        nowMicros(), STATUS, "", 0, status, channelBytes, channelBytesSent, Facts.NONE);
   }
 
   public static Event note(String detail) {
     return named(NOTE, detail);
   }
 
+  public static Event note(Facts.Topic topic, String detail) {
+    return new Event(nowMicros(), NOTE, detail, 0, null, 0, 0, Facts.about(topic));
+  }
+
   public static Event named(String name, String detail) {
-    return new Event(nowMicros(), name, detail, 0, null, 0, 0);
+    return new Event(nowMicros(), name, detail, 0, null, 0, 0, Facts.NONE);
   }
 
   public static Event of(Milestone milestone) {
     long at = MONOTONIC_TO_WALL_MICROS + TimeUnit.NANOSECONDS.toMicros(milestone.nanos());
-    return new Event(at, milestone.kind().eventName(), milestone.detail(), 0, null, 0, 0);
+    return new Event(
+        at, milestone.kind().eventName(), milestone.detail(), 0, null, 0, 0, milestone.facts());
   }
 
   private static long nowMicros() {

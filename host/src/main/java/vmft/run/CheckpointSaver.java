@@ -12,6 +12,7 @@ import java.util.function.Consumer;
 import vmft.core.Daemon;
 import vmft.log.LogEntry;
 import vmft.log.LogPosition;
+import vmft.protocol.Objection;
 import vmft.replay.MachineSnapshot;
 import vmft.replica.runtime.RunningReplica;
 import vmft.snapshot.Checkpoint;
@@ -108,7 +109,7 @@ public final class CheckpointSaver implements Consumer<LogEntry> {
       return null;
     }
     CompletableFuture<Taken> taken = new CompletableFuture<>();
-    CompletableFuture<Optional<String>> answer =
+    CompletableFuture<Optional<Objection>> answer =
         replica.observe(
             last, (at, state) -> taken.complete(new Taken(new LogPosition(entries), at, state)));
     boolean ended = false;

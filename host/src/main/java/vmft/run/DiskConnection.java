@@ -13,6 +13,7 @@ import vmft.core.VmftException;
 import vmft.device.disk.RemoteDisk;
 import vmft.disk.CopyingDiskLink;
 import vmft.disk.NbdDiskLink;
+import vmft.event.Event;
 import vmft.event.EventSink;
 import vmft.log.MachineIdentity;
 import vmft.nbd.BlockDigest;
@@ -27,6 +28,7 @@ import vmft.nbd.client.netty.NbdClient;
 import vmft.nbd.store.BlockStore;
 import vmft.nbd.store.DiskCopy;
 import vmft.nbd.store.RemoteStore;
+import vmft.replica.Facts.Topic;
 import vmft.replica.runtime.World;
 import vmft.tls.TlsSettings;
 
@@ -79,10 +81,11 @@ public final class DiskConnection implements DiskAttachment {
    */
   static DiskConnection toJoin(NbdUri uri, NbdUri live, RemoteDisk expected, TlsSettings tls) {
     DiskConnection own = toSeparate(uri, tls);
-    Optional<String> fault = own.faultOf(expected);
-    if (fault.isPresent()) {
+    try {
+      own.requireLike(expected);
+    } catch (VmftException e) {
       own.close();
-      throw VmftException.badInput(fault.get());
+      throw e;
     }
     own.disk = expected;
     own.copy =
@@ -94,16 +97,16 @@ public final class DiskConnection implements DiskAttachment {
     return own;
   }
 
-  private Optional<String> faultOf(RemoteDisk expected) {
+  private void requireLike(RemoteDisk expected) {
     ExportInfo info = client.info();
     if (info.bytes() != expected.bytes()) {
-      return Optional.of(
-          "disk %s: expected %d bytes like the live replica's disk, found %d"
-              .formatted(uri, expected.bytes(), info.bytes()));
+      throw VmftException.badInput(
+          "disk %s: expected %d bytes like the live replica's disk, found %d",
+          uri, expected.bytes(), info.bytes());
     }
-    return info.readOnly()
-        ? Optional.of("disk %s is read-only; the machine must be able to write".formatted(uri))
-        : Optional.empty();
+    if (info.readOnly()) {
+      throw VmftException.badInput("disk %s is read-only; the machine must be able to write", uri);
+    }
   }
 
   /**
@@ -170,10 +173,7 @@ public final class DiskConnection implements DiskAttachment {
             opened.completeExceptionally(new NbdException(NbdException.Reason.FENCED, why));
           }
         });
-    Optional<String> fault = check(await(opened));
-    if (fault.isPresent()) {
-      throw VmftException.badInput(fault.get());
-    }
+    check(await(opened));
   }
 
   @Override
@@ -185,10 +185,10 @@ public final class DiskConnection implements DiskAttachment {
     }
   }
 
-  /** Returns why the machine cannot use the disk, in one line. */
-  private Optional<String> check(ExportInfo info) {
+  /** Throws a {@link VmftException} if the machine cannot use the disk. */
+  private void check(ExportInfo info) {
     if (disk.writable() && info.readOnly()) {
-      return Optional.of("disk %s is read-only; append ,mode=ro to use it that way".formatted(uri));
+      throw VmftException.badInput("disk %s is read-only; append ,mode=ro to use it that way", uri);
     }
     warnOf(info);
     if (disk.writable() && !info.fenced()) {
@@ -197,7 +197,6 @@ public final class DiskConnection implements DiskAttachment {
                   + " the disk after a takeover; see docs/DISK.md")
               .formatted(uri));
     }
-    return Optional.empty();
   }
 
   private void warnOf(ExportInfo info) {
@@ -231,10 +230,10 @@ public final class DiskConnection implements DiskAttachment {
     }
     reported = state.kind();
     switch (reported) {
-      case STALLED -> events.note("disk stalled: " + state.why());
-      case CONNECTED -> events.note("disk connected again");
+      case STALLED -> events.accept(Event.note(Topic.DISK_STALLED, "disk stalled: " + state.why()));
+      case CONNECTED -> events.accept(Event.note(Topic.DISK_CONNECTED, "disk connected again"));
       case SHUT_OUT -> {
-        events.note("disk shut out: " + state.why());
+        events.accept(Event.note(Topic.DISK_SHUT_OUT, "disk shut out: " + state.why()));
         link.onShutOut(state.why());
       }
       case OPENING, CLOSED -> {}

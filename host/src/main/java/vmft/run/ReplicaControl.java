@@ -28,6 +28,7 @@ import vmft.core.MachineId;
 import vmft.image.GuestFiles;
 import vmft.json.Json;
 import vmft.log.MachineIdentity;
+import vmft.protocol.Objection;
 import vmft.protocol.ReplicaState;
 import vmft.replay.MachineSnapshot;
 import vmft.replica.LiveReplica;
@@ -153,7 +154,7 @@ public final class ReplicaControl implements Responder, AutoCloseable {
   }
 
   /** Waits until the pair has changed: this replica has halted, or continues without a backup. */
-  private ReplicaReport change(BiConsumer<LiveReplica, Consumer<Optional<String>>> change)
+  private ReplicaReport change(BiConsumer<LiveReplica, Consumer<Optional<Objection>>> change)
       throws InterruptedException {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(CHANGE_SECONDS);
     String obstacle = obstacle(replica.change(change));
@@ -169,10 +170,10 @@ public final class ReplicaControl implements Responder, AutoCloseable {
     return report(null);
   }
 
-  private static String obstacle(CompletableFuture<Optional<String>> answer)
+  private static String obstacle(CompletableFuture<Optional<Objection>> answer)
       throws InterruptedException {
     try {
-      return answer.get(CHANGE_SECONDS, TimeUnit.SECONDS).orElse(null);
+      return answer.get(CHANGE_SECONDS, TimeUnit.SECONDS).map(Objection::text).orElse(null);
     } catch (ExecutionException | TimeoutException e) {
       return "the replica does not answer";
     }
@@ -203,8 +204,8 @@ public final class ReplicaControl implements Responder, AutoCloseable {
    * @param end whether the replica ends afterwards; otherwise the guest runs on meanwhile
    */
   private ReplicaReport save(Path file, boolean end) {
-    CompletableFuture<Optional<String>> written = new CompletableFuture<>();
-    CompletableFuture<Optional<String>> begun =
+    CompletableFuture<Optional<Objection>> written = new CompletableFuture<>();
+    CompletableFuture<Optional<Objection>> begun =
         end
             ? replica.suspend(
                 (at, snapshot) -> {
@@ -216,18 +217,21 @@ public final class ReplicaControl implements Responder, AutoCloseable {
                   var unused = written.completeAsync(() -> write(file, at, snapshot));
                 });
     var unused = begun.thenAccept(obstacle -> obstacle.ifPresent(it -> written.complete(obstacle)));
-    return report(written.join().orElse(null));
+    return report(written.join().map(Objection::text).orElse(null));
   }
 
-  /** Returns why that failed, in one line. */
-  private Optional<String> write(Path file, Checkpoint at, MachineSnapshot snapshot) {
+  /** Returns why the file could not be written. */
+  private Optional<Objection> write(Path file, Checkpoint at, MachineSnapshot snapshot) {
     try (snapshot) {
       SnapshotFile.write(file, UUID.randomUUID().toString(), machine, guestFiles, at, snapshot);
       return Optional.empty();
     } catch (IOException e) {
-      return Optional.of("cannot write " + file + ": " + TraceException.reason(e));
+      return Optional.of(
+          new Objection(
+              Objection.Cause.WRITE_FAILED,
+              "cannot write " + file + ": " + TraceException.reason(e)));
     } catch (IllegalStateException e) { // the machine has ended
-      return Optional.of(e.getMessage());
+      return Optional.of(new Objection(Objection.Cause.MACHINE_OFF, e.getMessage()));
     }
   }
 

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 import vmft.json.Json;
 import vmft.protocol.ReplicaState;
+import vmft.replica.Facts;
+import vmft.replica.Milestone;
 import vmft.replica.ReplicaStatus;
 
 /** Programs that start vmft read its events as JSON. */
@@ -45,6 +47,23 @@ final class EventTest {
     assertThat(Json.read(released.replace("{", "{\"ofALaterRelease\":{},"), ReplicaStatus.class))
         .contains(STATUS);
     assertThat(Json.read("{}", ReplicaStatus.class).orElseThrow().pace().holdNanos()).isZero();
+  }
+
+  @Test
+  void factsStandBesideTheReleasedFields() {
+    Facts facts = Facts.transition(ReplicaState.PAIRING, ReplicaState.PRIMARY);
+    Event event = Event.of(new Milestone(Milestone.Kind.STATE_CHANGED, 0, "why", facts));
+    assertThat(event.toJson()).contains("\"from\":\"PAIRING\"", "\"to\":\"PRIMARY\"");
+    assertThat(Event.parse(event.toJson())).contains(event);
+    assertThat(Event.note("text").toJson()).doesNotContain("facts", "from", "topic");
+    assertThat(Event.parse("{\"name\":\"NOTE\"}").orElseThrow().facts()).isEqualTo(Facts.NONE);
+  }
+
+  @Test
+  void wonTermKeepsItsReleasedNameInJson() {
+    Event event = Event.of(new Milestone(Milestone.Kind.TERM_WON, 0, "why"));
+    assertThat(event.toJson()).contains("\"name\":\"FLAG_WON\"");
+    assertThat(event.toString()).endsWith(" term won: why");
   }
 
   @Test

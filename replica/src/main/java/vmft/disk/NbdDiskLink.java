@@ -1,11 +1,10 @@
 package vmft.disk;
 
 import java.util.Objects;
-import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import vmft.core.MachineId;
 import vmft.core.Term;
+import vmft.core.VmftException;
 import vmft.device.disk.DiskAnswer;
 import vmft.device.disk.DiskRequest;
 import vmft.nbd.Holder;
@@ -28,7 +27,7 @@ public final class NbdDiskLink implements DiskLink {
   private NbdError lastFault = NbdError.OK;
 
   /** Checks the disk of a machine that is starting; null once it is open. */
-  private volatile Function<ExportInfo, Optional<String>> begin;
+  private volatile Consumer<ExportInfo> begin;
 
   /**
    * @param client is not closed by the link
@@ -67,23 +66,30 @@ public final class NbdDiskLink implements DiskLink {
   /**
    * The next {@link #open} is for a machine that is starting, which may take the disk of another.
    *
-   * @param check returns why the machine cannot use the disk, in one line
+   * @param check throws a {@link VmftException} if the machine cannot use the disk
    */
-  public void beginWithNextOpening(Function<ExportInfo, Optional<String>> check) {
+  public void beginWithNextOpening(Consumer<ExportInfo> check) {
     begin = check;
   }
 
   @Override
   public void open(Term term) {
-    Function<ExportInfo, Optional<String>> check = begin;
+    Consumer<ExportInfo> check = begin;
     begin = null;
     client.reopen(
         holderOf(term, check != null),
         new BlockClient.OpenCallback() {
           @Override
           public void onOpened(ExportInfo info) {
-            Optional<String> fault = check == null ? Optional.empty() : check.apply(info);
-            fault.ifPresentOrElse(listener::onLost, listener::onOpened);
+            try {
+              if (check != null) {
+                check.accept(info);
+              }
+            } catch (VmftException e) {
+              listener.onLost(e.getMessage());
+              return;
+            }
+            listener.onOpened();
           }
 
           @Override

@@ -37,9 +37,9 @@ public sealed interface Action {
   /**
    * Tell the operator what has become of the change of the pair.
    *
-   * @param obstacle why it has been given up, in one line; empty if it has begun
+   * @param objection why it has been given up; empty if it has begun
    */
-  record ChangeDecided(Optional<String> obstacle) implements Action {}
+  record ChangeDecided(Optional<Objection> objection) implements Action {}
 
   /**
    * Capture the live machine's state for a joining backup, and send it while the guest runs.

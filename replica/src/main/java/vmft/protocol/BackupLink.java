@@ -15,6 +15,7 @@ import vmft.log.LogEntry;
 import vmft.log.LogPosition;
 import vmft.log.MachineIdentity;
 import vmft.protocol.FailureDetector.Signal;
+import vmft.protocol.FailureDetector.Suspicion;
 
 /**
  * A live replica's link to its backup: the log that the backup has not acknowledged, its signs of
@@ -352,7 +353,7 @@ final class BackupLink {
     }
   }
 
-  Optional<String> suspicion(long now) {
+  Optional<Suspicion> suspicion(long now) {
     return partner.suspicion(now);
   }
 
@@ -365,9 +366,9 @@ final class BackupLink {
     return disk.backupReaches();
   }
 
-  /** Why the backup could not take over, in one line; empty if it could. */
-  String obstacle() {
-    return isStuck() ? "the backup has replayed nothing for 10 s" : obstacle.text();
+  /** Why the backup could not take over now. */
+  Obstacle obstacle() {
+    return isStuck() ? Obstacle.REPLAY_STUCK : obstacle;
   }
 
   /** Whether something has kept the backup from taking over for at least this long. */

@@ -28,6 +28,16 @@ final class FailureDetector {
     }
   }
 
+  /** A signal has been missing for longer than its limit. Both times are in nanoseconds. */
+  record Suspicion(Signal signal, long silence, long limit) {
+    @Override
+    public String toString() {
+      return String.format(
+          "no %s for %d ms (limit %d ms)",
+          signal.description, silence / 1_000_000, limit / 1_000_000);
+    }
+  }
+
   /** TCP waits longer with each retry, so it is silent for longer than the network was down. */
   private static final int TCP_FACTOR = 3;
 
@@ -83,17 +93,14 @@ final class FailureDetector {
   }
 
   /** Names the signal that has been silent for too long, if any. Call this often. */
-  Optional<String> suspicion(long now) {
+  Optional<Suspicion> suspicion(long now) {
     discountOwnPause(now);
     for (Signal signal : lastHeard.keySet()) {
       long silence = silence(signal, now);
       long limit = limit(signal, now);
       if (silence > limit) {
         patience.onSilence(silence / signal.factor, now);
-        return Optional.of(
-            String.format(
-                "no %s for %d ms (limit %d ms)",
-                signal.description, silence / 1_000_000, limit / 1_000_000));
+        return Optional.of(new Suspicion(signal, silence, limit));
       }
     }
     return Optional.empty();

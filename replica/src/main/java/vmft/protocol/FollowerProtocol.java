@@ -117,13 +117,15 @@ public final class FollowerProtocol extends ReplicaProtocol {
   // ---- what arrives ----------------------------------------------------------------------------
 
   @Override
-  public Optional<String> refusalOf(Message first) {
+  public Optional<Rejection> refusalOf(Message first) {
     if (!(first instanceof Hello)) {
-      return Optional.of("it is a backup, not a live replica");
+      return Optional.of(
+          new Rejection(Rejection.Cause.WRONG_ROLE, "it is a backup, not a live replica"));
     }
     return current instanceof Waiting
         ? Optional.empty()
-        : Optional.of("it already follows another primary");
+        : Optional.of(
+            new Rejection(Rejection.Cause.HAS_PARTNER, "it already follows another primary"));
   }
 
   /** The machine's state is complete: replay may start. */

@@ -168,23 +168,31 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
   // ---- what arrives ----------------------------------------------------------------------------
 
   @Override
-  public Optional<String> refusalOf(Message first) {
+  public Optional<Rejection> refusalOf(Message first) {
     if (!(first instanceof Join)) {
       return Optional.of(
-          "it already runs a machine. To protect that machine, start a backup there with --join");
+          new Rejection(
+              Rejection.Cause.WRONG_ROLE,
+              "it already runs a machine. To protect that machine, start a backup there with --join"));
     }
     if (identity == null || offReason != null) {
-      return Optional.of("its machine takes no backup");
+      return Optional.of(
+          new Rejection(Rejection.Cause.TAKES_NO_BACKUP, "its machine takes no backup"));
     }
     if (protectionOff) {
       return Optional.of(
-          "an operator has turned its protection off; to allow a backup again, type there:"
-              + " ./vmft reprotect "
-              + identity.machine().name());
+          new Rejection(
+              Rejection.Cause.PROTECTION_OFF,
+              "an operator has turned its protection off; to allow a backup again, type there:"
+                  + " ./vmft reprotect "
+                  + identity.machine().name()));
     }
     return current instanceof Unprotected
         ? Optional.empty()
-        : Optional.of("its machine has a backup already, or is about to get one");
+        : Optional.of(
+            new Rejection(
+                Rejection.Cause.HAS_PARTNER,
+                "its machine has a backup already, or is about to get one"));
   }
 
   /** Whether the new replica cannot replay this machine's log, but continue the machine. */
@@ -240,30 +248,33 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
    * Lets the backup continue the machine. {@link Action.ChangeDecided} tells whether that begins.
    *
    * @param why one line
-   * @return why that is impossible, in one line; empty if it is tried
+   * @return why that is impossible; empty if it is tried
    */
-  public Optional<String> handOver(String why) {
+  public Optional<Objection> handOver(String why) {
     return request(PlannedChange.Kind.HAND_OVER, why);
   }
 
   /** Continues without the backup; the rest is as in {@link #handOver}. */
-  public Optional<String> unprotect() {
+  public Optional<Objection> unprotect() {
     return request(PlannedChange.Kind.UNPROTECT, "protection is turned off");
   }
 
-  private Optional<String> request(PlannedChange.Kind kind, String why) {
+  private Optional<Objection> request(PlannedChange.Kind kind, String why) {
     if (offReason != null) {
-      return Optional.of(offReason);
+      return Optional.of(new Objection(Objection.Cause.MACHINE_OFF, offReason));
     }
     return current instanceof Primary primary
         ? primary.plan(kind, why, false)
-        : Optional.of("the machine is not protected now");
+        : Optional.of(
+            new Objection(Objection.Cause.NOT_PROTECTED, "the machine is not protected now"));
   }
 
   /** A new backup is welcome again. It must be started by the operator or by 'vmft protect'. */
-  public Optional<String> reprotect() {
+  public Optional<Objection> reprotect() {
     if (!protectionOff) {
-      return Optional.of("its protection has not been turned off");
+      return Optional.of(
+          new Objection(
+              Objection.Cause.PROTECTION_NOT_OFF, "its protection has not been turned off"));
     }
     protectionOff = false;
     return Optional.empty();
@@ -424,8 +435,8 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
     if (!(current instanceof Primary primary)) {
       return null;
     }
-    if (!primary.backup.obstacle().isEmpty()) {
-      return primary.backup.obstacle();
+    if (primary.backup.obstacle() != Obstacle.NONE) {
+      return primary.backup.obstacle().text();
     }
     return shared.arbiter().answers() ? null : "the arbiter has no majority";
   }
@@ -717,28 +728,25 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
             "the backup has not answered for 30 s; is a backup running there, and its host alive?");
       }
       if (current == this) {
-        whyJoinFails(now).ifPresent(this::suspect);
+        giveUpIfJoinFails(now);
       }
     }
 
-    private Optional<String> whyJoinFails(long now) {
+    private void giveUpIfJoinFails(long now) {
       if (backup.isFull()) {
-        return Optional.of(
-            "the new backup cannot keep up with the log; is its host or the network too slow?");
-      }
-      if (shared.arbiter().silence(now) >= JOIN_TIMEOUT) {
-        return Optional.of(shared.arbiter().describeSilence());
-      }
-      if (backup.isLate(JOIN_TIMEOUT, now) && !guestRests) {
-        return Optional.of(
+        suspect("the new backup cannot keep up with the log; is its host or the network too slow?");
+      } else if (shared.arbiter().silence(now) >= JOIN_TIMEOUT) {
+        suspect(shared.arbiter().describeSilence());
+      } else if (backup.isLate(JOIN_TIMEOUT, now) && !guestRests) {
+        suspect(
             reachesClients()
                 ? "the guest's memory changes faster than the newer release can copy it"
                 : "the newer release does not reach the clients' network");
+      } else if (backup.isStuck() || backup.isUselessFor(JOIN_TIMEOUT, now)) {
+        suspect("the new backup could not take over: " + backup.obstacle().text());
+      } else if (guestRests && now >= handOverDeadline) {
+        suspect(NOT_TAKEN_OVER);
       }
-      if (backup.isStuck() || backup.isUselessFor(JOIN_TIMEOUT, now)) {
-        return Optional.of("the new backup could not take over: " + backup.obstacle());
-      }
-      return guestRests && now >= handOverDeadline ? Optional.of(NOT_TAKEN_OVER) : Optional.empty();
     }
 
     @Override
@@ -762,7 +770,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
     /** From then on each replica needs the arbiter to continue without the other. */
     private boolean mayBeginProtection() {
       return shared.arbiter().answers()
-          && backup.obstacle().isEmpty()
+          && backup.obstacle() == Obstacle.NONE
           && (!backup.takesOver() || reachesClients());
     }
 
@@ -851,9 +859,11 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
       }
     }
 
-    Optional<String> plan(PlannedChange.Kind kind, String why, boolean servesNobody) {
+    Optional<Objection> plan(PlannedChange.Kind kind, String why, boolean servesNobody) {
       if (change != null) {
-        return Optional.of("it is about to change already: " + change.why());
+        return Optional.of(
+            new Objection(
+                Objection.Cause.CHANGE_PENDING, "it is about to change already: " + change.why()));
       }
       change = new PlannedChange(kind, why, servesNobody, now());
       shared.arbiter().askAtOnce(now());
@@ -881,38 +891,40 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
         return;
       }
       if (offReason != null) {
-        decide(Optional.of(offReason));
+        decide(Optional.of(new Objection(Objection.Cause.MACHINE_OFF, offReason)));
         return;
       }
       boolean handsOver = change.kind() == PlannedChange.Kind.HAND_OVER;
-      Optional<String> obstacle =
-          change.obstacle(shared.arbiter(), backup, networkConnected(), diskReachable(), now);
-      guestRests = handsOver && obstacle.isEmpty();
-      if (obstacle.isEmpty() && !handsOver) {
+      Optional<Objection> objection =
+          change.objection(shared.arbiter(), backup, networkConnected(), diskReachable(), now);
+      guestRests = handsOver && objection.isEmpty();
+      if (objection.isEmpty() && !handsOver) {
         String why = change.why();
-        decide(obstacle);
+        decide(objection);
         enter(new ClaimingToStayLive(backup, why), why);
       } else if (change.isOverdue(now)) {
         nextOwnPlanAt = now + REPLAN_PAUSE;
-        decide(
-            obstacle.or(
-                () ->
-                    Optional.of(
-                        completedWritesStay
-                            ? PlannedChange.describeLag(backup, now)
-                            : "the disk server does not confirm that it keeps all writes")));
+        decide(objection.or(() -> Optional.of(whyStillWaiting(now))));
       }
     }
 
+    private Objection whyStillWaiting(long now) {
+      return completedWritesStay
+          ? PlannedChange.lagOf(backup, now)
+          : new Objection(
+              Objection.Cause.DISK_NOT_FLUSHED,
+              "the disk server does not confirm that it keeps all writes");
+    }
+
     /**
-     * @param obstacle why the change is given up; empty if it begins
+     * @param objection why the change is given up; empty if it begins
      */
-    private void decide(Optional<String> obstacle) {
+    private void decide(Optional<Objection> objection) {
       guestRests = false;
       if (change != null) {
-        protectionOff |= obstacle.isEmpty() && change.kind() == PlannedChange.Kind.UNPROTECT;
+        protectionOff |= objection.isEmpty() && change.kind() == PlannedChange.Kind.UNPROTECT;
         change = null;
-        act(new Action.ChangeDecided(obstacle));
+        act(new Action.ChangeDecided(objection));
       }
     }
 
@@ -929,7 +941,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
     void powerOff(long now, long count) {
       if (backupNeedsNothing()) {
         flush(now, count); // tells the backup that every output has left
-        decide(Optional.of(offReason));
+        decide(Optional.of(new Objection(Objection.Cause.MACHINE_OFF, offReason)));
         closeAndPowerOff();
       }
     }

@@ -12,6 +12,8 @@ enum Obstacle {
   DISK_INCOMPLETE("the backup is still copying the disk"),
   ARBITER_UNREACHABLE(
       "the backup does not reach the arbiter", "the backup does not reach test-and-set"),
+  /** Only the primary notices this one. */
+  REPLAY_STUCK("the backup has replayed nothing for 10 s"),
   /** Unknown to this release. */
   OTHER("the backup lacks something");
 

@@ -4,6 +4,7 @@ import java.util.Optional;
 import vmft.channel.Heartbeat;
 import vmft.log.MachineIdentity;
 import vmft.protocol.FailureDetector.Signal;
+import vmft.protocol.FailureDetector.Suspicion;
 import vmft.protocol.ProtocolSettings.Silence;
 
 /** The other replica of the pair: its signs of life as heard here, and heartbeats sent to it. */
@@ -83,7 +84,7 @@ final class Partner {
   }
 
   /** Why the partner may be dead; empty while it seems alive. */
-  Optional<String> suspicion(long now) {
+  Optional<Suspicion> suspicion(long now) {
     return detector.suspicion(now);
   }
 

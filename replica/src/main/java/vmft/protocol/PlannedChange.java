@@ -39,12 +39,12 @@ record PlannedChange(Kind kind, String why, boolean servesNobody, long since) {
   }
 
   /**
-   * What stands in its way now, in one line.
+   * What prevents the change now.
    *
    * @param networkConnected whether the primary reaches the clients
    * @param diskReachable whether it reaches the disk
    */
-  Optional<String> obstacle(
+  Optional<Objection> objection(
       Arbiter arbiter,
       BackupLink backup,
       boolean networkConnected,
@@ -53,32 +53,45 @@ record PlannedChange(Kind kind, String why, boolean servesNobody, long since) {
     boolean backupKnows = kind == Kind.HAND_OVER && arbiter.isSilentForLong(now);
     if (!backupKnows && !arbiter.hasAnsweredSince(since)) {
       return Optional.of(
-          "the arbiter has no majority; start its replicas first: " + arbiter.servers());
+          new Objection(
+              Objection.Cause.ARBITER_SILENT,
+              "the arbiter has no majority; start its replicas first: " + arbiter.servers()));
     }
     if (kind == Kind.UNPROTECT && !networkConnected && backup.networkConnected()) {
-      return Optional.of("only the backup reaches the clients' network; use vmft failover");
+      return Optional.of(
+          new Objection(
+              Objection.Cause.BACKUP_NEEDED,
+              "only the backup reaches the clients' network; use vmft failover"));
     }
     if (kind == Kind.UNPROTECT && !diskReachable && backup.reachesDisk()) {
-      return Optional.of("only the backup reaches the disk; the machine moves there soon");
+      return Optional.of(
+          new Objection(
+              Objection.Cause.BACKUP_NEEDED,
+              "only the backup reaches the disk; the machine moves there soon"));
     }
     if (kind == Kind.DROP_BACKUP && !backup.isStuck()) {
-      return Optional.of("the backup replays again");
+      return Optional.of(
+          new Objection(Objection.Cause.BACKUP_RECOVERED, "the backup replays again"));
     }
     if (kind != Kind.HAND_OVER) {
       return Optional.empty();
     }
-    if (!backup.obstacle().isEmpty()) {
-      return Optional.of(backup.obstacle());
+    if (backup.obstacle() != Obstacle.NONE) {
+      return Optional.of(new Objection(Objection.Cause.BACKUP_UNFIT, backup.obstacle().text()));
     }
     if (networkConnected && !backup.networkConnected()) {
-      return Optional.of("the backup does not reach the clients' network");
+      return Optional.of(
+          new Objection(
+              Objection.Cause.BACKUP_UNFIT, "the backup does not reach the clients' network"));
     }
     return !servesNobody && backup.lag(now) > MAX_LAG
-        ? Optional.of(describeLag(backup, now))
+        ? Optional.of(lagOf(backup, now))
         : Optional.empty();
   }
 
-  static String describeLag(BackupLink backup, long now) {
-    return String.format(Locale.ROOT, "the backup is %.1f s behind", backup.lag(now) / 1e9);
+  static Objection lagOf(BackupLink backup, long now) {
+    return new Objection(
+        Objection.Cause.BACKUP_BEHIND,
+        String.format(Locale.ROOT, "the backup is %.1f s behind", backup.lag(now) / 1e9));
   }
 }

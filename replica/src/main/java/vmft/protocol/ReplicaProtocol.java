@@ -6,6 +6,7 @@ import java.util.Optional;
 import vmft.channel.Heartbeat;
 import vmft.channel.Message;
 import vmft.log.Invariants;
+import vmft.protocol.FailureDetector.Suspicion;
 import vmft.tas.TestAndSet.Verdict;
 
 /**
@@ -79,10 +80,10 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
   abstract void checkInvariants();
 
   /**
-   * Why a peer that opens a new connection with this message is turned away, in one line; empty if
-   * the connection replaces the present one, which is closed or was never open.
+   * Why a peer that opens a new connection with this message is turned away; empty if the
+   * connection replaces the present one, which is closed or was never open.
    */
-  public abstract Optional<String> refusalOf(Message first);
+  public abstract Optional<Rejection> refusalOf(Message first);
 
   // ---- what arrives ----------------------------------------------------------------------------
 
@@ -159,9 +160,9 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
   }
 
   /** See {@link FailureDetector#suspicion}. */
-  final void onSuspicion(Optional<String> suspicion) {
+  final void onSuspicion(Optional<Suspicion> suspicion) {
     partnerSilent = suspicion.isPresent();
-    suspicion.ifPresent(handler()::suspect);
+    suspicion.ifPresent(it -> handler().suspect(it.toString()));
   }
 
   /** Asks the arbiter what is due: who continues, or only whether it answers. */

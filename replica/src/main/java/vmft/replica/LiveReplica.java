@@ -21,7 +21,9 @@ import vmft.log.MachineIdentity;
 import vmft.net.AddressObserver;
 import vmft.protocol.Action;
 import vmft.protocol.LiveProtocol;
+import vmft.protocol.Objection;
 import vmft.protocol.ProtocolSettings;
+import vmft.protocol.Rejection;
 import vmft.protocol.ReplicaProtocol;
 import vmft.protocol.ReplicaState;
 import vmft.replay.DigestSchedule;
@@ -66,7 +68,7 @@ public final class LiveReplica extends Replica {
   private int snapshotNumber;
 
   /** Waits for {@link Action.ChangeDecided}; null if nobody does. */
-  private Consumer<Optional<String>> operator;
+  private Consumer<Optional<Objection>> operator;
 
   /** The shared disk, to be opened once the backup has accepted the new machine; null if it is. */
   private Term diskToOpen;
@@ -250,7 +252,10 @@ public final class LiveReplica extends Replica {
     int resubmitted = disk.takeOver();
     followerDisk.takeUnusedAnswers().forEach(live::onDiskAnswer);
     if (resubmitted > 0) {
-      live.milestones.report(Milestone.Kind.DISK_REQUESTS_REISSUED, Integer.toString(resubmitted));
+      live.milestones.report(
+          Milestone.Kind.DISK_REQUESTS_REISSUED,
+          Integer.toString(resubmitted),
+          Facts.reissued(resubmitted));
     }
     if (live.announce(now)) {
       live.milestones.report(Milestone.Kind.ADDRESS_ANNOUNCED, "");
@@ -269,14 +274,16 @@ public final class LiveReplica extends Replica {
 
   /** A newer release gets no log, from which it could repeat writes to a disk of its own. */
   @Override
-  public Optional<String> refusalOf(Message first) {
+  public Optional<Rejection> refusalOf(Message first) {
     return super.refusalOf(first)
         .or(
             () ->
                 machine.diskUse() == Use.SEPARATE && protocol.isNewerRelease((Message.Join) first)
                     ? Optional.of(
-                        "each replica has a disk of its own, so the machine cannot move to another"
-                            + " release while it runs")
+                        new Rejection(
+                            Rejection.Cause.CANNOT_UPGRADE,
+                            "each replica has a disk of its own, so the machine cannot move to another"
+                                + " release while it runs"))
                     : Optional.empty());
   }
 
@@ -302,9 +309,9 @@ public final class LiveReplica extends Replica {
   /**
    * Lets the backup continue the machine, as an operator wants; see {@link LiveProtocol#handOver}.
    *
-   * @param answer learns, within seconds, why that is given up, in one line; empty if it has begun
+   * @param answer learns, within seconds, why that is given up; empty if it has begun
    */
-  public void handOver(Consumer<Optional<String>> answer) {
+  public void handOver(Consumer<Optional<Objection>> answer) {
     change(() -> protocol.handOver("an operator asked for it"), answer);
   }
 
@@ -313,22 +320,22 @@ public final class LiveReplica extends Replica {
    *
    * @param answer as in {@link #handOver}
    */
-  public void unprotect(Consumer<Optional<String>> answer) {
+  public void unprotect(Consumer<Optional<Objection>> answer) {
     change(protocol::unprotect, answer);
   }
 
   /** The answer comes at once, or with {@link Action.ChangeDecided}. */
-  private void change(Supplier<Optional<String>> plan, Consumer<Optional<String>> answer) {
-    Optional<String> obstacle = plan.get();
-    if (obstacle.isPresent()) {
-      answer.accept(obstacle);
+  private void change(Supplier<Optional<Objection>> plan, Consumer<Optional<Objection>> answer) {
+    Optional<Objection> objection = plan.get();
+    if (objection.isPresent()) {
+      answer.accept(objection);
     } else {
       operator = answer;
     }
   }
 
   /** See {@link LiveProtocol#reprotect}. */
-  public void reprotect(Consumer<Optional<String>> answer) {
+  public void reprotect(Consumer<Optional<Objection>> answer) {
     answer.accept(protocol.reprotect());
   }
 
@@ -571,7 +578,7 @@ public final class LiveReplica extends Replica {
     }
     if (action instanceof Action.ChangeDecided decided) {
       if (operator != null) {
-        operator.accept(decided.obstacle());
+        operator.accept(decided.objection());
         operator = null;
       }
       return;

@@ -5,8 +5,12 @@ package vmft.replica;
  *
  * @param nanos monotonic time at which it happened
  * @param detail one line; may be empty
+ * @param facts the parts of the detail that programs need
  */
-public record Milestone(Kind kind, long nanos, String detail) {
+public record Milestone(Kind kind, long nanos, String detail, Facts facts) {
+  public Milestone(Kind kind, long nanos, String detail) {
+    this(kind, nanos, detail, Facts.NONE);
+  }
 
   /** In the order of a takeover. */
   public enum Kind {

@@ -5,7 +5,9 @@ import vmft.channel.Heartbeat;
 import vmft.channel.Message;
 import vmft.console.ConsoleState;
 import vmft.protocol.Action;
+import vmft.protocol.HaltCause;
 import vmft.protocol.Lifecycle;
+import vmft.protocol.Rejection;
 import vmft.protocol.ReplicaProtocol;
 import vmft.protocol.ReplicaState;
 import vmft.replay.ReplayableMachine;
@@ -41,7 +43,11 @@ public abstract sealed class Replica permits LiveReplica, FollowerReplica {
     }
 
     void report(Milestone.Kind kind, String detail) {
-      ports.milestone(new Milestone(kind, now, detail));
+      report(kind, detail, Facts.NONE);
+    }
+
+    void report(Milestone.Kind kind, String detail, Facts facts) {
+      ports.milestone(new Milestone(kind, now, detail, facts));
     }
 
     /**
@@ -87,14 +93,17 @@ public abstract sealed class Replica permits LiveReplica, FollowerReplica {
         case POWERED_OFF -> report(Milestone.Kind.POWERED_OFF, reason);
         case PAIRING, JOINING, BACKUP, ADDING_BACKUP -> {}
       }
-      report(Milestone.Kind.STATE_CHANGED, from + " to " + to + ": " + reason);
+      report(
+          Milestone.Kind.STATE_CHANGED,
+          from + " to " + to + ": " + reason,
+          Facts.transition(from, to));
     }
   }
 
   // ---- what arrives ----------------------------------------------------------------------------
 
   /** See {@link ReplicaProtocol#refusalOf}. */
-  public Optional<String> refusalOf(Message first) {
+  public Optional<Rejection> refusalOf(Message first) {
     return protocol().refusalOf(first);
   }
 
@@ -219,6 +228,11 @@ public abstract sealed class Replica permits LiveReplica, FollowerReplica {
 
   public final ReplicaState state() {
     return protocol().state();
+  }
+
+  /** Null unless the replica has halted. */
+  public final HaltCause haltCause() {
+    return protocol().haltCause();
   }
 
   /** Why the replica is in its state; one line. */

@@ -109,7 +109,7 @@ class BackupLinkTest {
     lack(Obstacle.DISK_INCOMPLETE, 0);
     lack(Obstacle.DISK_INCOMPLETE, minute);
     assertThat(link.isUselessFor(minute / 2, minute)).isFalse();
-    assertThat(link.obstacle()).isEqualTo("the backup is still copying the disk");
+    assertThat(link.obstacle()).isEqualTo(Obstacle.DISK_INCOMPLETE);
     lack(Obstacle.DISK_UNREACHABLE, minute);
     lack(Obstacle.DISK_UNREACHABLE, 2 * minute);
     assertThat(link.isUselessFor(minute / 2, 2 * minute)).isTrue();
@@ -122,7 +122,7 @@ class BackupLinkTest {
   @Test
   void obstacleOfAnotherReleaseIsOne() {
     link.acknowledge(new Acknowledgement(LogPosition.START, 0, true, "the backup is on fire"), 0);
-    assertThat(link.obstacle()).isEqualTo("the backup lacks something");
+    assertThat(link.obstacle()).isEqualTo(Obstacle.OTHER);
   }
 
   private void append(long... counts) {

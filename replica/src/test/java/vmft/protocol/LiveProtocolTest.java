@@ -750,7 +750,8 @@ class LiveProtocolTest {
   private List<String> obstacles() {
     return actions.stream()
         .filter(Action.ChangeDecided.class::isInstance)
-        .flatMap(it -> ((Action.ChangeDecided) it).obstacle().stream())
+        .flatMap(it -> ((Action.ChangeDecided) it).objection().stream())
+        .map(Objection::text)
         .toList();
   }
 

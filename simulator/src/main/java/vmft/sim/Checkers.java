@@ -17,6 +17,7 @@ import vmft.log.LogEntry;
 import vmft.log.LogEntry.OutputKind;
 import vmft.log.LogEntry.OutputProduced;
 import vmft.log.StateDigest;
+import vmft.protocol.HaltCause;
 import vmft.replay.Output;
 import vmft.replica.Milestone;
 import vmft.sim.Report.Figure;
@@ -256,7 +257,7 @@ class Checkers {
     handedOver &= role != live;
   }
 
-  void milestone(Role role, Milestone milestone) {
+  void milestone(Role role, Milestone milestone, HaltCause haltCause) {
     log.add(
         role + " reports", milestone.kind().ordinal(), milestone.kind() + " " + milestone.detail());
     switch (milestone.kind()) {
@@ -268,7 +269,7 @@ class Checkers {
         if (!paired) {
           heirs.clear(); // the operator has to start the machine again
         }
-        if (milestone.detail().contains("diverged")) {
+        if (haltCause == HaltCause.DIVERGED) {
           diverged(role, milestone.detail());
         }
       }

@@ -242,7 +242,7 @@ final class DiskClient {
         interval,
         () -> {
           if (current != null) {
-            core.onTick(time.now()).ifPresent(reason -> abandon(current, reason));
+            core.onTick(time.now()).ifPresent(reason -> abandon(current, reason.text()));
           }
           checkDeadlines(interval);
         });
@@ -258,7 +258,7 @@ final class DiskClient {
   private void onReply(Connection connection, long cookie, NbdError error, byte[] data) {
     if (current == connection) {
       core.onReply(cookie, error, data, Map.of(), time.now())
-          .ifPresent(reason -> abandon(connection, reason));
+          .ifPresent(reason -> abandon(connection, reason.text()));
     }
   }
 

@@ -12,6 +12,9 @@ import java.util.function.Consumer;
 import vmft.channel.Message;
 import vmft.channel.Message.Refusal;
 import vmft.log.LogEntry;
+import vmft.protocol.HaltCause;
+import vmft.protocol.Objection;
+import vmft.protocol.Rejection;
 import vmft.replica.Input;
 import vmft.replica.LiveReplica;
 import vmft.replica.Replica;
@@ -182,11 +185,16 @@ final class SimHost {
         });
   }
 
+  /** Null unless the replica has halted. */
+  HaltCause haltCause() {
+    return replica == null ? null : replica.haltCause();
+  }
+
   /** Whether a new connection replaces the present one. */
   private boolean admits(SimLogChannel newcomer, Message first, Replica replica) {
-    Optional<String> refusal = replica.refusalOf(first);
+    Optional<Rejection> refusal = replica.refusalOf(first);
     if (refusal.isPresent()) {
-      newcomer.send(role, new Refusal(refusal.get()));
+      newcomer.send(role, new Refusal(refusal.get().text()));
       newcomer.close(role);
       return false;
     }
@@ -225,13 +233,17 @@ final class SimHost {
   }
 
   /** The operator hands the machine over, or turns protection off. */
-  void depositPlannedChange(BiConsumer<LiveReplica, Consumer<Optional<String>>> change) {
+  void depositPlannedChange(BiConsumer<LiveReplica, Consumer<Optional<Objection>>> change) {
     deposit(
         (to, now) -> {
           if (to instanceof LiveReplica live) {
             change.accept(
                 live,
-                obstacle -> world.log.add(role, "answers the operator:", obstacle.orElse("ok")));
+                objection ->
+                    world.log.add(
+                        role,
+                        "answers the operator:",
+                        objection.map(Objection::text).orElse("ok")));
           }
         });
   }

@@ -7,6 +7,7 @@ import vmft.device.disk.DiskRequest;
 import vmft.log.LogEntry.OutputKind;
 import vmft.nbd.Holder;
 import vmft.protocol.Action.AskArbiter;
+import vmft.protocol.HaltCause;
 import vmft.replay.Output;
 import vmft.replica.Milestone;
 import vmft.replica.ReplicaPorts;
@@ -160,6 +161,7 @@ class SimPorts implements ReplicaPorts {
 
   @Override
   public void milestone(Milestone milestone) {
-    host.act(() -> world.checkers.milestone(role, milestone));
+    HaltCause cause = host.haltCause();
+    host.act(() -> world.checkers.milestone(role, milestone, cause));
   }
 }

@@ -13,6 +13,7 @@ import java.util.stream.LongStream;
 import vmft.check.Operation;
 import vmft.device.disk.DiskRequest;
 import vmft.log.LogEntry.OutputKind;
+import vmft.protocol.HaltCause;
 import vmft.replay.Output;
 import vmft.replica.Milestone;
 import vmft.sim.SimClient.Command;
@@ -198,7 +199,7 @@ public record Story(Rule without, List<String> lines, String truth) {
       }
 
       @Override
-      void milestone(Role role, Milestone milestone) {
+      void milestone(Role role, Milestone milestone, HaltCause haltCause) {
         switch (milestone.kind()) {
           case LIVE -> tell(role, role == Role.BACKUP ? "takes over" : "continues alone");
           case HALTED -> tell(role, "halts");

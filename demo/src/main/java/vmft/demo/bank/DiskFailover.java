@@ -204,7 +204,7 @@ final class DiskFailover implements Workload {
   static int reissuedRequests(VmftProcess replica) {
     return replica
         .first(Milestone.Kind.DISK_REQUESTS_REISSUED)
-        .map(event -> Integer.parseInt(event.detail()))
+        .map(event -> event.facts().requests())
         .orElse(0);
   }
 

@@ -22,6 +22,7 @@ import vmft.demo.scenario.Incident;
 import vmft.demo.scenario.LiveView;
 import vmft.demo.scenario.Proof;
 import vmft.demo.scenario.Workload;
+import vmft.replica.Facts.Topic;
 
 /**
  * Clients whose records the guest stores on an ext4 file system. Afterwards the guest powers off,
@@ -162,7 +163,7 @@ final class RecordWorkload implements Workload {
     boolean reported =
         pair.primary().events().stream()
             .filter(event -> event.atMicros() >= incident.toMicros(diskGoneNanos))
-            .anyMatch(event -> event.detail().startsWith("disk stalled: "));
+            .anyMatch(event -> event.facts().topic() == Topic.DISK_STALLED);
     proof.check(
         continued && reported,
         "the machine reported the missing disk, waited, and continued",

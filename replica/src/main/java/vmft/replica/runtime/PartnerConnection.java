@@ -16,6 +16,7 @@ import vmft.channel.netty.ChannelServer;
 import vmft.channel.netty.HeartbeatSocket;
 import vmft.channel.netty.LogChannel;
 import vmft.channel.netty.Responder;
+import vmft.protocol.Rejection;
 import vmft.replica.Replica;
 import vmft.tls.TlsSettings;
 
@@ -33,7 +34,7 @@ final class PartnerConnection implements AutoCloseable {
   private static final int MIN_MESSAGE_BYTES = MAX_WAITING_BYTES / 1024;
 
   private final ReplicaAgent agent;
-  private final Function<Join, Optional<String>> joins;
+  private final Function<Join, Optional<Rejection>> joins;
   private Responder answers = Responder.NONE;
   private final AtomicInteger waitingBytes = new AtomicInteger();
   private ChannelServer server;
@@ -71,10 +72,10 @@ final class PartnerConnection implements AutoCloseable {
   private volatile boolean reading = true;
 
   /**
-   * @param joins prepares this replica for a new backup, on the replica's thread; returns one line
-   *     if that is impossible
+   * @param joins prepares this replica for a new backup, on the replica's thread; returns why that
+   *     is impossible
    */
-  PartnerConnection(ReplicaAgent agent, Function<Join, Optional<String>> joins) {
+  PartnerConnection(ReplicaAgent agent, Function<Join, Optional<Rejection>> joins) {
     this.agent = agent;
     this.joins = joins;
   }
@@ -186,13 +187,13 @@ final class PartnerConnection implements AutoCloseable {
     }
 
     private boolean admits(Message first, Replica replica) {
-      Optional<String> refusal = replica.refusalOf(first);
+      Optional<Rejection> refusal = replica.refusalOf(first);
       if (refusal.isEmpty() && first instanceof Join join) {
         refusal = joins.apply(join);
       }
       if (refusal.isPresent()) {
-        source().send(new Refusal(refusal.get()));
-        source().close(refusal.get());
+        source().send(new Refusal(refusal.get().text()));
+        source().close(refusal.get().text());
         return false;
       }
       channel = source();

@@ -18,7 +18,9 @@ import vmft.device.disk.DiskAnswer;
 import vmft.log.LogEntry;
 import vmft.log.MachineIdentity;
 import vmft.protocol.Action.AskArbiter;
+import vmft.protocol.Objection;
 import vmft.protocol.ProtocolSettings;
+import vmft.protocol.Rejection;
 import vmft.protocol.ReplicaState;
 import vmft.replay.DigestSchedule;
 import vmft.replay.MachineSnapshot;
@@ -356,9 +358,9 @@ public final class RunningReplica implements AutoCloseable {
   /**
    * Connects to these arbiter replicas, unless it is connected to them.
    *
-   * @return one line if the text names none
+   * @return why not, if the text names none
    */
-  private Optional<String> useArbiter(String wanted) {
+  private Optional<Rejection> useArbiter(String wanted) {
     if (claimer == null || !wanted.equals(arbiter)) {
       try {
         TermClaimer next = arbiters.apply(wanted);
@@ -366,7 +368,7 @@ public final class RunningReplica implements AutoCloseable {
         claimer = next;
         arbiter = wanted;
       } catch (IllegalArgumentException e) {
-        return Optional.of(e.getMessage());
+        return Optional.of(new Rejection(Rejection.Cause.UNUSABLE_ARBITER, e.getMessage()));
       }
     }
     return Optional.empty();
@@ -466,7 +468,7 @@ public final class RunningReplica implements AutoCloseable {
    *     closes the snapshot, now or later.
    * @return like {@link #change}
    */
-  public CompletableFuture<Optional<String>> save(
+  public CompletableFuture<Optional<Objection>> save(
       BiConsumer<Checkpoint, MachineSnapshot> receiver) {
     return save(
         (at, snapshot) -> {
@@ -481,7 +483,7 @@ public final class RunningReplica implements AutoCloseable {
    *
    * @param since number of an earlier snapshot, for one with the changes; 0 for the whole machine
    */
-  public CompletableFuture<Optional<String>> observe(
+  public CompletableFuture<Optional<Objection>> observe(
       int since, BiConsumer<Checkpoint, MachineSnapshot> receiver) {
     return change(
         (live, answer) -> {
@@ -494,7 +496,10 @@ public final class RunningReplica implements AutoCloseable {
                 });
           }
           answer.accept(
-              live.state().isLive() ? Optional.empty() : Optional.of("the machine has ended"));
+              live.state().isLive()
+                  ? Optional.empty()
+                  : Optional.of(
+                      new Objection(Objection.Cause.MACHINE_OFF, "the machine has ended")));
         });
   }
 
@@ -504,32 +509,38 @@ public final class RunningReplica implements AutoCloseable {
    *
    * @param receiver as in {@link #save}; returns whether the replica ends here
    */
-  public CompletableFuture<Optional<String>> suspend(
+  public CompletableFuture<Optional<Objection>> suspend(
       BiPredicate<Checkpoint, MachineSnapshot> receiver) {
     return save(receiver, ReplicaState::isUnprotected);
   }
 
   /** Says, like {@link #change}, why this machine can never be saved. */
-  public CompletableFuture<Optional<String>> checkSaving() {
-    return change((live, answer) -> answer.accept(obstacleToSaving(live)));
+  public CompletableFuture<Optional<Objection>> checkSaving() {
+    return change((live, answer) -> answer.accept(objectionToSaving(live)));
   }
 
-  private static Optional<String> obstacleToSaving(LiveReplica live) {
+  private static Optional<Objection> objectionToSaving(LiveReplica live) {
     return live.hasRemoteDisk()
         ? Optional.of(
-            "its disk is on a server or has mode=rw, so it could change before the machine"
-                + " continues")
+            new Objection(
+                Objection.Cause.DISK_OUTSIDE,
+                "its disk is on a server or has mode=rw, so it could change before the machine"
+                    + " continues"))
         : Optional.empty();
   }
 
-  private CompletableFuture<Optional<String>> save(
+  private CompletableFuture<Optional<Objection>> save(
       BiPredicate<Checkpoint, MachineSnapshot> receiver, Predicate<ReplicaState> allowed) {
     return change(
         (live, answer) -> {
-          if (obstacleToSaving(live).isPresent()) {
-            answer.accept(obstacleToSaving(live));
+          if (objectionToSaving(live).isPresent()) {
+            answer.accept(objectionToSaving(live));
           } else if (!allowed.test(live.state())) {
-            answer.accept(Optional.of("its backup could continue it as well; try again"));
+            answer.accept(
+                Optional.of(
+                    new Objection(
+                        Objection.Cause.STILL_PROTECTED,
+                        "its backup could continue it as well; try again")));
           } else {
             if (live.save(0, receiver)) {
               agent.end();
@@ -542,18 +553,20 @@ public final class RunningReplica implements AutoCloseable {
   /**
    * Lets the live replica change the pair: hand over, or turn protection off or on.
    *
-   * @return why that is impossible, in one line; empty if it has begun. It never completes if the
-   *     replica has ended.
+   * @return why that is impossible; empty if it has begun. It never completes if the replica has
+   *     ended.
    */
-  public CompletableFuture<Optional<String>> change(
-      BiConsumer<LiveReplica, Consumer<Optional<String>>> change) {
-    CompletableFuture<Optional<String>> answer = new CompletableFuture<>();
+  public CompletableFuture<Optional<Objection>> change(
+      BiConsumer<LiveReplica, Consumer<Optional<Objection>>> change) {
+    CompletableFuture<Optional<Objection>> answer = new CompletableFuture<>();
     agent.deposit(
         (to, now) -> {
           if (to instanceof LiveReplica live) {
             change.accept(live, answer::complete);
           } else {
-            answer.complete(Optional.of("the machine runs on the other host"));
+            answer.complete(
+                Optional.of(
+                    new Objection(Objection.Cause.NOT_LIVE, "the machine runs on the other host")));
           }
         });
     return answer;

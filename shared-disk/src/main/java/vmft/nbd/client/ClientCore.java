@@ -157,9 +157,9 @@ public final class ClientCore {
    *
    * @return why the connection must be given up, if this is no longer the same export
    */
-  public Optional<String> onOpened(Link newLink, ExportInfo found, long nowNanos) {
+  public Optional<Disconnect> onOpened(Link newLink, ExportInfo found, long nowNanos) {
     if (info != null) {
-      Optional<String> mismatch =
+      Optional<Disconnect> mismatch =
           reopening ? info.sizeMismatch(found) : info.mismatch(found, anonymous);
       if (mismatch.isPresent()) {
         return mismatch;
@@ -238,17 +238,20 @@ public final class ClientCore {
    *
    * @return why the connection must be given up, if the storage did not answer
    */
-  public Optional<String> onReply(
+  public Optional<Disconnect> onReply(
       long cookie, NbdError error, byte[] data, Map<String, List<Extent>> extents, long nowNanos) {
     ClientRequest request = stage().inFlight(cookie).orElseThrow();
     lastReplyNanos = nowNanos;
     pauseNanos = 0;
     if (error == NbdError.ESHUTDOWN) {
-      return Optional.of("the server is shutting down");
+      return Optional.of(
+          new Disconnect(Disconnect.Cause.SERVER_SHUTS_DOWN, "the server is shutting down"));
     }
     if (error == NbdError.EPERM && info.fenced() && request.firstRefusal()) {
       // Probably fenced off; reconnecting tells.
-      return Optional.of("the server refused a " + request.operation());
+      return Optional.of(
+          new Disconnect(
+              Disconnect.Cause.REQUEST_REFUSED, "the server refused a " + request.operation()));
     }
     settle(request, cookie, error, nowNanos);
     request.answer(error, data, extents);
@@ -335,7 +338,7 @@ public final class ClientCore {
    *
    * @return why the connection must be given up
    */
-  public Optional<String> onTick(long nowNanos) {
+  public Optional<Disconnect> onTick(long nowNanos) {
     flushIfNeeded(nowNanos);
     pump(nowNanos);
     long timeout = settings.requestTimeout().toNanos() << timeoutsInARow;
@@ -347,7 +350,9 @@ public final class ClientCore {
     }
     return found.map(
         request ->
-            "no answer to a %s within %.1f s"
-                .formatted(request.operation(), (nowNanos - request.sentAtNanos()) / 1e9));
+            new Disconnect(
+                Disconnect.Cause.TIMEOUT,
+                "no answer to a %s within %.1f s"
+                    .formatted(request.operation(), (nowNanos - request.sentAtNanos()) / 1e9)));
   }
 }

@@ -29,12 +29,14 @@ public record ExportInfo(
   }
 
   /** Reports a different size, which means another disk. */
-  Optional<String> sizeMismatch(ExportInfo found) {
+  Optional<Disconnect> sizeMismatch(ExportInfo found) {
     return bytes == found.bytes
         ? Optional.empty()
         : Optional.of(
-            "the size of the export changed: expected %d bytes, found %d; serve the same disk again"
-                .formatted(bytes, found.bytes));
+            new Disconnect(
+                Disconnect.Cause.EXPORT_CHANGED,
+                "the size of the export changed: expected %d bytes, found %d; serve the same disk again"
+                    .formatted(bytes, found.bytes)));
   }
 
   /**
@@ -42,7 +44,7 @@ public record ExportInfo(
    *
    * @param anonymous whether write access may be lost, because a machine took the disk
    */
-  Optional<String> mismatch(ExportInfo found, boolean anonymous) {
+  Optional<Disconnect> mismatch(ExportInfo found, boolean anonymous) {
     return sizeMismatch(found)
         .or(() -> lost(fenced && !found.fenced, "fencing"))
         .or(() -> lost(canFlush && !found.canFlush, "FLUSH"))
@@ -54,10 +56,14 @@ public record ExportInfo(
         .or(() -> lost(!anonymous && !readOnly && found.readOnly, "writing"));
   }
 
-  private static Optional<String> lost(boolean lost, String ability) {
+  private static Optional<Disconnect> lost(boolean lost, String ability) {
     return lost
         ? Optional.of(
-            "the export no longer supports " + ability + "; serve it with the same options again")
+            new Disconnect(
+                Disconnect.Cause.EXPORT_CHANGED,
+                "the export no longer supports "
+                    + ability
+                    + "; serve it with the same options again"))
         : Optional.empty();
   }
 }

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import vmft.core.Term;
+import vmft.nbd.Denial;
 import vmft.nbd.ExportName;
 import vmft.nbd.Holder;
 import vmft.nbd.NbdException;
@@ -194,9 +195,9 @@ public final class Export implements Closeable {
 
   private void takeOver(Holder holder, String remote) throws NbdException {
     boolean inUse = sessions().stream().anyMatch(it -> it.holder().isPresent() && it.isOpen());
-    Optional<String> refusal = holder.refusal(owner, inUse);
+    Optional<Denial> refusal = holder.refusal(owner, inUse);
     if (refusal.isPresent()) {
-      throw new NbdException(Reason.FENCED, "export '" + name + "': " + refusal.get());
+      throw new NbdException(Reason.FENCED, "export '" + name + "': " + refusal.get().text());
     }
     Term term = holder.term();
     if (owner.equals(Optional.of(term))) {

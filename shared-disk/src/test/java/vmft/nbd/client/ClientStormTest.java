@@ -87,7 +87,7 @@ final class ClientStormTest {
       } else {
         server.answer(now);
       }
-      core.onTick(now).ifPresent(why -> server.hangUp(why, now));
+      core.onTick(now).ifPresent(why -> server.hangUp(why.text(), now));
     }
 
     private void misfortune() {

@@ -1,0 +1,35 @@
+package vmft.replica;
+
+import vmft.protocol.ReplicaState;
+
+/**
+ * What a milestone or an event says, in typed form, so that no program reads its text. Components
+ * that do not apply are null, and JSON leaves them out.
+ *
+ * @param from the state that a replica has left
+ * @param to the state that it has entered
+ * @param requests number of disk requests that were reissued
+ * @param topic what a note is about
+ */
+public record Facts(ReplicaState from, ReplicaState to, Integer requests, Topic topic) {
+  public static final Facts NONE = new Facts(null, null, null, null);
+
+  /** Notes that programs wait for. */
+  public enum Topic {
+    DISK_STALLED,
+    DISK_CONNECTED,
+    DISK_SHUT_OUT
+  }
+
+  public static Facts transition(ReplicaState from, ReplicaState to) {
+    return new Facts(from, to, null, null);
+  }
+
+  public static Facts reissued(int requests) {
+    return new Facts(null, null, requests, null);
+  }
+
+  public static Facts about(Topic topic) {
+    return new Facts(null, null, null, topic);
+  }
+}
