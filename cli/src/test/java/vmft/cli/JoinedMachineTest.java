@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -350,6 +351,7 @@ class JoinedMachineTest {
         servers,
         claimer(servers),
         this::claimer,
+        UUID.randomUUID().toString(),
         milestone -> {});
   }
 

@@ -42,6 +42,12 @@ public final class DurableFile {
       out.force(true);
     }
     Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
+    syncName(file);
+  }
+
+  /** Makes the name of a new file durable. */
+  public static void syncName(Path file) throws IOException {
+    Path folder = file.toAbsolutePath().getParent();
     try (FileChannel names = FileChannel.open(folder, StandardOpenOption.READ)) {
       names.force(true);
     }

@@ -1,5 +1,6 @@
 package vmft.run;
 
+import java.util.Optional;
 import vmft.disk.FileDiskLink;
 import vmft.event.EventSink;
 import vmft.log.MachineIdentity;
@@ -22,8 +23,25 @@ public interface DiskAttachment extends AutoCloseable {
   /** Lets the replica claim a shared disk itself, once its backup has accepted the machine. */
   default void beginOncePaired() {}
 
+  /** Why the disk does not serve the guest now; for any thread. */
+  default Optional<Fault> fault() {
+    return Optional.empty();
+  }
+
+  /**
+   * After {@link vmft.replica.runtime.RunningReplica#shutDown}, makes completed writes durable.
+   *
+   * @throws vmft.core.VmftException if that fails; the snapshot must then not be continued
+   */
   @Override
   default void close() {}
+
+  /**
+   * A stalled server or a full file system, for example.
+   *
+   * @param text one line
+   */
+  record Fault(String text) {}
 
   /** An image file that the guest changes. */
   record ChangingFile(FileDiskLink link) implements DiskAttachment {
@@ -36,6 +54,11 @@ public interface DiskAttachment extends AutoCloseable {
     public DiskAttachment tell(EventSink sink) {
       link.onFault(sink::note);
       return this;
+    }
+
+    @Override
+    public Optional<Fault> fault() {
+      return link.fault().map(Fault::new);
     }
 
     @Override

@@ -28,6 +28,7 @@ import vmft.nbd.client.netty.NbdClient;
 import vmft.nbd.store.BlockStore;
 import vmft.nbd.store.DiskCopy;
 import vmft.nbd.store.RemoteStore;
+import vmft.nbd.wire.NbdError;
 import vmft.replica.Facts.Topic;
 import vmft.replica.runtime.World;
 import vmft.tls.TlsSettings;
@@ -39,6 +40,7 @@ public final class DiskConnection implements DiskAttachment {
   private final BlockClient client;
   private final NbdDiskLink link;
   private RemoteDisk disk;
+  private boolean closed;
 
   /** Used instead of {@link #link} while the disk becomes equal to another one; null if it is. */
   private CopyingDiskLink copy;
@@ -241,10 +243,40 @@ public final class DiskConnection implements DiskAttachment {
   }
 
   @Override
+  public Optional<Fault> fault() {
+    return link.fault().map(Fault::new);
+  }
+
+  @Override
   public void close() {
     if (copy != null) {
       copy.close();
     }
-    client.close();
+    try {
+      if (link.isMachineSaved() && disk.writable() && !closed) {
+        flush();
+      }
+    } finally {
+      closed = true;
+      client.close();
+    }
+  }
+
+  /** Only this client can repeat the answered writes that a server without power has lost. */
+  private void flush() {
+    CompletableFuture<NbdError> answer = new CompletableFuture<>();
+    client.flush(answer::complete);
+    long timeoutMillis = settings.openTimeout().toMillis();
+    NbdError status = answer.completeOnTimeout(null, timeoutMillis, TimeUnit.MILLISECONDS).join();
+    if (status != NbdError.OK) {
+      throw new VmftException(
+          Failure.UNREACHABLE,
+          "disk %s: cannot flush it, so the saved machine's last writes may be lost: %s"
+              .formatted(
+                  uri,
+                  status == null
+                      ? "no answer within " + timeoutMillis + " ms"
+                      : "error " + status));
+    }
   }
 }

@@ -5,6 +5,7 @@ import java.net.DatagramSocket;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.time.Duration;
+import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import vmft.channel.HostAndPort;
@@ -34,6 +35,11 @@ public record ProtectedRun(
 
     /** Where the replica waits for another one. */
     HostAndPort listen();
+
+    /** See {@link RunningReplica.Parts#claimant}. */
+    default String claimant() {
+      return UUID.randomUUID().toString();
+    }
 
     /**
      * Starts the replica and reports that it is {@link vmft.event.Event#READY}.
@@ -82,6 +88,7 @@ public record ProtectedRun(
             arbiter,
             claimer,
             arbiters,
+            role.claimant(),
             with.watch());
     try {
       RunningReplica replica = role.start(parts, with);

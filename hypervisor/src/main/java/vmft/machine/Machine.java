@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import vmft.device.Finisher;
 import vmft.device.StateWriter;
 import vmft.device.disk.DiskImage;
@@ -27,6 +28,7 @@ import vmft.log.LogEntry.Command;
 import vmft.log.LogEntry.OutputKind;
 import vmft.log.MalformedDataException;
 import vmft.log.StateDigest;
+import vmft.packet.MacAddress;
 import vmft.replay.MachineSnapshot;
 import vmft.replay.Output;
 import vmft.replay.ReplayableMachine;
@@ -64,6 +66,7 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
   private final SbiFirmware firmware;
 
   private final RemoteDisk.Use diskUse;
+  private final MacAddress mac;
 
   /** Whether a reset starts the guest again, rather than switching the machine off. */
   private final boolean restarts;
@@ -134,6 +137,7 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
         disk);
     boolean supervisor = image.boot().supervisor();
     board = new Board(config, engines, disk, this::produce, this::note);
+    mac = config.mac();
     engine = board.engine;
     harts = board.harts;
     checksums = new PageChecksums(engine.memory());
@@ -429,6 +433,11 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
   @Override
   public List<DiskRequest> diskRequests() {
     return board.remoteDisk.map(VirtioRemoteDisk::outstanding).orElse(List.of());
+  }
+
+  @Override
+  public Optional<MacAddress> mac() {
+    return Optional.of(mac);
   }
 
   @Override

@@ -10,6 +10,7 @@ import vmft.engine.StopReason;
 import vmft.log.LogEntry;
 import vmft.log.MalformedDataException;
 import vmft.log.StateDigest;
+import vmft.packet.MacAddress;
 
 /**
  * A machine that is a pure function of its initial state and its events. It contains no clock, no
@@ -96,6 +97,11 @@ public interface ReplayableMachine {
   /** The outstanding disk request with this number. */
   default Optional<DiskRequest> diskRequest(long number) {
     return diskRequests().stream().filter(request -> request.number() == number).findFirst();
+  }
+
+  /** The address that the network card offers to the guest. */
+  default Optional<MacAddress> mac() {
+    return Optional.empty();
   }
 
   /** Whether the guest has a receive buffer for a frame. */

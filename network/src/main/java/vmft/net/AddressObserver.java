@@ -32,6 +32,11 @@ public final class AddressObserver {
             });
   }
 
+  /** Sets the address to announce until the machine sends a frame. */
+  public void assume(MacAddress configured) {
+    learn(configured, Ipv4Address.ANY);
+  }
+
   private void learn(MacAddress source, Ipv4Address sender) {
     if (!sender.equals(Ipv4Address.ANY) || address.equals(Ipv4Address.ANY)) {
       mac = source;

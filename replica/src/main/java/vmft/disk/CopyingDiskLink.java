@@ -49,6 +49,7 @@ public final class CopyingDiskLink implements DiskLink, AutoCloseable {
   private final CopyOrder order;
 
   private volatile Listener listener;
+  private volatile Runnable whenCurrent = () -> {};
 
   /** Null before the first request, like the next one. */
   private volatile CompletableFuture<BlockStore> opening;
@@ -70,6 +71,24 @@ public final class CopyingDiskLink implements DiskLink, AutoCloseable {
     this.source = source;
     this.operator = operator;
     this.order = new CopyOrder(disk.bytes(), CHUNK, this::copyLater);
+  }
+
+  /**
+   * Sets what happens once the disk is one that the machine could start from. Before that, the
+   * replay may overwrite copied blocks with older data.
+   */
+  public void whenCurrent(Runnable action) {
+    whenCurrent = action;
+  }
+
+  @Override
+  public void onCurrent() {
+    whenCurrent.run();
+  }
+
+  @Override
+  public void onMachineSaved() {
+    link.onMachineSaved();
   }
 
   @Override
@@ -123,11 +142,13 @@ public final class CopyingDiskLink implements DiskLink, AutoCloseable {
       long offset = (long) chunk * CHUNK;
       DiskCopy.level(from, disk, offset, (int) Math.min(CHUNK, disk.bytes() - offset));
       copiedAt = System.nanoTime();
+      boolean last;
       synchronized (this) {
         order.onCopied(chunk);
-        complete = order.isComplete();
+        last = order.isComplete();
+        complete = last;
       }
-      if (complete) {
+      if (last) {
         operator.accept("the disk has been copied from the live replica");
         link.submit(first);
         close();

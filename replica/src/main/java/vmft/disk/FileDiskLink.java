@@ -4,8 +4,10 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -22,7 +24,8 @@ import vmft.replica.runtime.DiskLink;
  * memory happen at once: passing them on would take longer.
  */
 public final class FileDiskLink implements DiskLink, AutoCloseable {
-  private static final long CLOSE_SECONDS = 10;
+  /** Longer than a flush takes on a busy disk. */
+  private static final long HANG_SECONDS = 10;
 
   private final BlockStore store;
   private final ExecutorService worker = Executors.newSingleThreadExecutor(Daemon.threads("disk"));
@@ -31,10 +34,11 @@ public final class FileDiskLink implements DiskLink, AutoCloseable {
   private final AtomicInteger passedOn = new AtomicInteger();
 
   private volatile Listener listener;
-  private volatile Consumer<String> operator = line -> {};
+  private volatile boolean machineSaved;
+  private final FailedRequests failures = new FailedRequests();
 
-  /** The last fault that the operator was told. Each one may concern many requests. */
-  private volatile String lastFault = "";
+  /** When the worker began its present request, in monotonic nanoseconds; null while it is idle. */
+  private volatile Long busySince;
 
   /**
    * @param store is closed by the link
@@ -45,7 +49,21 @@ public final class FileDiskLink implements DiskLink, AutoCloseable {
 
   /** Sets who learns, in one line each, why requests fail. */
   public void onFault(Consumer<String> to) {
-    operator = to;
+    failures.reportTo(to);
+  }
+
+  /** Why the disk does not serve the guest now, in one line. */
+  public Optional<String> fault() {
+    Long since = busySince;
+    long seconds = since == null ? 0 : TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - since);
+    return seconds >= HANG_SECONDS
+        ? Optional.of("the storage has not answered for %d s".formatted(seconds))
+        : failures.current();
+  }
+
+  @Override
+  public void onMachineSaved() {
+    machineSaved = true;
   }
 
   @Override
@@ -68,11 +86,17 @@ public final class FileDiskLink implements DiskLink, AutoCloseable {
       return;
     }
     passedOn.incrementAndGet();
-    worker.execute(
-        () -> {
-          answer(request);
-          passedOn.decrementAndGet();
-        });
+    try {
+      worker.execute(
+          () -> {
+            busySince = System.nanoTime();
+            answer(request);
+            busySince = null;
+            passedOn.decrementAndGet();
+          });
+    } catch (RejectedExecutionException e) {
+      // The link is closed, so its requests are dropped.
+    }
   }
 
   private void answer(DiskRequest request) {
@@ -80,17 +104,11 @@ public final class FileDiskLink implements DiskLink, AutoCloseable {
         new byte[request.operation() == DiskRequest.Operation.READ ? request.length() : 0];
     try {
       carryOut(request, data);
+      failures.onSuccess(request);
       listener.onAnswer(new DiskAnswer(request.number(), true, data));
     } catch (IOException e) {
-      report(String.valueOf(e.getMessage()));
+      failures.onFailure(request, String.valueOf(e.getMessage()));
       listener.onAnswer(DiskAnswer.failed(request.number()));
-    }
-  }
-
-  private void report(String fault) {
-    if (!fault.equals(lastFault)) {
-      lastFault = fault;
-      operator.accept("disk: " + fault + "; the guest gets I/O errors");
     }
   }
 
@@ -110,12 +128,15 @@ public final class FileDiskLink implements DiskLink, AutoCloseable {
   /** Carries out what has been submitted, unless the storage hangs. */
   @Override
   public void close() {
+    boolean mustFlush = machineSaved && !worker.isShutdown();
     worker.shutdown();
-    try {
-      if (!worker.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS)) {
-        report("the storage hangs, the last writes may be lost");
+    try (BlockStore last = store) {
+      if (!worker.awaitTermination(HANG_SECONDS, TimeUnit.SECONDS)) {
+        failures.report("the storage hangs, the last writes may be lost");
       }
-      store.close();
+      if (mustFlush) {
+        last.flush();
+      }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (IOException e) {

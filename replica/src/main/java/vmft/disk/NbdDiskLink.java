@@ -1,6 +1,7 @@
 package vmft.disk;
 
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 import vmft.core.MachineId;
 import vmft.core.Term;
@@ -21,10 +22,8 @@ import vmft.replica.runtime.DiskLink;
 public final class NbdDiskLink implements DiskLink {
   private final BlockClient client;
   private volatile Listener listener;
-  private volatile Consumer<String> operator = line -> {};
-
-  /** The last fault that the operator was told. Each one may concern many requests. */
-  private NbdError lastFault = NbdError.OK;
+  private final FailedRequests failures = new FailedRequests();
+  private volatile boolean machineSaved;
 
   /** Checks the disk of a machine that is starting; null once it is open. */
   private volatile Consumer<ExportInfo> begin;
@@ -47,7 +46,26 @@ public final class NbdDiskLink implements DiskLink {
 
   /** Sets who learns, in one line each, why requests fail. */
   public void onFault(Consumer<String> to) {
-    operator = to;
+    failures.reportTo(to);
+  }
+
+  /** Why the disk does not serve the guest now, in one line. */
+  public Optional<String> fault() {
+    ClientState state = client.state();
+    return switch (state.kind()) {
+      case STALLED, SHUT_OUT -> Optional.of(state.why());
+      case CONNECTED, OPENING, CLOSED -> failures.current();
+    };
+  }
+
+  @Override
+  public void onMachineSaved() {
+    machineSaved = true;
+  }
+
+  /** Whether a snapshot relies on the writes that the server has answered. */
+  public boolean isMachineSaved() {
+    return machineSaved;
   }
 
   @Override
@@ -121,10 +139,11 @@ public final class NbdDiskLink implements DiskLink {
   }
 
   private void answer(DiskRequest request, NbdError status, byte[] data) {
-    if (status != NbdError.OK && status != lastFault) {
-      lastFault = status;
-      String fault = status == NbdError.ENOSPC ? "its server has no space left" : "error " + status;
-      operator.accept("disk: " + fault + "; the guest gets I/O errors");
+    if (status == NbdError.OK) {
+      failures.onSuccess(request);
+    } else {
+      failures.onFailure(
+          request, status == NbdError.ENOSPC ? "its server has no space left" : "error " + status);
     }
     listener.onAnswer(
         status == NbdError.OK

@@ -64,6 +64,14 @@ public final class FollowerReplica extends Replica {
   private Checkpoint joinedAt;
 
   /**
+   * Outputs from before {@link Message.Begin} have not waited for this replica's disk. This is the
+   * first replay horizon after that message; {@link Long#MAX_VALUE} before it.
+   */
+  private long protectsFrom = Long.MAX_VALUE;
+
+  private boolean diskCurrent;
+
+  /**
    * @param own what this replica would run, to be compared with the primary's offer
    * @param trace receives every log entry, in order, also after a takeover
    */
@@ -141,6 +149,7 @@ public final class FollowerReplica extends Replica {
     turnAt = now;
     acknowledge(now);
     boolean ran = protocol.mayRun() && replay(now);
+    reportCurrentDisk();
     protocol.afterRun(now, machine.count(), log.isReplayed(machine), machine.poweredOff());
     carryOutActions();
     regulateReading();
@@ -161,6 +170,20 @@ public final class FollowerReplica extends Replica {
     } catch (DivergenceException e) {
       protocol.onDivergence(e.getMessage());
       return false;
+    }
+  }
+
+  private void reportCurrentDisk() {
+    if (diskCurrent
+        || state() == ReplicaState.PAIRING
+        || state() == ReplicaState.JOINING
+        || state().isFinal()) {
+      return;
+    }
+    protectsFrom = Math.min(protectsFrom, log.horizon());
+    if (disk.isComplete() && (machine.count() > protectsFrom || log.isReplayed(machine))) {
+      diskCurrent = true;
+      ports.onDiskCurrent();
     }
   }
 

@@ -188,6 +188,45 @@ public final class LiveReplica extends Replica {
   }
 
   /**
+   * Continues a machine that has been restored from a snapshot, and that this replica has won the
+   * right to run. The rest is as in {@link #elected}.
+   *
+   * @param from where the machine stands
+   */
+  public static LiveReplica electedFrom(
+      Checkpoint from,
+      ReplayableMachine machine,
+      MachineIdentity identity,
+      String servers,
+      ProtocolSettings settings,
+      ReplicaPorts ports,
+      Consumer<LogEntry> trace,
+      long now) {
+    Milestones milestones = new Milestones(ports);
+    GuestClock clock = clockAt(from, now);
+    LiveReplica live =
+        new LiveReplica(
+            machine,
+            ports,
+            milestones,
+            LiveProtocol.elected(false, identity, servers, settings, clock, trace, milestones),
+            clock,
+            DigestSchedule.OFF,
+            from.consoleTaken());
+    live.diskToOpen = live.sharesDisk() ? identity.term() : null;
+    // A guest that only answers sends nothing until the network has found it.
+    machine.mac().ifPresent(live.address::assume);
+    live.announceAt = now;
+    return live;
+  }
+
+  private static GuestClock clockAt(Checkpoint from, long now) {
+    GuestClock clock = new GuestClock(from.guestTicks(), now);
+    clock.resume(from.guestTicks(), from.count());
+    return clock;
+  }
+
+  /**
    * Continues a machine without a backup that has been restored from a snapshot.
    *
    * @param from where the machine stands
@@ -201,8 +240,7 @@ public final class LiveReplica extends Replica {
       DigestSchedule digests,
       long now) {
     Milestones milestones = new Milestones(ports);
-    GuestClock clock = new GuestClock(from.guestTicks(), now);
-    clock.resume(from.guestTicks(), from.count());
+    GuestClock clock = clockAt(from, now);
     return new LiveReplica(
         machine,
         ports,
@@ -367,8 +405,12 @@ public final class LiveReplica extends Replica {
     return diskToOpen == null && !diskOpening;
   }
 
+  /** A machine from a snapshot may have outstanding requests; a new one has none. */
   @Override
   public void onDiskOpened(long now) {
+    if (diskOpening && machine.diskRequestsMade() > 0) {
+      var unused = disk.takeOver();
+    }
     diskOpening = false;
   }
 
@@ -458,6 +500,12 @@ public final class LiveReplica extends Replica {
   /** Whether the machine writes to a disk that is not part of a snapshot. */
   public boolean hasRemoteDisk() {
     return machine.hasRemoteDisk();
+  }
+
+  /** Whether the machine is on, and no backup follows it that is ready to continue it. */
+  public boolean mayShutDown() {
+    return !machine.poweredOff()
+        && (state().isUnprotected() || state() == ReplicaState.CLAIMING_TO_STAY_LIVE);
   }
 
   /**

@@ -79,6 +79,12 @@ public interface ReplicaPorts {
     return true;
   }
 
+  /**
+   * From now on, this backup's separate disk durably has every flushed write that precedes a
+   * released output. Called once, also for machines without such a disk.
+   */
+  default void onDiskCurrent() {}
+
   /** Shows the switch that this replica speaks for the machine; earlier terms are fenced off. */
   void showTerm(Term term);
 

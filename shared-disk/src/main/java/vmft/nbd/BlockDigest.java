@@ -19,6 +19,9 @@ public record BlockDigest(long high, long low) {
   public static final List<String> CONTEXTS =
       List.of("vmft:sha256-0", "vmft:sha256-1", "vmft:sha256-2", "vmft:sha256-3");
 
+  /** The digest of a whole block of zeros. */
+  public static final BlockDigest ZEROS = of(ByteBuffer.allocate(BLOCK_BYTES));
+
   /** Computes the digest of the buffer's remaining bytes. */
   public static BlockDigest of(ByteBuffer block) {
     MessageDigest digest = Sha256.create();

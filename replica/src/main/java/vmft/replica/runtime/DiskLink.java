@@ -28,6 +28,12 @@ public interface DiskLink {
 
   void submit(DiskRequest request);
 
+  /** A backup's separate disk has become current; see {@link RunningReplica#hasCurrentDisk}. */
+  default void onCurrent() {}
+
+  /** The replica ends with a snapshot, which relies on every write that has been answered. */
+  default void onMachineSaved() {}
+
   /** Whether this host could use the disk now; a backup tells its primary. */
   default boolean isReachable() {
     return true;

@@ -28,6 +28,8 @@ final class HostPorts implements ReplicaPorts, AutoCloseable {
   /** The last snapshot for a joining backup; null if there was none. */
   private ReadAhead reading;
 
+  private volatile boolean diskCurrent;
+
   private final SecureRandom random = new SecureRandom();
 
   /**
@@ -154,6 +156,21 @@ final class HostPorts implements ReplicaPorts, AutoCloseable {
   @Override
   public boolean diskReachable() {
     return world.disk().map(DiskLink::isReachable).orElse(true);
+  }
+
+  @Override
+  public void onDiskCurrent() {
+    world.disk().ifPresent(DiskLink::onCurrent);
+    diskCurrent = true;
+  }
+
+  /** For any thread. */
+  boolean isDiskCurrent() {
+    return diskCurrent;
+  }
+
+  void onMachineSaved() {
+    world.disk().ifPresent(DiskLink::onMachineSaved);
   }
 
   @Override

@@ -51,6 +51,9 @@ final class PartnerConnection implements AutoCloseable {
   /** The partner's last heartbeat, and where it came from; null until it is known. */
   private volatile Heard partner;
 
+  /** Where the partner listens, under the name that its certificate has; null if it is unknown. */
+  private volatile HostAndPort partnerName;
+
   /** The sender of our heartbeats; null before the first. */
   private volatile Heartbeat.Sender ownRole;
 
@@ -112,6 +115,7 @@ final class PartnerConnection implements AutoCloseable {
     client = new ChannelClient(tls);
     connected = client.connect(replica, term, patience, new Receiver(null));
     channel = connected;
+    partnerName = replica;
     partner = new Heard(null, replica.toSocketAddress());
   }
 
@@ -198,6 +202,7 @@ final class PartnerConnection implements AutoCloseable {
       }
       channel = source();
       reading = true;
+      partnerName = null;
       partner = null; // the next one counts its heartbeats from 0, and may be elsewhere
       return true;
     }
@@ -259,7 +264,8 @@ final class PartnerConnection implements AutoCloseable {
   /** Where the partner listens; null if there was none. */
   HostAndPort partnerAddress() {
     Heard last = partner;
-    return last == null ? null : HostAndPort.of(last.from());
+    HostAndPort name = partnerName;
+    return name != null || last == null ? name : HostAndPort.of(last.from());
   }
 
   /** Bytes sent on the logging channel, framing included. */

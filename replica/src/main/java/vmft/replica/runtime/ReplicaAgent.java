@@ -2,6 +2,8 @@ package vmft.replica.runtime;
 
 import java.time.Duration;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
@@ -38,6 +40,7 @@ final class ReplicaAgent implements AutoCloseable {
   private final Alarm alarm;
   private final Queue<Deposit> inbox = new ConcurrentLinkedQueue<>();
   private final CountDownLatch ended = new CountDownLatch(1);
+  private final CompletableFuture<Void> outcome = new CompletableFuture<>();
   private Thread thread;
 
   /** Has one permit while the thread sleeps. Its holder may use the replica. */
@@ -152,6 +155,21 @@ final class ReplicaAgent implements AutoCloseable {
     return ended.await(timeout.toNanos(), TimeUnit.NANOSECONDS);
   }
 
+  /** Completes when the duty cycle has ended; exceptionally if the replica's thread failed. */
+  CompletionStage<Void> whenEnded() {
+    return outcome;
+  }
+
+  private void onEnded() {
+    alarm.close();
+    ended.countDown();
+    if (failure == null) {
+      outcome.complete(null);
+    } else {
+      outcome.completeExceptionally(failure);
+    }
+  }
+
   private void run() {
     try {
       while (!closed && !status.state().isFinal()) {
@@ -161,8 +179,7 @@ final class ReplicaAgent implements AutoCloseable {
       failure = e;
     } finally {
       status = replica.status(System.nanoTime());
-      alarm.close();
-      ended.countDown();
+      onEnded();
     }
   }
 
@@ -214,7 +231,7 @@ final class ReplicaAgent implements AutoCloseable {
   }
 
   private Deposit next(long now, long end) {
-    return now < end ? inbox.poll() : null;
+    return now < end && !closed ? inbox.poll() : null;
   }
 
   private void sleepUntil(long due, long now) {
@@ -242,8 +259,7 @@ final class ReplicaAgent implements AutoCloseable {
     closed = true;
     machine.requestStop();
     if (thread == null) { // never started
-      alarm.close();
-      ended.countDown();
+      onEnded();
       return;
     }
     LockSupport.unpark(thread);

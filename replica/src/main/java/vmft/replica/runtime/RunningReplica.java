@@ -10,6 +10,7 @@ import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import vmft.channel.HostAndPort;
 import vmft.console.ConsoleState;
 import vmft.console.GuestConsole.Keyboard;
@@ -64,6 +65,9 @@ public final class RunningReplica implements AutoCloseable {
 
   private TermClaimer claimer;
 
+  /** Whether this replica began as a backup. */
+  private volatile boolean follower;
+
   /**
    * What the replicas of a pair are made of.
    *
@@ -78,6 +82,8 @@ public final class RunningReplica implements AutoCloseable {
    * @param claimer connected to them; closed with the replica
    * @param arbiters connects to arbiter replicas. Throws IllegalArgumentException with one line if
    *     the text names none.
+   * @param claimant unique name under which this replica claims terms, without a blank. The arbiter
+   *     gets it with a blank and the replica's address appended, if both fit into 255 bytes.
    * @param milestones called on the replica's thread
    */
   public record Parts(
@@ -91,7 +97,16 @@ public final class RunningReplica implements AutoCloseable {
       String arbiter,
       TermClaimer claimer,
       Function<String, TermClaimer> arbiters,
-      Consumer<Milestone> milestones) {}
+      String claimant,
+      Consumer<Milestone> milestones) {
+    public Parts {
+      if (!claimant.matches("\\p{Graph}{1," + MAX_CLAIMANT + "}")) {
+        throw new IllegalArgumentException(
+            "claimant: expected 1 to %d ASCII characters without a blank, found '%s'"
+                .formatted(MAX_CLAIMANT, claimant));
+      }
+    }
+  }
 
   private RunningReplica(
       ReplayableMachine machine,
@@ -118,6 +133,7 @@ public final class RunningReplica implements AutoCloseable {
     arbiters = parts.arbiters();
     claimer = parts.claimer();
     arbiter = parts.arbiter();
+    claimant = parts.claimant();
   }
 
   /** Deposits answers of the remote disk. The device bounds the number of outstanding requests. */
@@ -197,6 +213,30 @@ public final class RunningReplica implements AutoCloseable {
     return running.startElected(parts, false, trace);
   }
 
+  /**
+   * The same for a machine that has been restored from a snapshot. Its remote disk must be as it
+   * was left after {@link #shutDown}; requests that were outstanding then are repeated.
+   *
+   * @param from where {@code parts.machine()} stands
+   */
+  public static Optional<RunningReplica> elected(
+      Parts parts, Checkpoint from, Consumer<LogEntry> trace) throws IOException {
+    RunningReplica running = new RunningReplica(parts);
+    running.open(() -> running.listen(parts));
+    return running.startIfElected(
+        parts,
+        () ->
+            LiveReplica.electedFrom(
+                from,
+                parts.machine(),
+                parts.own(),
+                parts.arbiter(),
+                parts.settings(),
+                running.ports,
+                trace,
+                System.nanoTime()));
+  }
+
   /** Waits for other replicas, and tells the arbiter from now on where that is. */
   private void listen(Parts parts) throws IOException {
     partner.listen(parts.listen(), parts.tls());
@@ -229,20 +269,26 @@ public final class RunningReplica implements AutoCloseable {
 
   private Optional<RunningReplica> startElected(
       Parts parts, boolean protectedFirst, Consumer<LogEntry> trace) {
+    return startIfElected(
+        parts,
+        () ->
+            LiveReplica.elected(
+                protectedFirst,
+                parts.machine(),
+                parts.own(),
+                parts.arbiter(),
+                parts.settings(),
+                ports,
+                trace,
+                System.nanoTime()));
+  }
+
+  private Optional<RunningReplica> startIfElected(Parts parts, Supplier<LiveReplica> replica) {
     if (!claimer.awaitVerdict(parts.own().term(), claimant)) {
       close();
       return Optional.empty();
     }
-    agent.drive(
-        LiveReplica.elected(
-            protectedFirst,
-            parts.machine(),
-            parts.own(),
-            parts.arbiter(),
-            parts.settings(),
-            ports,
-            trace,
-            System.nanoTime()));
+    agent.drive(replica.get());
     agent.start("primary");
     return Optional.of(this);
   }
@@ -325,6 +371,7 @@ public final class RunningReplica implements AutoCloseable {
   }
 
   private LateTrace follower(Parts parts, Function<MachineIdentity, Consumer<LogEntry>> trace) {
+    follower = true;
     LateTrace entries = new LateTrace(trace);
     entries.replica =
         new FollowerReplica(parts.machine(), parts.own(), parts.settings(), ports, entries);
@@ -417,6 +464,15 @@ public final class RunningReplica implements AutoCloseable {
 
   public ReplicaStatus status() {
     return agent.status();
+  }
+
+  /**
+   * Whether this host's separate disk durably has every flushed write that precedes an output of
+   * this replica's term, so that the machine may boot from it after a power failure. A backup's
+   * disk has once it has replayed past {@link vmft.channel.Message.Begin}. False after a halt.
+   */
+  public boolean hasCurrentDisk() {
+    return (!follower || ports.isDiskCurrent()) && status().state() != ReplicaState.HALTED;
   }
 
   /** Where this replica waits for another one; null if it does not. */
@@ -512,6 +568,30 @@ public final class RunningReplica implements AutoCloseable {
   public CompletableFuture<Optional<Objection>> suspend(
       BiPredicate<Checkpoint, MachineSnapshot> receiver) {
     return save(receiver, ReplicaState::isUnprotected);
+  }
+
+  /**
+   * Like {@link #suspend}, but also with a remote disk, and while the replica waits for the arbiter
+   * after the loss of its backup. The caller closes the disk, which makes completed writes durable.
+   * It may {@linkplain #elected(Parts, Checkpoint, Consumer) continue} the machine only if the disk
+   * has not changed since, and no other replica has won a later term.
+   *
+   * @param receiver as in {@link #suspend}; not called on a backup, on a protected primary, during
+   *     a hand-over, or once the machine is off
+   * @return whether the replica has ended, for whatever reason
+   */
+  public CompletableFuture<Boolean> shutDown(BiPredicate<Checkpoint, MachineSnapshot> receiver) {
+    CompletableFuture<Boolean> ended = new CompletableFuture<>();
+    agent.deposit(
+        (to, now) -> {
+          if (to instanceof LiveReplica live && live.mayShutDown() && live.save(0, receiver)) {
+            ports.onMachineSaved();
+            agent.end();
+          } else if (!to.state().isFinal()) {
+            ended.complete(false);
+          }
+        });
+    return ended.applyToEither(agent.whenEnded().thenApply(unused -> true), answer -> answer);
   }
 
   /** Says, like {@link #change}, why this machine can never be saved. */

@@ -2,6 +2,7 @@ package vmft.nbd.server;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -37,7 +38,10 @@ public final class Export implements Closeable {
   private final String name;
   private final BlockStore store;
   private final FrozenViews views;
+
+  /** Null if no client may write, because the disk belongs to this process. */
   private final OwnerFile ownerFile;
+
   private final Consumer<ServerEvent> events;
 
   /** Held while a holder opens the export. */
@@ -53,6 +57,9 @@ public final class Export implements Closeable {
    * failure may have removed.
    */
   private volatile boolean flushed;
+
+  /** Why clients must wait; null if they need not. */
+  private volatile String withheld;
 
   /** The last fault that the operator was told. Each one may concern many requests. */
   private volatile String lastFault = "";
@@ -76,6 +83,48 @@ public final class Export implements Closeable {
     if (!store.readOnly()) {
       reserveSpace();
     }
+  }
+
+  private Export(String name, BlockStore store, Path folder, Consumer<ServerEvent> events) {
+    this.name = name;
+    this.store = store;
+    this.views = new FrozenViews(store, folder);
+    this.ownerFile = null;
+    this.events = events;
+    this.owner = Optional.empty();
+    this.flushed = true; // the writer cannot outlive a power failure of this host
+  }
+
+  /**
+   * A disk that clients can only read, while this process changes it through {@link #localWriter}.
+   *
+   * @param folder has space for everything that changes while a frozen view is open
+   */
+  public static Export forReaders(
+      String name, BlockStore store, Path folder, Consumer<ServerEvent> events) {
+    return new Export(name, store, folder, events);
+  }
+
+  /** The disk for a writer in this process. Closing it closes the storage. */
+  public BlockStore localWriter() {
+    return new LocalWriter(store, views);
+  }
+
+  /**
+   * Makes new clients wait until {@link #release}.
+   *
+   * @param why one line
+   */
+  public void withhold(String why) {
+    withheld = why;
+  }
+
+  public void release() {
+    withheld = null;
+  }
+
+  private boolean isReadOnly() {
+    return ownerFile == null || store.readOnly();
   }
 
   private void reserveSpace() {
@@ -120,8 +169,10 @@ public final class Export implements Closeable {
     return "%d bytes%s; %s"
         .formatted(
             store.bytes(),
-            store.readOnly() ? ", read-only" : "",
-            owner.map(it -> "belongs to " + it).orElse("belongs to no machine"));
+            isReadOnly() ? ", read-only" : "",
+            ownerFile == null
+                ? "belongs to the machine that serves it"
+                : owner.map(it -> "belongs to " + it).orElse("belongs to no machine"));
   }
 
   /** What a session opened under this name may do. */
@@ -135,7 +186,7 @@ public final class Export implements Closeable {
       flags = flags.with(TransmissionFlags.CAN_MULTI_CONN);
     }
     boolean writable =
-        !store.readOnly() && !asked.frozen() && (asked.holder().isPresent() || owner.isEmpty());
+        !isReadOnly() && !asked.frozen() && (asked.holder().isPresent() || owner.isEmpty());
     return flags.with(
         writable
             ? TransmissionFlags.SEND_TRIM | TransmissionFlags.SEND_WRITE_ZEROES
@@ -151,6 +202,10 @@ public final class Export implements Closeable {
    */
   public Session open(ExportName asked, String remote, Runnable disconnect)
       throws NbdException, InterruptedException {
+    String why = withheld;
+    if (why != null) {
+      throw new NbdException(Reason.UNREACHABLE, "export '%s': %s".formatted(name, why));
+    }
     if (asked.flushed() && !flushed) {
       throw new NbdException(
           Reason.UNREACHABLE, // so the client tries again
@@ -160,7 +215,7 @@ public final class Export implements Closeable {
       return add(new Session(this, freeze(), Optional.empty(), remote, flags(asked), disconnect));
     }
     synchronized (opening) {
-      boolean fences = asked.holder().isPresent() && !store.readOnly();
+      boolean fences = asked.holder().isPresent() && !isReadOnly();
       if (fences) {
         takeOver(asked.holder().get(), remote);
       }

@@ -4,6 +4,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import vmft.nbd.BlockDigest;
 
@@ -66,7 +67,7 @@ public interface BlockStore extends Closeable {
   }
 
   /**
-   * Computes the digests of blocks.
+   * Computes the digests of blocks, without reading holes.
    *
    * @param offset a multiple of {@link BlockDigest#BLOCK_BYTES}
    * @param length a multiple too, unless the range ends with the disk
@@ -74,12 +75,33 @@ public interface BlockStore extends Closeable {
   default List<BlockDigest> digests(long offset, int length) throws IOException {
     List<BlockDigest> digests = new ArrayList<>();
     ByteBuffer block = ByteBuffer.allocate(BlockDigest.BLOCK_BYTES);
+    BitSet holes = blocksInHoles(offset, length);
     for (int at = 0; at < length; at += BlockDigest.BLOCK_BYTES) {
-      block.clear().limit(Math.min(BlockDigest.BLOCK_BYTES, length - at));
-      read(offset + at, block);
-      digests.add(BlockDigest.of(block.flip()));
+      if (holes.get(at / BlockDigest.BLOCK_BYTES)) {
+        digests.add(BlockDigest.ZEROS);
+      } else {
+        block.clear().limit(Math.min(BlockDigest.BLOCK_BYTES, length - at));
+        read(offset + at, block);
+        digests.add(BlockDigest.of(block.flip()));
+      }
     }
     return digests;
+  }
+
+  /** Numbers of the whole blocks of a range that lie in holes, counted from its start. */
+  private BitSet blocksInHoles(long offset, int length) throws IOException {
+    BitSet holes = new BitSet();
+    for (long at = 0; at < length; ) {
+      for (Extent extent : extents(offset + at, length - at)) {
+        int first = (int) ((at + BlockDigest.BLOCK_BYTES - 1) / BlockDigest.BLOCK_BYTES);
+        at += extent.length();
+        int end = (int) (at / BlockDigest.BLOCK_BYTES);
+        if (extent.hole() && first < end) {
+          holes.set(first, end);
+        }
+      }
+    }
+    return holes;
   }
 
   /**

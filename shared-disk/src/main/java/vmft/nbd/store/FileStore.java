@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import vmft.core.CachedPages;
+import vmft.core.DurableFile;
 import vmft.nbd.sparse.SparseFile;
 
 /**
@@ -81,8 +82,12 @@ public final class FileStore implements BlockStore {
 
   /** Creates an image without data, or resizes an existing one, and opens it. */
   public static FileStore create(Path path, long bytes) throws IOException {
+    if (Files.isRegularFile(path) && Files.size(path) > 0) {
+      open(path, false).close(); // an image that is in use must keep its size
+    }
     try (RandomAccessFile created = new RandomAccessFile(path.toFile(), "rw")) {
       created.setLength(bytes);
+      DurableFile.syncName(path);
     } catch (IOException e) {
       throw new IOException("image %s: cannot create it: %s".formatted(path, e.getMessage()), e);
     }

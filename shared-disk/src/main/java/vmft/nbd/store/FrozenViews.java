@@ -58,6 +58,10 @@ public final class FrozenViews {
     }
   }
 
+  public boolean isEmpty() {
+    return views.isEmpty();
+  }
+
   private void remove(View view) {
     lock.writeLock().lock();
     try {

@@ -1,0 +1,161 @@
+package vmft.demo.bank;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static vmft.demo.bank.LocalBank.ANY_PORT;
+import static vmft.tls.TlsSettings.LOCAL_ONLY;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import vmft.core.Term;
+import vmft.demo.TestCluster;
+import vmft.demo.bank.LocalBank.Replica;
+import vmft.device.disk.DiskRequest.Operation;
+import vmft.device.disk.RemoteDisk;
+import vmft.machine.MachineConfig;
+import vmft.nbd.NbdUri;
+import vmft.nbd.server.Export;
+import vmft.nbd.server.Exports;
+import vmft.nbd.server.netty.NbdServer;
+import vmft.nbd.server.netty.ServerSettings;
+import vmft.nbd.store.FileStore;
+import vmft.nbd.store.OwnerFile;
+import vmft.packet.ArpPacket;
+import vmft.packet.Ipv4Address;
+import vmft.protocol.ReplicaState;
+import vmft.run.DiskConnection;
+import vmft.run.Volume;
+
+/** Machines with volumes fail over, and machines with any remote disk are saved and continued. */
+@Timeout(180)
+class VolumePairTest {
+  private final LocalBank bank = new LocalBank();
+  @TempDir private Path folder;
+  private Path imageA;
+  private Path imageB;
+  private Path saved;
+
+  /** The volume of the last replica that was created. */
+  private Volume volume;
+
+  @BeforeEach
+  void createImage() throws IOException {
+    imageA = folder.resolve("a.img");
+    imageB = folder.resolve("b.img");
+    saved = folder.resolve("saved.vm");
+    FileStore.create(imageA, 8 << 20).close();
+  }
+
+  @AfterEach
+  void closeBank() {
+    bank.close();
+  }
+
+  private Replica open(Path image, long term) throws Exception {
+    volume = Volume.open(image, ANY_PORT, LOCAL_ONLY);
+    return bank.replica("first", volume, volume.kind(), term);
+  }
+
+  private Replica joining(String name, Path image) throws Exception {
+    volume = Volume.join(image, volume.uri(), volume.kind(), ANY_PORT, LOCAL_ONLY);
+    return bank.replica(name, volume, volume.kind(), 1);
+  }
+
+  @Test
+  void volumeFollowsTheMachineThroughTwoTakeovers() throws Exception {
+    Replica first = open(imageA, 1).boot();
+    bank.transfer(20);
+    Replica second = joining("second", imageB).join(first);
+    assertThat(second.running.partnerAddress()).isEqualTo(first.running.address());
+    bank.transfer(20);
+    assertThat(first.shutDown(saved)).as("the backup would continue it as well").isFalse();
+    assertThat(second.shutDown(saved)).isFalse();
+    first.close();
+    bank.transfer(20);
+    assertThat(bank.arbiter.winners)
+        .containsEntry(new Term("bank", 2), "second " + second.running.address());
+
+    Replica third = joining("third", imageA).join(second);
+    bank.transfer(20);
+    second.close();
+    bank.transfer(20);
+    assertThat(third.running.hasCurrentDisk()).isTrue();
+    third.close();
+    bank.audit(imageA);
+  }
+
+  @Test
+  void refusedBackupLeavesItsImageAlone() throws Exception {
+    Replica first = open(imageA, 1).boot();
+    Volume live = volume;
+    joining("second", imageB).join(first);
+    volume = live;
+    Path precious = Files.writeString(folder.resolve("c.img"), "precious");
+    Replica refused = joining("third", precious).startJoining(first);
+    assertThat(refused.running.awaitEnd().reason()).contains("cannot join the machine");
+    assertThat(refused.running.hasCurrentDisk()).isFalse();
+    refused.close();
+    assertThat(precious).hasContent("precious");
+  }
+
+  @Test
+  void lastReplicaIsSavedWithoutAMajorityAndRepeatsItsRequests() throws Exception {
+    Replica first = open(imageA, 1).boot();
+    Replica second = joining("second", imageB).join(first);
+    bank.transfer(20);
+    first.disk.hold(request -> request.operation() == Operation.WRITE);
+    bank.arbiter.answers = false;
+    second.close();
+    TestCluster.await(
+        "it claims", () -> first.running.status().state() == ReplicaState.CLAIMING_TO_STAY_LIVE);
+    assertThat(first.shutDown(saved)).isTrue();
+    assertThat(first.shutDown(folder.resolve("again.vm"))).isTrue();
+    assertThat(folder.resolve("again.vm")).doesNotExist();
+    first.close();
+
+    bank.arbiter.answers = true;
+    Replica continued = open(imageA, 2).continueFrom(saved);
+    bank.transfer(20);
+    assertThat(continued.sent.get(0))
+        .isEqualTo(ArpPacket.gratuitous(MachineConfig.DEFAULT_MAC, Ipv4Address.ANY));
+    Replica backup = joining("third", imageB).join(continued);
+    continued.close();
+    bank.transfer(20);
+    backup.close();
+    bank.audit(imageB);
+  }
+
+  @Test
+  void machineWithASharedDiskContinuesInItsNextTerm() throws Exception {
+    Export export =
+        new Export("disk", FileStore.open(imageA, false), OwnerFile.beside(imageA), event -> {});
+    try (Exports exports = new Exports(List.of(export));
+        NbdServer server =
+            NbdServer.start(
+                ANY_PORT.toListenAddress(), LOCAL_ONLY, exports, ServerSettings.DEFAULT, e -> {})) {
+      NbdUri uri = new NbdUri("127.0.0.1", server.address().getPort(), "disk", false);
+      Replica first = sharing(uri, 1).boot();
+      bank.transfer(20);
+      first.disk.hold(request -> request.operation() == Operation.WRITE);
+      assertThat(first.shutDown(saved)).isTrue();
+      first.close();
+
+      Replica continued = sharing(uri, 2).continueFrom(saved);
+      bank.transfer(20);
+      assertThat(export.owner()).contains(new Term("bank", 2));
+      continued.close();
+    }
+    bank.audit(imageA);
+  }
+
+  private Replica sharing(NbdUri uri, long term) throws Exception {
+    DiskConnection disk = DiskConnection.toShared(uri, LOCAL_ONLY);
+    return bank.replica("first", disk, disk.kind(RemoteDisk.Use.SHARED, true), term);
+  }
+}
