@@ -3,7 +3,7 @@
 # the guest boots once and runs them itself. Nothing here needs root.
 
 DISK_PACKAGES=('?essential' '?priority(required)' systemd-sysv udev kmod dbus iproute2 iputils-ping openssh-server less
-  nano)
+  nano busybox-static)
 
 # make_disk WORK: creates WORK/guest/disk.img and leaves its packages in PLAN. The unpacked disk stays in the cache until it is
 # configured, so an interrupted build does not start again from the beginning.
@@ -50,7 +50,7 @@ write_settings() {
   chmod 700 "$1/root" "$1/root/.ssh"
   cp "$DEBIAN/configure" "$1/usr/lib/vmft/"
   echo "$IMAGE_NAME" >"$etc/hostname"
-  printf '127.0.0.1 localhost\n10.0.2.15 %s\n::1 localhost\n' "$IMAGE_NAME" >"$etc/hosts"
+  printf '127.0.0.1 localhost\n127.0.1.1 %s\n::1 localhost\n' "$IMAGE_NAME" >"$etc/hosts"
   echo 'nameserver 10.0.2.3' >"$etc/resolv.conf"
   echo '/dev/vda / ext4 defaults 0 0' >"$etc/fstab"
   printf '[Match]\nName=e*\n\n[Network]\nAddress=10.0.2.15/24\nGateway=10.0.2.2\n' >"$etc/systemd/network/ethernet.network"

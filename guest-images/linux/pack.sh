@@ -44,6 +44,7 @@ initrd=initramfs.cpio
 append=$(kernel_arguments)$([[ $IMAGE_KIND == linux ]] || printf ' root=/dev/vda\ndisk=disk.img')
 memory-mib=$IMAGE_MEMORY
 service=$IMAGE_SERVICE
+understands=address$([[ $IMAGE_KIND != linux ]] || echo ,volume)
 kernel-version=${KERNEL_PACKAGE#linux-image-}
 inputs=$IMAGE_INPUTS
 TEXT

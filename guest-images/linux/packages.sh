@@ -3,10 +3,16 @@
 # and packages stay untouched, and nothing is installed.
 
 LINUX_SUITE=trixie
-# Part of every image, besides the kernel.
-BASE_PACKAGES=(busybox-static)
+# Creates and grows the file system of a volume. Of this package and its dependencies, tree.sh takes only a few files.
+VOLUME_PACKAGE=e2fsprogs
 
-# fetch_image_packages PACKAGE...: with their dependencies. Sets KERNEL_PACKAGE, and PLAN: a file with "NAME VERSION" of each.
+# busybox_for PACKAGE...: the static busybox starts faster, but it prefers its own programs to those of packages, whatever the PATH says.
+busybox_for() {
+  if (($# == 0)) || [[ " $* " == *" busybox-static "* ]]; then echo busybox-static; else echo busybox; fi
+}
+
+# fetch_image_packages PACKAGE...: with their dependencies, the kernel and VOLUME_PACKAGE. Sets KERNEL_PACKAGE, and PLAN: a file
+# with "NAME VERSION" of each. The file PLAN.asked has only these packages and their dependencies.
 fetch_image_packages() {
   APT_LOG=$(image_cache)/apt.log
   prepare_apt
@@ -69,8 +75,9 @@ fetch_resolved() {
 resolve_packages() {
   local plan=$1
   shift
+  simulate_install "$@" >"$plan.asked" || return
   {
-    simulate_install linux-image-riscv64 | grep '^linux-image-[0-9]' && simulate_install "${BASE_PACKAGES[@]}" "$@"
+    simulate_install linux-image-riscv64 | grep '^linux-image-[0-9]' && simulate_install "$@" "$VOLUME_PACKAGE"
   } >"$plan.new" && LC_ALL=C sort -u "$plan.new" >"$plan"
 }
 

@@ -1,8 +1,11 @@
 # shellcheck shell=bash
 # Lays out the root file system of a Linux guest from packages and the files in this folder.
 
-# Folders of packages that guests do not need.
-LEFT_OUT=(usr/share/{doc,doc-base,man,info,locale,lintian,bug,bash-completion,gcc} usr/lib/systemd 'usr/lib/*-linux-gnu*/gconv' usr/include)
+# Folders that are left out of dependencies, because the guest keeps every file in memory. Named packages stay whole.
+LEFT_OUT=(usr/share/{doc,doc-base,man,info,locale,lintian,bug,bash-completion} usr/lib/systemd 'usr/lib/*-linux-gnu*/gconv')
+# What a volume needs of VOLUME_PACKAGE and its dependencies.
+VOLUME_FILES=(etc/mke2fs.conf usr/sbin/{mke2fs,resize2fs} 'usr/lib/ld-linux-*'
+  'usr/lib/*/'{'ld-linux-*',libc.so.6,lib{ext2fs,e2p,com_err,blkid,uuid}'.so.*'})
 
 # lay_out_image TREE KERNEL: fills the folder TREE and writes the kernel to the file KERNEL.
 lay_out_image() {
@@ -11,7 +14,10 @@ lay_out_image() {
   say "unpacking"
   make_skeleton "$tree"
   run_logged "$log" unpack_packages "$tree" || fail_for_step "unpack the packages" "$log"
+  [[ $IMAGE_KIND != linux ]] || ((${#IMAGE_PACKAGES[@]} == 0)) ||
+    say "dependencies come without manuals, translations, systemd's files and iconv's character sets; --package NAME keeps all of one"
   take_kernel "$tree" "$kernel"
+  take_volume_files "$tree"
   add_own_files "$tree"
   run_logged "$log" build_programs "$tree/usr/share/vmft" || fail_for_step "build the guest's programs" "$log"
 }
@@ -46,16 +52,34 @@ unpack_packages() {
 }
 
 # The kernel package has a hundred megabytes of modules. It goes to a folder of its own, from which take_kernel picks a few.
+# So do the packages that only a volume needs.
 unpack() {
   local name=$1 deb=$2 tree=$3
   if [[ $name == "$KERNEL_PACKAGE" ]]; then
     mkdir -p "$tree/kernel"
     set -- -C "$tree/kernel"
+  elif ! cut -d ' ' -f 1 "$PLAN.asked" | grep -xF "$name"; then
+    mkdir -p "$tree/volume"
+    set -- -C "$tree/volume"
+  elif [[ $IMAGE_KIND == linux && " ${IMAGE_PACKAGES[*]-} " == *" $name "* ]]; then
+    set -- -C "$tree" --keep-directory-symlink
   else
     set -- -C "$tree" --keep-directory-symlink "${LEFT_OUT[@]/#/--exclude=./}"
   fi
   dpkg-deb --fsys-tarfile "$deb" | tar -x --no-same-owner --same-permissions "$@"
 }
+
+# A file that is not among these packages came with the dependencies of a named one.
+take_volume_files() (
+  [[ -d $1/volume ]] || return 0
+  cd "$1/volume" || exit
+  shopt -s nullglob
+  # shellcheck disable=SC2068  # expand the patterns
+  for file in ${VOLUME_FILES[@]}; do
+    [[ ! -e $file ]] || cp -P --parents --preserve=mode "$file" "$1"
+  done
+  rm -rf "$1/volume"
+)
 
 # The list in the file modules: "STAGE MODULE" per line.
 wanted_modules() {
@@ -107,7 +131,8 @@ check_kernel() {
 add_own_files() {
   local tree=$1
   install -m 755 "$LINUX/init" "$tree/init"
-  install -m 755 "$LINUX/shell" "$LINUX/shutdown" "$tree/usr/lib/vmft/"
+  install -m 755 "$LINUX"/{shell,shutdown,lease} "$tree/usr/lib/vmft/"
+  install -m 644 "$LINUX"/{network,disk} "$tree/usr/lib/vmft/"
   install -m 644 "$LINUX/inittab" "$LINUX/profile" "$tree/etc/"
   cp -R "$LINUX/services" "$tree/usr/lib/vmft/"
   cp -R "$LINUX/workloads" "$tree/usr/share/vmft"

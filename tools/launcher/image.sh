@@ -276,9 +276,9 @@ make_image() {
   work=$(mktemp -d "$(image_cache)/work.XXXXXX")
   remove_at_exit "$work"
   if [[ $IMAGE_KIND == linux ]]; then
-    fetch_image_packages "${IMAGE_PACKAGES[@]}"
+    fetch_image_packages "$(busybox_for "${IMAGE_PACKAGES[@]}")" "${IMAGE_PACKAGES[@]}"
   else
-    fetch_image_packages # the others are for the disk
+    fetch_image_packages busybox-static # the others are for the disk
   fi
   lay_out_image "$work/tree" "$work/Image"
   mkdir -p "${IMAGE_FOLDER%/*}"

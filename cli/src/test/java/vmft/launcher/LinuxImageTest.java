@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import vmft.launcher.FakeMachine.Launch;
 import vmft.launcher.FakeMachine.Result;
 
-/** {@code vmft image} with a fake apt that knows three packages. */
+/** {@code vmft image} with a fake apt that knows a few packages. */
 class LinuxImageTest {
   /** Fails with the messages of the real apt-get. */
   private static final String APT =
@@ -35,7 +35,8 @@ class LinuxImageTest {
         *" install linux-image-riscv64") echo 'Inst kmod (34-2 Debian:13 [riscv64])'
           echo 'Inst linux-image-6.12.1-riscv64 (6.12.1-1 Debian:13 [riscv64])' ;;
         *"no-such-package"*) echo 'E: Unable to locate package no-such-package' >&2; exit 100 ;;
-        *" --simulate "*) echo 'Inst busybox-static (1:1.37-6 Debian:13 [riscv64])'
+        *" --simulate "*) echo "Inst $(grep -oE 'busybox(-static)?' <<<"$*") (1:1.37-6 Debian:13 [riscv64])"
+          case $* in *e2fsprogs*) echo 'Inst e2fsprogs (1.47-3 Debian:13 [riscv64])' ;; esac
           case $* in *redis-server*) echo 'Inst redis-server (5:8.0-3 Debian:13 [riscv64])' ;; esac ;;
         *" download "*) mkdir -p "$HOME/mirror"
           [ ! -e "$HOME/mirror/has-moved-on" ] || { rm "$HOME/mirror/has-moved-on"; echo 'E: 404  Not Found'; exit 100; }
@@ -58,7 +59,9 @@ class LinuxImageTest {
           for module in failover net_failover virtio_mmio virtio_net virtio_blk virtio-rng crc16 mbcache jbd2 ext4; do
             echo $module > usr/lib/modules/6.12.1-riscv64/kernel/$module.ko.xz
           done ;;
-        *) mkdir -p usr/bin usr/share/doc; echo program > usr/bin/busybox; echo words > usr/share/doc/words ;;
+        */e2fsprogs_*) mkdir -p usr/sbin; touch usr/sbin/{mke2fs,resize2fs,debugfs} ;;
+        *) name=${2##*/}; mkdir -p usr/bin usr/share/doc usr/include
+          touch usr/bin/busybox "usr/share/doc/${name%%_*}" "usr/include/${name%%_*}.h" ;;
       esac
       tar -c .
       rm -r "$files"
@@ -95,7 +98,7 @@ class LinuxImageTest {
   void buildsGuestFromKernelModulesAndNamedPackages() throws Exception {
     Result result = image("--package", "redis-server");
 
-    assertThat(result.err()).contains("3 packages", "runs redis on port 6379", "digest ");
+    assertThat(result.err()).contains("4 packages", "runs redis on port 6379", "digest ");
     assertThat(result.exit()).isZero();
     assertThat(result.out().strip()).isEqualTo(guest("linux-redis-server").toString());
     assertThat(guest("linux-redis-server"))
@@ -106,7 +109,18 @@ class LinuxImageTest {
         .isSorted()
         .contains("./init", "./usr/bin/busybox", "./lib", "./usr/share/vmft/jit")
         .contains("./usr/lib/modules/virtio_net.ko", "./usr/lib/modules/ext4.ko.xz")
-        .doesNotContain("./usr/share/doc", "./usr/lib/modules/crc32c_generic.ko");
+        .contains("./usr/sbin/mke2fs", "./usr/sbin/resize2fs")
+        .doesNotContain("./usr/sbin/debugfs", "./volume", "./usr/lib/modules/crc32c_generic.ko");
+  }
+
+  @Test
+  void namedPackagesStayWholeAndOthersKeepTheirHeaders() throws Exception {
+    Result result = image("--package", "redis-server", "--package", "e2fsprogs");
+
+    assertThat(result.err()).contains("dependencies come without manuals");
+    assertThat(Files.readAllLines(guest("linux-redis-server").resolve("initramfs.cpio")))
+        .contains("./usr/share/doc/redis-server", "./usr/sbin/debugfs", "./usr/include/busybox.h")
+        .doesNotContain("./usr/share/doc/busybox");
   }
 
   @Test
@@ -376,7 +390,7 @@ class LinuxImageTest {
     withToolsOfDebian("0");
     Result result = machine.vmftWith(environment(), "image", "debian", "--package=redis-server");
 
-    assertThat(result.err()).contains("configure the packages", "debian: ", "3 packages");
+    assertThat(result.err()).contains("configure the packages", "debian: ", "4 packages");
     assertThat(result.exit()).isZero();
     assertThat(guest("debian")).isDirectoryContaining("glob:**/disk.img");
     assertThat(properties("debian"))

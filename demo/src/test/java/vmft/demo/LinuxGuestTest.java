@@ -3,6 +3,7 @@ package vmft.demo;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
@@ -76,6 +77,51 @@ class LinuxGuestTest {
     assertThat(out.lines()).contains("random: 64");
     assertThat(md5(Files.readAllBytes(disk)) + "  /dev/vda").isEqualTo(before);
     vmft("replay", trace.toString());
+  }
+
+  @Test
+  void redisKeepsItsDataOnAVolumeThatIsCreatedAndGrown() throws Exception {
+    Path disk = folder.resolve("volume.img");
+    String network = " vmft.address=192.168.1.50/24 vmft.gateway=192.168.1.1 vmft.dns=192.168.1.2";
+    // The package passwd has chpasswd, and so has busybox.
+    String first = "redis-cli set kept 42; ip route; cat /etc/resolv.conf; chpasswd --help";
+
+    resize(disk, 16 << 20);
+    String created = runWithVolume(disk, network + " vmft.run=\"" + first + "\"");
+    resize(disk, 256 << 20);
+    String second = "until redis-cli ping | grep PONG; do :; done; redis-cli --raw get kept";
+    String grown = runWithVolume(disk, " vmft.run=\"" + second + "\"");
+
+    assertThat(created)
+        .contains("vmft: creating a file system", "unmounting filesystem")
+        .contains("default via 192.168.1.1 ", "src 192.168.1.50", "nameserver 192.168.1.2")
+        .contains("Usage: chpasswd [options]")
+        .doesNotContain("BusyBox");
+    assertThat(grown).contains("resized filesystem to 65536").doesNotContain("vmft: creating");
+    assertThat(grown.lines()).contains("42");
+  }
+
+  @Test
+  void volumeWithForeignContentStaysAsItIsAndNoServiceStarts() throws Exception {
+    byte[] content = new byte[16 << 20];
+    content[(1 << 20) - 1] = 1;
+    Path disk = Files.write(folder.resolve("volume.img"), content);
+
+    assertThat(runWithVolume(disk, ""))
+        .contains("neither blank nor ext4", "vmft: ended with 1 ")
+        .doesNotContain("vmft: ready", "Redis");
+    assertThat(disk).hasBinaryContent(content);
+  }
+
+  private String runWithVolume(Path disk, String arguments) throws Exception {
+    String all = properties.getProperty("append") + " vmft.volume=/srv/redis" + arguments;
+    return vmft("run", GUEST.toString(), "--disk", disk + ",mode=rw", "--append", all);
+  }
+
+  private static void resize(Path disk, long bytes) throws Exception {
+    try (RandomAccessFile file = new RandomAccessFile(disk.toFile(), "rw")) {
+      file.setLength(bytes);
+    }
   }
 
   private static String md5(byte[] bytes) throws Exception {
