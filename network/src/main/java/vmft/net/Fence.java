@@ -10,6 +10,7 @@ import java.util.Map;
 import vmft.core.MachineId;
 import vmft.core.Term;
 import vmft.packet.MacAddress;
+import vmft.packet.TcpFrame;
 
 /**
  * Decides which port speaks for a machine. After a takeover it does two things:
@@ -29,7 +30,10 @@ final class Fence {
   /** Machines remembered, even while none of their replicas is connected. */
   static final int MAX_MACHINES = 1024;
 
-  /** A takeover takes less. Senders have retransmitted anything older. */
+  /**
+   * The backup's log lags less. Older datagrams are stale. TCP ages only until the machine falls
+   * silent: its senders back off during an outage, and its receivers ignore duplicates.
+   */
   static final long MAX_AGE_MILLIS = 2_000;
 
   /** Recent frames kept per address: some hundred concurrent requests. */
@@ -48,7 +52,20 @@ final class Fence {
   private record Holder(long term, int port) {}
 
   /** Frames of one address, newest first. */
-  private record Mailbox(MachineId machine, Deque<RecentFrame> frames) {}
+  private static final class Mailbox {
+    final MachineId machine;
+    final Deque<RecentFrame> frames = new ArrayDeque<>();
+    long lastSpokeMillis;
+
+    Mailbox(MachineId machine) {
+      this.machine = machine;
+    }
+
+    boolean isFresh(RecentFrame recent, long nowMillis) {
+      long until = TcpFrame.parse(recent.frame).isPresent() ? lastSpokeMillis : nowMillis;
+      return until - recent.atMillis <= MAX_AGE_MILLIS;
+    }
+  }
 
   private record RecentFrame(byte[] frame, long atMillis) {}
 
@@ -74,7 +91,7 @@ final class Fence {
     for (Mailbox mailbox : mailboxes.values()) {
       if (mailbox.machine.equals(machine)) {
         mailbox.frames.stream()
-            .filter(recent -> nowMillis - recent.atMillis <= MAX_AGE_MILLIS)
+            .filter(recent -> mailbox.isFresh(recent, nowMillis))
             .forEach(recent -> taken.add(recent.frame));
         mailbox.frames.clear();
       }
@@ -90,7 +107,7 @@ final class Fence {
   }
 
   /** A port sent a frame from this address. If it is a replica, the address is the machine's. */
-  void sentFrom(int port, MacAddress source) {
+  void sentFrom(int port, MacAddress source, long nowMillis) {
     Term term = terms.get(port);
     if (term == null) {
       return;
@@ -99,8 +116,9 @@ final class Fence {
     if (known == null || !known.machine.equals(term.machine())) {
       mailboxes.remove(source);
       makeRoom(mailboxes, MAX_ADDRESSES);
-      mailboxes.put(source, new Mailbox(term.machine(), new ArrayDeque<>()));
+      mailboxes.put(source, new Mailbox(term.machine()));
     }
+    mailboxes.get(source).lastSpokeMillis = nowMillis;
   }
 
   /** Keeps a frame for a possible takeover if it is addressed to a machine. */

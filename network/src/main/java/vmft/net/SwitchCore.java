@@ -66,7 +66,7 @@ public final class SwitchCore {
     MacAddress source = EthernetFrame.sourceOf(frame);
     if (!source.isMulticast()) {
       table.learn(source, port, nowMillis);
-      fence.sentFrom(port, source);
+      fence.sentFrom(port, source, nowMillis);
     }
     MacAddress destination = EthernetFrame.destinationOf(frame);
     fence.sentTo(destination, frame, nowMillis);

@@ -87,6 +87,22 @@ class HandoverTest {
         .isEqualTo(frame(GUEST, CLIENT, Fence.MAX_FRAMES + 4));
   }
 
+  @Test
+  void tcpDoesNotAgeWhileMachineIsSilent() {
+    byte[] stale = segment(1);
+    byte[] missed = segment(2);
+    core.forward(CLIENTS_PORT, stale, 10);
+    core.forward(CLIENTS_PORT, missed, 9_000);
+    core.forward(PRIMARY, frame(CLIENT, GUEST, 0), 10_000);
+    ask(1, 10_001);
+    assertThat(core.show(BACKUP, SECOND, 300_000)).containsExactly(missed);
+  }
+
+  private static byte[] segment(int sequence) {
+    Segment.Header header = new Segment.Header(Segment.ACK, sequence, 0, 0);
+    return Segment.encode(CLIENT, GUEST, new Segment.Route(1, 2, 3, 4), header, new byte[0]);
+  }
+
   private byte[] ask(int number, long atMillis) {
     byte[] frame = frame(GUEST, CLIENT, number);
     core.forward(CLIENTS_PORT, frame, atMillis);

@@ -6,7 +6,6 @@ import java.util.Optional;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import vmft.net.GatewayPort;
 import vmft.packet.EthernetFrame;
 import vmft.packet.MacAddress;
 
@@ -40,18 +39,17 @@ final class Port {
     /** Sends without waiting. False if the queue is full and the frame was dropped. */
     boolean send(byte[] frame);
 
+    /** A replica has shown its term, so the machine may have missed frames. */
+    default void onTerm() {}
+
     default void close() {}
   }
 
-  /**
-   * A connection of the switch.
-   *
-   * @param gateway null unless the attached host is a gateway for a single guest
-   */
-  record Connection(Channel channel, GatewayPort gateway) implements Cable {
+  /** A connection of the switch. */
+  record Connection(Channel channel) implements Cable {
     @Override
     public boolean admits(byte[] frame) {
-      return channel.isActive() && (gateway == null || gateway.admits(frame));
+      return channel.isActive();
     }
 
     @Override
@@ -59,8 +57,7 @@ final class Port {
       if (!channel.isWritable()) {
         return false;
       }
-      byte[] bytes = gateway == null ? frame : GatewayPort.withoutPadding(frame);
-      var unused = channel.writeAndFlush(bytes);
+      var unused = channel.writeAndFlush(frame);
       return true;
     }
 
@@ -129,6 +126,10 @@ final class Port {
     } else if (framesDropped++ == 0) {
       LOG.warn("{} reads too slowly; frames to it are dropped.", this);
     }
+  }
+
+  void onTerm() {
+    cable.onTerm();
   }
 
   void close() {

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -13,6 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import vmft.core.Term;
 import vmft.net.TermFrame;
+import vmft.packet.CableFault;
 import vmft.packet.EthernetFrame;
 import vmft.packet.FrameSink;
 import vmft.tls.Sockets;
@@ -85,6 +87,19 @@ public final class SwitchClient implements FrameSink, AutoCloseable {
     return connection.channel() != null && !link.cut;
   }
 
+  @Override
+  public Optional<CableFault> fault() {
+    String address = Sockets.format(connection.server());
+    if (connection.channel() == null) {
+      String description = "No switch at " + address + ": " + link.unreachableBecause;
+      return Optional.of(new CableFault(CableFault.Kind.NO_SWITCH, description));
+    }
+    String description = "The switch at " + address + " does not answer";
+    return link.cut
+        ? Optional.of(new CableFault(CableFault.Kind.SWITCH_SILENT, description))
+        : Optional.empty();
+  }
+
   /** Shows the term before any later frame, and again after each reconnection. */
   @Override
   public void showTerm(Term term) {
@@ -145,6 +160,7 @@ public final class SwitchClient implements FrameSink, AutoCloseable {
 
     private int unanswered;
     private volatile boolean cut;
+    private volatile String unreachableBecause = "not connected yet";
 
     Link(Consumer<byte[]> frames) {
       this.frames = frames;
@@ -189,6 +205,7 @@ public final class SwitchClient implements FrameSink, AutoCloseable {
 
     @Override
     public void onUnreachable(String reason) {
+      unreachableBecause = reason;
       if (connected && System.nanoTime() - connectedNanos >= STABLE_NANOS) {
         outageReported = false;
       }

@@ -7,7 +7,6 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.socket.nio.NioDomainSocketChannel;
-import io.netty.util.concurrent.Future;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.UnixDomainSocketAddress;
@@ -78,7 +77,6 @@ public final class SwitchServer implements AutoCloseable {
           .encode();
 
   private static final Logger LOG = LoggerFactory.getLogger("vmft.switch");
-  private static final long FIND_GUEST_MILLIS = 500;
 
   private final EventLoopGroup thread = Sockets.thread("switch");
   private final Newcomers newcomers = new Newcomers(Newcomers.TIMEOUT);
@@ -258,6 +256,7 @@ public final class SwitchServer implements AutoCloseable {
           .ifPresent(
               term -> {
                 handOver(core.show(from.number(), term, nowMillis), from);
+                ports.values().forEach(Port::onTerm);
                 LOG.info("{} is the primary of {}, term {}.", from, term.machine(), term.number());
               });
     } catch (SecurityException e) {
@@ -337,7 +336,7 @@ public final class SwitchServer implements AutoCloseable {
     Optional<Port> open(Channel channel) {
       newcomers.admit(channel);
       String remote = Sockets.format((InetSocketAddress) channel.remoteAddress());
-      return SwitchServer.this.open(remote, new Port.Connection(channel, null));
+      return SwitchServer.this.open(remote, new Port.Connection(channel));
     }
 
     @Override
@@ -397,14 +396,11 @@ public final class SwitchServer implements AutoCloseable {
     }
   }
 
-  /**
-   * A port for a gateway. Until the guest has shown itself, the switch asks for it in the gateway's
-   * name: passt does not ask and would lose the first packets of a connection.
-   */
+  /** A port for a gateway. */
   private final class UnixPort extends TcpPort {
     private final String remote;
     private final GatewayPort gateway;
-    private Future<?> questions;
+    private GatewayCable cable;
 
     UnixPort(String remote, GatewayPort gateway) {
       this.remote = remote;
@@ -418,20 +414,18 @@ public final class SwitchServer implements AutoCloseable {
 
     @Override
     Optional<Port> open(Channel channel) {
-      questions =
-          channel
-              .eventLoop()
-              .scheduleAtFixedRate(
-                  this::findGuest, FIND_GUEST_MILLIS, FIND_GUEST_MILLIS, TimeUnit.MILLISECONDS);
-      return SwitchServer.this.open(remote, new Port.Connection(channel, gateway));
+      cable = new GatewayCable(channel, gateway, this::toSwitch);
+      return SwitchServer.this.open(remote, cable);
     }
 
-    private void findGuest() {
-      Optional<byte[]> question = gateway.question();
-      if (port == null || question.isEmpty()) {
-        questions.cancel(false);
-      } else {
-        receive(port, question.get());
+    @Override
+    protected void channelRead0(ChannelHandlerContext context, byte[] frame) {
+      cable.receive(frame);
+    }
+
+    private void toSwitch(byte[] frame) {
+      if (port != null) {
+        receive(port, frame);
       }
     }
   }

@@ -8,6 +8,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import vmft.packet.CableFault;
+import vmft.packet.CableFault.Kind;
 import vmft.packet.FrameSink;
 
 /**
@@ -26,11 +28,12 @@ public final class BridgePort implements FrameSink, AutoCloseable {
   private final TapDevice tap;
   private final NeighbourCheck neighbours;
   private final Thread watch;
-  private volatile boolean connected;
+  private volatile Optional<CableFault> fault;
 
   private BridgePort(Bridge bridge, TapDevice tap) {
     this.bridge = bridge;
     this.tap = tap;
+    fault = notForwarding(); // until the first check
     neighbours = new NeighbourCheck(bridge.device());
     watch = new Thread(this::watch, "bridge-" + bridge.name());
     watch.setDaemon(true);
@@ -105,23 +108,28 @@ public final class BridgePort implements FrameSink, AutoCloseable {
   /** Whether clients beyond this host can reach the port, as far as the host can know. */
   @Override
   public boolean isConnected() {
-    return connected;
+    return fault.isEmpty();
+  }
+
+  @Override
+  public Optional<CableFault> fault() {
+    return fault;
   }
 
   private void watch() {
-    Optional<String> reported = Optional.empty();
-    Optional<String> before = Optional.empty();
+    Optional<CableFault> reported = Optional.empty();
     int repeated = 0;
     try {
       while (true) {
         long next = System.nanoTime() + CHECK_NANOS;
-        Optional<String> obstacle = obstacle();
-        connected = obstacle.isEmpty();
-        repeated = obstacle.equals(before) ? repeated + 1 : 0;
-        before = obstacle;
-        if (repeated == CHECKS_UNTIL_REPORT && !obstacle.equals(reported)) {
-          report(obstacle);
-          reported = obstacle;
+        Optional<CableFault> found = check();
+        repeated = found.equals(fault) ? repeated + 1 : 0;
+        fault = found;
+        if (repeated == CHECKS_UNTIL_REPORT && !found.equals(reported)) {
+          found.ifPresentOrElse(
+              lasting -> LOG.warn("{}.", lasting.description()),
+              () -> LOG.info("Bridge {} reaches the network again.", bridge.name()));
+          reported = found;
         }
         TimeUnit.NANOSECONDS.sleep(next - System.nanoTime());
       }
@@ -130,25 +138,52 @@ public final class BridgePort implements FrameSink, AutoCloseable {
     }
   }
 
-  private void report(Optional<String> obstacle) {
-    obstacle.ifPresentOrElse(
-        reason -> LOG.warn("Bridge {} does not reach the network: {}.", bridge.name(), reason),
-        () -> LOG.info("Bridge {} reaches the network again.", bridge.name()));
-  }
-
-  /** Why clients cannot reach the port; empty if they can. */
-  private Optional<String> obstacle() {
+  /** Puts the port back if necessary. Returns why clients cannot reach it; empty if they can. */
+  private Optional<CableFault> check() {
     try {
+      if (!bridge.exists()) {
+        return faultOf(Kind.NO_BRIDGE, "it does not exist");
+      }
       List<Bridge.Port> ports = bridge.ports();
+      if (ports.stream().noneMatch(port -> port.device().equals(tap.device()))) {
+        return putBack();
+      }
       if (!ports.contains(new Bridge.Port(tap.device(), /* forwards= */ true))) {
-        return Optional.of("it does not forward for the machine's port " + tap.device().name());
+        return notForwarding();
       }
       return Bridge.uplinks(ports).stream().anyMatch(Bridge.Port::forwards)
-          ? neighbours.obstacle()
-          : Optional.of("no cable is connected");
+          ? neighbours.obstacle().flatMap(reason -> faultOf(Kind.NETWORK_SILENT, reason))
+          : faultOf(Kind.NO_UPLINK, "no cable is connected");
     } catch (LastErrorException e) { // an interface was removed meanwhile
-      return Optional.of(e.getMessage());
+      return faultOf(Kind.NO_BRIDGE, e.getMessage());
     }
+  }
+
+  /** A restart of the host's network makes the bridge anew, without the machine's port. */
+  private Optional<CableFault> putBack() {
+    String port = tap.device().name();
+    try {
+      bridge.add(tap.device());
+      tap.device().bringUp();
+      LOG.warn(
+          "The machine's port {} was missing from bridge {}; put it back.", port, bridge.name());
+      return notForwarding(); // until the next check
+    } catch (LastErrorException e) {
+      return faultOf(
+          Kind.PORT_BLOCKED,
+          "the machine's port is missing (%s); as root, run: ip link set %s master %s up"
+              .formatted(e.getMessage(), port, bridge.name()));
+    }
+  }
+
+  private Optional<CableFault> notForwarding() {
+    return faultOf(
+        Kind.PORT_BLOCKED, "it does not forward for the machine's port " + tap.device().name());
+  }
+
+  private Optional<CableFault> faultOf(Kind kind, String reason) {
+    return Optional.of(
+        new CableFault(kind, "Bridge " + bridge.name() + " does not reach the network: " + reason));
   }
 
   /** Removes the port, unless root has made it. */

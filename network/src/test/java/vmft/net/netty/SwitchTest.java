@@ -31,6 +31,7 @@ import vmft.net.TermFrame;
 import vmft.net.host.HostStack;
 import vmft.net.host.UdpSocket;
 import vmft.packet.ArpPacket;
+import vmft.packet.CableFault;
 import vmft.packet.EthernetFrame;
 import vmft.packet.Ipv4Address;
 import vmft.packet.MacAddress;
@@ -341,6 +342,7 @@ class SwitchTest {
     first.close();
     await(() -> !a.port.isConnected() && !b.port.isConnected());
     assertThat(a.port.send(frame(CLIENT, GUEST, 60))).isFalse();
+    assertThat(a.port.fault()).map(CableFault::kind).contains(CableFault.Kind.NO_SWITCH);
 
     SwitchServer second = SwitchServer.start(address, TlsSettings.LOCAL_ONLY, Optional.empty());
     opened.add(second);
@@ -367,6 +369,7 @@ class SwitchTest {
         silent.getOutputStream().write(probe);
         assertThat(client.awaitConnected(DEADLINE)).isTrue();
         await(() -> !client.isConnected());
+        assertThat(client.fault()).map(CableFault::kind).contains(CableFault.Kind.SWITCH_SILENT);
       }
     }
   }

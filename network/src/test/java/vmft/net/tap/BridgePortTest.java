@@ -12,6 +12,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import vmft.net.host.HostStack;
+import vmft.packet.CableFault;
 import vmft.packet.Ipv4Address;
 import vmft.packet.MacAddress;
 
@@ -92,6 +93,20 @@ class BridgePortTest {
   }
 
   @Test
+  void returnsToBridgeThatWasMadeAnew() throws Exception {
+    open();
+    awaitConnected(true);
+    ip(host, "link delete br0");
+    awaitFault(CableFault.Kind.NO_BRIDGE);
+    ip(host, "link add br0 up type bridge");
+    awaitFault(CableFault.Kind.NO_UPLINK);
+    ip(host, "link set uplink master br0");
+    awaitConnected(true);
+    assertThat(port.fault()).isEmpty();
+    assertThat(guest.ping(GATEWAY, DEADLINE)).isPresent();
+  }
+
+  @Test
   void noticesWhenTheGatewayDoesNotAnswerAlthoughTheCableHasCarrier() throws Exception {
     ip(host, "route add default via 10.0.2.1");
     open();
@@ -159,6 +174,10 @@ class BridgePortTest {
 
   private void awaitConnected(boolean expected) throws Exception {
     await("connected=" + expected, () -> port.isConnected() == expected);
+  }
+
+  private void awaitFault(CableFault.Kind kind) throws Exception {
+    await(kind.name(), () -> port.fault().filter(fault -> fault.kind() == kind).isPresent());
   }
 
   /** For longer than it takes to notice a cut cable. */
