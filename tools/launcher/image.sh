@@ -99,6 +99,7 @@ ensure_guest_for() {
       ensure_linux_guest --name linux-bench --memory 1536 --package gcc --package python3-minimal --package sqlite3 --package nodejs
       ;;&
     " soak disk "* | " soak power "* | *" --guest"*) ;;
+    " soak connections "*) ensure_linux_guest --package dropbear ;;
     " soak compilers "*)
       ensure_guest debian --name debian-compilers --memory 1536 --size 8G --package openjdk-21-jdk-headless \
         --package nodejs --package gcc --package libc6-dev

@@ -100,6 +100,7 @@ extra_needs() {
   case "$* " in
     "switch "*--passt* | "switch "*--publish* | "run "*--passt* | "run "*--publish* | "qemu "*-netdev* | "protect "*--publish* | \
       "demo linux "* | "soak power "*) echo passt ;;
+    "soak connections "*) echo passt ssh ;;
     "demo linux-disk "*) echo passt e2fsprogs cpio ;;
     "demo debian "* | "soak compilers "*) echo passt e2fsprogs ssh ;;
     # Without apt-get the tests that want these tools are skipped.

@@ -191,7 +191,9 @@ public final class Pair implements AutoCloseable {
       throws IOException {
     List<String> arguments = new ArrayList<>(command);
     arguments.addAll(List.of("--tas", cluster.arbiterGroup()));
-    arguments.addAll(List.of("--switch", network.toString()));
+    if (!options.contains("--bridge")) {
+      arguments.addAll(List.of("--switch", network.toString()));
+    }
     arguments.addAll(List.of("--console", console(name).toString()));
     arguments.addAll(List.of("--console-listen", console.toString()));
     if (traced) {

@@ -18,6 +18,7 @@ import vmft.demo.bank.SoakPowerCommand;
 import vmft.demo.kv.SoakNetworkCommand;
 import vmft.demo.linux.LinuxBoot;
 import vmft.demo.linux.SoakCompilersCommand;
+import vmft.demo.linux.SoakConnectionsCommand;
 import vmft.demo.scenario.Demo;
 import vmft.demo.scenario.Proof;
 import vmft.event.Event;
@@ -35,6 +36,7 @@ import vmft.setup.GuestFolder;
       SoakDiskCommand.class,
       SoakPowerCommand.class,
       SoakNetworkCommand.class,
+      SoakConnectionsCommand.class,
       SoakCompilersCommand.class
     },
     description = {
