@@ -35,6 +35,7 @@ final class ArchitectureTest {
     "vmft.snapshot",
     "vmft.replay",
     "vmft.protocol",
+    "vmft.fleet",
     "vmft.replica",
     "vmft.sim"
   };

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
 import vmft.cli.terminal.ConsoleWriter;
@@ -61,17 +62,26 @@ public final class ConsoleOptions {
    * @param stdoutTaken whether stdout carries events instead of console output
    */
   public Console open(TlsSettings tls, boolean stdoutTaken, EventSink events) {
+    return open(tls, stdoutTaken, events, () -> null);
+  }
+
+  /**
+   * @param otherwise where to listen if no option says so; supplies null for nowhere
+   */
+  Console open(
+      TlsSettings tls, boolean stdoutTaken, EventSink events, Supplier<HostAndPort> otherwise) {
     ConsoleHistory history = new ConsoleHistory();
-    ConsoleServer server = null;
+    HostAndPort wanted = listen == null ? otherwise.get() : listen;
+    ConsoleServer server = wanted == null ? null : listen(wanted, tls, history);
+    HostAndPort address =
+        wanted == null ? null : new HostAndPort(wanted.host(), server.port()).forOtherHosts();
     if (listen != null) {
-      server = listen(tls, history);
-      HostAndPort address = new HostAndPort(listen.host(), server.port());
       events.note("To attach a console: ./vmft console " + address);
     }
     try {
       if (file != null) {
         ConsoleWriter out = writer(Files.newOutputStream(file), file.toString(), events);
-        return new Console(out, null, terminal(events), history, server);
+        return new Console(out, null, terminal(events), history, server, address);
       }
     } catch (IOException e) {
       throw new VmftException(
@@ -81,11 +91,12 @@ public final class ConsoleOptions {
     }
     Terminal terminal = terminal(events);
     if (stdoutTaken) {
-      return new Console(null, null, terminal, history, server);
+      return new Console(null, null, terminal, history, server, address);
     }
     boolean answered = terminal != null && terminal.isTerminal();
     TerminalQueries queries = answered ? null : TerminalQueries.filterForStdout();
-    return new Console(writer(new Stdout(), "stdout", events), queries, terminal, history, server);
+    return new Console(
+        writer(new Stdout(), "stdout", events), queries, terminal, history, server, address);
   }
 
   /** Unlike {@link System#out}, it reports errors. */
@@ -115,9 +126,10 @@ public final class ConsoleOptions {
     return terminal;
   }
 
-  private ConsoleServer listen(TlsSettings tls, ConsoleHistory history) {
+  private static ConsoleServer listen(
+      HostAndPort address, TlsSettings tls, ConsoleHistory history) {
     try {
-      return ConsoleServer.listen(listen.toListenAddress(), tls, history);
+      return ConsoleServer.listen(address.toListenAddress(), tls, history);
     } catch (IOException e) {
       throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
     }
@@ -130,14 +142,15 @@ public final class ConsoleOptions {
    * @param queries null if {@code out} is not a terminal, or if its answers reach the guest
    * @param terminal null without {@code --interactive}
    * @param history kept even without a server, because a joining backup gets it
-   * @param server null without {@code --console-listen}
+   * @param server null without {@code --console-listen}, like its address
    */
   public record Console(
       ConsoleWriter out,
       TerminalQueries queries,
       Terminal terminal,
       ConsoleHistory history,
-      ConsoleServer server)
+      ConsoleServer server,
+      HostAndPort address)
       implements ReplicaConsole {
     /** How long a machine that has ended waits for a reader that pauses. */
     private static final Duration PATIENCE = Duration.ofSeconds(2);

@@ -218,7 +218,9 @@ class StatusCommandTest {
         false,
         0,
         null,
-        status);
+        status,
+        null,
+        null);
   }
 
   /** Runs a command in this process; returns what it prints. */

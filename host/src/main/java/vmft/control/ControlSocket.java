@@ -64,7 +64,11 @@ public final class ControlSocket implements AutoCloseable {
       /** Save the machine while it runs on. */
       SNAPSHOT,
       /** Save the machine and end. */
-      SUSPEND
+      SUSPEND,
+      /** End the backup, and accept a new one. */
+      DROP_BACKUP,
+      /** Read the machine's description and the hosts again, because they have changed. */
+      LOOK
     }
   }
 

@@ -3,6 +3,7 @@ package vmft.control;
 import java.util.List;
 import java.util.regex.Pattern;
 import vmft.event.Event;
+import vmft.fleet.Reach;
 import vmft.replica.ReplicaStatus;
 
 /**
@@ -20,6 +21,8 @@ import vmft.replica.ReplicaStatus;
  *     microseconds since 1970 UTC
  * @param takeover the steps by which this replica took the machine over, from the last message of
  *     the other one; null if it did not
+ * @param reach null if its release does not say
+ * @param console where {@code vmft console} attaches; null if it does not listen
  */
 public record ReplicaReport(
     String obstacle,
@@ -32,7 +35,9 @@ public record ReplicaReport(
     boolean supervised,
     long changedMicros,
     List<Event> takeover,
-    ReplicaStatus status) {
+    ReplicaStatus status,
+    Reach reach,
+    String console) {
   /** The process that means a replica of another host. */
   private static final long ELSEWHERE = 0;
 
@@ -51,7 +56,9 @@ public record ReplicaReport(
         supervised,
         changedMicros,
         takeover,
-        status);
+        status,
+        reach,
+        console);
   }
 
   public boolean isHere() {

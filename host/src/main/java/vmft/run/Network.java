@@ -2,10 +2,13 @@ package vmft.run;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.function.Supplier;
 import vmft.channel.HostAndPort;
 import vmft.console.GuestConsole;
 import vmft.core.Failure;
 import vmft.core.VmftException;
+import vmft.fleet.Reach;
 import vmft.net.netty.SwitchClient;
 import vmft.net.tap.BridgePort;
 import vmft.packet.FrameSink;
@@ -19,7 +22,16 @@ import vmft.tls.TlsSettings;
  *
  * @param cable null if the machine has no network
  */
-public record Network(FrameSink cable, Runnable unplug) implements AutoCloseable {
+public record Network(FrameSink cable, Runnable unplug, Supplier<List<Reach.Gateway>> gateways)
+    implements AutoCloseable {
+  public Network(FrameSink cable, Runnable unplug) {
+    this(cable, unplug, List::of);
+  }
+
+  Reach reach(DiskAttachment disk) {
+    return new Reach(cable != null && cable.isConnected(), gateways.get(), null);
+  }
+
   World world(GuestConsole console) {
     return cable == null ? World.withoutNetwork(console) : new World(cable, console);
   }

@@ -143,7 +143,7 @@ public record OfferedMachine(
     }
   }
 
-  private static ReplicaReport report(HostAndPort replica, String answer) throws IOException {
+  static ReplicaReport report(HostAndPort replica, String answer) throws IOException {
     return Json.read(answer, ReplicaReport.class)
         .filter(it -> it.machine() != null && it.address() != null)
         .filter(it -> it.status() != null && it.status().state() != null)

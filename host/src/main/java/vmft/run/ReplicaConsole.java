@@ -1,5 +1,6 @@
 package vmft.run;
 
+import vmft.channel.HostAndPort;
 import vmft.console.GuestConsole;
 import vmft.replica.runtime.RunningReplica;
 
@@ -7,6 +8,9 @@ import vmft.replica.runtime.RunningReplica;
 public interface ReplicaConsole extends GuestConsole, AutoCloseable {
   /** Starts to forward what people type. */
   void readInto(RunningReplica replica);
+
+  /** Where remote consoles attach; null if they cannot. */
+  HostAndPort address();
 
   /** Whether the reader of the output keeps up with the guest. */
   boolean keepsUp();

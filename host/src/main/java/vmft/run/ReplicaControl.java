@@ -20,11 +20,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
+import vmft.channel.HostAndPort;
 import vmft.channel.netty.Responder;
 import vmft.control.ControlSocket;
 import vmft.control.ControlSocket.Request;
 import vmft.control.ReplicaReport;
 import vmft.core.MachineId;
+import vmft.fleet.Reach;
 import vmft.image.GuestFiles;
 import vmft.json.Json;
 import vmft.log.MachineIdentity;
@@ -61,6 +64,10 @@ public final class ReplicaControl implements Responder, AutoCloseable {
   /** Null before {@link #serve}. */
   private volatile RunningReplica replica;
 
+  private volatile Runnable look = () -> {};
+  private volatile Supplier<Reach> reach = () -> null;
+  private volatile String console;
+
   /** Waiting spares must leave most of the threads for questions to others. */
   private final Semaphore watchers = new Semaphore(4);
 
@@ -81,6 +88,21 @@ public final class ReplicaControl implements Responder, AutoCloseable {
     this.shelf = new GuestShelf(GuestFile.of(machine, GuestFiles.parse(guestFiles)));
   }
 
+  /**
+   * @param action runs on another thread for each {@link Request.Kind#LOOK}; must not block
+   */
+  public void onLook(Runnable action) {
+    look = action;
+  }
+
+  /**
+   * @param listening the address of the replica's console; null if it has none
+   */
+  void describe(Supplier<Reach> surroundings, HostAndPort listening) {
+    reach = surroundings;
+    console = Objects.toString(listening, null);
+  }
+
   /** Starts to answer. The caller closes the result before the replica. */
   public ControlSocket serve(RunningReplica running) {
     replica = running;
@@ -94,7 +116,7 @@ public final class ReplicaControl implements Responder, AutoCloseable {
     shelf.close();
   }
 
-  /** Answers other hosts. They cannot change anything. */
+  /** Answers other hosts. Only {@link Orders} change anything. */
   @Override
   public InputStream to(String subject) throws IOException {
     if (replica == null) {
@@ -104,7 +126,10 @@ public final class ReplicaControl implements Responder, AutoCloseable {
       case OfferedMachine.STATUS -> text(Json.line(report(null)));
       case OfferedMachine.CHANGE -> text(Json.line(reportChange()));
       case MachineOffer.QUESTION -> text(Json.line(offer()));
-      default -> shelf.read(subject);
+      default ->
+          Orders.isOne(subject)
+              ? text(Json.line(answer(Orders.parse(subject, machine.machine()))))
+              : shelf.read(subject);
     };
   }
 
@@ -137,7 +162,8 @@ public final class ReplicaControl implements Responder, AutoCloseable {
         ImageIdentity.startingFrom(null, machine), files, services, replica.arbiter());
   }
 
-  private ReplicaReport answer(Request request) {
+  /** Carries a request out, which may take seconds. */
+  public ReplicaReport answer(Request request) {
     try {
       return switch (request.kind()) {
         case STATUS -> report(null);
@@ -146,11 +172,28 @@ public final class ReplicaControl implements Responder, AutoCloseable {
         case REPROTECT -> change(LiveReplica::reprotect);
         case SNAPSHOT -> save(Path.of(request.file()), false);
         case SUSPEND -> suspend(Path.of(request.file()));
+        case DROP_BACKUP -> dropBackup();
+        case LOOK -> {
+          look.run();
+          yield report(null);
+        }
       };
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return report("the process ends");
     }
+  }
+
+  private ReplicaReport dropBackup() throws InterruptedException {
+    if (replica.status().state() != ReplicaState.PRIMARY) {
+      return report("the machine has no backup");
+    }
+    ReplicaReport dropped = change(LiveReplica::unprotect);
+    // The claim may still be under way, and protection must not stay off after it.
+    while (replica.status().state().isClaiming()) {
+      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+    }
+    return replica.status().protectionOff() ? change(LiveReplica::reprotect) : dropped;
   }
 
   /** Waits until the pair has changed: this replica has halted, or continues without a backup. */
@@ -255,7 +298,9 @@ public final class ReplicaControl implements Responder, AutoCloseable {
         supervised,
         now - age / 1000,
         watch.takeover(),
-        status);
+        status,
+        reach.get(),
+        console);
   }
 
   /** The pair may not have agreed on a name yet. */

@@ -84,6 +84,7 @@ public record ReplicaSetup(
         Tracing tracing = Tracing.to(trace, watch.sink());
         ReplicaControl control =
             new ReplicaControl(prepared, connectionOptions, watch, supervised)) {
+      control.describe(() -> network.reach(disk), opened.address());
       World world = disk.addTo(network.world(opened)).answering(control);
       Surroundings with = new Surroundings(prepared, world, input, opened, tracing, control, watch);
       try (RunningReplica replica = steps.start(with);

@@ -42,7 +42,8 @@ class NextStepTest {
             null,
             null);
     return Optional.of(
-        new ReplicaReport(null, 0, "kv", 1, "a:7200", null, null, false, 0, null, status));
+        new ReplicaReport(
+            null, 0, "kv", 1, "a:7200", null, null, false, 0, null, status, null, null));
   }
 
   private static NextStep silent(Wish wish, MachineRecord record) {

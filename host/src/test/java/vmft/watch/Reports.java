@@ -27,7 +27,8 @@ final class Reports {
             false,
             null,
             null);
-    return new ReplicaReport(null, 0, "kv-1", 1, address, null, null, false, 0, null, status);
+    return new ReplicaReport(
+        null, 0, "kv-1", 1, address, null, null, false, 0, null, status, null, null);
   }
 
   static MachineReport machine(ReplicaReport... replicas) {

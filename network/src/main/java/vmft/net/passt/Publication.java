@@ -10,6 +10,9 @@ import java.util.regex.Pattern;
  * @param host the local address to listen on
  */
 public record Publication(String host, int port, int guestPort, Protocol protocol) {
+  /** The host of a port that is open on every address. */
+  public static final String ALL_ADDRESSES = "0.0.0.0";
+
   private static final Pattern FORM =
       Pattern.compile("(?:(\\d+(?:\\.\\d+){3}):)?(\\d{1,5}):(\\d{1,5})(?:/(tcp|udp))?");
 

@@ -202,7 +202,7 @@ sealed interface Command {
         : this instanceof Probe probe ? probe.claim.term().machine() : MachineId.of("");
   }
 
-  private static void putName(ByteBuffer out, String what, String name, int least) {
+  static void putName(ByteBuffer out, String what, String name, int least) {
     try {
       ByteBuffer encoded = UTF_8.newEncoder().encode(CharBuffer.wrap(name));
       int length = encoded.remaining();
@@ -216,8 +216,7 @@ sealed interface Command {
     }
   }
 
-  private static String getName(ByteBuffer in, String what, int least)
-      throws MalformedCommandException {
+  static String getName(ByteBuffer in, String what, int least) throws MalformedCommandException {
     byte[] name = new byte[Byte.toUnsignedInt(in.get())];
     if (name.length < least) {
       throw new MalformedCommandException("expected a " + what + " name, found an empty one");

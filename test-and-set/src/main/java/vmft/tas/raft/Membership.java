@@ -23,6 +23,7 @@ import org.apache.ratis.rpc.CallId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServer.Division;
 import vmft.core.Daemon;
+import vmft.tas.Majority;
 import vmft.tas.raft.ArbiterGroup.Member;
 import vmft.tas.raft.GroupClient.View;
 import vmft.tls.TlsException;
@@ -319,6 +320,7 @@ final class Membership {
         if (members.isEmpty()) {
           throw new IllegalArgumentException(id + " is the only host, so it cannot be removed");
         }
+        requireMajority(id, members, answers);
         client.change(leader, members);
         return true;
       } catch (IOException e) {
@@ -327,6 +329,19 @@ final class Membership {
         }
         LockSupport.parkNanos(RETRY_NANOS);
       }
+    }
+  }
+
+  /** Ratis would accept the change, and then never elect a leader again. */
+  private static void requireMajority(String id, List<RaftPeer> left, Map<String, View> answers) {
+    List<String> names = left.stream().map(peer -> peer.getId().toString()).sorted().toList();
+    List<String> up =
+        names.stream().filter(it -> answers.containsKey(it) && answers.get(it).hasGroup()).toList();
+    if (!Majority.of(names, up).exists()) {
+      List<String> silent = names.stream().filter(it -> !up.contains(it)).toList();
+      throw new IllegalArgumentException(
+          "without %s, no majority of the hosts would answer; start or remove %s first"
+              .formatted(id, String.join(" and ", silent)));
     }
   }
 

@@ -21,10 +21,12 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.protocol.exceptions.RaftException;
+import org.apache.ratis.protocol.exceptions.StateMachineException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import vmft.core.Daemon;
 import vmft.core.Term;
+import vmft.tas.Condition;
 import vmft.tas.TestAndSet;
 import vmft.tas.raft.ArbiterGroup.Member;
 import vmft.tas.raft.Command.MalformedCommandException;
@@ -128,7 +130,16 @@ public final class RaftTestAndSet implements TestAndSet {
 
   @Override
   public CompletionStage<Verdict> testAndSet(Term term, String claimant, Duration timeout) {
-    return send(new Command.Set(term, claimant), false, timeout)
+    return testAndSet(term, claimant, List.of(), timeout);
+  }
+
+  /**
+   * Claims a term only if some conditions hold; otherwise the verdict is {@code LOST}. A leader of
+   * an older release cannot check them, and gets the plain claim.
+   */
+  public CompletionStage<Verdict> testAndSet(
+      Term term, String claimant, List<Condition> conditions, Duration timeout) {
+    return send(new Command.Set(term, claimant), conditions, false, timeout)
         .thenApply(
             answer ->
                 answer
@@ -148,8 +159,7 @@ public final class RaftTestAndSet implements TestAndSet {
                 answer.map(
                     found ->
                         found.claims().stream()
-                            .filter(
-                                winner -> winner.claim().term().machine().name().equals(machine))
+                            .filter(winner -> nameOf(winner).equals(machine))
                             .toList()))
         .minimalCompletionStage();
   }
@@ -160,11 +170,25 @@ public final class RaftTestAndSet implements TestAndSet {
    * @param atOnce how many to read at once, at least 2
    */
   CompletableFuture<Optional<List<Winner>>> winners(int atOnce, Duration timeout) {
-    return addWinners(new ArrayList<>(), "", atOnce, System.nanoTime() + timeout.toNanos());
+    return addWinners(new ArrayList<>(), "", null, atOnce, System.nanoTime() + timeout.toNanos());
+  }
+
+  /**
+   * The winners of all machines whose names lie in a range; otherwise like {@link #winners(String,
+   * Duration)}.
+   *
+   * @param end exclusive
+   * @param expected about how many there are
+   */
+  public CompletionStage<Optional<List<Winner>>> winners(
+      String from, String end, int expected, Duration timeout) {
+    int atOnce = Math.min(expected + 2, Command.Read.MAX);
+    return addWinners(new ArrayList<>(), from, end, atOnce, System.nanoTime() + timeout.toNanos())
+        .minimalCompletionStage();
   }
 
   private CompletableFuture<Optional<List<Winner>>> addWinners(
-      List<Winner> claims, String from, int atOnce, long endNanos) {
+      List<Winner> claims, String from, String end, int atOnce, long endNanos) {
     Duration left = Duration.ofNanos(Math.max(endNanos - System.nanoTime(), 1_000_000));
     return send(new Command.Read(from, atOnce), false, left)
         .thenCompose(
@@ -172,14 +196,21 @@ public final class RaftTestAndSet implements TestAndSet {
               if (answer.isEmpty()) {
                 return CompletableFuture.completedFuture(Optional.empty());
               }
-              List<Winner> next = answer.get().claims();
+              List<Winner> next =
+                  answer.get().claims().stream()
+                      .filter(it -> end == null || nameOf(it).compareTo(end) < 0)
+                      .toList();
               claims.addAll(next);
               if (next.size() < atOnce) {
                 return CompletableFuture.completedFuture(Optional.of(claims));
               }
               Winner last = claims.remove(claims.size() - 1); // the next read starts with it
-              return addWinners(claims, last.claim().term().machine().name(), atOnce, endNanos);
+              return addWinners(claims, nameOf(last), end, atOnce, endNanos);
             });
+  }
+
+  private static String nameOf(Winner winner) {
+    return winner.claim().term().machine().name();
   }
 
   /**
@@ -230,10 +261,15 @@ public final class RaftTestAndSet implements TestAndSet {
    */
   private CompletableFuture<Optional<Answer>> send(
       Command command, boolean toAll, Duration timeout) {
+    return send(command, List.of(), toAll, timeout);
+  }
+
+  private CompletableFuture<Optional<Answer>> send(
+      Command command, List<Condition> conditions, boolean toAll, Duration timeout) {
     if (timeout.toMillis() < 1) {
       throw new IllegalArgumentException("expected a timeout of at least 1 ms, found " + timeout);
     }
-    Request request = new Request(command.encodeRequest(), toAll);
+    Request request = new Request(command.encodeRequest(), conditions, toAll);
     pending.add(request);
     var unused =
         request.reply.whenComplete(
@@ -276,13 +312,15 @@ public final class RaftTestAndSet implements TestAndSet {
     private static final long HEAD_START_MILLIS = 25;
 
     private final byte[] command;
+    private final List<Condition> conditions;
     private final boolean toAll;
     private final CompletableFuture<Optional<Answer>> reply = new CompletableFuture<>();
 
     /** Why each replica did not answer, for the log. */
     private final Map<String, String> failures = new ConcurrentSkipListMap<>();
 
-    Request(byte[] command, boolean toAll) {
+    Request(byte[] command, List<Condition> conditions, boolean toAll) {
+      this.conditions = conditions;
       this.command = command;
       this.toAll = toAll;
     }
@@ -299,7 +337,7 @@ public final class RaftTestAndSet implements TestAndSet {
       }
       for (boolean first = true; !reply.isDone() || (first && toAll); first = false) {
         try {
-          Answer answer = decode(replicas.execute(member, command));
+          Answer answer = decode(execute(member));
           leader = member;
           reply.complete(Optional.of(answer));
         } catch (RaftException e) {
@@ -310,6 +348,17 @@ public final class RaftTestAndSet implements TestAndSet {
           pause(RECONNECT_MILLIS);
         }
       }
+    }
+
+    private ByteBuffer execute(Member member) throws IOException {
+      if (!conditions.isEmpty()) {
+        try {
+          return replicas.execute(member, new ConditionalClaim(conditions, command).encode());
+        } catch (StateMachineException e) {
+          LOG.info("{} cannot check conditions: {}", member, e.getMessage());
+        }
+      }
+      return replicas.execute(member, command);
     }
 
     /** Returns early when another replica answers. */

@@ -38,7 +38,7 @@ final class TermStateMachine extends BaseStateMachine {
   private final SimpleStateMachineStorage storage = new SimpleStateMachineStorage();
   private final Runnable onReady;
   private final Consumer<String> onStopped;
-  private TermTable table = new TermTable();
+  private volatile TermTable table = new TermTable();
   private volatile boolean leaderKnown;
 
   /**
@@ -66,13 +66,26 @@ final class TermStateMachine extends BaseStateMachine {
     TransactionContext.Builder transaction =
         TransactionContext.newBuilder().setStateMachine(this).setClientRequest(request);
     try {
-      Command command = Command.decodeRequest(request.getMessage().getContent().toByteArray());
+      Command command = admitted(request.getMessage().getContent().toByteArray());
       return transaction.setLogData(ByteString.copyFrom(command.encode())).build();
     } catch (MalformedCommandException | SecurityException e) {
       TransactionContext refused = transaction.build();
       refused.setException(new StateMachineException("refused: " + e.getMessage()));
       return refused;
     }
+  }
+
+  /**
+   * The log entry for a request. A claim whose conditions do not hold becomes a probe: it does not
+   * win, and a deposed leader cannot say so.
+   */
+  Command admitted(byte[] bytes) throws MalformedCommandException {
+    ConditionalClaim request = ConditionalClaim.decode(bytes);
+    Command command = Command.decodeRequest(request.request());
+    return command instanceof Command.Set set
+            && !table.admits(set.claim().term(), request.conditions())
+        ? new Command.Probe(set.claim())
+        : command;
   }
 
   @Override

@@ -17,6 +17,7 @@ import java.util.function.LongSupplier;
 import vmft.core.Checksum;
 import vmft.core.DurableFile;
 import vmft.core.Term;
+import vmft.tas.Condition;
 import vmft.tas.TestAndSet.Claim;
 import vmft.tas.TestAndSet.Verdict;
 import vmft.tas.TestAndSet.Winner;
@@ -27,7 +28,7 @@ import vmft.tas.raft.Command.Reply;
 /**
  * Who won which term: the state the group replicates. Only the newest term of each machine is kept.
  * A claim for an older one loses, because its winner has long heard of its success. Machines are
- * never forgotten. Not thread-safe.
+ * never forgotten. Thread-safe.
  *
  * <p>A snapshot file holds the winning claims, so that loading it means claiming again. Big-endian:
  *
@@ -35,7 +36,7 @@ import vmft.tas.raft.Command.Reply;
  * magic u32 = "VFLG" | version u16 = 1 | count u32 | count × (length u16 | claim) | CRC32C u32
  * </pre>
  */
-final class TermTable {
+public final class TermTable {
   private static final int MAGIC = 0x56464c47;
   private static final short VERSION = 1;
   private static final int SNAPSHOT_HEADER_BYTES = Integer.BYTES + Short.BYTES + Integer.BYTES;
@@ -54,7 +55,7 @@ final class TermTable {
   /**
    * @param clock monotonic nanoseconds; does not influence who wins
    */
-  TermTable(LongSupplier clock) {
+  public TermTable(LongSupplier clock) {
     this.clock = clock;
   }
 
@@ -67,7 +68,7 @@ final class TermTable {
    *
    * @return {@code UNKNOWN} if the table is full. Then the machine stays as it is, which is safe.
    */
-  Verdict claim(Term term, String claimant) {
+  public synchronized Verdict claim(Term term, String claimant) {
     Claim newest = winners.get(term.machine().name());
     if (newest == null && winners.size() == MAX_MACHINES) {
       return Verdict.UNKNOWN;
@@ -83,12 +84,41 @@ final class TermTable {
     return Verdict.WON;
   }
 
-  List<Claim> wonClaims() {
+  /**
+   * Whether a claim may enter the log. One for a term that has a winner always may: it is a retry,
+   * or it loses anyway.
+   */
+  public synchronized boolean admits(Term term, List<Condition> conditions) {
+    return newestTerm(term.machine().name()) >= term.number()
+        || conditions.stream().allMatch(this::holds);
+  }
+
+  private boolean holds(Condition condition) {
+    long newest = newestTerm(condition.machine());
+    return newest == 0
+        || newest < condition.term()
+        || (newest == condition.term()
+            && silenceSeconds(winners.get(condition.machine())) >= condition.silence().toSeconds());
+  }
+
+  private long newestTerm(String machine) {
+    Claim newest = winners.get(machine);
+    return newest == null ? 0 : newest.term().number();
+  }
+
+  /** The winners of all machines whose names lie in a range, sorted by name. */
+  public synchronized List<Winner> winners(String from, String end) {
+    return winners.subMap(from, end).values().stream()
+        .map(claim -> new Winner(claim, Duration.ofSeconds(silenceSeconds(claim))))
+        .toList();
+  }
+
+  synchronized List<Claim> wonClaims() {
     return List.copyOf(winners.values());
   }
 
   /** The answer to a read. */
-  byte[] answer(Read read) {
+  synchronized byte[] answer(Read read) {
     List<Claim> claims =
         winners.tailMap(read.from(), true).values().stream().limit(read.most()).toList();
     List<byte[]> encoded = claims.stream().map(claim -> encode(List.of(claim))).toList();
@@ -138,7 +168,7 @@ final class TermTable {
     }
   }
 
-  byte[] encode() {
+  synchronized byte[] encode() {
     byte[] claims = encode(wonClaims());
     ByteBuffer out =
         ByteBuffer.allocate(SNAPSHOT_HEADER_BYTES + claims.length + Integer.BYTES)

@@ -1,0 +1,157 @@
+package vmft.control;
+
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import vmft.fleet.Blueprint;
+import vmft.fleet.Fleet;
+import vmft.fleet.Records;
+import vmft.fleet.Records.Write;
+import vmft.tas.TestAndSet.Verdict;
+import vmft.tas.TestAndSet.Winner;
+import vmft.tas.raft.ArbiterGroup;
+import vmft.tas.raft.RaftTestAndSet;
+import vmft.tls.Hosts;
+import vmft.tls.TlsException;
+import vmft.tls.TlsSettings;
+
+/** Reads and writes the {@link Records} at the arbiter of a list of hosts. Thread-safe. */
+public final class Registry implements AutoCloseable {
+  /** A new process on a busy host needs seconds to connect. */
+  public static final Duration TIMEOUT = Duration.ofSeconds(20);
+
+  private static final int KEYS_OF_MACHINE = 3;
+  private static final int PARTS_OF_BLUEPRINT = 10;
+
+  private final TlsSettings tls;
+  private final Records records;
+  private final RaftTestAndSet arbiter;
+
+  /** By digest. They never change, and each takes about a kilobyte. */
+  private final Map<String, Blueprint> blueprints = new ConcurrentHashMap<>();
+
+  private volatile Hosts hosts;
+
+  public Registry(Hosts hosts, TlsSettings tls) {
+    this.hosts = hosts;
+    this.tls = tls;
+    this.records = new Records(hosts);
+    this.arbiter = new RaftTestAndSet(ArbiterGroup.of(hosts), tls);
+  }
+
+  /** The list of hosts as of the last read. */
+  public Hosts hosts() {
+    return hosts;
+  }
+
+  public Records records() {
+    return records;
+  }
+
+  /**
+   * Reads all hosts and machines.
+   *
+   * @throws IOException with one line if no majority of the hosts answers
+   */
+  public Fleet read() throws IOException {
+    return fleet(read(Records.EVERYTHING, Integer.MAX_VALUE / 2));
+  }
+
+  /** Reads all hosts and one machine; otherwise like {@link #read()}. */
+  public Fleet read(String machine) throws IOException {
+    List<Winner> found = new ArrayList<>(read(Records.HOSTS, hosts.members().size()));
+    found.addAll(read(Records.of(machine), KEYS_OF_MACHINE));
+    return fleet(found);
+  }
+
+  /** Reads records without interpreting them; otherwise like {@link #read()}. */
+  public List<Winner> read(Records.Range keys, int expected) throws IOException {
+    return await(arbiter.winners(keys.from(), keys.end(), expected, TIMEOUT))
+        .orElseThrow(Registry::noMajority);
+  }
+
+  private Fleet fleet(List<Winner> found) throws IOException {
+    for (String digest : Records.digests(found)) {
+      if (!blueprints.containsKey(digest)) {
+        Records.blueprint(digest, read(Records.partsOf(digest), PARTS_OF_BLUEPRINT))
+            .ifPresent(blueprint -> blueprints.put(digest, blueprint));
+      }
+    }
+    refreshHosts();
+    return records.fleet(found, hosts.members(), blueprints);
+  }
+
+  private void refreshHosts() {
+    try {
+      hosts =
+          tls.folder()
+              .flatMap(Hosts::read)
+              .filter(listed -> listed.cluster().equals(hosts.cluster()))
+              .orElse(hosts);
+    } catch (TlsException e) {
+      // the operator may be copying the list right now
+    }
+  }
+
+  /**
+   * Makes a claim once.
+   *
+   * @return {@code LOST} also if its conditions do not hold
+   */
+  public Verdict attempt(Write write, Duration timeout) {
+    return arbiter
+        .testAndSet(write.term(), write.text(), write.conditions(), timeout)
+        .toCompletableFuture()
+        .join(); // the verdict comes soon after the timeout at the latest
+  }
+
+  /**
+   * Makes a claim.
+   *
+   * @return false if another host was first, or a condition does not hold
+   * @throws IOException with one line if no majority answers; the claim may still take effect
+   */
+  public boolean write(Write write) throws IOException {
+    Verdict verdict = attempt(write, TIMEOUT);
+    if (verdict == Verdict.UNKNOWN) {
+      throw noMajority();
+    }
+    return verdict == Verdict.WON;
+  }
+
+  /** Stores a blueprint, so that a description can name it. */
+  public void store(Blueprint blueprint) throws IOException {
+    for (Write part : records.parts(blueprint)) {
+      if (!write(part)) {
+        throw new IOException(
+            "the arbiter has another text under the key " + part.term().machine());
+      }
+    }
+  }
+
+  private static <T> T await(CompletionStage<T> answer) throws InterruptedIOException {
+    try {
+      return answer.toCompletableFuture().get();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted while asking the arbiter");
+    } catch (ExecutionException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  private static IOException noMajority() {
+    return new IOException("no majority of the hosts answers; run ./vmft host on each of them");
+  }
+
+  @Override
+  public void close() {
+    arbiter.close();
+  }
+}

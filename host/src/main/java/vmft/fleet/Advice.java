@@ -1,0 +1,138 @@
+package vmft.fleet;
+
+import java.util.List;
+import java.util.stream.Collectors;
+
+/**
+ * What operators read about a machine that does not run, and what they can type. No advice loses
+ * data without naming it.
+ */
+public final class Advice {
+  private Advice() {}
+
+  /** One line for a host that waits. */
+  public static String of(NextStep.Reason reason, MachineView machine) {
+    String name = machine.name();
+    String host = machine.holder().host();
+    return switch (reason) {
+      case NOT_DESCRIBED -> forgotten(name);
+      case OFF -> off(name);
+      case STOPPED -> "%s is stopped. To continue it: ./vmft start %1$s".formatted(name);
+      case NOT_THIS_HOST -> "this host takes no replica of " + name + " now";
+      case SPARE ->
+          "SPARE: the machine runs at %s and has a backup. This host becomes the next one"
+              .formatted(host);
+      case PROTECTION_OFF ->
+          "an operator has turned protection off; to turn it on: ./vmft reprotect " + name;
+      case TURN -> "another host comes first for " + name;
+      case NO_ANSWER -> noAnswer(machine);
+      case SAVED_ELSEWHERE -> savedOn(machine);
+      case LOST -> lost(machine);
+      case NO_CURRENT_COPY -> noCurrentCopy(machine);
+      case NO_GUEST ->
+          "this host lacks the guest of %s, and waits for one that has it".formatted(name);
+    };
+  }
+
+  static String off(String name) {
+    return "%s was switched off by its guest. To start it again: ./vmft up %1$s --new"
+        .formatted(name);
+  }
+
+  static String noAnswer(MachineView machine) {
+    return "%s runs on %s, which does not answer here"
+        .formatted(machine.name(), machine.holder().host());
+  }
+
+  static String savedOn(MachineView machine) {
+    return ("%s is saved on %s, and continues there. Start that host, or end its drain. If it is"
+            + " lost, so is the machine's memory: ./vmft up %1$s --new --discard-memory")
+        .formatted(machine.name(), machine.holder().host());
+  }
+
+  static String lost(MachineView machine) {
+    return ("%s ran on %s, which has been silent for long. Only that host can have its memory. To"
+            + " give that up and boot it: ./vmft up %1$s --new")
+        .formatted(machine.name(), machine.holder().host());
+  }
+
+  static String noCurrentCopy(MachineView machine) {
+    if (machine.currentCopies().isEmpty()) {
+      return ("no host is known to have the newest disk of %s. On the host whose disk is to count:"
+              + " ./vmft up %1$s --new --discard-disk none")
+          .formatted(machine.name());
+    }
+    return ("the newest disk of %s is on %s, so it starts there. If that disk is lost for good,"
+            + " give up what only it has: ./vmft up %1$s --new --discard-disk %s")
+        .formatted(machine.name(), machine.hostsOfCopies(" or "), machine.hostsOfCopies(","));
+  }
+
+  static String forgotten(String name) {
+    return ("this host has files of %s, which the arbiter does not know. If no replica of it runs,"
+            + " type this on the host that ran it last; the disks of other hosts are then"
+            + " overwritten: ./vmft up %1$s --new")
+        .formatted(name);
+  }
+
+  static String undescribed(MachineView machine) {
+    return ("%s ran on %s, which has been silent for long. Type ./vmft up %1$s there. If that host"
+            + " is lost, so is the machine's memory: ./vmft up %1$s --new")
+        .formatted(machine.name(), machine.holder().host());
+  }
+
+  static String savedMemory(MachineView machine) {
+    return ("--new would discard the memory of %s that is saved on %s. To continue it: ./vmft start"
+            + " %1$s. To boot it instead, add --discard-memory")
+        .formatted(machine.name(), machine.holder().host());
+  }
+
+  static String replacedDisk(MachineView machine) {
+    return "this would discard the disk of %s on %s. If you want that, add --discard-disk %s"
+        .formatted(machine.name(), machine.hostsOfCopies(" and "), machine.hostsOfCopies(","));
+  }
+
+  /** Says how a command differs from a machine, and how to get either. */
+  static String differences(
+      MachineView machine, Blueprint blueprint, Wish wish, List<Setting> differences) {
+    String name = machine.name();
+    String what =
+        differences.stream()
+            .map(setting -> difference(setting, blueprint, wish))
+            .collect(Collectors.joining("; "));
+    boolean onlyPorts =
+        differences.equals(List.of(Setting.PUBLISH)) && blueprint.get(Setting.PUBLISH).isPresent();
+    String stop =
+        machine.phase() == Holder.Phase.RUNNING ? "type ./vmft stop " + name + ", then " : "";
+    String change =
+        onlyPorts && !stop.isEmpty()
+            ? "To change it, %srepeat this command without --new".formatted(stop)
+            : "To boot it with the change, %srepeat this command with --new".formatted(stop);
+    String other = differences.contains(Setting.GUEST) ? " For a second machine, add --name." : "";
+    return what.isEmpty()
+        ? "%s is running. %s".formatted(name, change)
+        : "%s has %s.%s To use it as it is: ./vmft up %1$s. %s"
+            .formatted(name, what, other, change);
+  }
+
+  private static String difference(Setting setting, Blueprint blueprint, Wish wish) {
+    if (setting == Setting.GUEST) {
+      return "another guest";
+    }
+    String wanted = wish.given().get(setting);
+    return blueprint
+        .get(setting)
+        .map(has -> "%s %s, not %s".formatted(setting.option(), has, wanted))
+        .orElse("no " + setting.option());
+  }
+
+  /** The settings that an operator has chosen, as options. */
+  public static String settings(Blueprint blueprint) {
+    String options =
+        blueprint.settings().entrySet().stream()
+            .filter(it -> it.getKey() != Setting.GUEST)
+            .filter(it -> blueprint.chosen().contains(it.getKey()) || it.getKey() == Setting.VOLUME)
+            .map(it -> it.getKey().option() + " " + it.getValue())
+            .collect(Collectors.joining(" "));
+    return options.isEmpty() ? "those of its guest, without a network" : options;
+  }
+}

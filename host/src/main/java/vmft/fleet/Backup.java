@@ -1,0 +1,26 @@
+package vmft.fleet;
+
+import java.util.Optional;
+import vmft.channel.HostAndPort;
+
+/**
+ * What a backup says once it could take over. It repeats that every few seconds. A term has at most
+ * one backup, so the record stays true until the next term.
+ *
+ * @param copy its disk, which has every flushed write that a client may have heard of
+ */
+public record Backup(String host, Optional<HostAndPort> address, Optional<Copy> copy) {
+  String text() {
+    return Fields.of("backup")
+        .put("host", host)
+        .put("at", address.map(HostAndPort::toString).orElse(""))
+        .put("copy", copy.map(Copy::toString).orElse(""))
+        .toString();
+  }
+
+  static Backup parse(String text) {
+    Fields fields = Fields.parse(text);
+    return new Backup(
+        fields.get("host"), Fields.address(fields.get("at")), Copy.parse(fields.get("copy")));
+  }
+}

@@ -1,0 +1,104 @@
+package vmft.fleet;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import vmft.fleet.Blueprint.Storage;
+import vmft.fleet.Description.Wanted;
+import vmft.fleet.Holder.Phase;
+import vmft.fleet.Records.Reliance;
+
+/** What an operator's command does at the arbiter. A command that loses a race decides again. */
+public sealed interface Change {
+  /** The machine is as the operator wants it. */
+  record None() implements Change {}
+
+  /** Write the next description. */
+  record Describe(Description next, Reliance reliance) implements Change {}
+
+  /**
+   * End the machine's run and ask for a boot: claim a term, then write the next description. The
+   * claim makes it happen once.
+   *
+   * @param copies of the disk that stay current
+   * @param seed where a new first copy on this host comes from
+   */
+  record Boot(Description next, List<Copy> copies, Seed seed, Reliance reliance)
+      implements Change {}
+
+  /** Nothing can be decided yet; {@code why} is one line for the operator. */
+  record Wait(String why) implements Change {}
+
+  /** The command is wrong; {@code why} says what to type instead. */
+  record Refuse(String why) implements Change {}
+
+  /** The content of a disk that no current copy has. */
+  enum Seed {
+    NONE,
+    /** The file that the operator names, the guest's own disk, or zeros. */
+    FRESH,
+    /** The older copy that this host has. */
+    OWN_COPY
+  }
+
+  /** {@code vmft start}: continues a stopped machine, and boots one that is off. */
+  static Change start(MachineView machine, boolean answers) {
+    Description now = machine.described().orElseThrow();
+    Blueprint blueprint = now.blueprint();
+    if (machine.phase() != Phase.RUNNING && blueprint.get(Setting.PUBLISH).isPresent()) {
+      blueprint =
+          blueprint.with(Setting.SWITCH, null); // every host publishes the ports from now on
+    }
+    Description next = now.changed(Wanted.RUNNING, now.detached(), blueprint);
+    if (machine.phase() == Phase.OFF) {
+      return new Boot(next, machine.currentCopies(), Seed.NONE, Reliance.DESCRIPTION);
+    }
+    if (!answers
+        && machine.isLost(Duration.ZERO)
+        && blueprint.storage() == Storage.MEMORY
+        && now.wanted() == Wanted.RUNNING) {
+      return new Refuse(Advice.lost(machine));
+    }
+    return now.wanted() == Wanted.RUNNING ? new None() : new Describe(next, Reliance.DESCRIPTION);
+  }
+
+  /** {@code vmft stop}: the live replica saves the machine. */
+  static Change stop(MachineView machine) {
+    Description now = machine.described().orElseThrow();
+    return now.wanted() == Wanted.STOPPED
+        ? new None()
+        : new Describe(now.changed(Wanted.STOPPED), Reliance.NOTHING);
+  }
+
+  /**
+   * {@code vmft remove}: every host deletes the machine's files.
+   *
+   * @param discards whether the operator accepts the loss of its disk and its saved memory
+   */
+  static Change remove(MachineView machine, boolean answers, boolean discards) {
+    Description now = machine.described().orElseThrow();
+    String name = machine.name();
+    boolean running = machine.phase() == Phase.RUNNING;
+    if (running && answers) {
+      return new Refuse("%s is running; stop it first: ./vmft stop %1$s".formatted(name));
+    }
+    if (running && !machine.isLost(Duration.ZERO)) {
+      return new Wait(Advice.noAnswer(machine));
+    }
+    List<String> data = new ArrayList<>();
+    if (now.blueprint().volume().isPresent()) {
+      data.add("its volume on " + machine.hostsOfCopies(" and "));
+    }
+    if (machine.phase() == Phase.SAVED) {
+      data.add("its saved memory on " + machine.holder().host());
+    }
+    if (!data.isEmpty() && !discards) {
+      return new Refuse(
+          "removing %s deletes %s; if you want that: ./vmft remove %1$s --discard"
+              .formatted(name, String.join(", and ", data)));
+    }
+    return new Describe(
+        now.changed(Wanted.REMOVED),
+        running ? Reliance.DESCRIPTION_AND_SILENCE : Reliance.DESCRIPTION);
+  }
+}

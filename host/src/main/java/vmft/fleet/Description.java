@@ -1,0 +1,25 @@
+package vmft.fleet;
+
+/**
+ * What operators want of a machine. Only their commands change it.
+ *
+ * @param version counts changes from 1
+ * @param detached whether {@code vmft host} runs the replicas; otherwise {@code vmft up} does
+ */
+public record Description(long version, Wanted wanted, boolean detached, Blueprint blueprint) {
+  /** The state that hosts bring the machine into. */
+  public enum Wanted {
+    RUNNING,
+    STOPPED,
+    REMOVED
+  }
+
+  /** The next version. */
+  public Description changed(Wanted state, boolean detach, Blueprint parts) {
+    return new Description(version + 1, state, detach, parts);
+  }
+
+  public Description changed(Wanted state) {
+    return changed(state, detached, blueprint);
+  }
+}

@@ -1,0 +1,119 @@
+package vmft.fleet;
+
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Predicate;
+import vmft.fleet.Description.Wanted;
+import vmft.protocol.ReplicaState;
+
+/** What a running replica does next about the operators' wishes. */
+public enum Duty {
+  CONTINUE,
+  /** Let the backup take over. */
+  HAND_OVER,
+  /** Win the next term, which ends the backup. */
+  DROP_BACKUP,
+  /** Ask the live replica to do that. If it has just died, this backup takes over instead. */
+  ASK_TO_BE_DROPPED,
+  /** Write the machine's memory to this host's disk, and end. */
+  SAVE,
+  /** End at once. */
+  END;
+
+  /** Why a host gives up its replicas. */
+  public enum Departure {
+    NONE,
+    /** An operator empties it, and waits as long as that takes. */
+    DRAINING,
+    /** It shuts down, and kills what has not ended within two minutes. */
+    SHUTTING_DOWN
+  }
+
+  /** Lets every candidate have its turn at becoming the backup. */
+  private static final Duration SUCCESSOR = Duration.ofSeconds(30);
+
+  /** A waiting {@code vmft up} joins at once, so without it nobody will. */
+  private static final Duration INVITED_SUCCESSOR = Duration.ofSeconds(3);
+
+  /** Longer than an election of the arbiter. */
+  private static final Duration VERDICT = Duration.ofSeconds(5);
+
+  /** Without a majority the backup ends first, so that the primary can save the machine. */
+  private static final Duration BACKUP_PATIENCE = Duration.ofSeconds(15);
+
+  private static final Duration PRIMARY_PATIENCE = Duration.ofSeconds(30);
+
+  /** Leaves half of the time of a shutdown for saving. */
+  private static final Duration SHUTDOWN = Duration.ofSeconds(60);
+
+  /**
+   * A running replica.
+   *
+   * @param life see {@link Blueprint#life}
+   * @param inState for how long it has been in this state while its host departs
+   * @param departing for how long its host has been departing
+   */
+  public record Replica(
+      String life, ReplicaState state, Departure departure, Duration inState, Duration departing) {}
+
+  /**
+   * @param machine as last read, which may be long ago
+   */
+  public static Duty of(Fleet fleet, MachineView machine, Replica replica) {
+    Optional<Description> description = machine.description();
+    if (description.filter(it -> isRemoved(it, replica.life())).isPresent()) {
+      return END;
+    }
+    if (description.filter(it -> it.wanted() == Wanted.STOPPED).isPresent()) {
+      switch (replica.state()) {
+        case PRIMARY -> {
+          return DROP_BACKUP;
+        }
+        case UNPROTECTED, ADDING_BACKUP -> {
+          return SAVE;
+        }
+        default -> {}
+      }
+    }
+    return replica.departure() == Departure.NONE ? CONTINUE : departing(fleet, machine, replica);
+  }
+
+  private static boolean isRemoved(Description description, String life) {
+    Blueprint blueprint = description.blueprint();
+    return blueprint.formerLives().contains(life)
+        || (description.wanted() == Wanted.REMOVED && blueprint.life().equals(life));
+  }
+
+  private static Duty departing(Fleet fleet, MachineView machine, Replica replica) {
+    boolean urgent = replica.departure() == Departure.SHUTTING_DOWN;
+    Predicate<Duration> after = time -> replica.inState().compareTo(time) >= 0;
+    boolean overdue = urgent && replica.departing().compareTo(SHUTDOWN) >= 0;
+    return switch (replica.state()) {
+      case PRIMARY -> {
+        if (urgent && after.test(PRIMARY_PATIENCE)) {
+          yield END; // the backup takes over, as after a failure
+        }
+        boolean backupStays =
+            machine
+                .backup()
+                .flatMap(it -> fleet.host(it.host()))
+                .filter(HostView::isDraining)
+                .isEmpty();
+        yield backupStays ? HAND_OVER : DROP_BACKUP;
+      }
+      case UNPROTECTED -> {
+        boolean detached = machine.description().filter(Description::detached).isPresent();
+        boolean hopeless = detached && fleet.candidates(machine).isEmpty();
+        yield overdue || hopeless || after.test(detached ? SUCCESSOR : INVITED_SUCCESSOR)
+            ? SAVE
+            : CONTINUE;
+      }
+      case ADDING_BACKUP -> overdue ? SAVE : CONTINUE;
+      case CLAIMING_TO_STAY_LIVE -> urgent && after.test(VERDICT) ? SAVE : CONTINUE;
+      case BACKUP -> urgent && after.test(BACKUP_PATIENCE) ? END : ASK_TO_BE_DROPPED;
+      case PAIRING, JOINING -> END;
+      case CLAIMING_TO_TAKE_OVER -> overdue ? END : CONTINUE;
+      case HANDING_OVER, CATCHING_UP, POWERED_OFF, HALTED -> CONTINUE;
+    };
+  }
+}

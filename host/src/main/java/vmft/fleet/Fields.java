@@ -1,0 +1,61 @@
+package vmft.fleet;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import vmft.channel.HostAndPort;
+
+/** A record's text at the arbiter: a word, then {@code ;name=value} for each field. */
+record Fields(String word, Map<String, String> values) {
+  static Fields of(String word) {
+    return new Fields(word, new LinkedHashMap<>());
+  }
+
+  /** Takes any text, because any host can write it. */
+  static Fields parse(String text) {
+    List<String> parts = List.of(text.replaceAll("\\p{Cntrl}", "?").split(";", -1));
+    Fields fields = of(parts.get(0));
+    for (String part : parts.subList(1, parts.size())) {
+      String[] pair = part.split("=", 2);
+      fields.put(pair[0], pair.length == 2 ? pair[1] : "");
+    }
+    return fields;
+  }
+
+  /** Leaves an empty value out. */
+  Fields put(String name, Object value) {
+    if (!value.toString().isEmpty()) {
+      values.put(name, value.toString());
+    }
+    return this;
+  }
+
+  String get(String name) {
+    return values.getOrDefault(name, "");
+  }
+
+  /** 0 if the field is no number. */
+  long number(String name) {
+    return get(name).matches("\\d{1,18}") ? Long.parseLong(get(name)) : 0;
+  }
+
+  boolean flag(String name) {
+    return get(name).equals("true");
+  }
+
+  static Optional<HostAndPort> address(String text) {
+    try {
+      return Optional.of(HostAndPort.parse(text));
+    } catch (IllegalArgumentException e) {
+      return Optional.empty();
+    }
+  }
+
+  @Override
+  public String toString() {
+    StringBuilder text = new StringBuilder(word);
+    values.forEach((name, value) -> text.append(';').append(name).append('=').append(value));
+    return text.toString();
+  }
+}

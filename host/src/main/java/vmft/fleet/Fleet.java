@@ -1,0 +1,90 @@
+package vmft.fleet;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.ToLongFunction;
+import vmft.core.Checksum;
+import vmft.net.passt.Publication;
+
+/**
+ * What the arbiter knew at one moment.
+ *
+ * @param hosts the members of the list
+ * @param machines by name; perhaps only those that were asked for
+ */
+public record Fleet(List<HostView> hosts, Map<String, MachineView> machines) {
+  public MachineView machine(String name) {
+    return machines.getOrDefault(name, MachineView.unknown(name));
+  }
+
+  public Optional<HostView> host(String name) {
+    return hosts.stream().filter(host -> host.name().equals(name)).findFirst();
+  }
+
+  /** The hosts that could get a machine's next backup, the best one first. */
+  public List<String> candidates(MachineView machine) {
+    int needed = machine.description().map(it -> it.blueprint().memoryMiB()).orElse(0);
+    ToLongFunction<HostView> free = host -> host.facts().orElseThrow().freeMiB();
+    return hosts.stream()
+        .filter(host -> host.takesReplicas() && !host.name().equals(machine.holder().host()))
+        .filter(host -> free.applyAsLong(host) >= needed)
+        .sorted(
+            Comparator.comparingLong(free)
+                .reversed()
+                .thenComparingInt(host -> spread(machine.name(), host.name())))
+        .map(HostView::name)
+        .toList();
+  }
+
+  /** Orders equal hosts differently for each machine. */
+  private static int spread(String machine, String host) {
+    return Checksum.of((machine + "/" + host).getBytes(UTF_8));
+  }
+
+  /** Another machine that publishes one of these ports, and that port. */
+  public Optional<Conflict> conflict(String name, Blueprint blueprint) {
+    List<Publication> wanted = blueprint.ports();
+    for (MachineView other : wanted.isEmpty() ? List.<MachineView>of() : machines.values()) {
+      if (!other.name().equals(name) && other.described().isPresent()) {
+        for (Publication port : other.described().get().blueprint().ports()) {
+          if (wanted.stream().anyMatch(it -> overlap(it, port))) {
+            return Optional.of(new Conflict(other.name(), port.port()));
+          }
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** A port that two machines want. */
+  public record Conflict(String machine, int port) {}
+
+  private static boolean overlap(Publication one, Publication other) {
+    return one.port() == other.port()
+        && one.protocol() == other.protocol()
+        && (one.host().equals(other.host())
+            || one.host().equals(Publication.ALL_ADDRESSES)
+            || other.host().equals(Publication.ALL_ADDRESSES));
+  }
+
+  /**
+   * The ports that every host publishes, by machine. If two commands have given one port to two
+   * machines at the same moment, neither gets any: a client must never reach the wrong one.
+   */
+  public Map<String, List<Publication>> published() {
+    Map<String, List<Publication>> ports = new TreeMap<>();
+    for (MachineView machine : machines.values()) {
+      machine
+          .described()
+          .map(Description::blueprint)
+          .filter(it -> it.usesGateways() && conflict(machine.name(), it).isEmpty())
+          .ifPresent(it -> ports.put(machine.name(), it.ports()));
+    }
+    return ports;
+  }
+}

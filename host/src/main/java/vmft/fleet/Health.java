@@ -1,0 +1,143 @@
+package vmft.fleet;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import vmft.fleet.Blueprint.Storage;
+import vmft.fleet.Description.Wanted;
+import vmft.fleet.Holder.Phase;
+import vmft.replica.ReplicaStatus;
+
+/**
+ * Whether a machine keeps the promise of PROTECTED: clients are served now, and will be after the
+ * loss of any one host. Status, {@code /health}, metrics and events only show this judgement.
+ *
+ * @param gaps what is missing, the worst first; empty if the machine is protected or stopped
+ */
+public record Health(Level level, List<Gap> gaps) {
+  /** The first word of a status. */
+  public enum Level {
+    PROTECTED,
+    /** Clients are served, but the loss of one host could end that. */
+    NOT_PROTECTED,
+    /** The machine runs, but clients get no answers. */
+    PAUSED,
+    /** It should run, and no replica answers. */
+    SILENT,
+    /** Its guest has powered off. */
+    OFF,
+    /** An operator has stopped it. */
+    STOPPED
+  }
+
+  /**
+   * @param text one line that says what is missing and what to type
+   */
+  public record Gap(Kind kind, String text) {}
+
+  /** What can be missing. */
+  public enum Kind {
+    REPLICA(Level.SILENT),
+    POWER(Level.OFF),
+    OUTPUT(Level.PAUSED),
+    NETWORK(Level.PAUSED),
+    DISK(Level.PAUSED),
+    ARBITER(Level.NOT_PROTECTED),
+    BACKUP(Level.NOT_PROTECTED),
+    SPARE_VOTE(Level.NOT_PROTECTED),
+    SPARE_NETWORK(Level.NOT_PROTECTED),
+    SPARE_DISK(Level.NOT_PROTECTED);
+
+    private final Level level;
+
+    Kind(Level level) {
+      this.level = level;
+    }
+  }
+
+  /**
+   * What a replica has said lately.
+   *
+   * @param reach empty if its release does not say
+   */
+  public record Sighting(ReplicaStatus status, Optional<Reach> reach) {}
+
+  /**
+   * All that an observer knows.
+   *
+   * @param fresh whether the arbiter has answered within the last seconds
+   * @param voting the hosts whose part of the arbiter runs
+   * @param holder the replica at the holder's address, if it answers
+   * @param backup the same for the backup
+   */
+  public record Evidence(
+      Fleet fleet,
+      boolean fresh,
+      Set<String> voting,
+      Optional<Sighting> holder,
+      Optional<Sighting> backup) {}
+
+  /** Whether nothing needs an operator. */
+  public boolean isWell() {
+    return level == Level.PROTECTED || level == Level.STOPPED;
+  }
+
+  public static Health of(MachineView machine, Evidence seen) {
+    boolean stopped = machine.described().filter(it -> it.wanted() == Wanted.STOPPED).isPresent();
+    if (stopped && seen.fresh() && machine.phase() != Phase.RUNNING) {
+      return new Health(Level.STOPPED, List.of());
+    }
+    List<Gap> gaps = new ArrayList<>();
+    if (!seen.fresh()) {
+      gaps.add(
+          new Gap(
+              Kind.ARBITER, "no majority of the hosts answers; run ./vmft host on each of them"));
+    }
+    Optional<Sighting> live =
+        Stream.concat(seen.holder().stream(), seen.backup().stream())
+            .filter(it -> machine.phase() == Phase.RUNNING && it.status().term() >= machine.term())
+            .filter(it -> it.status().state().isLive() || it.status().state().isClaiming())
+            .max(
+                Comparator.<Sighting>comparingLong(it -> it.status().term())
+                    .thenComparing(it -> it.status().state().isClaiming()));
+    if (live.isPresent()) {
+      new Inspection(machine, seen, live.get(), gaps).run();
+    } else {
+      gaps.add(absence(machine, seen));
+    }
+    gaps.sort(Comparator.comparing(Gap::kind));
+    return new Health(
+        gaps.isEmpty() ? Level.PROTECTED : gaps.get(0).kind().level, List.copyOf(gaps));
+  }
+
+  private static Gap absence(MachineView machine, Evidence seen) {
+    if (machine.phase() == Phase.OFF) {
+      return new Gap(Kind.POWER, Advice.off(machine.name()));
+    }
+    if (machine.phase() == Phase.SAVED) {
+      return new Gap(Kind.REPLICA, Advice.savedOn(machine));
+    }
+    Optional<Storage> storage = machine.described().map(it -> it.blueprint().storage());
+    boolean copyIsUp =
+        machine.currentCopies().stream()
+            .anyMatch(
+                it -> seen.fleet().host(it.host()).filter(HostView::takesReplicas).isPresent());
+    boolean waits = machine.phase() == Phase.NEW || (seen.fresh() && machine.isLost(Duration.ZERO));
+    // A host that is up but has lost its files starts nothing either.
+    boolean overdue = machine.silence().compareTo(MachineView.LOST.multipliedBy(4)) >= 0;
+    if (waits && storage.equals(Optional.of(Storage.COPIES)) && (!copyIsUp || overdue)) {
+      return new Gap(Kind.REPLICA, Advice.noCurrentCopy(machine));
+    }
+    if (machine.phase() == Phase.NEW) {
+      return new Gap(Kind.REPLICA, "it waits for a host to boot it");
+    }
+    if (waits && storage.equals(Optional.of(Storage.MEMORY))) {
+      return new Gap(Kind.REPLICA, Advice.lost(machine));
+    }
+    return new Gap(Kind.REPLICA, "it ran on " + machine.holder().host());
+  }
+}

@@ -1,0 +1,25 @@
+package vmft.fleet;
+
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * What one host has of a machine.
+ *
+ * @param copies ids of its copies of the disk
+ * @param savedBy the replica whose memory is saved here; empty if there is none
+ * @param hasGuest whether it has all files of the guest
+ */
+public record Here(String host, Set<String> copies, Optional<String> savedBy, boolean hasGuest) {
+  /** This host's copy, if it is current. */
+  public Optional<Copy> currentCopy(MachineView machine) {
+    return machine.currentCopies().stream()
+        .filter(copy -> copy.host().equals(host) && copies.contains(copy.id()))
+        .findFirst();
+  }
+
+  /** Whether the saved memory is the machine's: no other replica has won a term since. */
+  public boolean hasMemoryOf(MachineView machine) {
+    return savedBy.filter(machine.holder().replica()::equals).isPresent();
+  }
+}

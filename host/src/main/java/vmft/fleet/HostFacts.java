@@ -1,0 +1,43 @@
+package vmft.fleet;
+
+import java.time.Duration;
+import java.util.Optional;
+import vmft.channel.HostAndPort;
+
+/**
+ * What {@code vmft host} says about its host, every few seconds.
+ *
+ * @param votes whether its part of the arbiter runs
+ * @param witness whether it only votes
+ * @param draining whether it gives its machines to other hosts
+ * @param freeMiB memory for further replicas, rounded so that it seldom changes
+ * @param gateway where replicas connect to the ports that it publishes
+ */
+public record HostFacts(
+    boolean votes, boolean witness, boolean draining, long freeMiB, Optional<HostAndPort> gateway) {
+  /** How often a host repeats its record. */
+  public static final Duration PERIOD = Duration.ofSeconds(2);
+
+  /** A host that has missed about three repetitions counts as dead. */
+  public static final Duration DEAD = Duration.ofSeconds(7);
+
+  String text() {
+    return Fields.of("host")
+        .put("votes", votes)
+        .put("witness", witness)
+        .put("draining", draining)
+        .put("free", freeMiB)
+        .put("gateway", gateway.map(HostAndPort::toString).orElse(""))
+        .toString();
+  }
+
+  static HostFacts parse(String text) {
+    Fields fields = Fields.parse(text);
+    return new HostFacts(
+        fields.flag("votes"),
+        fields.flag("witness"),
+        fields.flag("draining"),
+        fields.number("free"),
+        Fields.address(fields.get("gateway")));
+  }
+}

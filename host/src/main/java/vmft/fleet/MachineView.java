@@ -1,0 +1,82 @@
+package vmft.fleet;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * A machine, as the arbiter knows it: its description and the facts.
+ *
+ * @param name as operators type it
+ * @param description empty if an older release has started the machine, or none has
+ * @param term the newest one; 0 if there is none
+ * @param backup of that term
+ * @param silence since the holder or that backup has last repeated its claim
+ */
+public record MachineView(
+    String name,
+    Optional<Description> description,
+    long term,
+    Holder holder,
+    Optional<Backup> backup,
+    Duration silence) {
+  /**
+   * Replicas repeat their claims every few seconds. After this time without one, both have lost
+   * their hosts or the arbiter.
+   */
+  public static final Duration LOST = Duration.ofSeconds(15);
+
+  public static MachineView unknown(String name) {
+    return new MachineView(
+        name, Optional.empty(), 0, Holder.NOBODY, Optional.empty(), Duration.ZERO);
+  }
+
+  /** The description, unless the machine has been removed. */
+  public Optional<Description> described() {
+    return description.filter(it -> it.wanted() != Description.Wanted.REMOVED);
+  }
+
+  /** The same machine after a claim of this process has won. */
+  public MachineView claimed(long won, Holder claim) {
+    return new MachineView(name, description, won, claim, Optional.empty(), Duration.ZERO);
+  }
+
+  /** 0 without a description. */
+  public long version() {
+    return description.map(Description::version).orElse(0L);
+  }
+
+  /** A boot counts once its description is written; until then the machine is off. */
+  public Holder.Phase phase() {
+    return holder.phase() == Holder.Phase.NEW && holder.version() > version()
+        ? Holder.Phase.OFF
+        : holder.phase();
+  }
+
+  /** The copies of the disk that have everything that clients were told. */
+  public List<Copy> currentCopies() {
+    return Stream.concat(holder.copies().stream(), backup.flatMap(Backup::copy).stream()).toList();
+  }
+
+  /** For example "a or b". */
+  public String hostsOfCopies(String conjunction) {
+    return currentCopies().stream().map(Copy::host).collect(Collectors.joining(conjunction));
+  }
+
+  /** Whether the replicas have been silent for {@link #LOST} and this much longer. */
+  public boolean isLost(Duration extra) {
+    return holder.phase() == Holder.Phase.RUNNING && silence.compareTo(LOST.plus(extra)) >= 0;
+  }
+
+  /**
+   * The same machine, silent for at most this long. The arbiter also counts its own outages as
+   * silence, so a host believes only what it has watched without a gap.
+   */
+  public MachineView watchedFor(Duration time) {
+    return time.compareTo(silence) < 0
+        ? new MachineView(name, description, term, holder, backup, time)
+        : this;
+  }
+}

@@ -1,0 +1,169 @@
+package vmft.fleet;
+
+import java.time.Duration;
+import java.util.Optional;
+import vmft.channel.HostAndPort;
+import vmft.fleet.Blueprint.Storage;
+import vmft.fleet.Description.Wanted;
+import vmft.fleet.Holder.Phase;
+import vmft.fleet.Records.Reliance;
+import vmft.protocol.ReplicaState;
+import vmft.replica.ReplicaStatus;
+
+/** What a host without a replica of a machine does next. Every step is safe to repeat. */
+public sealed interface NextStep {
+  /**
+   * Claim the next term, and run the machine.
+   *
+   * @param copy of the disk to use
+   * @param resumes whether it continues from the memory that is saved here; otherwise it boots
+   */
+  record Start(Optional<Copy> copy, boolean resumes, Reliance reliance) implements NextStep {}
+
+  /** The machine runs without a backup: become it. */
+  record Join(HostAndPort live) implements NextStep {}
+
+  /** A replica has saved the machine here and could not tell the arbiter: do that now. */
+  record RecordSaved() implements NextStep {}
+
+  /** The machine has been removed: delete its files. */
+  record CleanUp() implements NextStep {}
+
+  /** Look again later. */
+  record Wait(Reason reason) implements NextStep {}
+
+  /** Why a host waits. */
+  enum Reason {
+    NOT_DESCRIBED,
+    /** The guest has powered off. */
+    OFF,
+    STOPPED,
+    /** This host is a witness, drains or shuts down. */
+    NOT_THIS_HOST,
+    /** The machine has a backup, or is getting one. */
+    SPARE,
+    PROTECTION_OFF,
+    /** Another host comes first. */
+    TURN,
+    /** The holder does not answer this host, but has not been silent for long. */
+    NO_ANSWER,
+    SAVED_ELSEWHERE,
+    /** The machine lived in the memory of hosts that are silent. */
+    LOST,
+    NO_CURRENT_COPY,
+    NO_GUEST
+  }
+
+  /** How long each host is given to act before the next one in turn does. */
+  Duration TURN = Duration.ofSeconds(5);
+
+  /**
+   * How this host takes part.
+   *
+   * @param invited whether an operator has typed {@code vmft up} here, so that it needs no turn
+   * @param leaving whether it shuts down
+   * @param vacant for how long it has seen the machine without a backup
+   */
+  record Part(boolean invited, boolean leaving, Duration vacant) {}
+
+  /**
+   * @param machine {@linkplain MachineView#watchedFor as long as this host has watched it}
+   * @param holder what the replica at the holder's address says, if it runs this machine
+   */
+  static NextStep of(
+      Fleet fleet, MachineView machine, Here here, Part part, Optional<ReplicaStatus> holder) {
+    if (machine.description().isEmpty()) {
+      return new Wait(Reason.NOT_DESCRIBED);
+    }
+    Description description = machine.description().get();
+    if (description.wanted() == Wanted.REMOVED) {
+      return new CleanUp();
+    }
+    if (machine.phase() == Phase.OFF) {
+      return new Wait(Reason.OFF);
+    }
+    if (machine.phase() == Phase.RUNNING && here.hasMemoryOf(machine)) {
+      return new RecordSaved();
+    }
+    if (description.wanted() == Wanted.STOPPED) {
+      return new Wait(Reason.STOPPED);
+    }
+    boolean excluded =
+        fleet
+            .host(here.host())
+            .flatMap(HostView::facts)
+            .filter(it -> it.draining() || (it.witness() && !part.invited()))
+            .isPresent();
+    if (part.leaving() || excluded || !(part.invited() || description.detached())) {
+      return new Wait(Reason.NOT_THIS_HOST);
+    }
+    if (machine.phase() == Phase.RUNNING && holder.isPresent()) {
+      return beside(fleet, machine, here, part, holder.get());
+    }
+    return start(machine, description.blueprint().storage(), here);
+  }
+
+  /**
+   * Whether {@code vmft host} starts a process for this step. That process decides again, and waits
+   * out a silence itself, so that it is ready when the time has come.
+   */
+  default boolean needsProcess(Here here) {
+    return this instanceof Start || this instanceof Join || (isPending() && here.hasGuest());
+  }
+
+  /** Whether this host may have to act within seconds. */
+  default boolean isPending() {
+    return this instanceof Wait wait
+        && (wait.reason() == Reason.NO_ANSWER || wait.reason() == Reason.TURN);
+  }
+
+  /** The machine runs elsewhere. */
+  private static NextStep beside(
+      Fleet fleet, MachineView machine, Here here, Part part, ReplicaStatus live) {
+    if (live.protectionOff()) {
+      return new Wait(Reason.PROTECTION_OFF);
+    }
+    // A replica of another term is not the holder, so this host's copy may still be current.
+    if (live.state() != ReplicaState.UNPROTECTED || live.term() != machine.term()) {
+      return new Wait(Reason.SPARE);
+    }
+    if (machine.holder().host().equals(here.host())) {
+      return new Wait(Reason.NOT_THIS_HOST);
+    }
+    int place = fleet.candidates(machine).indexOf(here.host());
+    boolean inTurn =
+        place >= 0
+            && (!here.copies().isEmpty() || part.vacant().compareTo(TURN.multipliedBy(place)) >= 0);
+    return part.invited() || inTurn
+        ? new Join(machine.holder().address().orElseThrow())
+        : new Wait(Reason.TURN);
+  }
+
+  /** No replica answers. */
+  private static NextStep start(MachineView machine, Storage storage, Here here) {
+    boolean restart = machine.phase() == Phase.RUNNING;
+    boolean resumes = machine.phase() == Phase.SAVED;
+    if (resumes && !here.hasMemoryOf(machine)) {
+      return new Wait(Reason.SAVED_ELSEWHERE);
+    }
+    if (restart && !machine.isLost(Duration.ZERO)) {
+      return new Wait(Reason.NO_ANSWER);
+    }
+    if (restart && storage == Storage.MEMORY) {
+      return new Wait(Reason.LOST);
+    }
+    Optional<Copy> copy = here.currentCopy(machine).filter(it -> storage == Storage.COPIES);
+    if (storage == Storage.COPIES && copy.isEmpty()) {
+      return new Wait(Reason.NO_CURRENT_COPY);
+    }
+    if (!here.hasGuest()) {
+      return new Wait(Reason.NO_GUEST);
+    }
+    // The holder's host comes first, because it may have saved the memory.
+    if (restart && !machine.holder().host().equals(here.host()) && !machine.isLost(TURN)) {
+      return new Wait(Reason.TURN);
+    }
+    return new Start(
+        copy, resumes, restart ? Reliance.DESCRIPTION_AND_SILENCE : Reliance.DESCRIPTION);
+  }
+}

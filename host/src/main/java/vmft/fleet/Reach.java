@@ -1,0 +1,26 @@
+package vmft.fleet;
+
+import java.util.List;
+
+/**
+ * What a replica reaches outside its machine.
+ *
+ * @param connected whether its network card has a working cable
+ * @param gateways the hosts that should publish the machine's ports
+ * @param diskFault why its disk does not serve the guest; null if it does
+ */
+public record Reach(boolean connected, List<Gateway> gateways, String diskFault) {
+  /**
+   * @param fault why the host does not publish the ports for this replica; null if it does
+   */
+  public record Gateway(String host, String fault) {}
+
+  public Reach {
+    gateways = gateways == null ? List.of() : List.copyOf(gateways);
+  }
+
+  /** The hosts through which clients reach this replica. */
+  public List<String> serving() {
+    return gateways.stream().filter(it -> it.fault() == null).map(Gateway::host).toList();
+  }
+}

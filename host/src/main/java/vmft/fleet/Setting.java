@@ -1,0 +1,42 @@
+package vmft.fleet;
+
+/** What an operator can choose about a machine. */
+public enum Setting {
+  /** The digests of the guest's files. */
+  GUEST("the guest"),
+  MEMORY("--memory"),
+  HARTS("--smp"),
+  CPU("--cpu"),
+  ENGINE("--engine"),
+  MAC("--mac"),
+  APPEND("--append"),
+  NO_REBOOT("--no-reboot"),
+  CONSOLE_DEVICE("--console-device"),
+  VIRTIO("--virtio"),
+  /** An image that never changes, the address of a shared disk, or {@link #SEPARATE_DISKS}. */
+  DISK("--disk"),
+  DISK_READS("--disk-reads"),
+  /** A {@link VolumeSetting}. */
+  VOLUME("--volume"),
+  /** Published ports, separated by blanks. */
+  PUBLISH("--publish"),
+  SWITCH("--switch"),
+  BRIDGE("--bridge"),
+  ADDRESS("--address"),
+  GATEWAY("--gateway"),
+  DNS("--dns");
+
+  /** Each host names a disk server of its own. */
+  public static final String SEPARATE_DISKS = "separate";
+
+  private final String option;
+
+  Setting(String option) {
+    this.option = option;
+  }
+
+  /** How operators know it. */
+  public String option() {
+    return option;
+  }
+}

@@ -1,0 +1,215 @@
+package vmft.fleet;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import vmft.fleet.Blueprint.Storage;
+import vmft.fleet.Change.Boot;
+import vmft.fleet.Change.Describe;
+import vmft.fleet.Change.None;
+import vmft.fleet.Change.Refuse;
+import vmft.fleet.Change.Seed;
+import vmft.fleet.Change.Wait;
+import vmft.fleet.Description.Wanted;
+import vmft.fleet.Holder.Phase;
+import vmft.fleet.Records.Reliance;
+
+/**
+ * Decides the {@link Change} of {@code vmft up}.
+ *
+ * @param machine {@linkplain MachineView#watchedFor as long as this command has watched it}
+ * @param watched how long that is
+ * @param answers whether the holder answers
+ * @param inherited what the machine was like before the arbiter had its description: from the
+ *     holder if that answers, else from this host's files
+ */
+public record Up(
+    Fleet fleet,
+    MachineView machine,
+    Duration watched,
+    boolean answers,
+    Optional<Blueprint> inherited,
+    Here here,
+    Wish wish) {
+  /** A host that has missed more removals than this keeps the files of the oldest ones. */
+  private static final int MAX_FORMER_LIVES = 8;
+
+  public Change change() {
+    if (machine.described().isPresent()) {
+      return checked(ofDescribed(machine.described().get()));
+    }
+    if (machine.holder().phase() == Phase.NEW && machine.holder().version() > machine.version()) {
+      boolean abandoned = machine.silence().compareTo(MachineView.LOST) >= 0;
+      return abandoned ? checked(create()) : new Wait("another host is creating " + name());
+    }
+    boolean isNew =
+        machine.description().isPresent() || (machine.term() == 0 && inherited.isEmpty());
+    return checked(isNew ? create() : ofUndescribed());
+  }
+
+  private String name() {
+    return machine.name();
+  }
+
+  private Change create() {
+    if (wish.guest().isEmpty()) {
+      return new Wait(
+          "no host runs %s, and this one has no such guest. Type the command on a host that has"
+              .formatted(name()));
+    }
+    List<String> lives = new ArrayList<>();
+    machine
+        .description()
+        .map(Description::blueprint)
+        .ifPresent(
+            removed -> {
+              lives.add(removed.life());
+              removed.formerLives().stream().limit(MAX_FORMER_LIVES - 1).forEach(lives::add);
+            });
+    Blueprint guest = wish.guest().get();
+    Blueprint first =
+        new Blueprint(guest.life(), lives, guest.files(), guest.settings(), guest.chosen());
+    Seed seed = first.storage() == Storage.COPIES ? Seed.FRESH : Seed.NONE;
+    return new Boot(first(first), List.of(), seed, Reliance.DESCRIPTION);
+  }
+
+  private Description first(Blueprint blueprint) {
+    return new Description(machine.version() + 1, Wanted.RUNNING, wish.detach(), blueprint);
+  }
+
+  /** An older release has started the machine, or the arbiter has lost its folders. */
+  private Change ofUndescribed() {
+    boolean running = machine.phase() == Phase.RUNNING;
+    if (running
+        && inherited.isPresent()
+        && (answers || machine.holder().host().equals(here.host()))) {
+      // Only the holder's host is sure to know the machine's last settings.
+      Description adopted = new Description(1, Wanted.RUNNING, false, inherited.get());
+      return new Describe(adopted, Reliance.DESCRIPTION);
+    }
+    if (running && (answers || !machine.isLost(Duration.ZERO))) {
+      return new Wait(Advice.noAnswer(machine));
+    }
+    if (machine.term() == 0 && (!wish.anew() || watched.compareTo(MachineView.LOST) < 0)) {
+      return new Wait(Advice.forgotten(name()));
+    }
+    if (!wish.anew()) {
+      return running ? new Wait(Advice.undescribed(machine)) : new None();
+    }
+    Optional<Blueprint> old = inherited.or(wish::guest);
+    return old.isPresent() ? boot(old.get(), wish.detach()) : create();
+  }
+
+  private Change ofDescribed(Description now) {
+    List<Setting> differences = wish.differences(now.blueprint());
+    boolean discards = wish.discardsMemory() || !wish.discardedDisks().isEmpty() || wish.restores();
+    boolean running = machine.phase() == Phase.RUNNING;
+    if (differences.isEmpty() && !discards && !(wish.anew() && needsBoot(now))) {
+      return keep(now, now.blueprint());
+    }
+    if (differences.equals(List.of(Setting.PUBLISH))
+        && machine.phase() == Phase.SAVED
+        && now.blueprint().get(Setting.PUBLISH).isPresent()
+        && !wish.anew()) {
+      return keep(now, wish.applyTo(now.blueprint(), false));
+    }
+    if (!wish.anew() || (running && answers)) {
+      return new Refuse(Advice.differences(machine, now.blueprint(), wish, differences));
+    }
+    if (running && !machine.isLost(Duration.ZERO)) {
+      return new Wait(Advice.noAnswer(machine));
+    }
+    return boot(now.blueprint(), wish.detach() || now.detached());
+  }
+
+  /** Whether {@code --new} has anything to replace, or the machine continues by itself. */
+  private boolean needsBoot(Description now) {
+    return switch (machine.phase()) {
+      case OFF -> true;
+      case NEW -> false;
+      case SAVED -> now.wanted() == Wanted.STOPPED;
+      case RUNNING ->
+          !answers && !here.hasMemoryOf(machine) && now.blueprint().storage() == Storage.MEMORY;
+    };
+  }
+
+  private Change keep(Description now, Blueprint blueprint) {
+    Description next = now.changed(Wanted.RUNNING, now.detached() || wish.detach(), blueprint);
+    boolean same =
+        now.wanted() == next.wanted()
+            && now.detached() == next.detached()
+            && now.blueprint().equals(blueprint);
+    return same ? new None() : new Describe(next, Reliance.DESCRIPTION);
+  }
+
+  private Change boot(Blueprint old, boolean detached) {
+    boolean saved = machine.phase() == Phase.SAVED || here.hasMemoryOf(machine);
+    if (saved && !wish.discardsMemory()) {
+      return new Refuse(Advice.savedMemory(machine));
+    }
+    List<Copy> current = old.storage() == Storage.COPIES ? machine.currentCopies() : List.of();
+    List<Copy> kept =
+        current.stream().filter(it -> !wish.discardedDisks().contains(it.host())).toList();
+    boolean unknown = old.storage() == Storage.COPIES && current.isEmpty() && machine.term() > 0;
+    if (unknown && wish.discardedDisks().isEmpty()) {
+      return new Refuse(Advice.noCurrentCopy(machine));
+    }
+    // A guest that boots from its volume needs the kernel that belongs to it.
+    boolean keepsRoot = old.volume().filter(VolumeSetting::isRoot).isPresent() && !kept.isEmpty();
+    Blueprint next = wish.applyTo(old, !keepsRoot || wish.given().containsKey(Setting.GUEST));
+    boolean sameDisk =
+        next.storage() == Storage.COPIES && next.hasSeparateDisks() == old.hasSeparateDisks();
+    if (!kept.isEmpty() && (!sameDisk || wish.restores())) {
+      return new Refuse(Advice.replacedDisk(machine));
+    }
+    Seed seed = Seed.NONE;
+    if (next.storage() == Storage.COPIES && kept.isEmpty()) {
+      boolean own =
+          sameDisk
+              && !wish.restores()
+              && !here.copies().isEmpty()
+              && !wish.discardedDisks().contains(here.host());
+      seed = own ? Seed.OWN_COPY : Seed.FRESH;
+    }
+    if (seed != Seed.FRESH && sameDisk && bytes(next) < bytes(old)) {
+      return new Refuse(
+          "%s has the volume %s, which can only grow"
+              .formatted(name(), old.volume().orElseThrow()));
+    }
+    return new Boot(
+        new Description(machine.version() + 1, Wanted.RUNNING, detached, next),
+        kept,
+        seed,
+        machine.phase() == Phase.RUNNING ? Reliance.DESCRIPTION_AND_SILENCE : Reliance.DESCRIPTION);
+  }
+
+  private static long bytes(Blueprint blueprint) {
+    return blueprint.volume().map(VolumeSetting::bytes).orElse(0L);
+  }
+
+  /** Refuses a description that the hosts could not honour. */
+  private Change checked(Change change) {
+    Description next;
+    if (change instanceof Boot boot) {
+      next = boot.next();
+    } else if (change instanceof Describe describe && machine.description().isPresent()) {
+      next = describe.next();
+    } else {
+      return change;
+    }
+    if (next.detached() && next.blueprint().hasSeparateDisks()) {
+      return new Refuse(
+          "--detach cannot be combined with mode=separate, because each host names its own disk;"
+              + " use --volume instead");
+    }
+    return fleet
+        .conflict(name(), next.blueprint())
+        .<Change>map(
+            taken ->
+                new Refuse(
+                    "port %d belongs to %s; choose another one, or free it: ./vmft remove %2$s"
+                        .formatted(taken.port(), taken.machine())))
+        .orElse(change);
+  }
+}

@@ -1,0 +1,49 @@
+package vmft.fleet;
+
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A disk that is a file on the host of each replica.
+ *
+ * @param path where the guest mounts it; {@value #ROOT} for a disk that the guest boots from
+ */
+public record VolumeSetting(String path, long bytes) {
+  public static final String ROOT = "/";
+
+  private static final Pattern FORM =
+      Pattern.compile("(/[\\w./-]{0,200}):([1-9]\\d{0,17})([KMGT]?)", Pattern.CASE_INSENSITIVE);
+  private static final String UNITS = "KMGT";
+  private static final long MIN_BYTES = 1L << 20;
+  private static final long MAX_BYTES = 16L << 40;
+  private static final int SECTOR_BYTES = 512;
+
+  /**
+   * @throws IllegalArgumentException with one line for the operator
+   */
+  public static VolumeSetting parse(String text) {
+    Matcher parts = FORM.matcher(text);
+    if (parts.matches()) {
+      String unit = parts.group(3).toUpperCase(Locale.ROOT);
+      int shift = unit.isEmpty() ? 0 : 10 * (UNITS.indexOf(unit) + 1);
+      long number = Long.parseLong(parts.group(2));
+      long bytes = number << shift;
+      if (number <= MAX_BYTES >> shift && bytes >= MIN_BYTES && bytes % SECTOR_BYTES == 0) {
+        return new VolumeSetting(parts.group(1), bytes);
+      }
+    }
+    throw new IllegalArgumentException(
+        "expected PATH:SIZE with a size from 1M to 16T, such as /data:2G, found '" + text + "'");
+  }
+
+  public boolean isRoot() {
+    return path.equals(ROOT);
+  }
+
+  @Override
+  public String toString() {
+    int unit = Math.min(Long.numberOfTrailingZeros(bytes) / 10, UNITS.length());
+    return path + ":" + (bytes >> (10 * unit)) + (unit == 0 ? "" : UNITS.charAt(unit - 1));
+  }
+}

@@ -1,0 +1,76 @@
+package vmft.fleet;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * What an operator has typed after {@code vmft up}.
+ *
+ * @param given the settings that options name
+ * @param guest the machine as this host would create it, with a new life; empty without the guest
+ * @param anew whether a run that has ended or is lost may be replaced
+ * @param discardsMemory whether saved memory may be given up
+ * @param discardedDisks the hosts whose copies of the disk may be given up
+ * @param restores whether a file replaces the content of the volume
+ */
+public record Wish(
+    Map<Setting, String> given,
+    Optional<Blueprint> guest,
+    boolean detach,
+    boolean anew,
+    boolean discardsMemory,
+    Set<String> discardedDisks,
+    boolean restores) {
+  /** The same wish once the run that {@code --new} meant has been replaced or continued. */
+  public Wish lapsed() {
+    return new Wish(given, guest, detach, false, false, Set.of(), false);
+  }
+
+  /** The given settings that a machine does not have. */
+  List<Setting> differences(Blueprint blueprint) {
+    return given.keySet().stream()
+        .filter(setting -> !given.get(setting).equals(blueprint.settings().get(setting)))
+        .sorted()
+        .toList();
+  }
+
+  /**
+   * Keeps what no option replaces.
+   *
+   * @param takesGuest whether this host's guest replaces the machine's, with its own settings
+   */
+  Blueprint applyTo(Blueprint old, boolean takesGuest) {
+    Blueprint base = takesGuest ? guest.orElse(old) : old;
+    Map<Setting, String> settings = new TreeMap<>(base.settings());
+    old.settings()
+        .forEach(
+            (setting, value) -> {
+              if (setting != Setting.GUEST
+                  && (old.chosen().contains(setting) || setting == Setting.VOLUME)) {
+                settings.put(setting, value);
+              }
+            });
+    given.keySet().forEach(setting -> settings.keySet().removeAll(excludedBy(setting)));
+    settings.putAll(given);
+    Set<Setting> chosen = new TreeSet<>(old.chosen());
+    chosen.addAll(given.keySet());
+    return new Blueprint(old.life(), old.formerLives(), base.files(), settings, chosen);
+  }
+
+  /** A machine has one disk and one network card. */
+  private static Set<Setting> excludedBy(Setting setting) {
+    return switch (setting) {
+      case DISK -> Set.of(Setting.VOLUME);
+      case VOLUME -> Set.of(Setting.DISK, Setting.DISK_READS);
+      case PUBLISH ->
+          Set.of(Setting.SWITCH, Setting.BRIDGE, Setting.ADDRESS, Setting.GATEWAY, Setting.DNS);
+      case SWITCH -> Set.of(Setting.PUBLISH, Setting.BRIDGE);
+      case BRIDGE -> Set.of(Setting.PUBLISH, Setting.SWITCH);
+      default -> Set.of();
+    };
+  }
+}
