@@ -12,6 +12,7 @@ import vmft.cluster.ConsoleProcess;
 import vmft.cluster.DiskServer;
 import vmft.cluster.Pair;
 import vmft.demo.scenario.Demo;
+import vmft.machine.MachineConfig;
 
 /** {@code vmft soak compilers}: programs that generate code, while one host fails after another. */
 @Command(
@@ -47,12 +48,21 @@ public final class SoakCompilersCommand extends Demo {
       description = "Minutes between two failures (default ${DEFAULT-VALUE}).")
   private int killEvery;
 
+  @Option(
+      names = "--smp",
+      paramLabel = "N",
+      defaultValue = "1",
+      description =
+          "Number of harts, up to " + MachineConfig.MAX_HARTS + " (default ${DEFAULT-VALUE}).")
+  private int harts;
+
   private Path guest;
 
   @Override
   protected void checkOptions() {
     Ranges.require("--minutes", minutes, 1, 1440);
     Ranges.require("--kill-every", killEvery, 1, minutes);
+    Ranges.require("--smp", harts, 1, MachineConfig.MAX_HARTS);
     guest =
         LinuxBoot.guest(
             "debian --name "
@@ -72,7 +82,8 @@ public final class SoakCompilersCommand extends Demo {
       cluster.startServices(false);
       DiskServer disk = cluster.startDiskServer("disk", image.file());
       disk.awaitReady();
-      Pair.Settings settings = new Pair.Settings(guest.toString(), "--disk", disk.uri());
+      Pair.Settings settings =
+          new Pair.Settings(guest.toString(), "--disk", disk.uri(), "--smp", String.valueOf(harts));
       try (Pair pair = startPair(cluster, settings, screen());
           ConsoleProcess console = cluster.openConsole(pair)) {
         printProtected("primary and backup are in step; Debian boots on both");
