@@ -1,5 +1,8 @@
 package vmft.packet;
 
+import static vmft.packet.IpHeaders.IPV4_BYTES;
+import static vmft.packet.IpHeaders.IPV6_BYTES;
+
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Optional;
@@ -12,22 +15,20 @@ import java.util.stream.Stream;
  *
  * @param bytes must not be changed
  * @param network offset of the IPv4 or IPv6 header
+ * @param destination offset of the address that the checksum covers; see {@link IpHeaders}
  * @param transport offset of the TCP header
  * @param payload offset of the data
  * @param end of the data; padding may follow
  */
-public record TcpFrame(byte[] bytes, int network, int transport, int payload, int end) {
+public record TcpFrame(
+    byte[] bytes, int network, int destination, int transport, int payload, int end) {
   /** Offset of the checksum in the TCP header. */
   public static final int CHECKSUM_OFFSET = 16;
 
-  private static final int TYPE_OFFSET = 2 * MacAddress.BYTES;
   private static final int VLAN = 0x8100;
+  private static final int SERVICE_VLAN = 0x88a8;
   private static final int VLAN_BYTES = 4;
-  private static final int IPV6 = 0x86dd;
-  private static final int IPV4_BYTES = 20;
-  private static final int IPV6_BYTES = 40;
   private static final int TCP_BYTES = 20;
-  private static final int FRAGMENT_MASK = 0x3fff;
 
   private static final int SEQUENCE_OFFSET = 4;
   private static final int FLAGS_OFFSET = 13;
@@ -37,35 +38,28 @@ public record TcpFrame(byte[] bytes, int network, int transport, int payload, in
   /** Empty unless the frame has all headers, with lengths that fit. Checks no checksum. */
   public static Optional<TcpFrame> parse(byte[] frame) {
     ByteBuffer in = ByteBuffer.wrap(frame);
-    if (frame.length < EthernetFrame.HEADER_BYTES + VLAN_BYTES + IPV4_BYTES) {
-      return Optional.empty();
-    }
-    boolean tagged = Short.toUnsignedInt(in.getShort(TYPE_OFFSET)) == VLAN;
-    int network = EthernetFrame.HEADER_BYTES + (tagged ? VLAN_BYTES : 0);
-    int type = Short.toUnsignedInt(in.getShort(network - 2));
-    if (type == EthernetFrame.IPV4 && (in.getShort(network + 6) & FRAGMENT_MASK) == 0) {
-      int headerBytes = (frame[network] & 15) * 4;
-      int end = network + Short.toUnsignedInt(in.getShort(network + 2));
-      boolean valid = frame[network] >> 4 == 4 && headerBytes >= IPV4_BYTES;
-      return valid && frame[network + 9] == Ipv4Packet.TCP
-          ? withHeader(frame, network, network + headerBytes, end)
-          : Optional.empty();
-    }
-    if (type == IPV6 && frame[network] >> 4 == 6 && frame[network + 6] == Ipv4Packet.TCP) {
-      int transport = network + IPV6_BYTES;
-      int end = transport + Short.toUnsignedInt(in.getShort(network + 4));
-      return withHeader(frame, network, transport, end);
+    int network = EthernetFrame.HEADER_BYTES;
+    while (network + IPV4_BYTES + TCP_BYTES <= frame.length) {
+      int type = Short.toUnsignedInt(in.getShort(network - 2));
+      if (type != VLAN && type != SERVICE_VLAN) {
+        return IpHeaders.parse(frame, type, network).flatMap(ip -> withHeader(frame, ip));
+      }
+      network += VLAN_BYTES;
     }
     return Optional.empty();
   }
 
-  private static Optional<TcpFrame> withHeader(byte[] frame, int network, int transport, int end) {
-    if (end > frame.length || transport + TCP_BYTES > end) {
+  private static Optional<TcpFrame> withHeader(byte[] frame, IpHeaders ip) {
+    int transport = ip.transport();
+    int end = ip.end();
+    if (ip.protocol() != Ipv4Packet.TCP || transport + TCP_BYTES > end) {
       return Optional.empty();
     }
     int headerBytes = (frame[transport + 12] >> 4 & 15) * 4;
     return headerBytes >= TCP_BYTES && transport + headerBytes <= end
-        ? Optional.of(new TcpFrame(frame, network, transport, transport + headerBytes, end))
+        ? Optional.of(
+            new TcpFrame(
+                frame, ip.start(), ip.destination(), transport, transport + headerBytes, end))
         : Optional.empty();
   }
 
@@ -84,8 +78,13 @@ public record TcpFrame(byte[] bytes, int network, int transport, int payload, in
    * segmentation offload does. Each has lengths and checksums of its own.
    */
   public Stream<byte[]> segments(int segmentBytes) {
-    int number = Math.max(1, (payloadBytes() + segmentBytes - 1) / segmentBytes);
-    return IntStream.range(0, number).mapToObj(index -> segment(index, segmentBytes));
+    return IntStream.range(0, segmentCount(segmentBytes))
+        .mapToObj(index -> segment(index, segmentBytes));
+  }
+
+  /** Number of {@link #segments}. */
+  public int segmentCount(int segmentBytes) {
+    return Math.max(1, (payloadBytes() + segmentBytes - 1) / segmentBytes);
   }
 
   private byte[] segment(int index, int segmentBytes) {
@@ -102,7 +101,7 @@ public record TcpFrame(byte[] bytes, int network, int transport, int payload, in
     if (!isIpv6()) {
       out.putShort(network + 4, (short) (out.getShort(network + 4) + index)); // identification
     }
-    TcpFrame cut = new TcpFrame(segment, network, transport, payload, segment.length);
+    TcpFrame cut = new TcpFrame(segment, network, destination, transport, payload, segment.length);
     cut.writeLengths();
     out.putShort(transport + CHECKSUM_OFFSET, (short) 0);
     int checksum = InternetChecksum.of(cut.pseudoHeaderSum() + cut.transportSum());
@@ -124,9 +123,11 @@ public record TcpFrame(byte[] bytes, int network, int transport, int payload, in
   }
 
   private long pseudoHeaderSum() {
-    int addresses = network + (isIpv6() ? 8 : 12);
-    int addressesEnd = network + (isIpv6() ? IPV6_BYTES : IPV4_BYTES);
-    long sum = InternetChecksum.sum(bytes, addresses, addressesEnd);
+    int source = network + (isIpv6() ? 8 : 12);
+    int addressBytes = isIpv6() ? 16 : 4;
+    long sum =
+        InternetChecksum.sum(bytes, source, source + addressBytes)
+            + InternetChecksum.sum(bytes, destination, destination + addressBytes);
     return sum + Ipv4Packet.TCP + end - transport;
   }
 
@@ -153,7 +154,7 @@ public record TcpFrame(byte[] bytes, int network, int transport, int payload, in
    */
   boolean continues(TcpFrame first, int offset) {
     ByteBuffer in = ByteBuffer.wrap(bytes);
-    int expected = ByteBuffer.wrap(first.bytes).getInt(transport + SEQUENCE_OFFSET) + offset;
+    int expected = ByteBuffer.wrap(first.bytes).getInt(first.transport + SEQUENCE_OFFSET) + offset;
     return network == first.network
         && transport == first.transport
         && payload == first.payload
@@ -184,7 +185,7 @@ public record TcpFrame(byte[] bytes, int network, int transport, int payload, in
       at += other.payloadBytes();
       joined[transport + FLAGS_OFFSET] |= other.bytes[transport + FLAGS_OFFSET];
     }
-    TcpFrame whole = new TcpFrame(joined, network, transport, payload, at);
+    TcpFrame whole = new TcpFrame(joined, network, destination, transport, payload, at);
     whole.writeLengths();
     int checksum = InternetChecksum.fold(whole.pseudoHeaderSum());
     ByteBuffer.wrap(joined).putShort(transport + CHECKSUM_OFFSET, (short) checksum);

@@ -446,6 +446,11 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
   }
 
   @Override
+  public boolean needsMoreBuffers(int frameBytes) {
+    return board.net.needsMoreBuffers(frameBytes);
+  }
+
+  @Override
   public int largeFrameRoom() {
     return board.net.largeFrameRoom();
   }

@@ -34,6 +34,7 @@ public final class Recorder implements EventSource {
   private final LogAppender log;
   private Digests digests;
   private final Deque<Output> unrecordedOutputs = new ArrayDeque<>();
+  private final BufferWait bufferWait = new BufferWait();
   private int bytesAtThisStop;
 
   /** Where a timer expires that is due on the host, but not yet for the guest. */
@@ -127,13 +128,21 @@ public final class Recorder implements EventSource {
     if (disk != null) {
       return disk;
     }
-    if (!inputs.frames.isEmpty() && machine.acceptsFrame()) {
+    if (isFrameDue(machine, now)) {
       return inputs.takeFrame(count, machine);
     }
     if (!inputs.console.isEmpty() && machine.acceptsConsoleInput()) {
       return new ConsoleInput(count, inputs.console.remove() & 0xff);
     }
     return null;
+  }
+
+  private boolean isFrameDue(ReplayableMachine machine, long now) {
+    if (inputs.frames.isEmpty() || !machine.acceptsFrame()) {
+      return false;
+    }
+    int bytes = inputs.frames.element().length;
+    return !bufferWait.holds(bytes, machine.needsMoreBuffers(bytes), now);
   }
 
   /** Reads the clock in any case, because the time that a guest has waited has passed for it. */
@@ -208,10 +217,15 @@ public final class Recorder implements EventSource {
   }
 
   /**
-   * When the guest's timer expires, in monotonic nanoseconds; {@link Long#MAX_VALUE} for never, or
-   * if {@link #limit} takes care of it.
+   * When the guest's timer expires or a frame stops waiting for buffers, in monotonic nanoseconds;
+   * {@link Long#MAX_VALUE} for never, or if {@link #limit} takes care of it.
    */
   public long timerDue(ReplayableMachine machine) {
+    boolean frameWaits = bufferWait.due() != Long.MAX_VALUE && machine.acceptsFrame();
+    return Math.min(guestTimerDue(machine), frameWaits ? bufferWait.due() : Long.MAX_VALUE);
+  }
+
+  private long guestTimerDue(ReplayableMachine machine) {
     long deadline = machine.timerDeadline();
     return deadline < 0
             || (timerCount != Long.MAX_VALUE && !machine.waiting())

@@ -107,6 +107,11 @@ public interface ReplayableMachine {
   /** Whether the guest has a receive buffer for a frame. */
   boolean acceptsFrame();
 
+  /** Whether the receive buffers are too few for a frame, and the guest can add more. */
+  default boolean needsMoreBuffers(int frameBytes) {
+    return false;
+  }
+
   /** Size of the largest {@link vmft.packet.LargeFrame} that the guest can take; 0 for none. */
   default int largeFrameRoom() {
     return 0;

@@ -61,6 +61,40 @@ class RecorderTest {
   }
 
   @Test
+  void jumboFrameWaitsForBuffers() {
+    ScriptedMachine machine = new ScriptedMachine();
+    Recorder recorder = plainRecorder();
+    for (long now = 0; now < 10 * BufferWait.MAX_NANOS; now += 2 * BufferWait.MAX_NANOS) {
+      inputs.addFrame(new byte[9000]);
+      machine.receiveRoom = 2048;
+      assertThat(recorder.next(machine, now)).isNull();
+      machine.receiveRoom = 16 * 2048;
+      assertThat(recorder.next(machine, now + 1)).isInstanceOf(FrameReceived.class);
+    }
+  }
+
+  /** The card drops such frames. */
+  @Test
+  void framesThatNeverFitHoldOthersOnlyOnce() {
+    ScriptedMachine machine = new ScriptedMachine();
+    machine.receiveRoom = 2048;
+    Recorder recorder = plainRecorder();
+    IntStream.of(9000, 60, 9000, 60).forEach(bytes -> inputs.addFrame(new byte[bytes]));
+    assertThat(recorder.next(machine, 5)).isNull();
+    long due = recorder.timerDue(machine);
+    assertThat(due).isEqualTo(5 + BufferWait.MAX_NANOS);
+    for (int i = 0; i < 4; i++) {
+      assertThat(recorder.next(machine, due)).isInstanceOf(FrameReceived.class);
+    }
+    assertThat(recorder.timerDue(machine)).isEqualTo(Long.MAX_VALUE);
+  }
+
+  private Recorder plainRecorder() {
+    return new Recorder(
+        inputs, new GuestClock(0, 0), byte[]::new, entry -> new LogPosition(0), digests, 0);
+  }
+
+  @Test
   void logOfOneStopFitsIntoAFrame() {
     ScriptedMachine machine = new ScriptedMachine();
     IntStream.range(0, 100).forEach(i -> inputs.addFrame(new byte[60_000]));

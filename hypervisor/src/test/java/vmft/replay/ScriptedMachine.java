@@ -257,6 +257,14 @@ public final class ScriptedMachine implements ReplayableMachine {
     return true;
   }
 
+  /** Bytes that the receive buffers hold together. */
+  int receiveRoom = Integer.MAX_VALUE;
+
+  @Override
+  public boolean needsMoreBuffers(int frameBytes) {
+    return frameBytes > receiveRoom;
+  }
+
   @Override
   public boolean acceptsConsoleInput() {
     return true;

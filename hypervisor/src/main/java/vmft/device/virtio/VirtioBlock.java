@@ -167,7 +167,7 @@ public abstract class VirtioBlock extends VirtioDevice {
   /**
    * @param filled bytes of data written to the driver's buffers
    */
-  record Outcome(Status status, int filled) {
+  record Outcome(Status status, long filled) {
     static final Outcome DONE = new Outcome(Status.OK, 0);
     static final Outcome FAILED = new Outcome(Status.IO_ERROR, 0);
     static final Outcome UNSUPPORTED = new Outcome(Status.UNSUPPORTED, 0);

@@ -24,7 +24,7 @@ public final class VirtioConsole extends VirtioStream implements Device.ConsoleI
   /** Uses up one receive buffer per byte. */
   @Override
   public void receive(int value) {
-    fillReceiveBuffers(new byte[] {(byte) value}, 1, number -> {});
+    fillReceiveBuffers(new byte[] {(byte) value}, 1, number -> {}, room -> {});
   }
 
   @Override

@@ -110,6 +110,9 @@ public abstract class VirtioDevice implements Device {
   private int notified;
   private boolean broken;
 
+  /** What {@link #serveEach} has done so far; see {@link #MAX_WORK_PER_STOP}. */
+  private long work;
+
   /**
    * @param features offered in addition to those of the transport
    */
@@ -150,7 +153,7 @@ public abstract class VirtioDevice implements Device {
    */
   final void serveEach(Virtqueue queue, Server server) throws MalformedQueueException {
     queue.setPostponed(false);
-    long work = 0;
+    work = 0;
     for (int left = queue.available(); left > 0; left--) {
       if (work >= MAX_WORK_PER_STOP) {
         queue.setPostponed(true);
@@ -162,6 +165,16 @@ public abstract class VirtioDevice implements Device {
         return;
       }
     }
+  }
+
+  /** Counts work that a request causes beyond its {@linkplain Virtqueue.Chain#cost cost}. */
+  final void addWork(long bytes) {
+    work += bytes;
+  }
+
+  /** Tells the operator, in a line that begins with the device's name. */
+  final void note(String text) {
+    notes.accept("virtio " + NAMES.get(deviceId) + " " + text);
   }
 
   /** The byte at an offset into the device-specific configuration space; 0 beyond its end. */
@@ -219,10 +232,7 @@ public abstract class VirtioDevice implements Device {
 
   private void explain(MalformedQueueException cause) {
     if ((status & NEEDS_RESET) == 0 && !broken) {
-      notes.accept(
-          String.format(
-              "virtio %s stopped until the guest resets it: %s",
-              NAMES.get(deviceId), cause.getMessage()));
+      note("stopped until the guest resets it: " + cause.getMessage());
     }
   }
 

@@ -109,7 +109,7 @@ public final class VirtioImageDisk extends VirtioBlock {
     if (transferred < length) {
       return null;
     }
-    return request.type() == IN ? new Outcome(Status.OK, (int) length) : Outcome.DONE;
+    return request.type() == IN ? new Outcome(Status.OK, length) : Outcome.DONE;
   }
 
   @Override

@@ -2,8 +2,7 @@ package vmft.device.virtio;
 
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.util.List;
-import java.util.Optional;
+import vmft.core.Incidents;
 import vmft.device.virtio.Virtqueue.Chain;
 import vmft.log.LogEntry.OutputKind;
 import vmft.packet.EthernetFrame;
@@ -51,11 +50,18 @@ public final class VirtioNet extends VirtioStream {
   private static final int MIN_FRAME_BYTES = 14;
   private static final int MAX_FRAME_BYTES = 65_535;
 
-  /** As in Linux. Smaller segments would turn one output into many thousand frames. */
-  private static final int MIN_SEGMENT_BYTES = 48;
+  /** What it costs the host to send a segment, beside its bytes. */
+  private static final long SEGMENT_COST = Virtqueue.BUFFER_COST;
+
+  /** For one large frame. Enough for 64 KiB in Linux's smallest segments, which have 8 bytes. */
+  private static final long MAX_CUTTING_WORK = 2L * MAX_WORK_PER_STOP;
 
   private final OutputSink outputs;
   private final byte[] mac;
+
+  // For the operator, so not part of the state.
+  private final Incidents droppedSent = new Incidents();
+  private final Incidents droppedReceived = new Incidents();
 
   /**
    * @param mac 6 bytes in network order
@@ -95,6 +101,19 @@ public final class VirtioNet extends VirtioStream {
     return hasReceiveBuffer();
   }
 
+  /** Whether the receive buffers are too few for a frame, and the guest can add more. */
+  public boolean needsMoreBuffers(int frameBytes) {
+    if (!hasReceiveBuffer() || !accepted(FEATURE_MERGEABLE_BUFFERS)) {
+      return false;
+    }
+    try {
+      int wanted = headerBytes() + frameBytes;
+      return roomIn(receiveBuffers(wanted, buffersPerFrame())) < wanted && !isReceiveQueueFull();
+    } catch (MalformedQueueException e) {
+      return false; // the frame finds out
+    }
+  }
+
   /** Size of the largest {@link LargeFrame} that the guest has room for; 0 if it knows none. */
   public int largeFrameRoom() {
     if (!hasReceiveBuffer() || !accepted(RECEIVES_LARGE)) {
@@ -102,8 +121,7 @@ public final class VirtioNet extends VirtioStream {
     }
     try {
       int wanted = headerBytes() + LargeFrame.MAX_JOINED_BYTES;
-      List<Chain> buffers = receiveBuffers(wanted, buffersPerFrame());
-      long room = buffers.stream().mapToLong(Chain::writableBytes).sum();
+      long room = roomIn(receiveBuffers(wanted, buffersPerFrame()));
       return (int) Math.max(0, Math.min(room, wanted) - headerBytes());
     } catch (MalformedQueueException e) {
       return 0; // the next frame finds out
@@ -136,7 +154,13 @@ public final class VirtioNet extends VirtioStream {
           if (headerBytes() > NUM_BUFFERS_OFFSET) {
             header.putShort(NUM_BUFFERS_OFFSET, (short) number);
           }
-        });
+        },
+        room -> dropReceived(packet.length, room));
+  }
+
+  private void dropReceived(int bytes, long room) {
+    String reason = "expected receive buffers for %d bytes, found %d".formatted(bytes, room);
+    droppedReceived.add(total -> noteDrop("for", total, reason));
   }
 
   // ---- transmitting ----------------------------------------------------------------------------
@@ -151,36 +175,62 @@ public final class VirtioNet extends VirtioStream {
           headerBytes(), packet.readableBytes(), packet.writableBytes());
     }
     if (frameBytes < MIN_FRAME_BYTES || frameBytes > EthernetFrame.MAX_BYTES) {
+      dropForSize(frameBytes);
       return;
     }
-    byte[] header = packet.read(memory, 0, NUM_BUFFERS_OFFSET);
+    byte[] header =
+        accepted(FEATURE_CHECKSUM)
+            ? packet.read(memory, 0, NUM_BUFFERS_OFFSET)
+            : new byte[NUM_BUFFERS_OFFSET]; // such a driver need not clear it
     byte[] frame = packet.read(memory, headerBytes(), (int) frameBytes);
-    if (accepted(FEATURE_CHECKSUM)) {
-      transmit(ByteBuffer.wrap(header).order(ByteOrder.LITTLE_ENDIAN), frame);
-    } else if (frameBytes <= MAX_FRAME_BYTES) {
-      outputs.produce(OutputKind.FRAME, frame);
-    }
+    transmit(ByteBuffer.wrap(header).order(ByteOrder.LITTLE_ENDIAN), frame);
   }
 
   private void transmit(ByteBuffer header, byte[] frame) {
     boolean checksumMissing = (header.get(0) & NEEDS_CHECKSUM) != 0;
-    int type = header.get(1);
-    if (type != NOT_LARGE) {
-      LargeFrame large = new LargeFrame(frame, Short.toUnsignedInt(header.getShort(4)));
-      if (checksumMissing && large.segmentBytes() >= MIN_SEGMENT_BYTES && isLarge(type, frame)) {
-        outputs.produce(OutputKind.LARGE_FRAME, large.toBytes());
-      }
-    } else if (frame.length <= MAX_FRAME_BYTES
-        && (!checksumMissing || addChecksum(frame, header.getShort(6), header.getShort(8)))) {
+    int type = Byte.toUnsignedInt(header.get(1));
+    if (type != NOT_LARGE && checksumMissing) {
+      transmitLarge(type, new LargeFrame(frame, Short.toUnsignedInt(header.getShort(4))));
+    } else if (type != NOT_LARGE) {
+      dropSent("expected a large frame to ask for checksums, found no such flag");
+    } else if (frame.length > MAX_FRAME_BYTES) {
+      dropForSize(frame.length);
+    } else if (checksumMissing && !addChecksum(frame, header.getShort(6), header.getShort(8))) {
+      dropSent("expected a checksum within its %d bytes, found one outside", frame.length);
+    } else {
       outputs.produce(OutputKind.FRAME, frame);
     }
   }
 
-  private boolean isLarge(int type, byte[] frame) {
-    Optional<TcpFrame> tcp = TcpFrame.parse(frame);
-    return tcp.isPresent()
-        && type == (tcp.get().isIpv6() ? LARGE_IPV6 : LARGE_IPV4)
-        && accepted(tcp.get().isIpv6() ? FEATURE_HOST_TSO6 : FEATURE_HOST_TSO4);
+  private void transmitLarge(int type, LargeFrame large) {
+    TcpFrame tcp = TcpFrame.parse(large.frame()).orElse(null);
+    if (tcp == null
+        || type != (tcp.isIpv6() ? LARGE_IPV6 : LARGE_IPV4)
+        || !accepted(tcp.isIpv6() ? FEATURE_HOST_TSO6 : FEATURE_HOST_TSO4)) {
+      dropSent("expected TCP with a negotiated offload, found other headers for type %d", type);
+      return;
+    }
+    int size = large.segmentBytes();
+    long work =
+        size == 0 ? Long.MAX_VALUE : tcp.segmentCount(size) * (tcp.payload() + SEGMENT_COST);
+    if (work > MAX_CUTTING_WORK) {
+      dropSent("expected larger segments for %d bytes, found size %d", tcp.end(), size);
+      return;
+    }
+    addWork(work);
+    outputs.produce(OutputKind.LARGE_FRAME, large.toBytes());
+  }
+
+  private void dropForSize(long bytes) {
+    dropSent("expected %d to %d bytes, found %d", MIN_FRAME_BYTES, MAX_FRAME_BYTES, bytes);
+  }
+
+  private void dropSent(String reason, Object... values) {
+    droppedSent.add(total -> noteDrop("from", total, reason.formatted(values)));
+  }
+
+  private void noteDrop(String direction, long total, String reason) {
+    note("dropped a frame %s the guest (%d so far): %s".formatted(direction, total, reason));
   }
 
   /**

@@ -302,7 +302,7 @@ public final class VirtioRemoteDisk extends VirtioBlock {
     }
 
     Outcome success() {
-      int filled = sent.operation() == Operation.READ ? (int) request.dataBytes() : 0;
+      long filled = sent.operation() == Operation.READ ? request.dataBytes() : 0;
       return new Outcome(Status.OK, filled);
     }
 

@@ -3,6 +3,7 @@ package vmft.device.virtio;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntConsumer;
+import java.util.function.LongConsumer;
 import vmft.device.virtio.Virtqueue.Chain;
 
 /** A device with one queue for what the guest receives, and one for what it transmits. */
@@ -35,21 +36,32 @@ abstract class VirtioStream extends VirtioDevice {
     return buffers;
   }
 
+  final boolean isReceiveQueueFull() throws MalformedQueueException {
+    return queue(RECEIVE).isFull();
+  }
+
+  static long roomIn(List<Chain> buffers) {
+    return buffers.stream().mapToLong(Chain::writableBytes).sum();
+  }
+
   /**
    * Copies data into the oldest receive buffers and uses them up. Drops data that does not fit.
    *
    * @param most how many buffers the data may span
    * @param addNumber writes the number of buffers into the data
+   * @param tooSmall learns how much room the buffers have, if the data is dropped
    * @throws IllegalStateException if there is no receive buffer
    */
-  final void fillReceiveBuffers(byte[] data, int most, IntConsumer addNumber) {
+  final void fillReceiveBuffers(
+      byte[] data, int most, IntConsumer addNumber, LongConsumer tooSmall) {
     if (!hasReceiveBuffer()) {
       throw new IllegalStateException("expected a receive buffer, found none");
     }
     perform(
         () -> {
           List<Chain> buffers = receiveBuffers(data.length, most);
-          if (data.length > buffers.stream().mapToLong(Chain::writableBytes).sum()) {
+          if (data.length > roomIn(buffers)) {
+            tooSmall.accept(roomIn(buffers));
             return;
           }
           addNumber.accept(buffers.size());

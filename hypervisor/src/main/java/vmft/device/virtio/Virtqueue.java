@@ -28,8 +28,11 @@ final class Virtqueue {
   private static final int RING_OFFSET = 4;
   private static final int INDEX_MASK = 0xffff;
 
+  /** The used ring has 32 bits for a length. A device may write more than it says (§2.7.8.2). */
+  private static final long MAX_USED_BYTES = 0xffff_ffffL;
+
   /** What a buffer costs beside its bytes, in bytes. */
-  private static final long BUFFER_COST = 512;
+  static final long BUFFER_COST = 512;
 
   // Flags in the saved state
   private static final int READY = 1;
@@ -150,6 +153,11 @@ final class Virtqueue {
     return waiting;
   }
 
+  /** Whether the driver cannot make another chain available. */
+  boolean isFull() throws MalformedQueueException {
+    return available() == size;
+  }
+
   /**
    * An available chain, which stays in the queue.
    *
@@ -184,6 +192,7 @@ final class Virtqueue {
     long table = descriptorTable;
     int entries = size;
     int index = head;
+    boolean inIndirectTable = false;
     for (int length = 1; ; length++) {
       if (index >= entries || length > entries) {
         throw new MalformedQueueException(
@@ -194,7 +203,8 @@ final class Virtqueue {
       int flags = memory.getShort(descriptor + 12);
       Buffer buffer = bufferOf(descriptor);
       if ((flags & INDIRECT) != 0) {
-        checkIndirect(buffer, flags, table != descriptorTable);
+        checkIndirect(buffer, flags, inIndirectTable);
+        inIndirectTable = true;
         table = buffer.address();
         entries = buffer.length() / DESCRIPTOR_BYTES;
         index = 0;
@@ -239,6 +249,9 @@ final class Virtqueue {
       throw new MalformedQueueException(
           "buffer: expected at least one byte in RAM, found %d bytes at 0x%x", length, address);
     }
+    if (length > Integer.MAX_VALUE) {
+      throw new MalformedQueueException("buffer: expected less than 2 GiB, found %d bytes", length);
+    }
     return new Buffer(address, (int) length);
   }
 
@@ -252,10 +265,10 @@ final class Virtqueue {
   /**
    * @param written bytes written to the chain, counted from its first writable byte
    */
-  void putUsed(Chain chain, int written) {
+  void putUsed(Chain chain, long written) {
     long element = usedRing + RING_OFFSET + (long) USED_BYTES * (nextUsed % size);
     memory.putInt(element, chain.head());
-    memory.putInt(element + 4, written);
+    memory.putInt(element + 4, (int) Math.min(written, MAX_USED_BYTES));
     nextUsed = (nextUsed + 1) & INDEX_MASK;
     memory.putShort(usedRing + INDEX_OFFSET, nextUsed);
     interruptDue = true;

@@ -61,6 +61,9 @@ class MalformedQueueTest {
         broken("an indirect table with a successor", d -> offerIndirect(d, BUFFER, 16, NEXT, 0)),
         broken("an indirect table in another", d -> offerIndirect(d, BUFFER, 16, 0, INDIRECT)),
         broken("an indirect table that is a loop", d -> offerIndirect(d, BUFFER, 16, 0, NEXT)),
+        broken(
+            "an indirect table that is the queue's own",
+            d -> offerIndirect(d, RAM + 0x1000, 16, 0, 0)),
         broken("a packet shorter than its header", d -> offer(d, BUFFER, 11, 0, 0)),
         broken("a writable packet", d -> offer(d, BUFFER, 80, WRITE, 0)),
         broken("a readable buffer behind a writable one", MalformedQueueTest::offerMixed),

@@ -13,6 +13,8 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import vmft.device.virtio.VirtioDevice.Slot;
 import vmft.packet.LargeFrame;
 
@@ -27,10 +29,11 @@ class VirtioNetTest {
 
   private final FakeDriver driver = new FakeDriver();
   private final List<byte[]> sent = new ArrayList<>();
+  private final List<String> notes = new ArrayList<>();
   private boolean line;
   private final VirtioNet net =
       new VirtioNet(
-          new Slot(high -> line = high, driver.dma, false),
+          new Slot(high -> line = high, driver.dma, false, notes::add),
           (kind, data) -> sent.add(data),
           new byte[6]);
 
@@ -175,6 +178,9 @@ class VirtioNetTest {
     net.receive(frame(60, 1), 0);
     assertThat(driver.usedIndex(RECEIVE)).isZero();
     assertThat(net.acceptsFrame()).isTrue();
+    assertThat(notes)
+        .containsExactly(
+            "virtio network card dropped a frame for the guest (1 so far): expected receive buffers for 72 bytes, found 64");
     assertThat(driver.needsReset()).isFalse();
     assertThat(line).isFalse();
   }
@@ -225,6 +231,46 @@ class VirtioNetTest {
   }
 
   @Test
+  void jumboFrameNeedsMoreBuffersUnlessQueueIsFull() {
+    startWith(OFFLOADS);
+    for (int i = 0; i < FakeDriver.QUEUE_SIZE; i++) {
+      offerReceiveBuffer(i, 2048);
+      assertThat(net.needsMoreBuffers(9000)).as("%d buffers", i + 1).isEqualTo(i + 1 < 5);
+      assertThat(net.needsMoreBuffers(60_000)).isEqualTo(i + 1 < FakeDriver.QUEUE_SIZE);
+    }
+  }
+
+  @Test
+  void moreBuffersDoNotHelpDriverThatCannotMergeThem() {
+    offerReceiveBuffer(0, 2048);
+    assertThat(net.needsMoreBuffers(9000)).isFalse();
+  }
+
+  /** Linux's smallest segments have 36 bytes with timestamps, and 8 with all options. */
+  @ParameterizedTest
+  @ValueSource(ints = {8, 36})
+  void smallSegmentsAreCut(int size) {
+    startWith(OFFLOADS);
+    send(header(1, 1, size, 34, 16), tcp(size * 1800));
+    List<byte[]> segments = new ArrayList<>();
+    LargeFrame.parse(sent.get(0)).sendTo(segments::add);
+    assertThat(segments).hasSize(1800);
+  }
+
+  @Test
+  void manySegmentsAreWorkForSeveralStops() {
+    startWith(OFFLOADS);
+    send(header(1, 1, 8, 34, 16), tcp(65_000));
+    driver.makeAvailable(TRANSMIT, 0);
+    driver.makeAvailable(TRANSMIT, 0);
+    driver.register(VirtioDevice.QUEUE_NOTIFY, TRANSMIT);
+    net.service();
+    assertThat(sent).hasSize(2);
+    net.servicePostponed();
+    assertThat(sent).hasSize(3);
+  }
+
+  @Test
   void guestWithoutOffloadsGetsNoLargeFrame() {
     offerReceiveBuffer(0, 65_536);
     assertThat(net.largeFrameRoom()).isZero();
@@ -268,7 +314,7 @@ class VirtioNetTest {
     send(header(1, 0, 0, 0xffff, 0xffff), large);
     send(header(0, 1, 1448, 34, 16), large); // segments without checksums
     send(header(1, 1, 0, 34, 16), large);
-    send(header(1, 1, 47, 34, 16), large);
+    send(header(1, 1, 1, 34, 16), tcp(60_000));
     send(header(1, 4, 1448, 34, 16), large); // IPv6
     send(header(1, 3, 1448, 34, 16), large); // UDP
     send(header(1, 0x81, 1448, 34, 16), large); // congestion notification, which is not offered
@@ -279,6 +325,7 @@ class VirtioNetTest {
     send(header(1, 1, 1448, 34, 16), large);
     assertThat(sent).isEmpty();
     assertThat(driver.usedIndex(TRANSMIT)).isEqualTo(10);
+    assertThat(notes).hasSize(2).last().asString().contains("from the guest (10 so far)");
     assertThat(driver.needsReset()).isFalse();
   }
 
