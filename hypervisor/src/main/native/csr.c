@@ -6,6 +6,7 @@ enum {
   CSR_SIE = 0x104,
   CSR_SEPC = 0x141,
   CSR_SIP = 0x144,
+  CSR_SATP = 0x180,
   CSR_MSTATUS = 0x300,
   CSR_MIDELEG = 0x303,
   CSR_MIE = 0x304,
@@ -79,6 +80,21 @@ static void write_mstatus(vcpu *v, uint32_t csr, uint64_t value) {
   if (translation_bits(status) != translation_bits(old)) uc_ctl_flush_tlb(v->uc);
 }
 
+static uint64_t read_satp(const vcpu *v, uint32_t csr) {
+  (void)csr;
+  return v->hart->satp;
+}
+
+/* Unicorn flushes only for another ASID, but another mode also takes effect without a fence. */
+static void write_satp(vcpu *v, uint32_t csr, uint64_t value) {
+  enum { BARE = 0, SV39 = 8, SV48 = 9, ASID_SHIFT = 44, MODE_SHIFT = 60 };
+  (void)csr;
+  uint64_t mode = value >> MODE_SHIFT;
+  if (mode != BARE && mode != SV39 && mode != SV48) return;
+  if ((value ^ v->hart->satp) >> ASID_SHIFT) uc_ctl_flush_tlb(v->uc);
+  v->hart->satp = value;
+}
+
 static uint64_t read_mideleg(const vcpu *v, uint32_t csr) {
   (void)csr;
   return v->hart->mideleg;
@@ -140,6 +156,7 @@ static void ignore(vcpu *v, uint32_t csr, uint64_t value) { (void)v, (void)csr, 
 static const struct csr registers[] = {
     {CSR_SIE, CSR_SIE, true, read_mie, write_mie},
     {CSR_SIP, CSR_SIP, true, read_mip, write_mip},
+    {CSR_SATP, CSR_SATP, true, read_satp, write_satp},
     {CSR_MSTATUS, CSR_MSTATUS, true, read_mstatus, write_mstatus},
     {CSR_MIDELEG, CSR_MIDELEG, true, read_mideleg, write_mideleg},
     {CSR_MIE, CSR_MIE, true, read_mie, write_mie},
@@ -224,9 +241,14 @@ static uint64_t combined(const struct csr_access *access, uint64_t old, uint64_t
   }
 }
 
+static bool traps_translations(const struct hart *hart) {
+  return hart->privilege == PRIVILEGE_S && (hart->mstatus & MSTATUS_TVM);
+}
+
 static enum emulated access_csr(vcpu *v, const struct csr_access *access) {
   const struct csr *csr = csr_find(access->csr);
   if (!csr || v->hart->privilege < (access->csr >> 8 & 3)) return EMULATE_NOT;
+  if (access->csr == CSR_SATP && traps_translations(v->hart)) return EMULATE_NOT;
   uint64_t old = csr->read(v, access->csr);
   uint64_t operand = access->immediate ? access->source : v->hart->x[access->source];
   if (csr_writes(access)) csr->write(v, access->csr, combined(access, old, operand));
@@ -238,9 +260,7 @@ static bool is_fence_of_translations(uint32_t word) { return (word & 0xfe007fff)
 
 /* Traps only while disguised. */
 static enum emulated fence_translations(vcpu *v) {
-  uint64_t privilege = v->hart->privilege;
-  bool trapped = privilege == PRIVILEGE_S && (v->hart->mstatus & MSTATUS_TVM);
-  if (privilege == PRIVILEGE_U || trapped) return EMULATE_NOT;
+  if (v->hart->privilege == PRIVILEGE_U || traps_translations(v->hart)) return EMULATE_NOT;
   uc_ctl_flush_tlb(v->uc);
   return EMULATE_DONE;
 }

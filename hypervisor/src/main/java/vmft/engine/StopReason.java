@@ -4,9 +4,9 @@ package vmft.engine;
 public enum StopReason {
   /** The count has reached the limit. */
   LIMIT,
-  /** {@link CpuEngine#requestStop} was called. */
+  /** {@link CpuEngine#requestStop} was called, or the recorded {@link Answers} must be drained. */
   REQUESTED,
-  /** A device needs service, or the recorded {@link Answers} must be drained. */
+  /** A device needs service. Unicorn, whose harts never pause, also asks for a drain this way. */
   ATTENTION,
   /** The guest executed WFI while no enabled interrupt was pending. */
   WAIT_FOR_INTERRUPT,

@@ -81,14 +81,19 @@ final class Harts {
 
   /** As {@link CpuEngine#runExactly}, within the present turn. */
   StopReason runExactly(long limit) {
-    return ended(engine.runExactly(limit));
+    long start = engine.count();
+    return ended(engine.runExactly(limit), start);
   }
 
   private StopReason runCurrent(long limit) {
-    return ended(engine.run(Math.min(limit, turnEnd)));
+    long start = engine.count();
+    return ended(engine.run(Math.min(limit, turnEnd)), start);
   }
 
-  private StopReason ended(StopReason reason) {
+  private StopReason ended(StopReason reason, long start) {
+    if (reason == StopReason.REQUESTED && engine.count() == start) {
+      return reason; // a replay lacks this run, so it must not wake the hart
+    }
     harts[current].suspended = reason == StopReason.WAIT_FOR_INTERRUPT;
     if (reason == StopReason.PAUSED) {
       turnEnd = engine.count();

@@ -81,7 +81,7 @@ class AnswersTest extends EveryEngineTest {
         offer(backup, drain(primary));
         backup.run(primary.engine.count());
         assertThat(backup.state()).usingRecursiveComparison().isEqualTo(primary.state());
-      } while (reason == StopReason.ATTENTION);
+      } while (reason == StopReason.ATTENTION || reason == StopReason.REQUESTED);
       assertThat(reason).isEqualTo(StopReason.WAIT_FOR_INTERRUPT);
       assertThat(primary.engine.count()).isEqualTo(reads + 1);
     }
@@ -206,9 +206,9 @@ class AnswersTest extends EveryEngineTest {
   }
 
   @Test
-  void fullAnswerQueueRequestsAttention() {
+  void fullAnswerQueueEndsRun() {
     try (Guest guest = live(new Assembler().label("loop").csrr(A0, Csr.TIME).j("loop"))) {
-      assertThat(guest.run(10_000_000)).isEqualTo(StopReason.ATTENTION);
+      assertThat(guest.run(10_000_000)).isIn(StopReason.ATTENTION, StopReason.REQUESTED);
       int given = drain(guest).size();
       assertThat(given).isGreaterThan(10_000);
       guest.engine.answerFromLog();

@@ -66,7 +66,12 @@ final class Guest implements AutoCloseable {
 
   /** Sets mode and pc and changes the given CSRs. */
   Guest start(int privilege, long pc, Map<Integer, Long> changed) {
-    HartState s = state();
+    start(engine, privilege, pc, changed);
+    return this;
+  }
+
+  static void start(CpuEngine engine, int privilege, long pc, Map<Integer, Long> changed) {
+    HartState s = engine.exportState();
     SortedMap<Integer, Long> csrs = new TreeMap<>(s.csrs());
     csrs.putAll(changed);
     engine.importState(
@@ -80,7 +85,6 @@ final class Guest implements AutoCloseable {
             s.reservation(),
             s.reservedValue(),
             s.waiting()));
-    return this;
   }
 
   /** Writes a page table entry. */

@@ -47,6 +47,24 @@ class TranslationTest extends EveryEngineTest {
     }
   }
 
+  @Test
+  void translationEndsWithoutFenceEvenForGlobalPages() {
+    long other = Guest.RAM + 0x30_0000;
+    Assembler body = new Assembler().li(S0, DATA).ld(A0, 0, S0);
+    body.csrw(Csr.SATP, Assembler.ZERO).ld(A1, 0, S0).wfi();
+    try (Guest guest = guest(body)) {
+      int global = SRWX | 0x20;
+      guest.pte(TABLES, 2, TABLES + 0x1000, 1).pte(TABLES + 0x1000, 0, Guest.RAM, global);
+      guest.pte(TABLES + 0x1000, 1, TABLES + 0x2000, 1).pte(TABLES + 0x2000, 0, other, global);
+      guest.engine.memory().putLong(DATA, 0x1111);
+      guest.engine.memory().putLong(other, 0x2222);
+      guest.start(Csr.SUPERVISOR, Guest.RAM, Map.of(Csr.SATP, 8L << 60 | TABLES >>> 12));
+      guest.run(1000);
+      assertThat(guest.x(A0)).isEqualTo(0x2222);
+      assertThat(guest.x(A1)).isEqualTo(0x1111);
+    }
+  }
+
   /** One fence in any part of a large page concerns the whole page. */
   @Test
   void fenceOfOneAddressFlushesLargePage() {

@@ -68,6 +68,22 @@ class HartsTest {
     assertThat(harts.current()).isEqualTo(1);
   }
 
+  /** Only a live machine has a request pending, and what devices do depends on who waits. */
+  @Test
+  void runThatRequestEndsAtOnceWakesNoHart() {
+    engine.waitsAtEnd = true;
+    for (int hart = 0; hart < 3; hart++) {
+      blocks(1);
+      harts.run(Long.MAX_VALUE);
+      harts.chooseNext();
+    }
+    harts.setLines(1, 1 << 7);
+    harts.chooseNext();
+    engine.emptyRuns = 1;
+    assertThat(harts.run(Long.MAX_VALUE)).isEqualTo(StopReason.REQUESTED);
+    assertThat(harts.areSuspended()).isTrue();
+  }
+
   @Test
   void hartThatIsAloneHasNoTurns() {
     harts.reset(true);

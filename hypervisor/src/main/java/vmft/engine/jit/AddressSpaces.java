@@ -63,6 +63,7 @@ final class AddressSpaces {
   private final long[] roots = new long[SLOTS];
   private final int[] contexts = new int[Hart.TLB_COUNT];
   private int slot;
+  private long translationMode;
   private int supervisorContext;
   private boolean supervisorSeesLocalPages;
 
@@ -98,6 +99,7 @@ final class AddressSpaces {
     large.clear();
     supervisorSeesLocalPages = false;
     slot = 0;
+    translationMode = satp >>> 60;
     satpWritten(satp);
   }
 
@@ -242,6 +244,9 @@ final class AddressSpaces {
   void satpWritten(long satp) {
     long asid = satp >>> 44 & 0xffff;
     long root = satp & 0xf000_0fff_ffff_ffffL;
+    // Another mode takes effect without a fence, and even global pages belong to one mode.
+    supervisorSeesLocalPages |= satp >>> 60 != translationMode;
+    translationMode = satp >>> 60;
     forgetSupervisor();
     slot = (int) asid & SLOTS - 1;
     if (asids[slot] != asid || roots[slot] != root) {

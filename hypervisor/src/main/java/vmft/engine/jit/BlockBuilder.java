@@ -236,7 +236,8 @@ final class BlockBuilder {
       x.word(leaving.exit.word(leaving.size, leaving.count));
       x.word(leaving.offset);
       x.word(leaving.loop != null ? Exit.SIZE : leaving.code - words);
-      x.word(0);
+      boolean single = leaving.exit == Exit.LOAD || leaving.exit == Exit.STORE;
+      x.word(single && leaving.loop == null ? -(leaving.site + Integer.BYTES) : 0);
       if (leaving.loop != null && leaving.exit != Exit.INTERPRET) {
         exchange(leaving.loop, true);
         x.jump(leaving.exit == Exit.LIMIT ? segments[leaving.code] : leaving.code);

@@ -238,13 +238,16 @@ final class Executor {
     long address = hart.get(Hart.EXIT_RAX);
     int drops = cache.drops();
     Access type = kind == Exit.LOAD || kind == Exit.LOAD_GROUP ? Access.LOAD : Access.STORE;
+    // Only the host knows when it protects pages. So this comes first, and the access starts over.
+    if (type == Access.STORE && mmu.unprotect(address, size)) {
+      return retry(retry, count);
+    }
     if (kind == Exit.LOAD_GROUP || kind == Exit.STORE_GROUP) {
       if (Mmu.spansPages(address, size)) {
         if (cache.full()) {
           return interpret(physical); // the next lookup clears the cache
         }
-        // If only the TLB has missed, the code exists. The host decides how often that happens, so
-        // it must not affect the size of the code.
+        // If only the TLB has missed, the code exists.
         int position = word(exit + Exit.ALTERNATIVE);
         if (position == 0) {
           position = generator.translateUngrouped(physical);
@@ -259,14 +262,19 @@ final class Executor {
     }
     long result = mmu.fill(address, size, type);
     if (result == 0 && drops == cache.drops()) {
-      hart.set(Hart.LEFT, hart.get(Hart.LEFT) + count);
-      return retry;
+      return retry(retry, count);
     }
     // The address of a cache block is not the one that a fault reports.
     boolean block = size == Interpreter.CACHE_BLOCK_BYTES;
     return result == 0 || result == Mmu.UNCACHED || block
         ? interpret(physical)
         : fault(result, address);
+  }
+
+  /** Returns into a block, which counts its instructions again when it ends. */
+  private int retry(int position, int count) {
+    hart.set(Hart.LEFT, hart.get(Hart.LEFT) + count);
+    return position;
   }
 
   private int link(int site, long physical) {

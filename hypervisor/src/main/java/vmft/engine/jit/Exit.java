@@ -37,7 +37,8 @@ enum Exit {
 
   /**
    * Position of other code: for a group of accesses, that which checks each one, or 0 if it does
-   * not exist yet; for a jump between pages, that which runs while the link does not hold.
+   * not exist yet; for a single access outside loops, negated, that which follows its check; for a
+   * jump between pages, that which runs while the link does not hold.
    */
   static final int ALTERNATIVE = 12;
 

@@ -24,7 +24,7 @@ import vmft.engine.jit.Interpreter.Next;
 /** {@link CpuEngine} that translates guest code to x86-64; see the package for an overview. */
 public final class JitEngine implements CpuEngine {
   /** The number changes whenever replicas of the old and the new engine could differ. */
-  private static final String IDENTITY = "jit 6";
+  private static final String IDENTITY = "jit 7";
 
   /** Svvptc: no TLB remembers an invalid page, so Linux need not flush those that it adds. */
   private static final String EXTENSIONS =
@@ -55,12 +55,14 @@ public final class JitEngine implements CpuEngine {
   /** What each hart has of its own. Memory and generated code belong to all of them. */
   private record Core(Hart hart, AddressSpaces spaces, Csrs csrs, Traps traps, Executor executor) {}
 
+  /** Only a live machine fills it, so it must not ask for attention, which the guest can notice. */
   private final AnswerQueue answers =
       new AnswerQueue(
           MAX_ANSWERS,
           System::nanoTime,
           () -> ThreadLocalRandom.current().nextInt(),
-          this::stopForAttention);
+          this::requestStop);
+
   private final Bus bus;
   private final Ram ram;
   private final NativeMemory code;

@@ -226,19 +226,29 @@ final class Mmu {
     return false;
   }
 
+  /** Undoes {@link AddressSpaces#protectAll} for a store. Returns whether that was necessary. */
+  boolean unprotect(long virtual, int size) {
+    boolean first = unprotectPage(virtual);
+    boolean second = spansPages(virtual, size) && unprotectPage(virtual + size - 1);
+    return first || second;
+  }
+
+  private boolean unprotectPage(long virtual) {
+    long host = spaces.unprotect(virtual);
+    if (host != 0) {
+      ram.changing(host - ram.address + ram.base, 1);
+    }
+    return host != 0;
+  }
+
   /**
-   * Handles a miss of generated code.
+   * Handles a miss of generated code that {@link #unprotect} does not explain.
    *
    * @return a fault, {@link #UNCACHED}, or 0 if the access can go through the TLB now
    */
   long fill(long virtual, int size, Access type) {
     if (spansPages(virtual, size)) {
       return UNCACHED;
-    }
-    long host = type == Access.STORE ? spaces.unprotect(virtual) : 0;
-    if (host != 0) {
-      ram.changing(host - ram.address + ram.base, 1);
-      return 0;
     }
     if (virtual == uncached) {
       return UNCACHED;
@@ -267,8 +277,10 @@ final class Mmu {
       return read(locate(virtual, size, Access.LOAD), size);
     }
     long value = 0;
+    long physical = -1;
     for (int i = 0; i < size; i++) {
-      value |= load(virtual + i, 1) << 8 * i;
+      physical = locateByte(virtual + i, physical, Access.LOAD);
+      value |= read(physical, 1) << 8 * i;
     }
     return value;
   }
@@ -278,12 +290,29 @@ final class Mmu {
       write(locate(virtual, size, Access.STORE), size, value);
       return;
     }
-    // Both pages first, so that a fault leaves no part of the value.
-    locate(virtual, 1, Access.STORE);
-    locate(virtual + size - 1 & -PAGE, 1, Access.STORE);
+    // All bytes first, so that a fault leaves no part of the value.
+    long[] bytes = new long[size];
     for (int i = 0; i < size; i++) {
-      store(virtual + i, 1, value >>> 8 * i);
+      bytes[i] = locateByte(virtual + i, i == 0 ? -1 : bytes[i - 1], Access.STORE);
     }
+    for (int i = 0; i < size; i++) {
+      write(bytes[i], 1, value >>> 8 * i);
+    }
+  }
+
+  /**
+   * As {@link #locate}, with one walk for each page of RAM.
+   *
+   * @param previous physical address of the byte before, or -1
+   */
+  private long locateByte(long virtual, long previous, Access type) {
+    if ((virtual & PAGE - 1) == 0
+        || !ram.contains(previous)
+        || !csrs.pmp.allows(previous + 1, 1, type, Csrs.dataPrivilege(hart))) {
+      return locate(virtual, 1, type);
+    }
+    observer.accessed(previous + 1, 1, type);
+    return previous + 1;
   }
 
   /** Zeroes bytes of one page. */

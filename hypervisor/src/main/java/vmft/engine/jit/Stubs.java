@@ -240,9 +240,11 @@ final class Stubs {
     x.pop(RCX);
     x.jump(exit);
     x.bind(spansPages);
+    x.memory(MOV, RDX, RSP, 0);
+    x.memory(MOVSXD, RDX, RDX, Exit.ALTERNATIVE);
+    x.registers(TEST, RDX, RDX);
+    int single = x.jumpIf(LESS);
     x.pop(RCX);
-    x.memory(MOV, false, RDX, RCX, Exit.ALTERNATIVE);
-    x.registers(TEST, false, RDX, RDX);
     int none = x.jumpIf(EQUAL);
     x.memory(MOV, false, RCX, RCX, Exit.KIND);
     x.shift(SHR, false, RCX, Exit.COUNT_SHIFT);
@@ -252,7 +254,36 @@ final class Stubs {
     x.bind(none);
     x.push(RCX);
     x.jump(exit);
+    x.bind(single);
+    acrossPages(tag);
     return start;
+  }
+
+  /**
+   * Lets a misaligned access go on if the TLB has its second page too, and that page follows the
+   * first one in RAM. The first one's entry is at rcx.
+   */
+  private void acrossPages(int tag) {
+    x.push(RCX);
+    x.memory(LEA, RDX, RAX, 4096);
+    x.immediate(AND_I, RDX, -4096);
+    x.registers(MOV, false, RCX, RDX);
+    x.shift(SHR, false, RCX, 7);
+    x.immediate(AND_I, false, RCX, Hart.TLB_MASK);
+    x.memory(ADD, RCX, RBP, field(Hart.TLB));
+    x.memory(CMP, RDX, RCX, tag);
+    x.memory(MOV, RDX, RCX, 16);
+    x.pop(RCX);
+    x.jumpIf(NOT_EQUAL, exit);
+    x.memory(CMP, RDX, RCX, 16);
+    x.jumpIf(NOT_EQUAL, exit);
+    x.pop(RDX);
+    x.memory(MOVSXD, RDX, RDX, Exit.ALTERNATIVE);
+    x.push(RDX);
+    x.memory(MOV, RDX, RBP, field(Hart.CODE_BASE));
+    x.memory(SUB, RDX, RSP, 0);
+    x.immediate(ADD_I, RSP, 8);
+    x.jumpRegister(RDX);
   }
 
   /** Sets rcx to the second TLB entry for the address in rax, less {@link Hart#TLB_SECOND}. */
