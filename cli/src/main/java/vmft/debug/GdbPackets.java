@@ -23,6 +23,19 @@ final class GdbPackets {
   private boolean acknowledges = true;
   private byte[] sent = {};
 
+  /** Number of bytes read. */
+  private long position;
+
+  /** Bytes up to this position had arrived before the last answer left. */
+  private long earlyEnd;
+
+  /**
+   * The first packet, if it is a query and nothing else has followed. gdb repeats it every two
+   * seconds until the server is ready. Later packets are acknowledged at once, so an equal one is a
+   * new request.
+   */
+  private String opening;
+
   GdbPackets(InputStream in, OutputStream out) {
     this.in = new BufferedInputStream(in, MAX_BYTES);
     this.out = out;
@@ -36,18 +49,26 @@ final class GdbPackets {
    */
   String read() throws IOException {
     while (true) {
-      int next = in.read();
+      int next = next();
       if (next < 0) {
         return null;
       }
-      if (next == '-' && acknowledges) {
+      if (next == '-' && acknowledges && position > earlyEnd) {
         flush(sent);
       }
       if (next != '$') {
         continue; // an acknowledgement, or an interrupt that came too late
       }
+      boolean early = position <= earlyEnd;
       String data = body();
+      if (early && data != null && data.equals(opening)) {
+        continue;
+      }
+      if (acknowledges) {
+        flush(new byte[] {(byte) (data != null ? '+' : '-')});
+      }
       if (data != null) {
+        opening = sent.length == 0 && (data.startsWith("q") || data.equals("?")) ? data : null;
         return data;
       }
     }
@@ -57,25 +78,22 @@ final class GdbPackets {
   private String body() throws IOException {
     ByteArrayOutputStream data = new ByteArrayOutputStream();
     int sum = 0;
-    int next = in.read();
-    for (; next >= 0 && next != '#'; next = in.read()) {
+    int next = next();
+    for (; next >= 0 && next != '#'; next = next()) {
       if (data.size() == MAX_BYTES) {
         throw new IOException("gdb: expected a packet of at most " + MAX_BYTES + " bytes");
       }
       sum += next;
       if (next == ESCAPE) {
-        next = in.read();
+        next = next();
         sum += next;
         next ^= 0x20;
       }
       data.write(next);
     }
-    int high = Character.digit(in.read(), 16);
-    int low = Character.digit(in.read(), 16);
+    int high = Character.digit(next(), 16);
+    int low = Character.digit(next(), 16);
     boolean valid = high >= 0 && low >= 0 && (sum & 0xff) == high * 16 + low;
-    if (acknowledges) {
-      flush(new byte[] {(byte) (valid ? '+' : '-')});
-    }
     return valid ? data.toString(ISO_8859_1) : null;
   }
 
@@ -83,15 +101,19 @@ final class GdbPackets {
    * @param data without characters that need an escape
    */
   void write(String data) throws IOException {
-    if (acknowledges) {
-      in.skipNBytes(in.available()); // gdb repeats what has not been answered within two seconds
-    }
+    earlyEnd = acknowledges ? position + in.available() : position;
     int sum = 0;
     for (byte each : data.getBytes(ISO_8859_1)) {
       sum += each;
     }
     sent = String.format("$%s#%02x", data, sum & 0xff).getBytes(ISO_8859_1);
     flush(sent);
+  }
+
+  private int next() throws IOException {
+    int next = in.read();
+    position += next < 0 ? 0 : 1;
+    return next;
   }
 
   private void flush(byte[] bytes) throws IOException {
@@ -112,7 +134,9 @@ final class GdbPackets {
       }
       in.mark(1);
       int next = in.read();
-      if (next != INTERRUPT && next != '+') {
+      if (next == INTERRUPT || next == '+') {
+        position++;
+      } else {
         in.reset();
       }
       return next != '+';

@@ -32,7 +32,7 @@ final class RequestWorker {
   /**
    * Executes a request that arrived at the session.
    *
-   * @param data of a WRITE; otherwise null
+   * @param data of a WRITE; otherwise empty
    */
   ByteBuf execute(Request request, ByteBuffer data) {
     return request.type() == Request.READ && request.length() > 0

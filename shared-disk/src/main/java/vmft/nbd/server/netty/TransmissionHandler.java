@@ -5,6 +5,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import java.net.ProtocolException;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
@@ -190,7 +191,8 @@ final class TransmissionHandler extends ByteToMessageDecoder {
             () -> {
               try {
                 long start = System.nanoTime();
-                ByteBuf bytes = worker.execute(request, data == null ? null : data.nioBuffer());
+                ByteBuffer payload = data == null ? ByteBuffer.allocate(0) : data.nioBuffer();
+                ByteBuf bytes = worker.execute(request, payload);
                 if (data != null) {
                   data.release();
                 }
