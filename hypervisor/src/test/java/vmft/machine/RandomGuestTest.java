@@ -12,12 +12,10 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import vmft.device.disk.DiskSnapshot;
 import vmft.device.disk.MemoryDisk;
 import vmft.engine.Bus;
 import vmft.engine.GuestClock;
 import vmft.engine.GuestMemory;
-import vmft.engine.MemorySnapshot;
 import vmft.engine.jit.JitEngine;
 import vmft.image.BadImageException;
 import vmft.image.GuestImage;
@@ -31,8 +29,6 @@ import vmft.log.LogEntry.TimerExpired;
 import vmft.log.MalformedDataException;
 import vmft.replay.MachineSnapshot;
 import vmft.replay.Output;
-import vmft.snapshot.SnapshotReader;
-import vmft.snapshot.SnapshotWriter;
 import vmft.testing.HostileInput;
 
 /**
@@ -174,35 +170,15 @@ class RandomGuestTest {
             });
   }
 
-  private static SnapshotWriter forged(byte[] state) {
+  private static MachineSnapshot forged(byte[] state) {
     GuestMemory page = new GuestMemory(0, ByteBuffer.allocate(4096), (address, length) -> {});
-    return new SnapshotWriter(MemorySnapshot.copyOf(page), DiskSnapshot.EMPTY, state, 1, false);
+    return SavedState.snapshot(state, page);
   }
 
   private static byte[] stateOf(Machine machine) throws Exception {
     machine.takeOutputs();
     machine.apply(new Control(machine.count(), Command.CHECKPOINT));
-    byte[][] found = new byte[1][];
-    SnapshotReader reader =
-        new SnapshotReader(
-            new SnapshotReader.Target() {
-              @Override
-              public void restorePage(long number, byte[] content) {}
-
-              @Override
-              public void restoreDiskBlock(long number, byte[] content) {}
-
-              @Override
-              public void restoreState(byte[] state) {
-                found[0] = state;
-              }
-            });
-    try (MachineSnapshot snapshot = machine.snapshot()) {
-      while (!reader.accept(snapshot.nextPart())) {
-        assertThat(found[0]).isNull();
-      }
-    }
-    return found[0];
+    return SavedState.of(machine);
   }
 
   private static void restore(Machine machine, MachineSnapshot snapshot)

@@ -31,6 +31,7 @@ final class ScriptedEngine implements CpuEngine {
   int flushes;
   int softwareInterrupts;
   boolean waitsAtEnd;
+  boolean callsFirmware; // at the end of the present block
 
   /** The harts that have interrupts and flushes, and the hart of each block. */
   final List<Integer> interrupted = new ArrayList<>();
@@ -75,7 +76,11 @@ final class ScriptedEngine implements CpuEngine {
     while (count() < limit && !blocks.isEmpty()) {
       ran.add(selected);
       blocks.remove().accept(bus);
-      advance();
+      skip(BLOCK);
+      if (callsFirmware) {
+        callsFirmware = false;
+        return StopReason.FIRMWARE_CALL;
+      }
       if (attention) {
         attention = false;
         return StopReason.ATTENTION;
@@ -84,10 +89,10 @@ final class ScriptedEngine implements CpuEngine {
     return waitsAtEnd && blocks.isEmpty() ? StopReason.WAIT_FOR_INTERRUPT : StopReason.LIMIT;
   }
 
-  private void advance() {
+  void skip(long instructions) {
     state =
         new HartState(
-            state.count() + BLOCK,
+            state.count() + instructions,
             state.pc(),
             state.privilege(),
             state.x(),

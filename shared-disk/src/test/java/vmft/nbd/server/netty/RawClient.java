@@ -8,6 +8,7 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.function.LongToIntFunction;
 import vmft.nbd.wire.ChunkPayload;
 import vmft.nbd.wire.Greeting;
 import vmft.nbd.wire.NbdError;
@@ -110,13 +111,18 @@ final class RawClient implements AutoCloseable {
    * @param length of the data that a READ requested
    */
   Reply reply(int length) throws IOException {
+    return replyOf(cookie -> length);
+  }
+
+  /** Receives the reply to one of several requests, whose lengths are known by cookie. */
+  Reply replyOf(LongToIntFunction length) throws IOException {
     return structured ? structuredReply() : simpleReply(length);
   }
 
-  private Reply simpleReply(int length) throws IOException {
+  private Reply simpleReply(LongToIntFunction length) throws IOException {
     ReplyHeader.Simple header = (ReplyHeader.Simple) header(ReplyHeader.Simple.BYTES);
     NbdError error = NbdError.of(header.error());
-    byte[] data = take(error == NbdError.OK ? length : 0).array();
+    byte[] data = take(error == NbdError.OK ? length.applyAsInt(header.cookie()) : 0).array();
     return new Reply(header.cookie(), error, data, "");
   }
 

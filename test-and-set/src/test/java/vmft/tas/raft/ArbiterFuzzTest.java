@@ -1,0 +1,143 @@
+package vmft.tas.raft;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static vmft.testing.Fuzzing.accepts;
+import static vmft.testing.Fuzzing.check;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import vmft.core.Checksum;
+import vmft.core.Term;
+import vmft.tas.TestAndSet.Claim;
+import vmft.tas.TestAndSet.Verdict;
+import vmft.tas.raft.Command.MalformedCommandException;
+import vmft.testing.FuzzTarget;
+import vmft.testing.Fuzzing;
+import vmft.testing.Seed;
+import vmft.testing.Steps;
+
+/** The arbiter's commands, answers and files. No term may have two winners. */
+final class ArbiterFuzzTest implements FuzzTarget {
+  private final Path folder = Fuzzing.folder();
+
+  @Test
+  void survivesDamagedSequences() throws Exception {
+    Fuzzing.briefly(this, 500);
+  }
+
+  @Override
+  public List<String> aims() {
+    return List.of("vmft.tas.raft.Command", "vmft.tas.raft.TermTable", "vmft.tas.raft.TornEntry");
+  }
+
+  @Override
+  public List<byte[]> seeds() {
+    Seed claims = new Seed();
+    Command.Read read = new Command.Read("", 10);
+    for (Command command :
+        List.of(
+            new Command.Set(new Term("m", 1), "a"),
+            new Command.Set(new Term("m", 1), "b"),
+            new Command.Probe(new Claim(new Term("m", 2), "b")),
+            new Command.Set(new Term("m", 2), "b"),
+            read)) {
+      claims.pick(0).bytes(command.encodeRequest()).pick(1);
+    }
+    TermTable table = new TermTable(() -> 0);
+    table.claim(new Term("m", 1), "a");
+    byte[] answer = table.answer(read);
+    byte[] entry = withChecksum(new byte[] {3, 1, 2, 3, 0, 0, 0, 0});
+    return List.of(
+        claims.build(),
+        new Seed().pick(2, 1).bytes(table.encode()).build(),
+        new Seed().pick(3).bytes(Arrays.copyOfRange(answer, 1, answer.length)).build(),
+        new Seed()
+            .pick(4)
+            .bytes(
+                ByteBuffer.allocate(19)
+                    .put("RaftLog1".getBytes(UTF_8))
+                    .put(entry)
+                    .put(new byte[] {(byte) 0x80, 8, 1})
+                    .array())
+            .number(2000)
+            .build());
+  }
+
+  @Override
+  public void run(Steps steps) throws Exception {
+    TermTable table = new TermTable(() -> 0);
+    Map<Term, String> winners = new HashMap<>();
+    while (steps.next()) {
+      switch (steps.pick(5)) {
+        case 0 -> request(table, winners, steps.bytes());
+        case 1 -> {
+          TermTable loaded = TermTable.decode(ByteBuffer.wrap(table.encode()));
+          check(loaded.wonClaims().equals(table.wonClaims()), "snapshot has other winners");
+          table = loaded;
+        }
+        case 2 -> {
+          byte[] file = steps.flag() ? withChecksum(steps.bytes()) : steps.bytes();
+          accepts(
+              MalformedCommandException.class,
+              () -> TermTable.decode(ByteBuffer.wrap(file)).encode());
+        }
+        case 3 ->
+            accepts(
+                MalformedCommandException.class,
+                () -> TermTable.decodeAnswer(ByteBuffer.wrap(steps.bytes())));
+        default -> cutTornEntry(steps.bytes(), steps.upTo(4096));
+      }
+    }
+  }
+
+  private static void request(TermTable table, Map<Term, String> winners, byte[] request)
+      throws Exception {
+    Command command;
+    try {
+      command = Command.decodeRequest(request);
+    } catch (MalformedCommandException | SecurityException e) {
+      return;
+    }
+    check(Command.decode(command.encode()).equals(command), "command changes in the log");
+    if (command instanceof Command.Read read) {
+      byte[] answer = table.answer(read);
+      int claims = TermTable.decodeAnswer(ByteBuffer.wrap(answer).position(1)).size();
+      check(claims <= read.most(), "claims=%d most=%d", claims, read.most());
+    } else if (command instanceof Command.Set set) {
+      Claim claim = set.claim();
+      if (table.claim(claim.term(), claim.claimant()) == Verdict.WON) {
+        winners.putIfAbsent(claim.term(), claim.claimant());
+        check(winners.get(claim.term()).equals(claim.claimant()), "two winners of %s", claim);
+      }
+    }
+  }
+
+  private void cutTornEntry(byte[] written, int zeros) throws IOException {
+    Path log =
+        Files.write(
+            folder.resolve("log_inprogress_0"), Arrays.copyOf(written, written.length + zeros));
+    TornEntry.cut(folder);
+    check(Files.size(log) >= Math.min(8, written.length), "log has lost its header");
+  }
+
+  /** Replaces the last four bytes. */
+  private static byte[] withChecksum(byte[] bytes) {
+    int content = bytes.length - Integer.BYTES;
+    if (content >= 0) {
+      ByteBuffer.wrap(bytes).putInt(content, Checksum.of(ByteBuffer.wrap(bytes, 0, content)));
+    }
+    return bytes;
+  }
+
+  @Override
+  public void close() throws IOException {
+    Fuzzing.delete(folder);
+  }
+}
