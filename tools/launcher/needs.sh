@@ -101,6 +101,9 @@ extra_needs() {
     "switch "*--passt* | "switch "*--publish* | "run "*--passt* | "run "*--publish* | "qemu "*-netdev* | "protect "*--publish* | \
       "demo linux "* | "soak power "*) echo passt ;;
     "soak connections "*) echo passt ssh ;;
+    "host "*--switch* | "up "*--publish*) echo passt ;;
+    # A host may be asked to publish a machine's ports at any time. Where passt cannot be had, all else still works.
+    "host " | "host -"* | "up "*) has passt || [[ " $* " =~ \ (-h|--help)\  ]] || ! can_install || echo passt ;;
     "demo linux-disk "*) echo passt e2fsprogs cpio ;;
     "demo debian "* | "soak compilers "*) echo passt e2fsprogs ssh ;;
     # Without apt-get the tests that want these tools are skipped.
@@ -111,6 +114,10 @@ extra_needs() {
 
 on_debian() {
   command -v apt-get >/dev/null
+}
+
+can_install() {
+  on_debian && find_root_command
 }
 
 # --- Installing ---

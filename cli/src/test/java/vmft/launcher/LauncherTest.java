@@ -93,6 +93,21 @@ class LauncherTest {
   }
 
   @Test
+  void hostsGetPasstWhereItCanBeInstalledAndNeedItToPublish() throws Exception {
+    machine.withAllTools("17.0.1").withUser(1000);
+    machine.tool("apt-get", "[[ $* != *' install '*passt ]] || cp \"$0\" \"${0%/*}/passt\"");
+    assertThat(machine.vmft("up", "kv").exit()).isZero();
+    assertThat(machine.vmft("up", "kv", "--publish", "80:80").err())
+        .contains("install -y", "passt");
+    assertThat(machine.vmft("host", "--switch").exit()).isEqualTo(3);
+
+    machine.withUser(0);
+    assertThat(machine.vmft("host", "drain").err()).isEmpty();
+    assertThat(machine.vmft("host").err()).contains("installing with apt: passt");
+    assertThat(machine.without("passt").vmft("up", "kv").err()).contains("with apt: passt");
+  }
+
+  @Test
   void installsBuildsAndRunsOnBareMachine() throws Exception {
     machine
         .withAllTools("17.0.1")
