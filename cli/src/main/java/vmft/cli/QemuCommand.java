@@ -78,7 +78,7 @@ final class QemuCommand implements Callable<Integer> {
     List<String> run = new QemuTranslation(notes).of(arguments);
     notes.accept(
         "./vmft " + run.stream().map(QemuCommand::quoted).collect(Collectors.joining(" ")));
-    return Main.commandLineFor(run.get(0)).execute(run.toArray(String[]::new));
+    return Main.commandLineFor(run.get(0)).setErr(err).execute(run.toArray(String[]::new));
   }
 
   /** The word as a user has to type it in a shell. */

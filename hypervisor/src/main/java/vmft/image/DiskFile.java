@@ -11,6 +11,8 @@ import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
+import vmft.core.RawImage;
 import vmft.core.Sha256;
 import vmft.device.disk.DiskConfig;
 import vmft.device.disk.DiskImage;
@@ -38,35 +40,55 @@ public final class DiskFile implements DiskImage, AutoCloseable {
   }
 
   /**
-   * Opens an image and reads all of it once, for its digest.
+   * Opens a raw image and reads all of it once, for its digest.
    *
-   * @throws BadImageException if the file cannot be read or has no valid disk size
+   * @throws BadImageException if the file cannot be read, is not raw, or has no valid disk size
    */
   public static DiskFile open(Path path) throws BadImageException {
+    return open(path, true);
+  }
+
+  private static DiskFile open(Path path, boolean checkFormat) throws BadImageException {
     if (!Files.isRegularFile(path)) {
       String found = Files.exists(path) ? "a directory or device" : "none of this name";
       throw BadImageException.ofDisk(path, "expected a file, found " + found);
     }
     try {
-      long size = Files.size(path);
-      if (size == 0 || size % DiskConfig.SECTOR_BYTES != 0) {
-        throw BadImageException.ofDisk(
-            path,
-            String.format(
-                "expected a size that is a multiple of 512 bytes, found %d bytes; pad it with:"
-                    + " truncate --size=%%512 %s",
-                size, path));
-      }
       FileChannel channel = FileChannel.open(path);
       try {
+        Optional<String> objection =
+            checkFormat ? RawImage.objection(path, channel) : Optional.empty();
+        if (objection.isPresent()) {
+          throw BadImageException.ofDisk(path, objection.get());
+        }
+        requireSectors(path, channel.size());
         return new DiskFile(path, channel);
-      } catch (IOException | UncheckedIOException e) {
+      } catch (IOException | UncheckedIOException | BadImageException e) {
         channel.close();
         throw e;
       }
     } catch (IOException | UncheckedIOException e) {
       String reason = e instanceof AccessDeniedException ? "no permission" : e.getMessage();
       throw BadImageException.ofDisk(path, "expected a readable file, found: " + reason);
+    }
+  }
+
+  /**
+   * Opens the image of an existing machine, whatever its first bytes look like. The caller must
+   * compare the digest with the machine's.
+   */
+  public static DiskFile reopen(Path path) throws BadImageException {
+    return open(path, false);
+  }
+
+  private static void requireSectors(Path path, long size) throws BadImageException {
+    if (size == 0 || size % DiskConfig.SECTOR_BYTES != 0) {
+      throw BadImageException.ofDisk(
+          path,
+          String.format(
+              "expected a size that is a multiple of 512 bytes, found %d bytes; pad it with:"
+                  + " truncate --size=%%512 %s",
+              size, path));
     }
   }
 

@@ -202,7 +202,7 @@ public final class TracedMachine {
           "the machine had a disk with sha256 %s; name it with --disk",
           recorded.sha256());
     }
-    DiskFile found = Guests.openDisk(path);
+    DiskFile found = Guests.reopenDisk(path);
     requireSame("disk", recorded.sha256(), found.sha256());
     return found;
   }

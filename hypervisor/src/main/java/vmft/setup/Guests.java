@@ -87,6 +87,15 @@ public final class Guests {
     }
   }
 
+  /** Opens the disk image of an existing machine; see {@link DiskFile#reopen}. */
+  public static DiskFile reopenDisk(Path path) {
+    try {
+      return DiskFile.reopen(path);
+    } catch (BadImageException e) {
+      throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
+    }
+  }
+
   /** Opens a disk image that never changes. */
   public static DiskFile openDisk(Path path) {
     try {

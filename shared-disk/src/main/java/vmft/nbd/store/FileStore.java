@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import vmft.core.CachedPages;
 import vmft.core.DurableFile;
+import vmft.core.RawImage;
 import vmft.nbd.sparse.SparseFile;
 
 /**
@@ -131,6 +132,10 @@ public final class FileStore implements BlockStore {
             "image %s: the file is empty; set the size of the disk with: truncate -s 1G %s"
                 .formatted(path, path));
       }
+      Optional<String> objection = RawImage.objection(path, file.channel());
+      if (objection.isPresent()) {
+        throw new IOException("image %s: %s".formatted(path, objection.get()));
+      }
       return new FileStore(path, key, file, readOnly);
     } catch (IOException e) {
       file.close();
@@ -172,12 +177,24 @@ public final class FileStore implements BlockStore {
 
   @Override
   public void write(long offset, ByteBuffer from) throws IOException {
+    if (offset < RawImage.HEADER_BYTES) {
+      keepRaw((int) offset, from);
+    }
     try {
       while (from.hasRemaining()) {
         offset += channel.write(from, offset);
       }
     } catch (IOException e) {
       throw explain(e);
+    }
+  }
+
+  private void keepRaw(int offset, ByteBuffer data) {
+    try {
+      RawImage.beforeWrite(path, channel, offset, data);
+    } catch (IOException e) {
+      // A folder that is full or read-only must not fail the guest's write. The refusal at the next
+      // start tells the operator how to mark the image.
     }
   }
 
