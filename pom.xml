@@ -50,6 +50,8 @@
     <picocli.version>4.7.7</picocli.version>
     <zstd.version>1.6.0-1</zstd.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
+    <prometheus.version>1.10.0</prometheus.version>
+    <pgjdbc.version>42.7.15</pgjdbc.version>
     <slf4j.version>2.0.20</slf4j.version>
     <junit.version>5.14.4</junit.version>
     <assertj.version>3.27.7</assertj.version>
@@ -61,6 +63,7 @@
     <!-- Mere style: a @return alone is summary enough, an operator table is known, old switches may stay, an
          enum's ordinal may index an array; and the annotation of format methods would be one more library. -->
     <errorprone.off>-Xep:MissingSummary:OFF -Xep:OperatorPrecedence:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:AnnotateFormatMethod:OFF -Xep:EnumOrdinal:OFF</errorprone.off>
+    <warnings.fail>true</warnings.fail>
     <google-java-format.version>1.28.0</google-java-format.version>
     <spotless.plugin.version>3.11.0</spotless.plugin.version>
     <compiler.plugin.version>3.16.0</compiler.plugin.version>
@@ -221,6 +224,28 @@
         <version>${zstd.version}</version>
       </dependency>
       <dependency>
+        <groupId>io.prometheus</groupId>
+        <artifactId>prometheus-metrics-model</artifactId>
+        <version>${prometheus.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.prometheus</groupId>
+        <artifactId>prometheus-metrics-exposition-textformats</artifactId>
+        <version>${prometheus.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.postgresql</groupId>
+        <artifactId>postgresql</artifactId>
+        <version>${pgjdbc.version}</version>
+        <exclusions>
+          <!-- Only annotations. -->
+          <exclusion>
+            <groupId>org.checkerframework</groupId>
+            <artifactId>checker-qual</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
         <groupId>org.hdrhistogram</groupId>
         <artifactId>HdrHistogram</artifactId>
         <version>${hdrhistogram.version}</version>
@@ -365,6 +390,7 @@
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
               <showWarnings>true</showWarnings>
+              <failOnWarning>${warnings.fail}</failOnWarning>
               <compilerArgs combine.children="append">
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
@@ -395,6 +421,16 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <profile>
+      <!-- Each JDK adds warnings of its own. Those of Java 17, which CI uses, fail the build; a newer compiler only prints them. -->
+      <id>jdk-with-more-warnings</id>
+      <activation>
+        <jdk>[18,)</jdk>
+      </activation>
+      <properties>
+        <warnings.fail>false</warnings.fail>
+      </properties>
     </profile>
     <profile>
       <!-- These releases warn about what JNA and Netty do unless told; older ones refuse the options. -->

@@ -18,6 +18,14 @@
       <artifactId>vmft-replica</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.prometheus</groupId>
+      <artifactId>prometheus-metrics-model</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.prometheus</groupId>
+      <artifactId>prometheus-metrics-exposition-textformats</artifactId>
+    </dependency>
+    <dependency>
       <!-- Draws the charts of picture.html. Picture.java names its version, too. -->
       <groupId>org.webjars.npm</groupId>
       <artifactId>uplot</artifactId>

@@ -183,7 +183,7 @@ export_test_command() {
   for module in "$VMFT_HOME"/*/pom.xml; do
     [[ $module == */demo/pom.xml && $1 != *demo* ]] || VMFT_CLASSPATH+=:${module%/*}/target/classes
   done
-  VMFT_CLASSPATH+=:$(echo "$JARS"/lib/HdrHistogram-*.jar)
+  VMFT_CLASSPATH+=$(printf ':%s' "$JARS"/lib/{HdrHistogram,postgresql}-*.jar)
 }
 
 # test_one CLASS[#METHOD] [MAVEN-OPTION]...: without format check, Error Prone and jars.

@@ -83,7 +83,7 @@ class_path() {
   CLASS_PATH=''
   for jar in "$JARS"/lib/*.jar "$JARS"/vmft-demo-*.jar; do
     case ${jar##*/} in
-      vmft-demo-* | vmft-simulator-* | HdrHistogram-*) WORKSHOP+=:$jar ;;
+      vmft-demo-* | vmft-simulator-* | HdrHistogram-* | postgresql-*) WORKSHOP+=:$jar ;;
       vmft-*) CLASS_PATH+=:$jar ;;
       picocli-*) ;;
       *) LIBRARIES+=:$jar ;;
