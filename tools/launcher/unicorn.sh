@@ -113,10 +113,16 @@ debian_mirror() {
   echo "${uri%/}"
 }
 
-# move_into_place FROM TO: by rename, so other processes never see a partial folder.
+# move_into_place FROM TO: by rename, so other processes never see a partial folder, even after a power failure.
 move_into_place() {
-  local old=$2.old.$$
+  local old=$2.old.$$ new=$2.new.$$
+  # Between file systems mv copies, so the files are forced to the disk where they will stay.
+  if ! { mv "$1" "$new" && find "$new" ! -type l -exec sync {} +; }; then
+    rm -rf "$new"
+    fail 3 "cannot write $2; check the free space there"
+  fi
   [[ ! -e $2 ]] || mv "$2" "$old"
-  mv "$1" "$2"
+  mv "$new" "$2"
+  sync "${2%/*}" "${2%/*}/.."
   rm -rf "$old"
 }

@@ -1,5 +1,7 @@
 package vmft;
 
+import static com.tngtech.archunit.base.DescribedPredicate.describe;
+import vmft.core.DurableFile;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
@@ -163,6 +165,16 @@ final class ArchitectureTest {
           .resideInAnyPackage("picocli..", "vmft.cli..")
           .orShould()
           .callMethod(System.class, "exit", int.class);
+
+  /** After a power failure, a file that was renamed without being forced can be empty. */
+  @ArchTest
+  static final ArchRule onlyDurableFileRenamesFiles =
+      noClasses()
+          .that()
+          .doNotBelongToAnyOf(DurableFile.class)
+          .should()
+          .accessTargetWhere(
+              describe("renames a file", access -> access.getTarget().getFullName().matches("java\\.(nio\\.file\\.Files\\.move|io\\.File\\.renameTo)\\(.*")));
 
   @ArchTest
   static final ArchRule packagesHaveNoCycles =

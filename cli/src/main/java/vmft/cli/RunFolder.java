@@ -1,5 +1,6 @@
 package vmft.cli;
 
+import vmft.core.DurableFile;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -24,7 +25,7 @@ public final class RunFolder {
   public static Path create(CommandSpec command, Path chosen) {
     Path path = chosen == null ? defaultFolder(command) : chosen;
     try {
-      Files.createDirectories(path);
+      DurableFile.createFolders(path);
       try (Stream<Path> content = Files.list(path)) {
         if (content.findAny().isPresent()) {
           throw new VmftException(

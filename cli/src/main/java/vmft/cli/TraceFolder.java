@@ -1,5 +1,6 @@
 package vmft.cli;
 
+import vmft.core.DurableFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,7 +25,7 @@ public final class TraceFolder implements AutoCloseable {
     try {
       return chosen == null
           ? new TraceFolder(Files.createTempDirectory("vmft-traces"), true)
-          : new TraceFolder(Files.createDirectories(chosen), false);
+          : new TraceFolder(DurableFile.createFolders(chosen), false);
     } catch (IOException e) {
       throw new VmftException(
           Failure.BAD_INPUT, "cannot create a folder for traces: " + e.getMessage(), e);

@@ -1,5 +1,6 @@
 package vmft.cluster;
 
+import vmft.core.DurableFile;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -69,7 +70,7 @@ public final class Cluster implements AutoCloseable {
    * @param commonOptions further options for every process
    */
   public Cluster(Path folder, String... commonOptions) throws IOException {
-    this.folder = Files.createDirectories(folder);
+    this.folder = DurableFile.createFolders(folder);
     this.commonOptions = List.of(commonOptions);
     if (LAB != null) {
       certifyHosts(Path.of(System.getenv("VMFT_CERTS")).getParent());
@@ -218,7 +219,7 @@ public final class Cluster implements AutoCloseable {
    * @param pairFolder for everything the pair writes
    */
   public Pair startBackup(Path pairFolder, Pair.Settings settings) throws IOException {
-    return new Pair(this, Files.createDirectories(pairFolder), settings);
+    return new Pair(this, DurableFile.createFolders(pairFolder), settings);
   }
 
   /** Attaches a terminal to a pair's console. */

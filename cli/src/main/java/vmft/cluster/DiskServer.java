@@ -1,5 +1,6 @@
 package vmft.cluster;
 
+import vmft.core.DurableFile;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Path;
@@ -23,9 +24,7 @@ public final class DiskServer {
 
   /** Creates a blank image. */
   public static Path createImage(Path file, int mib) throws IOException {
-    try (RandomAccessFile blank = new RandomAccessFile(file.toFile(), "rw")) {
-      blank.setLength((long) mib << 20);
-    }
+    DurableFile.resize(file, (long) mib << 20);
     return file;
   }
 

@@ -1,55 +1,203 @@
 package vmft.core;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.CREATE_NEW;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
+import static java.nio.file.StandardOpenOption.WRITE;
+
 import java.io.IOException;
+import java.io.OutputStream;
+import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
+import java.nio.channels.WritableByteChannel;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
 
-/** Files that a host still needs after a power failure. */
+/**
+ * Writes files that are needed after a power failure. A file is durable once its content and its
+ * name, which belongs to the folder, have been forced to the disk.
+ *
+ * <p>Forcing can take seconds, so do not call this class on a thread that clients wait for.
+ */
 public final class DurableFile {
   /** Only this user may read and change the file. */
   public static final FileAttribute<?> PRIVATE =
       PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
 
-  private DurableFile() {}
+  /** The same for a folder. */
+  public static final FileAttribute<?> PRIVATE_FOLDER =
+      PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
 
-  /**
-   * Replaces a file, or creates it. Whoever reads it finds the old content or the new one, also
-   * after a power failure. The new one is durable when this method returns.
-   *
-   * @param attributes such as {@link #PRIVATE}
-   */
-  public static void replace(Path file, byte[] content, FileAttribute<?>... attributes)
-      throws IOException {
-    Path folder = file.toAbsolutePath().getParent();
-    Path partial =
-        folder.resolve(
-            "%s.%d.partial".formatted(file.getFileName(), ProcessHandle.current().pid()));
-    Files.deleteIfExists(partial);
-    try (FileChannel out =
-        FileChannel.open(
-            partial, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), attributes)) {
-      ByteBuffer left = ByteBuffer.wrap(content);
-      while (left.hasRemaining()) {
-        int unused = out.write(left);
-      }
-      out.force(true);
-    }
-    Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
-    syncName(file);
+  /** Ends the name of a file that {@link #replace} is writing, or was writing when it was killed. */
+  public static final String UNFINISHED = ".unfinished";
+
+  /** Writes the content of a file. */
+  @FunctionalInterface
+  public interface Content {
+    /**
+     * @param file not buffered; leave it open
+     */
+    void writeTo(OutputStream file) throws IOException;
   }
 
-  /** Makes the name of a new file durable. */
+  private DurableFile() {}
+
+  /** See {@link #replace(Path, Content, FileAttribute...)}. */
+  public static void replace(Path file, byte[] content, FileAttribute<?>... attributes)
+      throws IOException {
+    replace(file, out -> out.write(content), attributes);
+  }
+
+  /**
+   * Replaces a file, or creates it. A reader finds the old content or the new one, even after a
+   * power failure. The new one is durable when this method returns. If writing fails, the old file
+   * stays and nothing else is left. Of several writers at once, the last to finish wins.
+   *
+   * @param attributes such as {@link #PRIVATE}
+   * @return the size in bytes
+   */
+  public static long replace(Path file, Content content, FileAttribute<?>... attributes)
+      throws IOException {
+    String writer = Long.toHexString(ThreadLocalRandom.current().nextLong());
+    Path unfinished = file.resolveSibling(file.getFileName() + "." + writer + UNFINISHED);
+    FileChannel out = FileChannel.open(unfinished, Set.of(CREATE_NEW, WRITE), attributes);
+    long bytes;
+    try {
+      try (out) {
+        content.writeTo(Channels.newOutputStream(out));
+        out.force(true);
+        bytes = out.size();
+      }
+      Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
+    } catch (IOException | RuntimeException | Error failure) {
+      deleteAfter(failure, unfinished);
+      throw failure;
+    }
+    syncName(file);
+    return bytes;
+  }
+
+  private static void deleteAfter(Throwable failure, Path file) {
+    try {
+      Files.deleteIfExists(file);
+    } catch (IOException e) {
+      failure.addSuppressed(e);
+    }
+  }
+
+  /**
+   * Starts a file that others may read while it grows, and empties an existing one. This method
+   * forces nothing.
+   *
+   * @param attributes apply only if the file is new
+   */
+  public static Growing start(Path file, FileAttribute<?>... attributes) throws IOException {
+    return new Growing(
+        file, FileChannel.open(file, Set.of(CREATE, TRUNCATE_EXISTING, WRITE), attributes));
+  }
+
+  /** Creates a file that consists of a hole, or resizes an existing one. */
+  public static void resize(Path file, long bytes) throws IOException {
+    try (RandomAccessFile resized = new RandomAccessFile(file.toFile(), "rw")) {
+      resized.setLength(bytes);
+    }
+    adopt(file);
+  }
+
+  /**
+   * Makes a file durable that another program has written. Releases the locks that this process
+   * holds on the file.
+   */
+  public static void adopt(Path file) throws IOException {
+    force(file);
+    syncName(file.toRealPath());
+  }
+
+  /**
+   * Creates a folder and its missing parents.
+   *
+   * @param attributes such as {@link #PRIVATE_FOLDER}, for each new folder
+   * @return the folder
+   */
+  public static Path createFolders(Path folder, FileAttribute<?>... attributes) throws IOException {
+    if (!Files.isDirectory(folder)) {
+      createFolders(folder.toAbsolutePath().getParent(), attributes);
+      try {
+        Files.createDirectory(folder, attributes);
+      } catch (FileAlreadyExistsException e) {
+        if (!Files.isDirectory(folder)) { // otherwise another writer was faster
+          throw e;
+        }
+      }
+      syncName(folder);
+    }
+    return folder;
+  }
+
+  /** Makes the name of a new file durable, for a file whose content is forced in another way. */
   public static void syncName(Path file) throws IOException {
-    Path folder = file.toAbsolutePath().getParent();
-    try (FileChannel names = FileChannel.open(folder, StandardOpenOption.READ)) {
-      names.force(true);
+    force(file.toAbsolutePath().getParent());
+  }
+
+  private static void force(Path fileOrFolder) throws IOException {
+    try (FileChannel channel = FileChannel.open(fileOrFolder, READ)) {
+      channel.force(true);
+    }
+  }
+
+  /** A file that is written in place. Closing makes it durable. Not thread-safe. */
+  public static final class Growing implements WritableByteChannel {
+    private final Path path;
+    private final FileChannel channel;
+
+    /** Pipes and devices such as /dev/null cannot be forced. */
+    private final boolean regular;
+
+    private boolean named;
+
+    private Growing(Path path, FileChannel channel) {
+      this.path = path;
+      this.channel = channel;
+      this.regular = Files.isRegularFile(path);
+    }
+
+    @Override
+    public int write(ByteBuffer bytes) throws IOException {
+      return channel.write(bytes);
+    }
+
+    /** Makes durable what has been written so far. */
+    public void force() throws IOException {
+      if (regular) {
+        channel.force(true);
+        if (!named && Files.exists(path)) { // the user may have moved or deleted it
+          syncName(path.toRealPath());
+          named = true;
+        }
+      }
+    }
+
+    @Override
+    public boolean isOpen() {
+      return channel.isOpen();
+    }
+
+    @Override
+    public void close() throws IOException {
+      if (channel.isOpen()) {
+        try (channel) {
+          force();
+        }
+      }
     }
   }
 }

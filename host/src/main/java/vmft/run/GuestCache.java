@@ -1,5 +1,7 @@
 package vmft.run;
 
+import vmft.core.DurableFile;
+import java.util.function.LongSupplier;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -18,15 +20,24 @@ import java.util.stream.Stream;
 import vmft.core.Sha256;
 import vmft.core.UserFolders;
 
-/** Guest files from other hosts, named by their SHA-256. Several processes can use it at a time. */
-record GuestCache(Path folder, long maxBytes) {
+/**
+ * Guest files from other hosts, named by their SHA-256. Several processes can use it at a time.
+ *
+ * @param freeBytes measures the free space in the folder
+ */
+record GuestCache(Path folder, long maxBytes, LongSupplier freeBytes) {
   /** Room for the images of some dozens of guests. */
   static final long MAX_BYTES = 8L << 30;
 
-  private static final String UNFINISHED = ".unfinished";
+  /** Stays free, because the arbiter and the logs often share the file system. */
+  static final long RESERVE_BYTES = 64L << 20;
 
   /** A process that still writes such a file has touched it recently. */
   private static final long ABANDONED_MILLIS = TimeUnit.HOURS.toMillis(1);
+
+  GuestCache(Path folder, long maxBytes) {
+    this(folder, maxBytes, folder.toFile()::getUsableSpace);
+  }
 
   static GuestCache ofUser(Map<String, String> environment) {
     return new GuestCache(UserFolders.cache(environment).resolve("guests"), MAX_BYTES);
@@ -41,7 +52,7 @@ record GuestCache(Path folder, long maxBytes) {
   /**
    * Finds a file in the cache, or else adds it.
    *
-   * @throws IOException with one line if the source fails or writes something else
+   * @throws IOException with one line if the file does not fit, or if the source fails or writes something else
    */
   Path get(GuestFile wanted, Source source) throws IOException {
     Path cached = folder.resolve(wanted.sha256());
@@ -49,22 +60,37 @@ record GuestCache(Path folder, long maxBytes) {
       Files.setLastModifiedTime(cached, FileTime.fromMillis(System.currentTimeMillis()));
       return cached;
     }
-    Files.createDirectories(folder);
-    Path unfinished = Files.createTempFile(folder, wanted.sha256(), UNFINISHED);
-    try {
-      MessageDigest sha = Sha256.create();
-      try (OutputStream file = new DigestOutputStream(Files.newOutputStream(unfinished), sha)) {
-        source.writeTo(file);
-      }
-      String found = HexFormat.of().formatHex(sha.digest());
-      if (!found.equals(wanted.sha256())) {
-        throw new IOException(
-            "%s has changed since the guest started: expected sha256 %s, found %s"
-                .formatted(wanted.path(), wanted.sha256(), found));
-      }
-      return Files.move(unfinished, cached, StandardCopyOption.ATOMIC_MOVE);
-    } finally {
-      Files.deleteIfExists(unfinished);
+    DurableFile.createFolders(folder);
+    requireRoom(wanted, wanted.minBytes());
+    DurableFile.replace(cached, file -> copy(wanted, source, file), DurableFile.PRIVATE);
+    return cached;
+  }
+
+  private void copy(GuestFile wanted, Source source, OutputStream file) throws IOException {
+    MessageDigest sha = Sha256.create();
+    source.writeTo(
+        new DigestOutputStream(file, sha) {
+          @Override
+          public void write(byte[] bytes, int offset, int length) throws IOException {
+            requireRoom(wanted, length); // only the size of a disk is known in advance
+            super.write(bytes, offset, length);
+          }
+        });
+    String found = HexFormat.of().formatHex(sha.digest());
+    if (!found.equals(wanted.sha256())) {
+      throw new IOException(
+          "%s has changed since the guest started: expected sha256 %s, found %s"
+              .formatted(wanted.path(), wanted.sha256(), found));
+    }
+  }
+
+  private void requireRoom(GuestFile wanted, long bytes) throws IOException {
+    long free = freeBytes.getAsLong();
+    if (free - RESERVE_BYTES < bytes) {
+      throw new IOException(
+          ("%s does not fit into %s: expected at least %d MiB free, found %d MiB; make room, or set"
+                  + " XDG_CACHE_HOME to a larger file system")
+              .formatted(wanted.path(), folder, ((bytes + RESERVE_BYTES - 1) >> 20) + 1, free >> 20));
     }
   }
 
@@ -74,7 +100,7 @@ record GuestCache(Path folder, long maxBytes) {
     }
 
     boolean isAbandoned() {
-      return path.toString().endsWith(UNFINISHED)
+      return path.toString().endsWith(DurableFile.UNFINISHED)
           && usedMillis < System.currentTimeMillis() - ABANDONED_MILLIS;
     }
   }
@@ -99,7 +125,7 @@ record GuestCache(Path folder, long maxBytes) {
     long bytes = keep.stream().mapToLong(path -> path.toFile().length()).sum();
     for (Entry entry : entries) {
       bytes += entry.bytes;
-      boolean isInUse = entry.path.toString().endsWith(UNFINISHED) && !entry.isAbandoned();
+      boolean isInUse = entry.path.toString().endsWith(DurableFile.UNFINISHED) && !entry.isAbandoned();
       if (!isInUse && (bytes > maxBytes || entry.isAbandoned())) {
         Files.deleteIfExists(entry.path);
       }

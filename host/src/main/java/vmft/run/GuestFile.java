@@ -26,9 +26,10 @@ import vmft.store.ImageIdentity;
  *
  * @param path where the replica that runs the guest has found it
  * @param sha256 64 hexadecimal digits
+ * @param minBytes it cannot be smaller
  * @param maxBytes it cannot be larger
  */
-record GuestFile(Path path, String sha256, long maxBytes) {
+record GuestFile(Path path, String sha256, long minBytes, long maxBytes) {
   /**
    * The files of a machine, whose identity contains their digests.
    *
@@ -38,27 +39,27 @@ record GuestFile(Path path, String sha256, long maxBytes) {
     MachineConfig config = MachineConfig.parse(machine.configuration());
     Map<String, String> digests = ImageIdentity.of(machine).parts();
     List<GuestFile> found = new ArrayList<>();
-    add(found, files.kernel(), digests.get("kernel"), config.memoryBytes());
-    add(found, files.initrd(), digests.get("initrd"), config.memoryBytes());
-    add(found, files.deviceTree(), digests.get("device-tree"), config.memoryBytes());
+    add(found, files.kernel(), digests.get("kernel"), 0, config.memoryBytes());
+    add(found, files.initrd(), digests.get("initrd"), 0, config.memoryBytes());
+    add(found, files.deviceTree(), digests.get("device-tree"), 0, config.memoryBytes());
     String bios = files.bios();
     if (bios != null && !bios.equals(digests.get("firmware"))) { // else it is no file
-      add(found, Path.of(bios), digests.get("firmware"), config.memoryBytes());
+      add(found, Path.of(bios), digests.get("firmware"), 0, config.memoryBytes());
     }
     if (config.disk().orElse(null) instanceof ImageDisk disk) {
-      add(found, files.disk(), disk.sha256(), disk.bytes());
+      add(found, files.disk(), disk.sha256(), disk.bytes(), disk.bytes());
     } else if (files.disk() != null) {
       throw new IllegalArgumentException("expected a machine with a disk image, found " + config);
     }
     return found;
   }
 
-  private static void add(List<GuestFile> files, Path path, String sha256, long maxBytes) {
+  private static void add(List<GuestFile> files, Path path, String sha256, long minBytes, long maxBytes) {
     if (path != null) {
       if (!isDigest(sha256)) {
         throw new IllegalArgumentException("expected a digest of " + path + ", found " + sha256);
       }
-      files.add(new GuestFile(path, sha256, maxBytes));
+      files.add(new GuestFile(path, sha256, minBytes, maxBytes));
     }
   }
 

@@ -31,7 +31,7 @@ public record KnownMachines(Path folder) {
   }
 
   void remember(MachineId id, MachineOffer machine) throws IOException {
-    Files.createDirectories(folder);
+    DurableFile.createFolders(folder);
     DurableFile.replace(file(id), Json.pretty(machine).getBytes(UTF_8), DurableFile.PRIVATE);
   }
 

@@ -1,5 +1,7 @@
 package vmft.run;
 
+import java.util.concurrent.atomic.AtomicLong;
+import vmft.testing.RecordedFolder;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -30,7 +32,7 @@ class GuestCacheTest {
 
   private static GuestFile file(String content) {
     byte[] digest = Sha256.create().digest(content.getBytes(US_ASCII));
-    return new GuestFile(Path.of("/there/Image"), HexFormat.of().formatHex(digest), 100);
+    return new GuestFile(Path.of("/there/Image"), HexFormat.of().formatHex(digest), 0, 100);
   }
 
   private Path add(String content) throws IOException {
@@ -93,6 +95,40 @@ class GuestCacheTest {
     cache.prune(Set.of());
     assertThat(writing).exists();
     assertThat(abandoned).doesNotExist();
+  }
+
+  @Test
+  void copyIsDurable() throws IOException {
+    RecordedFolder disk = new RecordedFolder(parent);
+    cache = new GuestCache(disk.resolve("c"), MAX_BYTES);
+    String name = "c/" + add("kernel").getFileName();
+    assertThat(disk.steps().stream().map(step -> step.replace(name, "f")))
+        .containsExactly("mkdir c", "force .", "write f~", "force f~", "rename f~ f", "force c");
+  }
+
+  @Test
+  void diskThatDoesNotFitIsNotFetched() {
+    cache = new GuestCache(folder, MAX_BYTES, () -> 1000L << 20);
+    GuestFile disk = new GuestFile(Path.of("/disk.img"), "0".repeat(64), 1L << 30, 1L << 30);
+    assertThatThrownBy(() -> cache.get(disk, copy -> failIfAsked()))
+        .hasMessageStartingWith(
+            "/disk.img does not fit into %s: expected at least 1088 MiB free, found 1000 MiB;", folder);
+  }
+
+  @Test
+  void fileOfUnknownSizeLeavesTheReserveFree() {
+    AtomicLong free = new AtomicLong(GuestCache.RESERVE_BYTES + 25);
+    cache = new GuestCache(folder, MAX_BYTES, free::get);
+    GuestCache.Source large =
+        copy -> {
+          for (int part = 0; part < 10; part++) {
+            copy.write(new byte[10]);
+            free.addAndGet(-10);
+          }
+        };
+    assertThatThrownBy(() -> cache.get(file("kernel"), large)).hasMessageContaining("does not fit");
+    assertThat(free).hasValue(GuestCache.RESERVE_BYTES + 5);
+    assertThat(folder).isEmptyDirectory();
   }
 
   private static Path use(Path file, int second) throws IOException {

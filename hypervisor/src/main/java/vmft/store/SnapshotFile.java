@@ -1,5 +1,6 @@
 package vmft.store;
 
+import vmft.core.DurableFile;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.BufferedInputStream;
@@ -107,7 +108,7 @@ public final class SnapshotFile {
   }
 
   /**
-   * Writes a machine to a file. An existing file is replaced once the new one is complete.
+   * Writes a machine to a file. An existing file is replaced once the new one is complete. The file is durable when this method returns. Only this user can read it, because it holds the guest's memory.
    *
    * @param id distinguishes the snapshot from all others
    * @param guestFiles see {@link GuestFiles#text}
@@ -130,8 +131,8 @@ public final class SnapshotFile {
             GuestFiles.parse(guestFiles).withSnapshot(null).text(),
             at);
     byte[] json = Json.line(header).getBytes(UTF_8);
-    Path unfinished = path.resolveSibling(path.getFileName() + "." + id + ".unfinished");
-    try (DataOutputStream out = new DataOutputStream(Files.newOutputStream(unfinished))) {
+    return DurableFile.replace(path, file -> {
+      DataOutputStream out = new DataOutputStream(file);
       out.writeLong(MAGIC);
       out.writeInt(FORMAT_VERSION);
       out.writeInt(json.length);
@@ -140,13 +141,7 @@ public final class SnapshotFile {
       for (byte[] part = snapshot.nextPart(); part != null; part = snapshot.nextPart()) {
         out.write(part);
       }
-    } catch (IOException | RuntimeException e) {
-      Files.deleteIfExists(unfinished);
-      throw e;
-    }
-    long size = Files.size(unfinished);
-    Files.move(unfinished, path, StandardCopyOption.REPLACE_EXISTING);
-    return size;
+    }, DurableFile.PRIVATE);
   }
 
   /**

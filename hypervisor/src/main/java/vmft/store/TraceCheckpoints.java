@@ -1,5 +1,7 @@
 package vmft.store;
 
+import vmft.core.DurableFile;
+import java.nio.channels.Channels;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import java.io.BufferedOutputStream;
@@ -159,17 +161,18 @@ public final class TraceCheckpoints {
 
   /** Writes the file. Not thread-safe. */
   public static final class Writer implements AutoCloseable {
+    private final DurableFile.Growing file;
     private final DataOutputStream out;
 
     public Writer(Path trace, TraceHeader header) throws IOException {
-      Path file = beside(trace);
+      file = DurableFile.start(beside(trace), DurableFile.PRIVATE);
       out =
-          new DataOutputStream(new BufferedOutputStream(Files.newOutputStream(file), BUFFER_BYTES));
+          new DataOutputStream(new BufferedOutputStream(Channels.newOutputStream(file), BUFFER_BYTES));
       out.write(preamble(header).array());
     }
 
     /**
-     * Adds a checkpoint.
+     * Adds a checkpoint. It is durable when this method returns.
      *
      * @param state complete in the first one, otherwise with the changes since the one before
      * @throws IllegalStateException if the machine has ended before it was read
@@ -187,6 +190,7 @@ public final class TraceCheckpoints {
         out.write(part);
       }
       out.flush();
+      file.force();
     }
 
     @Override

@@ -1,5 +1,6 @@
 package vmft.trace;
 
+import vmft.core.DurableFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
@@ -65,7 +66,7 @@ public final class TraceWriter implements AutoCloseable {
   }
 
   /**
-   * Starts a trace file and replaces an existing one.
+   * Starts a trace file and replaces an existing one. Only this user can read a new file, because it holds all input of the guest.
    *
    * @param onFailure receives one line, at most once, if the file can no longer be written
    */
@@ -73,11 +74,7 @@ public final class TraceWriter implements AutoCloseable {
       throws TraceException {
     try {
       return create(
-          Files.newByteChannel(
-              path,
-              StandardOpenOption.CREATE,
-              StandardOpenOption.TRUNCATE_EXISTING,
-              StandardOpenOption.WRITE),
+          DurableFile.start(path, DurableFile.PRIVATE),
           header,
           failure -> onFailure.accept("trace " + path + ": " + failure));
     } catch (IOException e) {
@@ -142,8 +139,7 @@ public final class TraceWriter implements AutoCloseable {
   }
 
   /**
-   * Writes the remaining entries, the index and the end mark. Blocks until the file is closed, but
-   * for at most 10 seconds if the disk hangs. Further calls do no harm.
+   * Writes the remaining entries, the index and the end mark. Blocks until the file is durable. If the disk hangs, reports that after 10 seconds. Further calls do no harm.
    */
   @Override
   public void close() {
@@ -159,6 +155,9 @@ public final class TraceWriter implements AutoCloseable {
       } catch (InterruptedException e) {
         interrupted = true;
       }
+    }
+    if (thread.isAlive() && markFailed()) {
+      onFailure.accept("the disk is too slow; the end of the trace may be missing");
     }
     if (interrupted) {
       Thread.currentThread().interrupt();
@@ -229,11 +228,21 @@ public final class TraceWriter implements AutoCloseable {
   }
 
   private void fail(String reason) {
+    boolean isFirst;
     synchronized (this) {
-      failed = true;
+      isFirst = markFailed();
       queue.clear();
       notifyAll();
     }
-    onFailure.accept(reason + CONSEQUENCE);
+    if (isFirst) {
+      onFailure.accept(reason + CONSEQUENCE);
+    }
+  }
+
+  /** Returns whether this is the first failure. */
+  private synchronized boolean markFailed() {
+    boolean isFirst = !failed;
+    failed = true;
+    return isFirst;
   }
 }

@@ -1,5 +1,7 @@
 package vmft.tls;
 
+import vmft.core.DurableFile;
+import java.io.ByteArrayOutputStream;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
@@ -68,8 +70,9 @@ public final class CertificateAuthority {
   public static CertificateAuthority in(Path folder) throws IOException {
     CertificateAuthority authority = new CertificateAuthority(folder);
     if (!Files.exists(authority.store)) {
-      createPrivate(authority.store.getParent());
+      DurableFile.createFolders(authority.store.getParent(), DurableFile.PRIVATE_FOLDER);
       authority.generate(AUTHORITY, "CN=vmft authority", "-ext", "bc:critical=ca:true");
+      DurableFile.adopt(authority.store);
     }
     return authority;
   }
@@ -162,15 +165,15 @@ public final class CertificateAuthority {
   /** A key belongs to its owner only. */
   private void moveKey(String owner, Path target) throws IOException, GeneralSecurityException {
     KeyStore keys = KeyStore.getInstance(store.toFile(), PASSWORD);
-    createPrivate(target);
+    DurableFile.createFolders(target, DurableFile.PRIVATE_FOLDER);
     write(target, TlsSettings.AUTHORITIES, keys.getCertificate(AUTHORITY).getEncoded());
     write(target, TlsSettings.CERTIFICATE, keys.getCertificate(owner).getEncoded());
     ECPrivateKey key = (ECPrivateKey) keys.getKey(owner, PASSWORD);
     write(target, TlsSettings.KEY, withPublicKey(key, keys.getCertificate(owner).getPublicKey()));
     keys.deleteEntry(owner);
-    try (OutputStream out = Files.newOutputStream(store)) {
-      keys.store(out, PASSWORD);
-    }
+    ByteArrayOutputStream remaining = new ByteArrayOutputStream();
+    keys.store(remaining, PASSWORD);
+    DurableFile.replace(store, remaining.toByteArray(), DurableFile.PRIVATE);
   }
 
   /**
@@ -220,18 +223,10 @@ public final class CertificateAuthority {
     }
   }
 
-  private static void createPrivate(Path folder) throws IOException {
-    Files.createDirectories(
-        folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-  }
-
   private static void write(Path folder, String name, byte[] content) throws IOException {
-    Path file =
-        Files.createFile(
-            folder.resolve(name),
-            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
     String type = name.equals(TlsSettings.KEY) ? "PRIVATE KEY" : "CERTIFICATE";
     String base64 = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(content);
-    Files.writeString(file, "-----BEGIN %s-----\n%s\n-----END %1$s-----\n".formatted(type, base64));
+    String text = "-----BEGIN %s-----\n%s\n-----END %1$s-----\n".formatted(type, base64);
+    DurableFile.replace(folder.resolve(name), text.getBytes(UTF_8), DurableFile.PRIVATE);
   }
 }

@@ -1,5 +1,6 @@
 package vmft.demo.scenario;
 
+import vmft.core.DurableFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,7 +30,7 @@ public final class LocalHosts implements AutoCloseable {
         names.stream().map(name -> new Host(name, Cluster.freePort().toString())).toList();
     Hosts hosts = Hosts.create(names.get(0), members);
     for (Host host : members) {
-      Path certs = Files.createDirectories(folder.resolve(host.name()));
+      Path certs = DurableFile.createFolders(folder.resolve(host.name()));
       hosts.with(host.name(), members).write(certs);
     }
   }

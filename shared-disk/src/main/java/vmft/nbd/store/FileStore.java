@@ -1,5 +1,6 @@
 package vmft.nbd.store;
 
+import vmft.core.DurableFile;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -86,9 +87,8 @@ public final class FileStore implements BlockStore {
     if (Files.isRegularFile(path) && Files.size(path) > 0) {
       open(path, false).close(); // an image that is in use must keep its size
     }
-    try (RandomAccessFile created = new RandomAccessFile(path.toFile(), "rw")) {
-      created.setLength(bytes);
-      DurableFile.syncName(path);
+    try {
+      DurableFile.resize(path, bytes);
     } catch (IOException e) {
       throw new IOException("image %s: cannot create it: %s".formatted(path, e.getMessage()), e);
     }

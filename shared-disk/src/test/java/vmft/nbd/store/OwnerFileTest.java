@@ -28,7 +28,7 @@ final class OwnerFileTest {
     file.save(new Term("m-1", 999_999_999_999_999_999L));
     assertThat(OwnerFile.beside(image).load()).contains(new Term("m-1", 999_999_999_999_999_999L));
     assertThat(folder.resolve("disk.img.fence")).exists();
-    assertThat(folder).isDirectoryNotContaining("glob:**.partial");
+    assertThat(folder).isDirectoryNotContaining("glob:**.unfinished");
   }
 
   @Test
@@ -42,7 +42,7 @@ final class OwnerFileTest {
   @Test
   void ignoresIncompleteFileAfterCrash() throws IOException {
     OwnerFile file = new OwnerFile(folder.resolve("f"));
-    String partial = "f." + ProcessHandle.current().pid() + ".partial";
+    String partial = "f.1a2b.unfinished";
     Files.writeString(folder.resolve(partial), "vmft fence 2\nmach");
     assertThat(file.load()).isEmpty();
     file.save(new Term("m", 4));

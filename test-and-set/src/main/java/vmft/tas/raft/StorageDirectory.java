@@ -36,7 +36,7 @@ final class StorageDirectory implements AutoCloseable {
   /** Creates the directory if necessary and locks it. */
   static StorageDirectory open(Path directory, ArbiterGroup.Member member, ArbiterGroup group)
       throws IOException {
-    Files.createDirectories(directory);
+    DurableFile.createFolders(directory);
     Path lockFile = directory.resolve("lock");
     if (!Files.exists(lockFile)) {
       requireEmpty(directory);
@@ -95,7 +95,7 @@ final class StorageDirectory implements AutoCloseable {
     List<String> expected = List.of("vmft test-and-set replica, format 1", replica, group);
     Path file = directory.resolve("replica.txt");
     if (!Files.exists(file)) {
-      Files.createDirectories(raft());
+      DurableFile.createFolders(raft());
       DurableFile.replace(file, (String.join("\n", expected) + "\n").getBytes(UTF_8));
       return;
     }

@@ -150,7 +150,7 @@ class TermTableTest {
     table.save(file());
 
     assertThat(TermTable.load(file()).wonClaims()).isEqualTo(table.wonClaims());
-    assertThat(directory).isDirectoryNotContaining("glob:**.partial");
+    assertThat(directory).isDirectoryNotContaining("glob:**.unfinished");
   }
 
   @Test
