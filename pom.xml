@@ -394,7 +394,8 @@
               <compilerArgs combine.children="append">
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xlint:all,-processing,-serial,-options,-try</arg>
+                <!-- classfile only finds that jars of libraries name annotations which they do not bring along. -->
+                <arg>-Xlint:all,-processing,-serial,-options,-try,-classfile</arg>
                 <!-- A record may hold bytes: it is a value by agreement, never changed after construction. -->
                 <arg>-Xplugin:ErrorProne -Xep:ArrayRecordComponent:OFF -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated-sources/.* ${errorprone.off}</arg>
               </compilerArgs>

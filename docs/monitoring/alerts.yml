@@ -25,3 +25,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "No host reports any machine; does ./vmft host --http run?"
+      - alert: VmftCertificateExpires
+        expr: vmft_certificate_expiry_timestamp_seconds - time() < 30 * 24 * 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} expires within 30 days; renew it, then restart vmft there"

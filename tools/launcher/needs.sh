@@ -29,6 +29,7 @@ why() {
     wirefilter) echo "VDE wirefilter: delays the links between the hosts of tools/lab" ;;
     chromedriver) echo "Chromium with its driver: shows the page that vmft draws" ;;
     gdb-multiarch) echo "gdb for other processors: looks into recorded guests" ;;
+    postgresql) echo "PostgreSQL: tests the database clients of the demos" ;;
     dtc) echo "device tree compiler: checks the device trees that vmft generates" ;;
     shellcheck) echo "ShellCheck: checks the shell scripts" ;;
     asciidoctor) echo "Asciidoctor: writes the man pages of a package" ;;
@@ -54,7 +55,7 @@ packages_of() {
     ssh) echo openssh-client ;;
     dtc) echo device-tree-compiler ;;
     chromedriver) echo chromium-driver ;;
-    dpkg | cpio | fakeroot | passt | e2fsprogs | nbdkit | fio | gdb-multiarch | shellcheck | asciidoctor | zip) echo "$1" ;;
+    dpkg | cpio | fakeroot | passt | e2fsprogs | nbdkit | fio | gdb-multiarch | postgresql | shellcheck | asciidoctor | zip) echo "$1" ;;
   esac
 }
 
@@ -69,6 +70,7 @@ has() {
     keyring) [[ -e $DEBIAN_KEYRING ]] ;;
     # Often not on the PATH of ordinary users.
     e2fsprogs) command -v mke2fs >/dev/null || [[ -x /usr/sbin/mke2fs || -x /sbin/mke2fs ]] ;;
+    postgresql) compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null ;;
     *) command -v "$1" >/dev/null ;;
   esac
 }
@@ -107,7 +109,7 @@ extra_needs() {
     "demo linux-disk "*) echo passt e2fsprogs cpio ;;
     "demo debian "* | "soak compilers "*) echo passt e2fsprogs ssh ;;
     # Without apt-get the tests that want these tools are skipped.
-    "test "*) on_debian && echo passt e2fsprogs nbdinfo nbdkit qemu-io fio wirefilter dtc chromedriver gdb-multiarch ;;
+    "test "*) on_debian && echo passt e2fsprogs nbdinfo nbdkit qemu-io fio wirefilter dtc chromedriver gdb-multiarch postgresql ;;
     "bench "*[nN][bB][dD]*) echo nbdkit fio ;;
   esac
 }

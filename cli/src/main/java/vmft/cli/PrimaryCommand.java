@@ -76,6 +76,9 @@ final class PrimaryCommand extends PairCommand implements ProtectedRun.Role {
       throw VmftException.badInput(
           "--name has %d characters; at most %d are allowed", name.length(), MAX_NAME);
     }
+    if (name != null && name.chars().anyMatch(Character::isISOControl)) {
+      throw VmftException.badInput("--name has a line break or another control character; choose a name of printable characters");
+    }
     return described(name);
   }
 

@@ -1,5 +1,8 @@
 package vmft.cli;
 
+import vmft.core.UserFolders;
+import java.util.stream.Stream;
+import java.util.Map;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -8,11 +11,8 @@ import vmft.tls.TlsSettings;
 
 /** Certificates for connections to other hosts; the same in every command that opens one. */
 public final class TlsOptions {
-  /** Those of the user, and those of the host, which services use. */
-  private static final List<Path> USUAL =
-      List.of(
-          Path.of(System.getProperty("user.home"), ".config", "vmft", "certs"),
-          Path.of("/etc/vmft/certs"));
+  private static final String OF_USER = ".config/vmft/certs";
+  private static final Path OF_HOST = Path.of("/etc/vmft/certs");
 
   @Option(
       names = "--certs",
@@ -35,6 +35,11 @@ public final class TlsOptions {
     return new TlsOptions().settings();
   }
 
+  static TlsSettings usual(Map<String, String> environment) {
+    List<Path> places = places(environment);
+    return places.stream().filter(Files::isDirectory).findFirst().map(TlsSettings::betweenHosts).orElseGet(() -> TlsSettings.notFoundIn(places));
+  }
+
   public TlsSettings settings() {
     if (settings == null) {
       settings = choose();
@@ -49,12 +54,17 @@ public final class TlsOptions {
     if (folder != null) {
       return TlsSettings.everywhere(folder);
     }
-    String variable = System.getenv("VMFT_CERTS");
-    return (variable == null ? USUAL : List.of(Path.of(variable)))
-        .stream()
-            .filter(Files::isDirectory)
-            .findFirst()
-            .map(TlsSettings::betweenHosts)
-            .orElse(TlsSettings.LOCAL_ONLY);
+    return usual(System.getenv());
+  }
+
+  /** The folders to search, in order. Services use that of the host. */
+  private static List<Path> places(Map<String, String> environment) {
+    String variable = environment.get("VMFT_CERTS");
+    if (variable != null) {
+      return List.of(Path.of(variable));
+    }
+    // The account's home folder counts too, because some tools keep the HOME of another user.
+    Path ofAccount = Path.of(System.getProperty("user.home"), OF_USER);
+    return Stream.of(Path.of(UserFolders.home(environment), OF_USER), ofAccount, OF_HOST).distinct().toList();
   }
 }

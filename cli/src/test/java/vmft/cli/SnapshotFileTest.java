@@ -1,5 +1,7 @@
 package vmft.cli;
 
+import java.nio.file.attribute.PosixFilePermissions;
+import vmft.testing.RecordedFolder;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -27,7 +29,18 @@ class SnapshotFileTest {
   @TempDir private Path folder;
 
   private byte[] savedMachine() throws IOException {
-    Path file = folder.resolve("good.vm");
+    return savedMachine(folder.resolve("good.vm"));
+  }
+
+  @Test
+  void savedMachineIsDurableAndPrivate() throws IOException {
+    RecordedFolder disk = new RecordedFolder(folder);
+    savedMachine(disk.resolve("m.vm"));
+    assertThat(disk.steps()).containsExactly("write m.vm~", "force m.vm~", "rename m.vm~ m.vm", "force .");
+    assertThat(Files.getPosixFilePermissions(folder.resolve("m.vm"))).isEqualTo(PosixFilePermissions.fromString("rw-------"));
+  }
+
+  private static byte[] savedMachine(Path file) throws IOException {
     String configuration = MachineConfig.DEFAULT.canonicalText();
     MachineIdentity machine =
         new MachineIdentity(new Term("m", 1), "0a", configuration, "jit 6", 0);

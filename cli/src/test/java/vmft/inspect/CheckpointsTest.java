@@ -1,5 +1,10 @@
 package vmft.inspect;
 
+import vmft.snapshot.Checkpoint;
+import vmft.replay.MachineSnapshot;
+import vmft.log.LogPosition;
+import java.nio.file.attribute.PosixFilePermissions;
+import vmft.testing.RecordedFolder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -44,6 +49,20 @@ class CheckpointsTest {
   private static TraceStarts starts(TraceReader reader) throws IOException {
     Supplier<Machine> machines = () -> TestGuests.machine(IMAGE);
     return new TraceStarts(reader, machines, machines);
+  }
+
+  @Test
+  void eachCheckpointIsDurableAndPrivate() throws IOException {
+    RecordedFolder disk = new RecordedFolder(folder);
+    try (Machine machine = TestGuests.machine(IMAGE);
+        TraceCheckpoints.Writer writer = new TraceCheckpoints.Writer(disk.resolve("t"), Recordings.headerOf(trace))) {
+      machine.apply(new LogEntry.Control(0, LogEntry.Command.CHECKPOINT));
+      try (MachineSnapshot state = machine.snapshot(0)) {
+        writer.write(LogPosition.START, new Checkpoint(0, 0, 0), state);
+      }
+      assertThat(disk.steps()).containsExactly("write t.checkpoints", "force t.checkpoints", "force .");
+    }
+    assertThat(Files.getPosixFilePermissions(folder.resolve("t.checkpoints"))).isEqualTo(PosixFilePermissions.fromString("rw-------"));
   }
 
   @Test

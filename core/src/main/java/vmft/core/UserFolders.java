@@ -17,8 +17,13 @@ public final class UserFolders {
     return folder(environment, "XDG_CACHE_HOME", ".cache");
   }
 
+  /** {@code HOME}, or else the home folder of the user's account. */
+  public static String home(Map<String, String> environment) {
+    return environment.getOrDefault("HOME", System.getProperty("user.home"));
+  }
+
   private static Path folder(Map<String, String> environment, String variable, String usual) {
-    String home = environment.getOrDefault("HOME", System.getProperty("user.home"));
+    String home = home(environment);
     return Path.of(environment.getOrDefault(variable, home + "/" + usual), "vmft");
   }
 }

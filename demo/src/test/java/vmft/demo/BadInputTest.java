@@ -78,6 +78,12 @@ class BadInputTest {
   }
 
   @Test
+  void nameWithALineBreakIsAUsageError() throws Exception {
+    List<String> primary = List.of("primary", "kv", "--tas", GROUP, "--backup", "127.0.0.1:7", "--name", "a\nb");
+    assertFails(2, Map.of(), primary, "--name has a line break");
+  }
+
+  @Test
   void primaryThatItsBackupCannotReachIsAUsageError() throws Exception {
     List<String> primary = List.of("primary", "kv", "--tas", GROUP, "--backup", "10.1.2.3:7200");
     assertFails(2, Map.of(), primary, "add --listen HOST:7200");

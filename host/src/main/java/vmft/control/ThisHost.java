@@ -22,7 +22,7 @@ public final class ThisHost {
             () ->
                 VmftException.badInput(
                     "there is no list of hosts%s; create one with ./vmft certs, and copy it here",
-                    tls.folder().map(folder -> " in " + folder).orElse("")));
+                    tls.inFolders()));
   }
 
   /** The address under which other hosts reach this one. */

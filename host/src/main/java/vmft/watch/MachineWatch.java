@@ -1,5 +1,6 @@
 package vmft.watch;
 
+import java.time.Instant;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -63,6 +64,10 @@ public final class MachineWatch implements AutoCloseable {
   private static final int MAX_QUESTIONS = 100;
 
   private final TlsSettings tls;
+
+  /** Read once, because a renewed certificate has no effect until a restart. */
+  private final Optional<Instant> certificateEnd;
+
   private final Optional<ArbiterRecords> arbiter;
   private final Consumer<String> notes;
 
@@ -141,6 +146,7 @@ public final class MachineWatch implements AutoCloseable {
    */
   public MachineWatch(TlsSettings tls, Optional<ArbiterRecords> arbiter, Consumer<String> notes) {
     this.tls = tls;
+    this.certificateEnd = tls.certificateEnd();
     this.arbiter = arbiter;
     this.notes = notes;
   }
@@ -304,7 +310,7 @@ public final class MachineWatch implements AutoCloseable {
 
   /** What a browser gets at a path. */
   public synchronized Page page(String path) {
-    return WatchPages.at(path, machines.values().stream().map(it -> it.history).toList());
+    return WatchPages.at(path, machines.values().stream().map(it -> it.history).toList(), certificateEnd);
   }
 
   /** Another host cannot make up machines. */

@@ -1,5 +1,20 @@
 package vmft.watch;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import java.util.stream.Collectors;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.Map;
+import java.io.UncheckedIOException;
+import java.io.IOException;
+import java.io.ByteArrayOutputStream;
+import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
+import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.CounterSnapshot;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
+import io.prometheus.metrics.model.snapshots.Labels;
+import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
@@ -8,74 +23,92 @@ import vmft.replica.ReplicaStatus;
 
 /** Figures in the text format of Prometheus. */
 final class Metrics {
+  private enum Type { GAUGE, COUNTER }
+
   /**
-   * A figure of each machine.
+   * A figure of each machine that answers.
    *
-   * @param type {@code gauge} or {@code counter}
+   * @param name a counter's gets the suffix {@code _total}
    */
   private record Series(
-      String name, String type, String help, ToDoubleFunction<ReplicaStatus> value) {}
+      String name, Type type, String help, ToDoubleFunction<ReplicaStatus> value) {}
 
   private static final List<Series> SERIES =
       List.of(
           new Series(
               "vmft_clients_wait",
-              "gauge",
+              Type.GAUGE,
               "Whether clients wait because the backup does not acknowledge.",
               status -> status.clientsWait() == null ? 0 : 1),
           new Series(
               "vmft_term",
-              "gauge",
+              Type.GAUGE,
               "Number of the term in which the machine runs. It grows with each failure.",
               ReplicaStatus::term),
           new Series(
-              "vmft_log_entries_total",
-              "counter",
+              "vmft_log_entries",
+              Type.COUNTER,
               "Log entries that the live replica has written.",
               status -> status.log().entries()),
           new Series(
-              "vmft_log_bytes_total",
-              "counter",
+              "vmft_log_bytes",
+              Type.COUNTER,
               "Packed bytes of log that the live replica has sent.",
               status -> status.log().logBytes()),
           new Series(
               "vmft_backup_lag_seconds",
-              "gauge",
+              Type.GAUGE,
               "How far the backup is behind, at most.",
               status -> status.pace().lagNanos() / 1e9),
           new Series(
               "vmft_output_hold_seconds",
-              "gauge",
+              Type.GAUGE,
               "How long outputs waited lately until the backup acknowledged their log.",
               status -> status.pace().holdNanos() / 1e9));
 
   private Metrics() {}
 
-  static String of(Collection<MachineHistory> machines) {
-    StringBuilder text = new StringBuilder();
-    begin(text, "vmft_protected", "gauge", "Whether the machine survives the loss of either host.");
-    machines.forEach(it -> add(text, "vmft_protected", it, it.isProtected() ? 1 : 0));
-    begin(text, "vmft_answers", "gauge", "Whether a replica of the machine answers.");
-    machines.forEach(it -> add(text, "vmft_answers", it, it.isSilent() ? 0 : 1));
+  /**
+   * @param machines with different names
+   * @param certificateEnd of this host; empty without a certificate
+   */
+  static String of(Collection<MachineHistory> machines, Optional<Instant> certificateEnd) {
+    MetricSnapshots.Builder all = MetricSnapshots.builder();
+    all.metricSnapshot(gauge("vmft_protected", "Whether the machine survives the loss of either host.", values(machines, it -> it.isProtected() ? 1 : 0)));
+    all.metricSnapshot(gauge("vmft_answers", "Whether a replica of the machine answers.", values(machines, it -> it.isSilent() ? 0 : 1)));
+    List<MachineHistory> answering = machines.stream().filter(it -> !it.isSilent() && it.last().isPresent()).toList();
     for (Series series : SERIES) {
-      begin(text, series.name, series.type, series.help);
-      for (MachineHistory machine : machines) {
-        machine
-            .last()
-            .filter(last -> !machine.isSilent())
-            .map(last -> series.value.applyAsDouble(last.first().status()))
-            .ifPresent(value -> add(text, series.name, machine, value));
-      }
+      Map<Labels, Double> values = values(answering, it -> series.value.applyAsDouble(it.last().orElseThrow().first().status()));
+      all.metricSnapshot(series.type == Type.GAUGE ? gauge(series.name, series.help, values) : counter(series.name, series.help, values));
     }
-    return text.toString();
+    certificateEnd.ifPresent(end -> all.metricSnapshot(gauge("vmft_certificate_expiry_timestamp_seconds", "When the certificate that this host started with expires, in seconds since 1970.", Map.of(Labels.EMPTY, (double) end.getEpochSecond()))));
+    return text(all.build());
   }
 
-  private static void begin(StringBuilder text, String name, String type, String help) {
-    text.append("# HELP %s %s%n# TYPE %1$s %s%n".formatted(name, help, type));
+  private static Map<Labels, Double> values(Collection<MachineHistory> machines, ToDoubleFunction<MachineHistory> value) {
+    return machines.stream().collect(Collectors.toMap(it -> Labels.of("machine", it.name()), value::applyAsDouble));
   }
 
-  private static void add(StringBuilder text, String name, MachineHistory machine, double value) {
-    String label = machine.name().replace("\\", "\\\\").replace("\"", "\\\"");
-    text.append(String.format(Locale.ROOT, "%s{machine=\"%s\"} %s%n", name, label, value));
+  private static GaugeSnapshot gauge(String name, String help, Map<Labels, Double> values) {
+    GaugeSnapshot.Builder gauge = GaugeSnapshot.builder().name(name).help(help);
+    values.forEach((labels, value) -> gauge.dataPoint(GaugeDataPointSnapshot.builder().labels(labels).value(value).build()));
+    return gauge.build();
+  }
+
+  private static CounterSnapshot counter(String name, String help, Map<Labels, Double> values) {
+    CounterSnapshot.Builder counter = CounterSnapshot.builder().name(name).help(help);
+    // The library refuses a negative count, and one wrong replica must not hide all other figures.
+    values.forEach((labels, value) -> counter.dataPoint(CounterDataPointSnapshot.builder().labels(labels).value(Math.max(0, value)).build()));
+    return counter.build();
+  }
+
+  private static String text(MetricSnapshots metrics) {
+    ByteArrayOutputStream text = new ByteArrayOutputStream();
+    try {
+      PrometheusTextFormatWriter.create().write(text, metrics);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e); // it writes to memory
+    }
+    return text.toString(UTF_8);
   }
 }

@@ -1,5 +1,7 @@
 package vmft.watch;
 
+import java.time.Instant;
+import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
 import static vmft.watch.Reports.machine;
 import static vmft.watch.Reports.replica;
@@ -22,13 +24,13 @@ class WatchPagesTest {
 
   @Test
   void healthFailsWhileAMachineIsNotProtected() {
-    assertThat(WatchPages.at("/health", List.of()).status()).isEqualTo("200 OK");
+    assertThat(WatchPages.at("/health", List.of(), Optional.empty()).status()).isEqualTo("200 OK");
     update(ReplicaState.PRIMARY);
     assertThat(page("/health")).startsWith("kv-1 is PROTECTED since ");
-    assertThat(WatchPages.at("/health", List.of(machine)).status()).isEqualTo("200 OK");
+    assertThat(WatchPages.at("/health", List.of(machine), Optional.empty()).status()).isEqualTo("200 OK");
     update(ReplicaState.UNPROTECTED);
     assertThat(page("/health")).startsWith("kv-1 is NOT PROTECTED since ");
-    assertThat(WatchPages.at("/health", List.of(machine)).status()).startsWith("503 ");
+    assertThat(WatchPages.at("/health", List.of(machine), Optional.empty()).status()).startsWith("503 ");
   }
 
   @Test
@@ -50,9 +52,40 @@ class WatchPagesTest {
   @ValueSource(strings = {"alerts.yml", "dashboard.json"})
   void rulesAndDashboardUseFiguresThatExist(String file) throws IOException {
     update(ReplicaState.PRIMARY);
-    Set<String> existing = figures(page("/metrics").replaceAll("(?m)^#.*", ""));
+    Set<String> existing = figures(metrics(machine).replaceAll("(?m)^#.*", ""));
     Set<String> used = figures(Files.readString(Path.of("../docs/monitoring", file)));
     assertThat(used).isNotEmpty().isSubsetOf(existing);
+  }
+
+  @Test
+  void metricsKeepTheirReleasedNamesAndTypes() {
+    update(ReplicaState.PRIMARY);
+    assertThat(page("/metrics").lines().filter(line -> line.startsWith("# TYPE ")))
+        .containsExactlyInAnyOrder(
+            "# TYPE vmft_protected gauge",
+            "# TYPE vmft_answers gauge",
+            "# TYPE vmft_clients_wait gauge",
+            "# TYPE vmft_term gauge",
+            "# TYPE vmft_log_entries_total counter",
+            "# TYPE vmft_log_bytes_total counter",
+            "# TYPE vmft_backup_lag_seconds gauge",
+            "# TYPE vmft_output_hold_seconds gauge");
+  }
+
+  @Test
+  void nameCannotBreakALineOfMetrics() {
+    assertThat(metrics(new MachineHistory("a\nb\\é")).lines())
+        .contains("vmft_protected{machine=\"a\\nb\\\\é\"} 0.0");
+  }
+
+  @Test
+  void metricsSayWhenTheCertificateEnds() {
+    assertThat(metrics().lines()).contains("vmft_certificate_expiry_timestamp_seconds 2.000000001E9");
+  }
+
+  private static String metrics(MachineHistory... machines) {
+    Optional<Instant> certificateEnd = Optional.of(Instant.ofEpochSecond(2_000_000_001));
+    return WatchPages.at("/metrics", List.of(machines), certificateEnd).text();
   }
 
   private static Set<String> figures(String text) {
@@ -68,6 +101,6 @@ class WatchPagesTest {
   }
 
   private String page(String path) {
-    return WatchPages.at(path, List.of(machine)).text();
+    return WatchPages.at(path, List.of(machine), Optional.empty()).text();
   }
 }

@@ -1,5 +1,7 @@
 package vmft.trace;
 
+import java.nio.file.attribute.PosixFilePermissions;
+import vmft.testing.RecordedFolder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -109,6 +111,23 @@ class TraceTest {
     try (TraceReader reader = TraceReader.open(file)) {
       assertThat(Traces.readAll(reader)).containsExactly(new TimerExpired(1));
     }
+  }
+
+  @Test
+  void endedTraceIsDurableAndPrivate() throws IOException {
+    RecordedFolder disk = new RecordedFolder(folder);
+    Traces.write(disk.resolve("t"), new RandomEntries(3).next(100));
+    assertThat(disk.steps()).containsExactly("write t", "force t", "force .");
+    assertThat(Files.getPosixFilePermissions(folder.resolve("t"))).isEqualTo(PosixFilePermissions.fromString("rw-------"));
+  }
+
+  @Test
+  void reportsATraceThatCannotBeForced() throws IOException {
+    RecordedFolder disk = new RecordedFolder(folder);
+    disk.failAt("force t");
+    CompletableFuture<String> fault = new CompletableFuture<>();
+    TraceWriter.create(disk.resolve("t"), Traces.HEADER, fault::complete).close();
+    assertThat(fault.getNow("")).contains("Input/output error");
   }
 
   @Test

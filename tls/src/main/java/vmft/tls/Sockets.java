@@ -31,6 +31,12 @@ import jdk.net.ExtendedSocketOptions;
 public final class Sockets {
   private static final long SHUTDOWN_TIMEOUT_MILLIS = 2_000;
 
+  static {
+    // Netty would look for a hardware address, and warn on a host without one. It only puts the
+    // address into the names of connections, which never leave this process.
+    System.getProperties().putIfAbsent("io.netty.machineId", "02:00:00:00:00:01");
+  }
+
   private Sockets() {}
 
   /** One thread, so that the state of a server or client needs no locks. See {@link #threads}. */

@@ -1,5 +1,8 @@
 package vmft.tls;
 
+import io.netty.handler.ssl.SslHandshakeTimeoutException;
+import io.netty.channel.ChannelPromise;
+import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -16,11 +19,35 @@ import javax.net.ssl.SSLException;
 /**
  * Hides a connection from later handlers until both ends are authenticated, and explains failures.
  */
-final class TlsHandshakeHandler extends ChannelInboundHandlerAdapter {
-  private TlsHandshakeHandler() {}
+final class TlsHandshakeHandler extends ChannelDuplexHandler {
+  private final boolean isServer;
+  private boolean authenticated;
+  private boolean closedHere;
+
+  /** Whether the other end has sent anything. */
+  private boolean heard;
+
+  private TlsHandshakeHandler(boolean isServer) {
+    this.isServer = isServer;
+  }
 
   static void add(Channel connection, SslHandler tls) {
-    connection.pipeline().addLast(tls, new TlsHandshakeHandler());
+    TlsHandshakeHandler handshake = new TlsHandshakeHandler(!tls.engine().getUseClientMode());
+    connection.pipeline().addLast(handshake.new FirstBytes(), tls, handshake);
+  }
+
+  private final class FirstBytes extends ChannelInboundHandlerAdapter {
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object bytes) {
+      heard = true;
+      context.fireChannelRead(bytes);
+    }
+  }
+
+  @Override
+  public void close(ChannelHandlerContext context, ChannelPromise promise) {
+    closedHere = true;
+    var unused = context.close(promise);
   }
 
   @Override
@@ -32,6 +59,7 @@ final class TlsHandshakeHandler extends ChannelInboundHandlerAdapter {
   public void userEventTriggered(ChannelHandlerContext context, Object event) {
     if (event instanceof SslHandshakeCompletionEvent handshake) {
       if (handshake.isSuccess()) {
+        authenticated = true;
         context.fireChannelActive();
       } else {
         exceptionCaught(context, handshake.cause());
@@ -41,15 +69,32 @@ final class TlsHandshakeHandler extends ChannelInboundHandlerAdapter {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable failure) {
-    context.fireExceptionCaught(new IOException(explain(failure), failure));
-  }
-
-  /** One line about the other end. */
-  private static String explain(Throwable failure) {
     Throwable cause = failure;
     while (cause.getCause() != null) {
       cause = cause.getCause();
     }
+    if (!authenticated && (closedHere || isServer && hasGivenUp(cause))) {
+      // Clients on a busy host give up all the time, and they report it if it matters.
+      var unused = context.close();
+    } else {
+      context.fireExceptionCaught(new IOException(explain(cause), failure));
+    }
+  }
+
+  /** Whether a handshake has failed only because the other end left, or was too slow. */
+  private static boolean hasGivenUp(Throwable cause) {
+    // The JDK tells these apart only by text. A client that has no keys yet takes its leave
+    // unencrypted, which is too short for a server that has them.
+    String message = String.valueOf(cause.getMessage());
+    return cause instanceof IOException && !(cause instanceof SSLException)
+        || cause instanceof SslHandshakeTimeoutException
+        || message.startsWith("Insufficient buffer remaining for AEAD")
+        || message.contains("close_notify")
+        || message.contains("user_canceled");
+  }
+
+  /** One line about the other end. */
+  private String explain(Throwable cause) {
     String message = cause.getMessage() == null ? cause.toString() : cause.getMessage();
     if (cause instanceof NotSslRecordException) {
       return "it does not use TLS; start it with certificates";
@@ -62,6 +107,9 @@ final class TlsHandshakeHandler extends ChannelInboundHandlerAdapter {
     }
     if (cause instanceof CertPathBuilderException || cause instanceof CertPathValidatorException) {
       return "its certificate is not signed by an authority that this host trusts";
+    }
+    if (!authenticated && heard && hasGivenUp(cause)) {
+      return "it gave up during the TLS handshake; one of the hosts may be overloaded";
     }
     if (cause instanceof ClosedChannelException) {
       return "the connection ended during the TLS handshake; does it use certificates?";

@@ -1,5 +1,11 @@
 package vmft.tls;
 
+import java.util.Comparator;
+import java.security.cert.X509Certificate;
+import java.security.cert.CertificateFactory;
+import java.io.FileInputStream;
+import java.io.InputStream;
+import java.time.Instant;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
@@ -85,6 +91,7 @@ public final class TlsSettings {
   private final Files files;
   private final Use use;
   private final boolean observers;
+  private final List<Path> searched;
   private SslContext server;
   private SslContext client;
 
@@ -93,6 +100,11 @@ public final class TlsSettings {
    * @param observers whether servers admit them
    */
   private TlsSettings(Files files, Use use, boolean observers) {
+    this(files, use, observers, List.of());
+  }
+
+  private TlsSettings(Files files, Use use, boolean observers, List<Path> searched) {
+    this.searched = List.copyOf(searched);
     this.files = files;
     this.use = use;
     this.observers = observers;
@@ -104,6 +116,11 @@ public final class TlsSettings {
    */
   public static TlsSettings betweenHosts(Path folder) {
     return new TlsSettings(Files.in(folder), Use.BETWEEN_HOSTS, false);
+  }
+
+  /** Like {@link #LOCAL_ONLY}, but messages name the folders in which certificates were expected. */
+  public static TlsSettings notFoundIn(List<Path> searched) {
+    return new TlsSettings(null, Use.BETWEEN_HOSTS, false, searched);
   }
 
   /** Uses the certificate in a folder for all connections, including those within this host. */
@@ -128,12 +145,35 @@ public final class TlsSettings {
    * observers}, who must not change anything; see {@link #isObserver}.
    */
   public TlsSettings admittingObservers() {
-    return new TlsSettings(files, use, true);
+    return new TlsSettings(files, use, true, searched);
   }
 
   /** The folder with this host's certificate; empty without one, or if the files are separate. */
   public Optional<Path> folder() {
     return Optional.ofNullable(files).map(Files::folder);
+  }
+
+  /** Where this host's files are or were expected, to end a phrase: {@code " in A or B"}, or "". */
+  public String inFolders() {
+    List<String> folders = folder().map(List::of).orElse(searched).stream().map(Path::toString).toList();
+    return folders.isEmpty() ? "" : " in " + String.join(" or ", folders);
+  }
+
+  /**
+   * Reads when this host's certificate expires, or an intermediate authority if that is earlier.
+   * Empty without a readable certificate; the first connection that needs one says why.
+   */
+  public Optional<Instant> certificateEnd() {
+    if (files == null || files.certificate() == null) {
+      return Optional.empty();
+    }
+    try (InputStream pem = new FileInputStream(certificate())) {
+      return CertificateFactory.getInstance("X.509").generateCertificates(pem).stream()
+          .map(it -> ((X509Certificate) it).getNotAfter().toInstant())
+          .min(Comparator.naturalOrder());
+    } catch (IOException | CertificateException e) {
+      return Optional.empty();
+    }
   }
 
   /** Whether the client of an open connection is an observer. */
@@ -152,9 +192,9 @@ public final class TlsSettings {
     }
     if (files == null) {
       throw new TlsException(
-          ("%s:%d is not local to this host, so it needs certificates; create them with ./vmft"
+          ("%s:%d is not local to this host, so it needs certificates%s; create them with ./vmft"
                   + " certs, or use --insecure if you trust everyone on the network")
-              .formatted(address.getHostString(), address.getPort()),
+              .formatted(address.getHostString(), address.getPort(), inFolders()),
           null);
     }
     if (files.certificate() != null) {
@@ -263,7 +303,7 @@ public final class TlsSettings {
 
   private SslContext build(Supplier<SslContextBuilder> builder, boolean anyPurpose) {
     if (files == null) {
-      throw new TlsException("TLS needs certificates; create them with ./vmft certs", null);
+      throw new TlsException("TLS needs certificates" + inFolders() + "; create them with ./vmft certs", null);
     }
     try {
       SslContextBuilder context = builder.get();

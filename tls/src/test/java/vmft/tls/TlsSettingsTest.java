@@ -1,5 +1,7 @@
 package vmft.tls;
 
+import java.util.ArrayList;
+import vmft.testing.RecordedFolder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
@@ -138,5 +140,28 @@ final class TlsSettingsTest {
         read.checkValidity(Date.from(Instant.now().minus(Duration.ofHours(12))));
       }
     }
+  }
+
+  @Test
+  void saysWhenTheCertificateEnds() {
+    Instant now = Instant.now();
+    assertThat(TlsSettings.betweenHosts(certificate).certificateEnd().orElseThrow())
+        .isBetween(now.plus(Duration.ofDays(3640)), now.plus(Duration.ofDays(3660)));
+    assertThat(TlsSettings.betweenHosts(folder).certificateEnd()).isEmpty();
+    assertThat(TlsSettings.LOCAL_ONLY.certificateEnd()).isEmpty();
+  }
+
+  @Test
+  void keysAndCertificatesAreDurable() throws IOException {
+    RecordedFolder disk = new RecordedFolder(authority);
+    CertificateAuthority.in(disk.resolve("")).certify(List.of("b"));
+    List<String> expected = new ArrayList<>(List.of("mkdir b", "force ."));
+    for (String file : List.of("b/ca.pem", "b/cert.pem", "b/key.pem", "authority/keys.p12")) {
+      expected.add("write " + file + "~");
+      expected.add("force " + file + "~");
+      expected.add("rename " + file + "~ " + file);
+      expected.add("force " + Path.of(file).getParent());
+    }
+    assertThat(disk.steps()).isEqualTo(expected);
   }
 }

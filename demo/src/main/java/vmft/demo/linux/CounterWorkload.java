@@ -64,7 +64,7 @@ final class CounterWorkload implements Workload {
     this.random = new Random(seed);
     this.shell = new ShellProbe(console);
     this.client =
-        GuestConnection.connect(LinuxBoot.SERVER_START, () -> new CounterClient(server, address));
+        GuestClient.connect(LinuxBoot.SERVER_START, () -> new CounterClient(server, address));
     this.before = client.id();
     this.firstValue = client.increment(1).get(0);
     this.connectedNanos = System.nanoTime();

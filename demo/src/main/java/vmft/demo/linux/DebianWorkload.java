@@ -50,11 +50,11 @@ final class DebianWorkload implements Workload {
 
   /** Retries until the guest's servers answer. */
   static void awaitServers(DemoDebianCommand.Ports ports) throws InterruptedException {
-    GuestConnection.connect(
+    GuestClient.connect(
             LinuxBoot.SERVER_START,
             () -> new PostgresClient(ports.postgres().toSocketAddress(), ANSWER_TIMEOUT))
         .close();
-    GuestConnection.connect(
+    GuestClient.connect(
             LinuxBoot.SERVER_START,
             () -> new PageReader(ports.nginx().toSocketAddress(), ANSWER_TIMEOUT))
         .close();

@@ -13,23 +13,13 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import vmft.cluster.ClusterException;
 
-/**
- * A TCP connection to a server in the guest. It is opened once: after any exception it is useless,
- * because the demos have to prove that the first connection survives. Confined to one thread,
- * except {@link #close}.
- */
-abstract class GuestConnection implements AutoCloseable {
+/** A client that speaks its protocol directly on a TCP connection. */
+abstract class GuestConnection extends GuestClient {
   /** Of a line, and of any other part of an answer. */
   private static final int MAX_BYTES = 1 << 20;
 
   private final Socket socket = new Socket();
   private final DataInputStream in;
-
-  /** Opens a connection. */
-  @FunctionalInterface
-  interface Connector<T> {
-    T connect() throws IOException;
-  }
 
   /**
    * @param timeout for the connection, and for each answer
@@ -45,43 +35,6 @@ abstract class GuestConnection implements AutoCloseable {
       throw e;
     }
   }
-
-  /**
-   * Connects to a server that may still be starting. Waits for a first answer, because passt
-   * accepts connections before the server does.
-   *
-   * @param patience how long to retry
-   */
-  static <T extends GuestConnection> T connect(Duration patience, Connector<T> connector)
-      throws InterruptedException {
-    long deadline = System.nanoTime() + patience.toNanos();
-    while (true) {
-      try {
-        T connection = connector.connect();
-        connection.requestOrClose();
-        return connection;
-      } catch (IOException e) {
-        if (System.nanoTime() > deadline) {
-          throw new ClusterException(
-              "the server in the guest did not answer within %d s: %s"
-                  .formatted(patience.toSeconds(), e.getMessage()));
-        }
-        TimeUnit.MILLISECONDS.sleep(100);
-      }
-    }
-  }
-
-  final void requestOrClose() throws IOException {
-    try {
-      request();
-    } catch (IOException e) {
-      close();
-      throw e;
-    }
-  }
-
-  /** Makes a typical request and checks the answer. */
-  abstract void request() throws IOException;
 
   final void send(String text) throws IOException {
     send(text.getBytes(UTF_8));

@@ -42,7 +42,7 @@ public final class LastingDatabase implements LastingClients {
 
   @Override
   public List<String> connect(HostAndPort network) throws IOException, InterruptedException {
-    auditor = GuestConnection.connect(START_TIMEOUT, this::newClient);
+    auditor = GuestClient.connect(START_TIMEOUT, this::newClient);
     for (int left = fillMiB; left > 0; left -= FILL_STEP_MIB) {
       auditor.query(
           "copy (select where false) to program 'head -c %dM /dev/urandom >>/dev/shm/fill'"

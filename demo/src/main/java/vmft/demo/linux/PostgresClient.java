@@ -1,30 +1,49 @@
 package vmft.demo.linux;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.net.ProtocolException;
-import java.nio.ByteBuffer;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.Properties;
 
 /**
- * One connection to PostgreSQL as its superuser, whom the server must trust. Sends queries as text,
- * with version 3 of PostgreSQL's protocol.
+ * One connection to PostgreSQL as its superuser, whom the server must trust. It uses pgjdbc without
+ * a pool, so a connection that breaks stays broken.
  */
-final class PostgresClient extends GuestConnection {
-  private static final int PROTOCOL_VERSION = 3 << 16;
+final class PostgresClient extends GuestClient {
+  private final Connection connection;
 
-  /** Messages that the server has not answered; the first one starts the session. */
-  private int unanswered = 1;
-
+  /**
+   * @param timeout for the connection, and for each answer; rounded up to seconds
+   */
   PostgresClient(InetSocketAddress address, Duration timeout) throws IOException {
-    super(address, timeout);
-    byte[] user = "user\0postgres\0\0".getBytes(UTF_8);
-    int length = 2 * Integer.BYTES + user.length;
-    send(ByteBuffer.allocate(length).putInt(length).putInt(PROTOCOL_VERSION).put(user).array());
+    String seconds = Long.toString(timeout.plusMillis(999).toSeconds());
+    Properties settings = new Properties();
+    settings.setProperty("user", "postgres");
+    settings.setProperty("connectTimeout", seconds);
+    settings.setProperty("socketTimeout", seconds);
+    // A request for encryption has a short timeout of its own, after which pgjdbc connects again.
+    settings.setProperty("sslmode", "disable");
+    settings.setProperty("gssEncMode", "disable");
+    // Statements go to the server as they are written.
+    settings.setProperty("preferQueryMode", "simple");
+    settings.setProperty("maxResultBuffer", "1M");
+    String host = address.getHostString();
+    String url =
+        "jdbc:postgresql://%s:%d/postgres"
+            .formatted(host.contains(":") ? "[" + host + "]" : host, address.getPort());
+    try {
+      connection = DriverManager.getConnection(url, settings);
+    } catch (SQLException e) {
+      throw failure(e);
+    }
   }
 
   @Override
@@ -38,39 +57,36 @@ final class PostgresClient extends GuestConnection {
    * @return the first column of every row
    */
   List<String> query(String statements) throws IOException {
-    byte[] text = (statements + "\0").getBytes(UTF_8);
-    int length = Integer.BYTES + text.length;
-    send(ByteBuffer.allocate(1 + length).put((byte) 'Q').putInt(length).put(text).array());
-    unanswered++;
-    return readAnswers();
-  }
-
-  /** Reads messages until the server is ready for the next query. */
-  private List<String> readAnswers() throws IOException {
     List<String> rows = new ArrayList<>();
-    while (unanswered > 0) {
-      int type = in().readUnsignedByte();
-      ByteBuffer content = ByteBuffer.wrap(readBytes(in().readInt() - Integer.BYTES));
-      switch (type) {
-        case 'D' -> rows.add(firstColumn(content));
-        case 'E' ->
-            throw new ProtocolException(
-                "PostgreSQL: " + UTF_8.decode(content).toString().replace('\0', ' '));
-        case 'R' -> {
-          if (content.getInt() != 0) {
-            throw new ProtocolException("PostgreSQL asks for a password");
-          }
+    try (Statement statement = connection.createStatement()) {
+      statement.setEscapeProcessing(false);
+      for (boolean hasRows = statement.execute(statements);
+          hasRows || statement.getUpdateCount() >= 0;
+          hasRows = statement.getMoreResults()) {
+        ResultSet result = statement.getResultSet();
+        while (hasRows && result.next()) {
+          rows.add(Objects.requireNonNullElse(result.getString(1), ""));
         }
-        case 'Z' -> unanswered--;
-        default -> {} // settings, descriptions and notices
       }
+    } catch (SQLException e) {
+      throw failure(e);
     }
     return rows;
   }
 
-  private static String firstColumn(ByteBuffer row) {
-    row.getShort(); // number of columns
-    int length = row.getInt();
-    return length < 0 ? "" : UTF_8.decode(row.slice(row.position(), length)).toString();
+  /** One line, with the fault of the socket if there was one. */
+  private static IOException failure(SQLException e) {
+    String reason = e.getCause() instanceof IOException io ? io.toString() : e.getMessage();
+    return new IOException("PostgreSQL: " + String.valueOf(reason).replaceAll("\\s+", " "), e);
+  }
+
+  /** Closes the socket at once. An orderly end would wait for a query that hangs. */
+  @Override
+  public void close() {
+    try {
+      connection.abort(Runnable::run);
+    } catch (SQLException e) {
+      // The connection is not needed any more.
+    }
   }
 }

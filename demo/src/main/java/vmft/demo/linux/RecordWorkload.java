@@ -85,7 +85,7 @@ final class RecordWorkload implements Workload {
     for (int number = 0; number < CLIENTS; number++) {
       int client = number;
       clients.add(
-          GuestConnection.connect(
+          GuestClient.connect(
               LinuxBoot.SERVER_START,
               () -> new RecordClient(address, answerTimeout, client, settings.seed(), answers)));
     }

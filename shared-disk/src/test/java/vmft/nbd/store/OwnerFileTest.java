@@ -1,5 +1,6 @@
 package vmft.nbd.store;
 
+import vmft.testing.RecordedFolder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -29,6 +30,15 @@ final class OwnerFileTest {
     assertThat(OwnerFile.beside(image).load()).contains(new Term("m-1", 999_999_999_999_999_999L));
     assertThat(folder.resolve("disk.img.fence")).exists();
     assertThat(folder).isDirectoryNotContaining("glob:**.unfinished");
+  }
+
+  @Test
+  void everyOwnerIsDurable() throws IOException {
+    RecordedFolder disk = new RecordedFolder(folder);
+    OwnerFile file = new OwnerFile(disk.resolve("f"));
+    file.save(new Term("m", 1));
+    file.save(new Term("m", 2));
+    assertThat(disk.steps()).containsExactly("write f~", "force f~", "rename f~ f", "force .", "write f", "force f");
   }
 
   @Test
