@@ -1,7 +1,6 @@
 package vmft;
 
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
-import vmft.core.DurableFile;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
@@ -18,6 +17,7 @@ import java.io.ByteArrayOutputStream;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import vmft.core.DurableFile;
 
 /**
  * Rules for dependencies. They are tested here because this module depends on all others.
@@ -174,7 +174,14 @@ final class ArchitectureTest {
           .doNotBelongToAnyOf(DurableFile.class)
           .should()
           .accessTargetWhere(
-              describe("renames a file", access -> access.getTarget().getFullName().matches("java\\.(nio\\.file\\.Files\\.move|io\\.File\\.renameTo)\\(.*")));
+              describe(
+                  "renames a file",
+                  access ->
+                      access
+                          .getTarget()
+                          .getFullName()
+                          .matches(
+                              "java\\.(nio\\.file\\.Files\\.move|io\\.File\\.renameTo)\\(.*")));
 
   @ArchTest
   static final ArchRule packagesHaveNoCycles =

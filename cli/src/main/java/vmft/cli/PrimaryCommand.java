@@ -77,7 +77,8 @@ final class PrimaryCommand extends PairCommand implements ProtectedRun.Role {
           "--name has %d characters; at most %d are allowed", name.length(), MAX_NAME);
     }
     if (name != null && name.chars().anyMatch(Character::isISOControl)) {
-      throw VmftException.badInput("--name has a line break or another control character; choose a name of printable characters");
+      throw VmftException.badInput(
+          "--name has a line break or another control character; choose a name of printable characters");
     }
     return described(name);
   }

@@ -102,7 +102,7 @@ final class ProtectCommand implements Callable<Integer> {
       disk.awaitReady();
       options.add(DISK + "=" + disk.uri());
     }
-    return new Pair.Settings(machine.guest(), false, false, options);
+    return new Pair.Settings(machine.guest(), null, false, options);
   }
 
   private List<String> machineOptions() {

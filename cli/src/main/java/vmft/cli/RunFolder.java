@@ -1,6 +1,5 @@
 package vmft.cli;
 
-import vmft.core.DurableFile;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -10,6 +9,7 @@ import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
+import vmft.core.DurableFile;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 

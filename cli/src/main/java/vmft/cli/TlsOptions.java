@@ -1,12 +1,12 @@
 package vmft.cli;
 
-import vmft.core.UserFolders;
-import java.util.stream.Stream;
-import java.util.Map;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 import picocli.CommandLine.Option;
+import vmft.core.UserFolders;
 import vmft.tls.TlsSettings;
 
 /** Certificates for connections to other hosts; the same in every command that opens one. */
@@ -37,7 +37,11 @@ public final class TlsOptions {
 
   static TlsSettings usual(Map<String, String> environment) {
     List<Path> places = places(environment);
-    return places.stream().filter(Files::isDirectory).findFirst().map(TlsSettings::betweenHosts).orElseGet(() -> TlsSettings.notFoundIn(places));
+    return places.stream()
+        .filter(Files::isDirectory)
+        .findFirst()
+        .map(TlsSettings::betweenHosts)
+        .orElseGet(() -> TlsSettings.notFoundIn(places));
   }
 
   public TlsSettings settings() {
@@ -65,6 +69,8 @@ public final class TlsOptions {
     }
     // The account's home folder counts too, because some tools keep the HOME of another user.
     Path ofAccount = Path.of(System.getProperty("user.home"), OF_USER);
-    return Stream.of(Path.of(UserFolders.home(environment), OF_USER), ofAccount, OF_HOST).distinct().toList();
+    return Stream.of(Path.of(UserFolders.home(environment), OF_USER), ofAccount, OF_HOST)
+        .distinct()
+        .toList();
   }
 }

@@ -1,10 +1,10 @@
 package vmft.cli;
 
-import vmft.core.DurableFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
+import vmft.core.DurableFile;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 

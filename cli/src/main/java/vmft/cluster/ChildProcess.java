@@ -73,8 +73,8 @@ public class ChildProcess implements AutoCloseable {
    *
    * @return empty after the timeout, or if the output ends without a result
    */
-  final synchronized <T> Optional<T> awaitOutput(Supplier<Optional<T>> result, Duration timeout)
-      throws InterruptedException {
+  protected final synchronized <T> Optional<T> awaitOutput(
+      Supplier<Optional<T>> result, Duration timeout) throws InterruptedException {
     long deadline = System.nanoTime() + timeout.toNanos();
     Optional<T> found = result.get();
     while (found.isEmpty() && !ended && System.nanoTime() < deadline) {
@@ -101,7 +101,7 @@ public class ChildProcess implements AutoCloseable {
     return log;
   }
 
-  final Process process() {
+  protected final Process process() {
     return process;
   }
 

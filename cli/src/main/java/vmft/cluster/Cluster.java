@@ -1,6 +1,5 @@
 package vmft.cluster;
 
-import vmft.core.DurableFile;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -20,6 +19,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import vmft.channel.HostAndPort;
+import vmft.core.DurableFile;
 import vmft.tls.CertificateAuthority;
 
 /**
@@ -35,7 +35,7 @@ public final class Cluster implements AutoCloseable {
    * For processes without a guest: C1 alone starts fast and leaves the cores to the replicas. It
    * compiles after a few calls, because these processes have little work and clients wait for it.
    */
-  private static final List<String> SMALL_JVM =
+  public static final List<String> SMALL_JVM =
       List.of("-Xmx128m", "-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=0.1");
 
   private static final int ARBITER_REPLICAS = 3;
@@ -222,26 +222,19 @@ public final class Cluster implements AutoCloseable {
     return new Pair(this, DurableFile.createFolders(pairFolder), settings);
   }
 
-  /** Attaches a terminal to a pair's console. */
-  public ConsoleProcess openConsole(Pair pair) throws IOException {
-    String addresses =
-        pair.consoles().stream().map(HostAndPort::toString).collect(Collectors.joining(","));
-    List<String> arguments = List.of("console", addresses, "--linger", "1");
-    return openTerminal(
-        VmftProcess.commandLine(SMALL_JVM, arguments), pair.folder().resolve("console.log"));
+  /** Starts a process. */
+  @FunctionalInterface
+  public interface Starter<T extends ChildProcess> {
+    T start() throws IOException;
   }
 
-  /**
-   * Starts a program through which one can type in a machine, such as ssh.
-   *
-   * @param log for its error messages
-   */
-  public synchronized ConsoleProcess openTerminal(List<String> command, Path log)
+  /** Starts any other program, which then ends with the cluster. */
+  public synchronized <T extends ChildProcess> T startChild(String name, Starter<T> starter)
       throws IOException {
-    requireOpen(command.get(0));
-    ConsoleProcess session = new ConsoleProcess(command, log);
-    children.push(session);
-    return session;
+    requireOpen(name);
+    T child = starter.start();
+    children.push(child);
+    return child;
   }
 
   /** Starts a vmft process that writes {@code NAME.log} and {@code NAME.events} into a folder. */

@@ -1,11 +1,10 @@
 package vmft.cluster;
 
-import vmft.core.DurableFile;
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.nio.file.Path;
 import java.util.List;
 import vmft.channel.HostAndPort;
+import vmft.core.DurableFile;
 
 /** A server with one disk image, which can be killed and restarted. Confined to one thread. */
 public final class DiskServer {

@@ -35,11 +35,11 @@ public final class Pair implements AutoCloseable {
   private final HostAndPort primaryConsole = Cluster.freePort("a");
   private final HostAndPort backupConsole = Cluster.freePort("b");
 
-  /** Between the replicas; null unless the pair is partitionable, like {@link #cable}. */
-  private final Relay relay;
+  /** Between the replicas; null without {@link Settings#links}, like {@link #cable}. */
+  private final Link relay;
 
   /** Between the primary and the switch. */
-  private final Relay cable;
+  private final Link cable;
 
   private VmftProcess backup;
   private VmftProcess primary;
@@ -48,17 +48,33 @@ public final class Pair implements AutoCloseable {
   /** Since when the machine runs on one replica although the other process exists; 0 if not. */
   private long overdueSince;
 
+  /** A way to a server that a demo or test can cut. */
+  public interface Link extends AutoCloseable {
+    /** Where clients connect. */
+    HostAndPort address();
+
+    void cut();
+
+    @Override
+    void close();
+  }
+
+  /** Opens links. */
+  @FunctionalInterface
+  public interface Links {
+    Link to(HostAndPort server) throws IOException;
+  }
+
   /**
    * What to run.
    *
    * @param guest image or guest name; null if the options name the guest's files
-   * @param partitionable whether the logging channel and the primary's connection to the switch run
-   *     through relays that can cut them
+   * @param links carry the logging channel and the primary's connection to the switch; null for
+   *     direct connections
    * @param traced whether both replicas write their log to a trace file
    * @param options further options for both replicas
    */
-  public record Settings(
-      String guest, boolean partitionable, boolean traced, List<String> options) {
+  public record Settings(String guest, Links links, boolean traced, List<String> options) {
     public Settings {
       options = List.copyOf(options);
     }
@@ -71,7 +87,7 @@ public final class Pair implements AutoCloseable {
     }
 
     public Settings(String guest, String... options) {
-      this(guest, false, false, List.of(options));
+      this(guest, null, false, List.of(options));
     }
   }
 
@@ -79,9 +95,8 @@ public final class Pair implements AutoCloseable {
     this.cluster = cluster;
     this.folder = folder;
     this.settings = settings;
-    this.relay = settings.partitionable() ? new Relay(Cluster.freePort(), backupAddress) : null;
-    this.cable =
-        settings.partitionable() ? new Relay(Cluster.freePort(), cluster.switchAddress()) : null;
+    this.relay = settings.links() == null ? null : settings.links().to(backupAddress);
+    this.cable = settings.links() == null ? null : settings.links().to(cluster.switchAddress());
     this.backup =
         start(
             "backup",

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import vmft.channel.HostAndPort;
@@ -88,7 +89,7 @@ final class GuestsFuzzTest implements FuzzTarget {
       WebServer.listen(
           new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
           TlsSettings.LOCAL_ONLY,
-          path -> WatchPages.at(path, List.of()));
+          path -> WatchPages.at(path, List.of(), Optional.empty()));
 
   GuestsFuzzTest() throws IOException {}
 

@@ -1,7 +1,5 @@
 package vmft.cli;
 
-import java.nio.file.attribute.PosixFilePermissions;
-import vmft.testing.RecordedFolder;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -10,6 +8,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,6 +20,7 @@ import vmft.replay.MachineSnapshot;
 import vmft.snapshot.Checkpoint;
 import vmft.store.SnapshotFile;
 import vmft.testing.HostileInput;
+import vmft.testing.RecordedFolder;
 
 class SnapshotFileTest {
   private static final int VERSION_END = 12;
@@ -36,8 +36,10 @@ class SnapshotFileTest {
   void savedMachineIsDurableAndPrivate() throws IOException {
     RecordedFolder disk = new RecordedFolder(folder);
     savedMachine(disk.resolve("m.vm"));
-    assertThat(disk.steps()).containsExactly("write m.vm~", "force m.vm~", "rename m.vm~ m.vm", "force .");
-    assertThat(Files.getPosixFilePermissions(folder.resolve("m.vm"))).isEqualTo(PosixFilePermissions.fromString("rw-------"));
+    assertThat(disk.steps())
+        .containsExactly("write m.vm~", "force m.vm~", "rename m.vm~ m.vm", "force .");
+    assertThat(Files.getPosixFilePermissions(folder.resolve("m.vm")))
+        .isEqualTo(PosixFilePermissions.fromString("rw-------"));
   }
 
   private static byte[] savedMachine(Path file) throws IOException {

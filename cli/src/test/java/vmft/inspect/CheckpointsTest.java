@@ -1,16 +1,12 @@
 package vmft.inspect;
 
-import vmft.snapshot.Checkpoint;
-import vmft.replay.MachineSnapshot;
-import vmft.log.LogPosition;
-import java.nio.file.attribute.PosixFilePermissions;
-import vmft.testing.RecordedFolder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Supplier;
@@ -18,13 +14,17 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.log.LogEntry;
+import vmft.log.LogPosition;
 import vmft.machine.Machine;
 import vmft.playback.OfflineReplay;
 import vmft.playback.ReplayResult;
 import vmft.playback.TraceStarts;
+import vmft.replay.MachineSnapshot;
 import vmft.setup.TestGuests;
+import vmft.snapshot.Checkpoint;
 import vmft.store.TraceCheckpoints;
 import vmft.testing.HostileInput;
+import vmft.testing.RecordedFolder;
 import vmft.trace.TraceReader;
 
 /** Replays that start at the checkpoints of a recording. */
@@ -55,14 +55,17 @@ class CheckpointsTest {
   void eachCheckpointIsDurableAndPrivate() throws IOException {
     RecordedFolder disk = new RecordedFolder(folder);
     try (Machine machine = TestGuests.machine(IMAGE);
-        TraceCheckpoints.Writer writer = new TraceCheckpoints.Writer(disk.resolve("t"), Recordings.headerOf(trace))) {
+        TraceCheckpoints.Writer writer =
+            new TraceCheckpoints.Writer(disk.resolve("t"), Recordings.headerOf(trace))) {
       machine.apply(new LogEntry.Control(0, LogEntry.Command.CHECKPOINT));
       try (MachineSnapshot state = machine.snapshot(0)) {
         writer.write(LogPosition.START, new Checkpoint(0, 0, 0), state);
       }
-      assertThat(disk.steps()).containsExactly("write t.checkpoints", "force t.checkpoints", "force .");
+      assertThat(disk.steps())
+          .containsExactly("write t.checkpoints", "force t.checkpoints", "force .");
     }
-    assertThat(Files.getPosixFilePermissions(folder.resolve("t.checkpoints"))).isEqualTo(PosixFilePermissions.fromString("rw-------"));
+    assertThat(Files.getPosixFilePermissions(folder.resolve("t.checkpoints")))
+        .isEqualTo(PosixFilePermissions.fromString("rw-------"));
   }
 
   @Test

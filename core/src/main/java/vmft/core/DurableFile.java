@@ -37,7 +37,9 @@ public final class DurableFile {
   public static final FileAttribute<?> PRIVATE_FOLDER =
       PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
 
-  /** Ends the name of a file that {@link #replace} is writing, or was writing when it was killed. */
+  /**
+   * Ends the name of a file that {@link #replace} is writing, or was writing when it was killed.
+   */
   public static final String UNFINISHED = ".unfinished";
 
   /** Writes the content of a file. */

@@ -79,7 +79,8 @@ class BadInputTest {
 
   @Test
   void nameWithALineBreakIsAUsageError() throws Exception {
-    List<String> primary = List.of("primary", "kv", "--tas", GROUP, "--backup", "127.0.0.1:7", "--name", "a\nb");
+    List<String> primary =
+        List.of("primary", "kv", "--tas", GROUP, "--backup", "127.0.0.1:7", "--name", "a\nb");
     assertFails(2, Map.of(), primary, "--name has a line break");
   }
 

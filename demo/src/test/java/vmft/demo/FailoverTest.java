@@ -14,6 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import vmft.check.HistoryChecker;
 import vmft.cluster.Pair;
+import vmft.demo.harness.Relay;
 import vmft.demo.kv.KvWorkload;
 import vmft.demo.scenario.Fault;
 import vmft.demo.scenario.RepeatedFailover;
@@ -80,7 +81,8 @@ class FailoverTest {
 
   @Test
   void machineMovesWhenItsPrimaryLosesTheClients() throws Exception {
-    try (Pair pair = cluster.startBackup(new Pair.Settings("kv", true, false, List.of()))) {
+    try (Pair pair =
+        cluster.startBackup(new Pair.Settings("kv", Relay.linksIf(true), false, List.of()))) {
       pair.startPrimary();
       try (KvWorkload clients = cluster.attachClients(4, SEED)) {
         awaitAnswers(pair, clients);

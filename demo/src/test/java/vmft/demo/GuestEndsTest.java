@@ -11,9 +11,9 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import vmft.cluster.ConsoleProcess;
 import vmft.cluster.Pair;
 import vmft.cluster.VmftProcess;
+import vmft.demo.harness.ConsoleProcess;
 import vmft.event.Event;
 import vmft.replica.Milestone;
 
@@ -103,7 +103,7 @@ class GuestEndsTest {
   }
 
   private static ConsoleProcess open(Pair pair) throws Exception {
-    ConsoleProcess console = cluster.cluster().openConsole(pair);
+    ConsoleProcess console = ConsoleProcess.attach(cluster.cluster(), pair);
     expect(console, 0, "monitor: up");
     return console;
   }

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.channel.HostAndPort;
 import vmft.cluster.Cluster;
-import vmft.cluster.ConsoleProcess;
 import vmft.cluster.VmftProcess;
+import vmft.demo.harness.ConsoleProcess;
 import vmft.setup.Guests;
 
 /** New backups that know only what the live replica prints, and lack the files of its guest. */
@@ -113,9 +113,10 @@ class OfferedMachineTest {
   private ConsoleProcess console(TestCluster services) throws IOException {
     String addresses = String.join(",", consoles.stream().map(HostAndPort::toString).toList());
     List<String> arguments = List.of("console", addresses, "--linger", "1");
-    return services
-        .cluster()
-        .openTerminal(VmftProcess.commandLine(List.of(), arguments), folder.resolve("console.log"));
+    return ConsoleProcess.start(
+        services.cluster(),
+        VmftProcess.commandLine(List.of(), arguments),
+        folder.resolve("console.log"));
   }
 
   private static void ask(ConsoleProcess console, String line, String answer)

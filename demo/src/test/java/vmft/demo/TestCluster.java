@@ -6,9 +6,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
-import vmft.cluster.Await;
 import vmft.cluster.Cluster;
 import vmft.cluster.Pair;
+import vmft.demo.harness.Await;
+import vmft.demo.harness.Relay;
 import vmft.demo.kv.KvWorkload;
 import vmft.demo.scenario.Fault;
 import vmft.demo.scenario.Scenario;
@@ -36,7 +37,7 @@ public final class TestCluster implements AutoCloseable {
 
   /** Starts a pair and waits until it is protected. */
   Pair startPair(String guest, String... options) throws IOException, InterruptedException {
-    Pair pair = startBackup(new Pair.Settings(guest, false, false, List.of(options)));
+    Pair pair = startBackup(new Pair.Settings(guest, null, false, List.of(options)));
     pair.startPrimary();
     return pair;
   }
@@ -57,9 +58,7 @@ public final class TestCluster implements AutoCloseable {
     Path own = cluster.folder().resolveSibling("pair-" + ++pairs);
     Pair pair =
         cluster.startBackup(
-            own,
-            new Pair.Settings(
-                settings.guest(), settings.partitionable(), settings.traced(), options));
+            own, new Pair.Settings(settings.guest(), settings.links(), settings.traced(), options));
     pair.awaitBackup();
     return pair;
   }
@@ -76,7 +75,8 @@ public final class TestCluster implements AutoCloseable {
   Scenario.Result run(Fault fault, Scenario.Timing timing, long seed)
       throws IOException, InterruptedException {
     boolean partitionable = fault == Fault.PARTITION;
-    try (Pair pair = startBackup(new Pair.Settings("kv", partitionable, true, List.of()))) {
+    try (Pair pair =
+        startBackup(new Pair.Settings("kv", Relay.linksIf(partitionable), true, List.of()))) {
       pair.startPrimary();
       try (KvWorkload clients = attachClients(4, seed)) {
         return Scenario.run(fault, cluster, pair, clients, timing, Screen.none());

@@ -1,12 +1,9 @@
 package vmft.run;
 
-import vmft.core.DurableFile;
-import java.util.function.LongSupplier;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileTime;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
@@ -16,7 +13,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
+import vmft.core.DurableFile;
 import vmft.core.Sha256;
 import vmft.core.UserFolders;
 
@@ -52,7 +51,8 @@ record GuestCache(Path folder, long maxBytes, LongSupplier freeBytes) {
   /**
    * Finds a file in the cache, or else adds it.
    *
-   * @throws IOException with one line if the file does not fit, or if the source fails or writes something else
+   * @throws IOException with one line if the file does not fit, or if the source fails or writes
+   *     something else
    */
   Path get(GuestFile wanted, Source source) throws IOException {
     Path cached = folder.resolve(wanted.sha256());
@@ -90,7 +90,8 @@ record GuestCache(Path folder, long maxBytes, LongSupplier freeBytes) {
       throw new IOException(
           ("%s does not fit into %s: expected at least %d MiB free, found %d MiB; make room, or set"
                   + " XDG_CACHE_HOME to a larger file system")
-              .formatted(wanted.path(), folder, ((bytes + RESERVE_BYTES - 1) >> 20) + 1, free >> 20));
+              .formatted(
+                  wanted.path(), folder, ((bytes + RESERVE_BYTES - 1) >> 20) + 1, free >> 20));
     }
   }
 
@@ -125,7 +126,8 @@ record GuestCache(Path folder, long maxBytes, LongSupplier freeBytes) {
     long bytes = keep.stream().mapToLong(path -> path.toFile().length()).sum();
     for (Entry entry : entries) {
       bytes += entry.bytes;
-      boolean isInUse = entry.path.toString().endsWith(DurableFile.UNFINISHED) && !entry.isAbandoned();
+      boolean isInUse =
+          entry.path.toString().endsWith(DurableFile.UNFINISHED) && !entry.isAbandoned();
       if (!isInUse && (bytes > maxBytes || entry.isAbandoned())) {
         Files.deleteIfExists(entry.path);
       }

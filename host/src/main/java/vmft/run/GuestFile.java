@@ -54,7 +54,8 @@ record GuestFile(Path path, String sha256, long minBytes, long maxBytes) {
     return found;
   }
 
-  private static void add(List<GuestFile> files, Path path, String sha256, long minBytes, long maxBytes) {
+  private static void add(
+      List<GuestFile> files, Path path, String sha256, long minBytes, long maxBytes) {
     if (path != null) {
       if (!isDigest(sha256)) {
         throw new IllegalArgumentException("expected a digest of " + path + ", found " + sha256);

@@ -1,9 +1,9 @@
 package vmft.watch;
 
-import java.time.Instant;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -310,7 +310,8 @@ public final class MachineWatch implements AutoCloseable {
 
   /** What a browser gets at a path. */
   public synchronized Page page(String path) {
-    return WatchPages.at(path, machines.values().stream().map(it -> it.history).toList(), certificateEnd);
+    return WatchPages.at(
+        path, machines.values().stream().map(it -> it.history).toList(), certificateEnd);
   }
 
   /** Another host cannot make up machines. */

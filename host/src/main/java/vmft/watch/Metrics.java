@@ -1,29 +1,32 @@
 package vmft.watch;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import java.util.stream.Collectors;
-import java.time.Instant;
-import java.util.Optional;
-import java.util.Map;
-import java.io.UncheckedIOException;
-import java.io.IOException;
-import java.io.ByteArrayOutputStream;
+
 import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
-import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
-import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
+import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
-import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
 import vmft.replica.ReplicaStatus;
 
 /** Figures in the text format of Prometheus. */
 final class Metrics {
-  private enum Type { GAUGE, COUNTER }
+  private enum Type {
+    GAUGE,
+    COUNTER
+  }
 
   /**
    * A figure of each machine that answers.
@@ -74,31 +77,62 @@ final class Metrics {
    */
   static String of(Collection<MachineHistory> machines, Optional<Instant> certificateEnd) {
     MetricSnapshots.Builder all = MetricSnapshots.builder();
-    all.metricSnapshot(gauge("vmft_protected", "Whether the machine survives the loss of either host.", values(machines, it -> it.isProtected() ? 1 : 0)));
-    all.metricSnapshot(gauge("vmft_answers", "Whether a replica of the machine answers.", values(machines, it -> it.isSilent() ? 0 : 1)));
-    List<MachineHistory> answering = machines.stream().filter(it -> !it.isSilent() && it.last().isPresent()).toList();
+    all.metricSnapshot(
+        gauge(
+            "vmft_protected",
+            "Whether the machine survives the loss of either host.",
+            values(machines, it -> it.isProtected() ? 1 : 0)));
+    all.metricSnapshot(
+        gauge(
+            "vmft_answers",
+            "Whether a replica of the machine answers.",
+            values(machines, it -> it.isSilent() ? 0 : 1)));
+    List<MachineHistory> answering =
+        machines.stream().filter(it -> !it.isSilent() && it.last().isPresent()).toList();
     for (Series series : SERIES) {
-      Map<Labels, Double> values = values(answering, it -> series.value.applyAsDouble(it.last().orElseThrow().first().status()));
-      all.metricSnapshot(series.type == Type.GAUGE ? gauge(series.name, series.help, values) : counter(series.name, series.help, values));
+      Map<Labels, Double> values =
+          values(
+              answering,
+              it -> series.value.applyAsDouble(it.last().orElseThrow().first().status()));
+      all.metricSnapshot(
+          series.type == Type.GAUGE
+              ? gauge(series.name, series.help, values)
+              : counter(series.name, series.help, values));
     }
-    certificateEnd.ifPresent(end -> all.metricSnapshot(gauge("vmft_certificate_expiry_timestamp_seconds", "When the certificate that this host started with expires, in seconds since 1970.", Map.of(Labels.EMPTY, (double) end.getEpochSecond()))));
+    certificateEnd.ifPresent(
+        end ->
+            all.metricSnapshot(
+                gauge(
+                    "vmft_certificate_expiry_timestamp_seconds",
+                    "When the certificate that this host started with expires, in seconds since 1970.",
+                    Map.of(Labels.EMPTY, (double) end.getEpochSecond()))));
     return text(all.build());
   }
 
-  private static Map<Labels, Double> values(Collection<MachineHistory> machines, ToDoubleFunction<MachineHistory> value) {
-    return machines.stream().collect(Collectors.toMap(it -> Labels.of("machine", it.name()), value::applyAsDouble));
+  private static Map<Labels, Double> values(
+      Collection<MachineHistory> machines, ToDoubleFunction<MachineHistory> value) {
+    return machines.stream()
+        .collect(Collectors.toMap(it -> Labels.of("machine", it.name()), value::applyAsDouble));
   }
 
   private static GaugeSnapshot gauge(String name, String help, Map<Labels, Double> values) {
     GaugeSnapshot.Builder gauge = GaugeSnapshot.builder().name(name).help(help);
-    values.forEach((labels, value) -> gauge.dataPoint(GaugeDataPointSnapshot.builder().labels(labels).value(value).build()));
+    values.forEach(
+        (labels, value) ->
+            gauge.dataPoint(GaugeDataPointSnapshot.builder().labels(labels).value(value).build()));
     return gauge.build();
   }
 
   private static CounterSnapshot counter(String name, String help, Map<Labels, Double> values) {
     CounterSnapshot.Builder counter = CounterSnapshot.builder().name(name).help(help);
     // The library refuses a negative count, and one wrong replica must not hide all other figures.
-    values.forEach((labels, value) -> counter.dataPoint(CounterDataPointSnapshot.builder().labels(labels).value(Math.max(0, value)).build()));
+    values.forEach(
+        (labels, value) ->
+            counter.dataPoint(
+                CounterDataPointSnapshot.builder()
+                    .labels(labels)
+                    .value(Math.max(0, value))
+                    .build()));
     return counter.build();
   }
 

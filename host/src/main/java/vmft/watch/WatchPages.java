@@ -1,8 +1,8 @@
 package vmft.watch;
 
 import java.time.Instant;
-import java.util.Optional;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import vmft.json.Json;
 import vmft.picture.Picture;
@@ -33,12 +33,14 @@ public final class WatchPages {
    * @param machines all that are known
    * @param certificateEnd of this host; empty without a certificate
    */
-  public static Page at(String path, List<MachineHistory> machines, Optional<Instant> certificateEnd) {
+  public static Page at(
+      String path, List<MachineHistory> machines, Optional<Instant> certificateEnd) {
     return switch (path) {
       case "/" -> new Page(OK, "text/html", PAGE);
       case "/data" -> new Page(OK, "application/json", Json.line(LivePicture.of(machines)));
       case "/health" -> health(machines);
-      case "/metrics" -> new Page(OK, "text/plain; version=0.0.4", Metrics.of(machines, certificateEnd));
+      case "/metrics" ->
+          new Page(OK, "text/plain; version=0.0.4", Metrics.of(machines, certificateEnd));
       default ->
           Page.text(
               "404 Not Found", "There are / for people, /health, and /metrics for Prometheus.\n");

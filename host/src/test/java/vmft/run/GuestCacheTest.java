@@ -1,7 +1,5 @@
 package vmft.run;
 
-import java.util.concurrent.atomic.AtomicLong;
-import vmft.testing.RecordedFolder;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -12,10 +10,12 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.HexFormat;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.core.Sha256;
+import vmft.testing.RecordedFolder;
 
 class GuestCacheTest {
   private static final int MAX_BYTES = 25;
@@ -112,7 +112,8 @@ class GuestCacheTest {
     GuestFile disk = new GuestFile(Path.of("/disk.img"), "0".repeat(64), 1L << 30, 1L << 30);
     assertThatThrownBy(() -> cache.get(disk, copy -> failIfAsked()))
         .hasMessageStartingWith(
-            "/disk.img does not fit into %s: expected at least 1088 MiB free, found 1000 MiB;", folder);
+            "/disk.img does not fit into %s: expected at least 1088 MiB free, found 1000 MiB;",
+            folder);
   }
 
   @Test

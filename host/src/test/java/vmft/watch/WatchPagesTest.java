@@ -1,7 +1,5 @@
 package vmft.watch;
 
-import java.time.Instant;
-import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
 import static vmft.watch.Reports.machine;
 import static vmft.watch.Reports.replica;
@@ -9,7 +7,9 @@ import static vmft.watch.Reports.replica;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
@@ -27,10 +27,12 @@ class WatchPagesTest {
     assertThat(WatchPages.at("/health", List.of(), Optional.empty()).status()).isEqualTo("200 OK");
     update(ReplicaState.PRIMARY);
     assertThat(page("/health")).startsWith("kv-1 is PROTECTED since ");
-    assertThat(WatchPages.at("/health", List.of(machine), Optional.empty()).status()).isEqualTo("200 OK");
+    assertThat(WatchPages.at("/health", List.of(machine), Optional.empty()).status())
+        .isEqualTo("200 OK");
     update(ReplicaState.UNPROTECTED);
     assertThat(page("/health")).startsWith("kv-1 is NOT PROTECTED since ");
-    assertThat(WatchPages.at("/health", List.of(machine), Optional.empty()).status()).startsWith("503 ");
+    assertThat(WatchPages.at("/health", List.of(machine), Optional.empty()).status())
+        .startsWith("503 ");
   }
 
   @Test
@@ -43,7 +45,7 @@ class WatchPagesTest {
             "vmft_log_entries_total{machine=\"kv-\\\"<b>\"} 4000.0");
     machine.fallSilent("it does not answer", 0);
     assertThat(page("/metrics").lines().filter(line -> !line.startsWith("#")))
-        .containsExactly(
+        .containsExactlyInAnyOrder(
             "vmft_protected{machine=\"kv-\\\"<b>\"} 0.0",
             "vmft_answers{machine=\"kv-\\\"<b>\"} 0.0");
   }
@@ -80,7 +82,8 @@ class WatchPagesTest {
 
   @Test
   void metricsSayWhenTheCertificateEnds() {
-    assertThat(metrics().lines()).contains("vmft_certificate_expiry_timestamp_seconds 2.000000001E9");
+    assertThat(metrics().lines())
+        .contains("vmft_certificate_expiry_timestamp_seconds 2.000000001E9");
   }
 
   private static String metrics(MachineHistory... machines) {

@@ -1,6 +1,5 @@
 package vmft.store;
 
-import vmft.core.DurableFile;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.BufferedInputStream;
@@ -10,9 +9,9 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.UUID;
 import vmft.core.Checksum;
+import vmft.core.DurableFile;
 import vmft.core.Failure;
 import vmft.core.MachineId;
 import vmft.core.Term;
@@ -108,7 +107,9 @@ public final class SnapshotFile {
   }
 
   /**
-   * Writes a machine to a file. An existing file is replaced once the new one is complete. The file is durable when this method returns. Only this user can read it, because it holds the guest's memory.
+   * Writes a machine to a file. An existing file is replaced once the new one is complete. The file
+   * is durable when this method returns. Only this user can read it, because it holds the guest's
+   * memory.
    *
    * @param id distinguishes the snapshot from all others
    * @param guestFiles see {@link GuestFiles#text}
@@ -131,17 +132,20 @@ public final class SnapshotFile {
             GuestFiles.parse(guestFiles).withSnapshot(null).text(),
             at);
     byte[] json = Json.line(header).getBytes(UTF_8);
-    return DurableFile.replace(path, file -> {
-      DataOutputStream out = new DataOutputStream(file);
-      out.writeLong(MAGIC);
-      out.writeInt(FORMAT_VERSION);
-      out.writeInt(json.length);
-      out.writeInt(Checksum.of(json));
-      out.write(json);
-      for (byte[] part = snapshot.nextPart(); part != null; part = snapshot.nextPart()) {
-        out.write(part);
-      }
-    }, DurableFile.PRIVATE);
+    return DurableFile.replace(
+        path,
+        file -> {
+          DataOutputStream out = new DataOutputStream(file);
+          out.writeLong(MAGIC);
+          out.writeInt(FORMAT_VERSION);
+          out.writeInt(json.length);
+          out.writeInt(Checksum.of(json));
+          out.write(json);
+          for (byte[] part = snapshot.nextPart(); part != null; part = snapshot.nextPart()) {
+            out.write(part);
+          }
+        },
+        DurableFile.PRIVATE);
   }
 
   /**

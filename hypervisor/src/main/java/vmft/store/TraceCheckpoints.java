@@ -1,7 +1,5 @@
 package vmft.store;
 
-import vmft.core.DurableFile;
-import java.nio.channels.Channels;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import java.io.BufferedOutputStream;
@@ -11,6 +9,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -18,6 +17,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import vmft.core.Checksum;
+import vmft.core.DurableFile;
 import vmft.log.LogPosition;
 import vmft.log.MalformedDataException;
 import vmft.machine.Machine;
@@ -167,7 +167,8 @@ public final class TraceCheckpoints {
     public Writer(Path trace, TraceHeader header) throws IOException {
       file = DurableFile.start(beside(trace), DurableFile.PRIVATE);
       out =
-          new DataOutputStream(new BufferedOutputStream(Channels.newOutputStream(file), BUFFER_BYTES));
+          new DataOutputStream(
+              new BufferedOutputStream(Channels.newOutputStream(file), BUFFER_BYTES));
       out.write(preamble(header).array());
     }
 

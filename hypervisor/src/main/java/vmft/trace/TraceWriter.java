@@ -1,18 +1,16 @@
 package vmft.trace;
 
-import vmft.core.DurableFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import vmft.core.DurableFile;
 import vmft.log.EntryEncoder;
 import vmft.log.LogEntry;
 import vmft.log.LogPosition;
@@ -66,7 +64,8 @@ public final class TraceWriter implements AutoCloseable {
   }
 
   /**
-   * Starts a trace file and replaces an existing one. Only this user can read a new file, because it holds all input of the guest.
+   * Starts a trace file and replaces an existing one. Only this user can read a new file, because
+   * it holds all input of the guest.
    *
    * @param onFailure receives one line, at most once, if the file can no longer be written
    */
@@ -139,7 +138,8 @@ public final class TraceWriter implements AutoCloseable {
   }
 
   /**
-   * Writes the remaining entries, the index and the end mark. Blocks until the file is durable. If the disk hangs, reports that after 10 seconds. Further calls do no harm.
+   * Writes the remaining entries, the index and the end mark. Blocks until the file is durable. If
+   * the disk hangs, reports that after 10 seconds. Further calls do no harm.
    */
   @Override
   public void close() {

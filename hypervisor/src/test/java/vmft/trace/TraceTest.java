@@ -1,13 +1,12 @@
 package vmft.trace;
 
-import java.nio.file.attribute.PosixFilePermissions;
-import vmft.testing.RecordedFolder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,6 +23,7 @@ import vmft.log.LogEntry.FrameReceived;
 import vmft.log.LogEntry.TimerExpired;
 import vmft.log.LogPosition;
 import vmft.log.RandomEntries;
+import vmft.testing.RecordedFolder;
 
 @Timeout(300)
 class TraceTest {
@@ -118,7 +118,8 @@ class TraceTest {
     RecordedFolder disk = new RecordedFolder(folder);
     Traces.write(disk.resolve("t"), new RandomEntries(3).next(100));
     assertThat(disk.steps()).containsExactly("write t", "force t", "force .");
-    assertThat(Files.getPosixFilePermissions(folder.resolve("t"))).isEqualTo(PosixFilePermissions.fromString("rw-------"));
+    assertThat(Files.getPosixFilePermissions(folder.resolve("t")))
+        .isEqualTo(PosixFilePermissions.fromString("rw-------"));
   }
 
   @Test

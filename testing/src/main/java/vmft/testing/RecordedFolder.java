@@ -116,133 +116,175 @@ public final class RecordedFolder {
     }
   }
 
-private final class Provider extends FileSystemProvider {
-@Override public FileChannel newFileChannel(Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes) throws IOException {
-return new RecordedChannel(disk.newFileChannel(real(path), options, attributes), verb -> record(verb, path));
-}
+  private final class Provider extends FileSystemProvider {
+    @Override
+    public FileChannel newFileChannel(
+        Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes)
+        throws IOException {
+      return new RecordedChannel(
+          disk.newFileChannel(real(path), options, attributes), verb -> record(verb, path));
+    }
 
-@Override public SeekableByteChannel newByteChannel(Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes) throws IOException {
-return newFileChannel(path, options, attributes);
-}
+    @Override
+    public SeekableByteChannel newByteChannel(
+        Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes)
+        throws IOException {
+      return newFileChannel(path, options, attributes);
+    }
 
-@Override public void createDirectory(Path path, FileAttribute<?>... attributes) throws IOException {
-record("mkdir", path); disk.createDirectory(real(path), attributes);
-}
+    @Override
+    public void createDirectory(Path path, FileAttribute<?>... attributes) throws IOException {
+      record("mkdir", path);
+      disk.createDirectory(real(path), attributes);
+    }
 
-@Override public void move(Path from, Path to, CopyOption... options) throws IOException {
-record("rename", from, to); disk.move(real(from), real(to), options);
-}
+    @Override
+    public void move(Path from, Path to, CopyOption... options) throws IOException {
+      record("rename", from, to);
+      disk.move(real(from), real(to), options);
+    }
 
-@Override public void copy(Path from, Path to, CopyOption... options) throws IOException {
-record("write", to); disk.copy(real(from), real(to), options);
-}
+    @Override
+    public void copy(Path from, Path to, CopyOption... options) throws IOException {
+      record("write", to);
+      disk.copy(real(from), real(to), options);
+    }
 
-@Override public void delete(Path path) throws IOException {
-disk.delete(real(path));
-}
+    @Override
+    public void delete(Path path) throws IOException {
+      disk.delete(real(path));
+    }
 
-@Override public DirectoryStream<Path> newDirectoryStream(Path path, DirectoryStream.Filter<? super Path> filter) throws IOException {
-return disk.newDirectoryStream(real(path), filter);
-}
+    @Override
+    public DirectoryStream<Path> newDirectoryStream(
+        Path path, DirectoryStream.Filter<? super Path> filter) throws IOException {
+      return disk.newDirectoryStream(real(path), filter);
+    }
 
-@Override public boolean isSameFile(Path one, Path other) throws IOException {
-return disk.isSameFile(real(one), real(other));
-}
+    @Override
+    public boolean isSameFile(Path one, Path other) throws IOException {
+      return disk.isSameFile(real(one), real(other));
+    }
 
-@Override public boolean isHidden(Path path) throws IOException {
-return disk.isHidden(real(path));
-}
+    @Override
+    public boolean isHidden(Path path) throws IOException {
+      return disk.isHidden(real(path));
+    }
 
-@Override public FileStore getFileStore(Path path) throws IOException {
-return Files.getFileStore(real(path));
-}
+    @Override
+    public FileStore getFileStore(Path path) throws IOException {
+      return Files.getFileStore(real(path));
+    }
 
-@Override public void checkAccess(Path path, AccessMode... modes) throws IOException {
-disk.checkAccess(real(path), modes);
-}
+    @Override
+    public void checkAccess(Path path, AccessMode... modes) throws IOException {
+      disk.checkAccess(real(path), modes);
+    }
 
-@Override public <V extends FileAttributeView> V getFileAttributeView(Path path, Class<V> type, LinkOption... options) {
-return disk.getFileAttributeView(real(path), type, options);
-}
+    @Override
+    public <V extends FileAttributeView> V getFileAttributeView(
+        Path path, Class<V> type, LinkOption... options) {
+      return disk.getFileAttributeView(real(path), type, options);
+    }
 
-@Override public <A extends BasicFileAttributes> A readAttributes(Path path, Class<A> type, LinkOption... options) throws IOException {
-return disk.readAttributes(real(path), type, options);
-}
+    @Override
+    public <A extends BasicFileAttributes> A readAttributes(
+        Path path, Class<A> type, LinkOption... options) throws IOException {
+      return disk.readAttributes(real(path), type, options);
+    }
 
-@Override public Map<String, Object> readAttributes(Path path, String names, LinkOption... options) throws IOException {
-return disk.readAttributes(real(path), names, options);
-}
+    @Override
+    public Map<String, Object> readAttributes(Path path, String names, LinkOption... options)
+        throws IOException {
+      return disk.readAttributes(real(path), names, options);
+    }
 
-@Override public void setAttribute(Path path, String name, Object value, LinkOption... options) throws IOException {
-disk.setAttribute(real(path), name, value, options);
-}
+    @Override
+    public void setAttribute(Path path, String name, Object value, LinkOption... options)
+        throws IOException {
+      disk.setAttribute(real(path), name, value, options);
+    }
 
-@Override public String getScheme() {
-return "recorded";
-}
+    @Override
+    public String getScheme() {
+      return "recorded";
+    }
 
-@Override public FileSystem newFileSystem(URI uri, Map<String, ?> settings) {
-throw new UnsupportedOperationException();
-}
+    @Override
+    public FileSystem newFileSystem(URI uri, Map<String, ?> settings) {
+      throw new UnsupportedOperationException();
+    }
 
-@Override public FileSystem getFileSystem(URI uri) {
-throw new UnsupportedOperationException();
-}
+    @Override
+    public FileSystem getFileSystem(URI uri) {
+      throw new UnsupportedOperationException();
+    }
 
-@Override public Path getPath(URI uri) {
-throw new UnsupportedOperationException();
-}
+    @Override
+    public Path getPath(URI uri) {
+      throw new UnsupportedOperationException();
+    }
+  }
 
-}
+  private final class View extends FileSystem {
+    @Override
+    public FileSystemProvider provider() {
+      return provider;
+    }
 
-private final class View extends FileSystem {
-@Override public FileSystemProvider provider() {
-return provider;
-}
+    @Override
+    public Path getPath(String first, String... more) {
+      return recorded(real.getFileSystem().getPath(first, more));
+    }
 
-@Override public Path getPath(String first, String... more) {
-return recorded(real.getFileSystem().getPath(first, more));
-}
+    @Override
+    public void close() {
+      throw new UnsupportedOperationException();
+    }
 
-@Override public void close() {
-throw new UnsupportedOperationException();
-}
+    @Override
+    public boolean isOpen() {
+      return true;
+    }
 
-@Override public boolean isOpen() {
-return true;
-}
+    @Override
+    public boolean isReadOnly() {
+      return false;
+    }
 
-@Override public boolean isReadOnly() {
-return false;
-}
+    @Override
+    public String getSeparator() {
+      return "/";
+    }
 
-@Override public String getSeparator() {
-return "/";
-}
+    @Override
+    public Iterable<Path> getRootDirectories() {
+      throw new UnsupportedOperationException();
+    }
 
-@Override public Iterable<Path> getRootDirectories() {
-throw new UnsupportedOperationException();
-}
+    @Override
+    public Iterable<FileStore> getFileStores() {
+      throw new UnsupportedOperationException();
+    }
 
-@Override public Iterable<FileStore> getFileStores() {
-throw new UnsupportedOperationException();
-}
+    @Override
+    public Set<String> supportedFileAttributeViews() {
+      return real.getFileSystem().supportedFileAttributeViews();
+    }
 
-@Override public Set<String> supportedFileAttributeViews() {
-return real.getFileSystem().supportedFileAttributeViews();
-}
+    @Override
+    public PathMatcher getPathMatcher(String pattern) {
+      throw new UnsupportedOperationException();
+    }
 
-@Override public PathMatcher getPathMatcher(String pattern) {
-throw new UnsupportedOperationException();
-}
+    @Override
+    public UserPrincipalLookupService getUserPrincipalLookupService() {
+      throw new UnsupportedOperationException();
+    }
 
-@Override public UserPrincipalLookupService getUserPrincipalLookupService() {
-throw new UnsupportedOperationException();
-}
-
-@Override public WatchService newWatchService() {
-throw new UnsupportedOperationException();
-}
-
-}
+    @Override
+    public WatchService newWatchService() {
+      throw new UnsupportedOperationException();
+    }
+  }
 }

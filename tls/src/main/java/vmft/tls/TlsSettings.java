@@ -1,11 +1,5 @@
 package vmft.tls;
 
-import java.util.Comparator;
-import java.security.cert.X509Certificate;
-import java.security.cert.CertificateFactory;
-import java.io.FileInputStream;
-import java.io.InputStream;
-import java.time.Instant;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
@@ -13,12 +7,18 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.File;
+import java.io.FileInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -118,7 +118,9 @@ public final class TlsSettings {
     return new TlsSettings(Files.in(folder), Use.BETWEEN_HOSTS, false);
   }
 
-  /** Like {@link #LOCAL_ONLY}, but messages name the folders in which certificates were expected. */
+  /**
+   * Like {@link #LOCAL_ONLY}, but messages name the folders in which certificates were expected.
+   */
   public static TlsSettings notFoundIn(List<Path> searched) {
     return new TlsSettings(null, Use.BETWEEN_HOSTS, false, searched);
   }
@@ -155,7 +157,8 @@ public final class TlsSettings {
 
   /** Where this host's files are or were expected, to end a phrase: {@code " in A or B"}, or "". */
   public String inFolders() {
-    List<String> folders = folder().map(List::of).orElse(searched).stream().map(Path::toString).toList();
+    List<String> folders =
+        folder().map(List::of).orElse(searched).stream().map(Path::toString).toList();
     return folders.isEmpty() ? "" : " in " + String.join(" or ", folders);
   }
 
@@ -303,7 +306,8 @@ public final class TlsSettings {
 
   private SslContext build(Supplier<SslContextBuilder> builder, boolean anyPurpose) {
     if (files == null) {
-      throw new TlsException("TLS needs certificates" + inFolders() + "; create them with ./vmft certs", null);
+      throw new TlsException(
+          "TLS needs certificates" + inFolders() + "; create them with ./vmft certs", null);
     }
     try {
       SslContextBuilder context = builder.get();

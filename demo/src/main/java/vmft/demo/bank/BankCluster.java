@@ -5,11 +5,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import vmft.cluster.Await;
 import vmft.cluster.Cluster;
 import vmft.cluster.ClusterException;
 import vmft.cluster.DiskServer;
 import vmft.cluster.Pair;
+import vmft.demo.harness.Await;
 import vmft.nbd.server.ServerEvent.Kind;
 
 /** A cluster with one bank's disk, which one pair after another uses. Confined to one thread. */
@@ -45,7 +45,7 @@ final class BankCluster implements AutoCloseable {
   Pair startBackup(Path folder, boolean traced, String... options) throws IOException {
     List<String> all = new ArrayList<>(List.of("--disk", disk.uri()));
     all.addAll(List.of(options));
-    return cluster.startBackup(folder, new Pair.Settings("bank", false, traced, all));
+    return cluster.startBackup(folder, new Pair.Settings("bank", null, traced, all));
   }
 
   /** Attaches clients and waits until the bank answers. */

@@ -12,12 +12,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import vmft.channel.HostAndPort;
-import vmft.cluster.Await;
 import vmft.cluster.Cluster;
 import vmft.cluster.ClusterException;
 import vmft.cluster.VmftProcess;
 import vmft.control.ControlSocket;
 import vmft.control.ControlSocket.Request;
+import vmft.demo.harness.Await;
 import vmft.demo.scenario.LocalHosts;
 import vmft.replica.ReplicaStatus;
 

@@ -12,6 +12,7 @@ import vmft.cli.TlsOptions;
 import vmft.cluster.Cluster;
 import vmft.cluster.Pair;
 import vmft.demo.bank.DemoDiskCommand;
+import vmft.demo.harness.Relay;
 import vmft.demo.linux.DemoDebianCommand;
 import vmft.demo.linux.DemoLinuxCommand;
 import vmft.demo.linux.DemoLinuxDiskCommand;
@@ -107,7 +108,9 @@ public final class DemoCommand extends Demo {
       boolean partitionable = fault == Fault.PARTITION;
       try (Pair pair =
               startPair(
-                  cluster, new Pair.Settings("kv", partitionable, !repeated, List.of()), screen());
+                  cluster,
+                  new Pair.Settings("kv", Relay.linksIf(partitionable), !repeated, List.of()),
+                  screen());
           KvWorkload workload =
               KvWorkload.attach(
                   cluster.switchAddress().toSocketAddress(), TlsOptions.usual(), clients, seed())) {

@@ -14,7 +14,7 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.regex.Pattern;
 import vmft.cluster.Cluster;
 import vmft.cluster.ClusterException;
-import vmft.cluster.ConsoleProcess;
+import vmft.demo.harness.ConsoleProcess;
 import vmft.demo.scenario.AnswerTimes;
 import vmft.demo.scenario.ClientThreads;
 import vmft.demo.scenario.Incident;
@@ -115,7 +115,7 @@ final class CompilerWorkload implements Workload {
     Files.writeString(source, source(JAVA_SOURCE));
     CompilerWorkload workload = new CompilerWorkload(source);
     for (int number = 0; number <= Language.values().length; number++) {
-      Shell shell = new Shell(cluster.openTerminal(ssh, log));
+      Shell shell = new Shell(ConsoleProcess.start(cluster, ssh, log));
       shell.expect("echo ready", "ready");
       if (!shell.failure.isEmpty()) {
         throw new ClusterException("ssh: " + shell.failure + "; see " + log);

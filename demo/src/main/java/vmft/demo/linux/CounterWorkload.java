@@ -9,7 +9,7 @@ import java.util.Locale;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
-import vmft.cluster.ConsoleProcess;
+import vmft.demo.harness.ConsoleProcess;
 import vmft.demo.linux.LinuxProof.ClockSample;
 import vmft.demo.scenario.AnswerTimes;
 import vmft.demo.scenario.ClientThreads;

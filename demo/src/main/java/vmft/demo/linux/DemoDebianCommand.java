@@ -6,9 +6,10 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import vmft.channel.HostAndPort;
 import vmft.cluster.Cluster;
-import vmft.cluster.ConsoleProcess;
 import vmft.cluster.DiskServer;
 import vmft.cluster.Pair;
+import vmft.demo.harness.ConsoleProcess;
+import vmft.demo.harness.Relay;
 import vmft.demo.scenario.RepeatableDemo;
 import vmft.demo.scenario.Scenario;
 import vmft.demo.scenario.Screen;
@@ -76,13 +77,13 @@ public final class DemoDebianCommand extends RepeatableDemo {
       DiskServer disk = cluster.startDiskServer("disk", image.file());
       disk.awaitReady();
       try (Pair pair = startPair(cluster, pairSettings(disk), screen);
-          ConsoleProcess console = cluster.openConsole(pair)) {
+          ConsoleProcess console = ConsoleProcess.attach(cluster, pair)) {
         screen.line("  primary and backup are in step; Debian boots on both");
         LinuxBoot.await(LOGIN, console, pair, screen);
         DebianWorkload.awaitServers(ports);
         try (ConsoleProcess terminal =
-                cluster.openTerminal(
-                    SshAccess.command(folder, ports.ssh()), folder.resolve("ssh.log"));
+                ConsoleProcess.start(
+                    cluster, SshAccess.command(folder, ports.ssh()), folder.resolve("ssh.log"));
             DebianWorkload workload = new DebianWorkload(ports, terminal, image, seed)) {
           screen.heading(
               "Clients work with PostgreSQL, nginx and a shell (seed %d)".formatted(seed));
@@ -107,6 +108,7 @@ public final class DemoDebianCommand extends RepeatableDemo {
   }
 
   private Pair.Settings pairSettings(DiskServer disk) {
-    return new Pair.Settings(guest.toString(), partitions(), false, List.of("--disk", disk.uri()));
+    return new Pair.Settings(
+        guest.toString(), Relay.linksIf(partitions()), false, List.of("--disk", disk.uri()));
   }
 }

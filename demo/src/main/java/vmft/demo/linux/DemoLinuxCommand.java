@@ -10,8 +10,9 @@ import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
 import vmft.cli.Ranges;
 import vmft.cluster.Cluster;
-import vmft.cluster.ConsoleProcess;
 import vmft.cluster.Pair;
+import vmft.demo.harness.ConsoleProcess;
+import vmft.demo.harness.Relay;
 import vmft.demo.scenario.Demo;
 import vmft.demo.scenario.Fault;
 import vmft.demo.scenario.RepeatedFaultOption;
@@ -71,7 +72,7 @@ public final class DemoLinuxCommand extends Demo {
       HostAndPort published = cluster.publish(server.port);
       cluster.startServices(true);
       try (Pair pair = startPair(cluster, pairSettings(), screen());
-          ConsoleProcess console = cluster.openConsole(pair)) {
+          ConsoleProcess console = ConsoleProcess.attach(cluster, pair)) {
         printProtected("primary and backup are in step; Linux boots on both");
         LinuxBoot.await(console, pair, screen());
         try (CounterWorkload workload =
@@ -112,6 +113,7 @@ public final class DemoLinuxCommand extends Demo {
       options.addAll(List.of("--memory", memoryMib.toString()));
     }
     boolean partitionable = fault.fault() == Fault.PARTITION;
-    return new Pair.Settings(server.folder().toString(), partitionable, true, options);
+    return new Pair.Settings(
+        server.folder().toString(), Relay.linksIf(partitionable), true, options);
   }
 }

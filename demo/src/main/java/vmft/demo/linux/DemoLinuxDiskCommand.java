@@ -9,9 +9,10 @@ import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
 import vmft.cli.Ranges;
 import vmft.cluster.Cluster;
-import vmft.cluster.ConsoleProcess;
 import vmft.cluster.DiskServer;
 import vmft.cluster.Pair;
+import vmft.demo.harness.ConsoleProcess;
+import vmft.demo.harness.Relay;
 import vmft.demo.scenario.RepeatableDemo;
 import vmft.demo.scenario.Scenario;
 import vmft.demo.scenario.Screen;
@@ -91,7 +92,7 @@ public final class DemoLinuxDiskCommand extends RepeatableDemo {
       DiskServer disk = cluster.startDiskServer("disk", image);
       disk.awaitReady();
       try (Pair pair = startPair(cluster, pairSettings(disk), screen);
-          ConsoleProcess console = cluster.openConsole(pair)) {
+          ConsoleProcess console = ConsoleProcess.attach(cluster, pair)) {
         screen.line("  primary and backup are in step; Linux boots on both");
         LinuxBoot.await(console, pair, screen);
         RecordWorkload.Settings settings =
@@ -120,6 +121,6 @@ public final class DemoLinuxDiskCommand extends RepeatableDemo {
     String append =
         GuestFolder.read(guest).append() + (root ? " root=/dev/vda" : "") + " vmft.service=records";
     List<String> options = List.of("--append", append, "--disk", disk.uri());
-    return new Pair.Settings(guest.toString(), partitions(), !repeats(), options);
+    return new Pair.Settings(guest.toString(), Relay.linksIf(partitions()), !repeats(), options);
   }
 }

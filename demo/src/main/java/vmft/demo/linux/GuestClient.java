@@ -1,22 +1,14 @@
 package vmft.demo.linux;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import java.io.BufferedInputStream;
-import java.io.DataInputStream;
-import java.io.EOFException;
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.ProtocolException;
-import java.net.Socket;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import vmft.cluster.ClusterException;
 
 /**
- * A client of a server in the guest. It connects once: after any exception it is useless,
- * because the demos have to prove that the first connection survives. Confined to one thread,
- * except {@link #close}.
+ * A client of a server in the guest. It connects once: after any exception it is useless, because
+ * the demos have to prove that the first connection survives. Confined to one thread, except {@link
+ * #close}.
  */
 abstract class GuestClient implements AutoCloseable {
   /** Opens a connection. */

@@ -10,8 +10,6 @@ import java.net.InetSocketAddress;
 import java.net.ProtocolException;
 import java.net.Socket;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
-import vmft.cluster.ClusterException;
 
 /** A client that speaks its protocol directly on a TCP connection. */
 abstract class GuestConnection extends GuestClient {

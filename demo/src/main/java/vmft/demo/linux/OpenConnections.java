@@ -12,8 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import vmft.cluster.Await;
 import vmft.cluster.ClusterException;
+import vmft.demo.harness.Await;
 
 /** The clients of {@code vmft soak connections}. Their servers are in {@code connections.sh}. */
 final class OpenConnections implements AutoCloseable {

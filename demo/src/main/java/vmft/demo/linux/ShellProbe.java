@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import vmft.cluster.ClusterException;
-import vmft.cluster.ConsoleProcess;
 import vmft.core.Daemon;
+import vmft.demo.harness.ConsoleProcess;
 import vmft.demo.linux.LinuxProof.ClockSample;
 
 /**

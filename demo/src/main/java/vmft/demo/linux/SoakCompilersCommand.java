@@ -8,9 +8,9 @@ import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
 import vmft.cli.Ranges;
 import vmft.cluster.Cluster;
-import vmft.cluster.ConsoleProcess;
 import vmft.cluster.DiskServer;
 import vmft.cluster.Pair;
+import vmft.demo.harness.ConsoleProcess;
 import vmft.demo.scenario.Demo;
 import vmft.machine.MachineConfig;
 
@@ -85,7 +85,7 @@ public final class SoakCompilersCommand extends Demo {
       Pair.Settings settings =
           new Pair.Settings(guest.toString(), "--disk", disk.uri(), "--smp", String.valueOf(harts));
       try (Pair pair = startPair(cluster, settings, screen());
-          ConsoleProcess console = cluster.openConsole(pair)) {
+          ConsoleProcess console = ConsoleProcess.attach(cluster, pair)) {
         printProtected("primary and backup are in step; Debian boots on both");
         LinuxBoot.await(GUEST + " ttyS0", console, pair, screen());
         try (CompilerWorkload workload =

@@ -15,13 +15,13 @@ import java.util.function.ToLongFunction;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import vmft.cli.Ranges;
-import vmft.cluster.Await;
 import vmft.cluster.Cluster;
 import vmft.cluster.ClusterException;
-import vmft.cluster.ConsoleProcess;
 import vmft.cluster.Pair;
 import vmft.cluster.VmftProcess;
 import vmft.core.VmftException;
+import vmft.demo.harness.Await;
+import vmft.demo.harness.ConsoleProcess;
 import vmft.demo.scenario.Demo;
 import vmft.net.GatewayPort;
 import vmft.replica.Milestone;
@@ -116,9 +116,9 @@ public final class SoakConnectionsCommand extends Demo {
     try (Cluster cluster = new Cluster(folder());
         OpenConnections connections = new OpenConnections(prepareNetwork(cluster, options))) {
       cluster.startServices(false);
-      Pair.Settings settings = new Pair.Settings(guest.toString(), false, false, options);
+      Pair.Settings settings = new Pair.Settings(guest.toString(), null, false, options);
       try (Pair pair = startPair(cluster, settings, screen())) {
-        try (ConsoleProcess console = cluster.openConsole(pair)) {
+        try (ConsoleProcess console = ConsoleProcess.attach(cluster, pair)) {
           LinuxBoot.await(console, pair, screen());
         }
         connections.open(folder().resolve("ssh.log"));

@@ -1,8 +1,6 @@
 package vmft.demo.scenario;
 
-import vmft.core.DurableFile;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -11,6 +9,7 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 import vmft.cluster.Cluster;
 import vmft.cluster.VmftProcess;
+import vmft.core.DurableFile;
 import vmft.tls.Hosts;
 import vmft.tls.Hosts.Host;
 

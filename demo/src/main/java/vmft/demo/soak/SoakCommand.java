@@ -146,7 +146,7 @@ public final class SoakCommand extends Demo {
             PATIENCE_MILLIS,
             "--full-digest-each",
             Integer.toString(FULL_DIGEST_EACH));
-    return new Pair.Settings(guestFolder.toString(), false, trace, options);
+    return new Pair.Settings(guestFolder.toString(), null, trace, options);
   }
 
   private Result watch(Pair pair) throws IOException, InterruptedException {

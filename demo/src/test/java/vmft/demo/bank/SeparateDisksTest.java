@@ -198,7 +198,7 @@ class SeparateDisksTest {
   }
 
   private static Pair startBackup(String name) throws Exception {
-    Pair.Settings settings = new Pair.Settings("bank", false, false, options(backupDisk));
+    Pair.Settings settings = new Pair.Settings("bank", null, false, options(backupDisk));
     Pair pair = cluster.startBackup(folder.resolve(name), settings);
     pair.awaitBackup();
     return pair;

@@ -13,7 +13,6 @@ import org.junit.jupiter.api.io.TempDir;
 import vmft.cli.Main;
 import vmft.core.Failure;
 import vmft.core.VmftException;
-import vmft.inspect.ReplayRuns;
 import vmft.json.Json;
 import vmft.playback.ReplayResult;
 import vmft.setup.Guests;

@@ -35,11 +35,13 @@ class PostgresClientTest {
 
   @BeforeAll
   static void startServer() throws Exception {
-    File[] versions = new File("/usr/lib/postgresql").listFiles(it -> new File(it, "bin/initdb").exists());
+    File[] versions =
+        new File("/usr/lib/postgresql").listFiles(it -> new File(it, "bin/initdb").exists());
     assumeTrue(versions != null && versions.length > 0, "needs Debian's package postgresql");
     String programs = versions[0] + "/bin/";
     Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxrwxrwx"));
-    Process initdb = start(programs + "initdb", "-D data -U postgres -A trust --no-sync --no-locale");
+    Process initdb =
+        start(programs + "initdb", "-D data -U postgres -A trust --no-sync --no-locale");
     assertThat(initdb.waitFor()).as(Files.readString(folder.resolve("log"), UTF_8)).isZero();
     server =
         start(
@@ -117,7 +119,8 @@ class PostgresClientTest {
 
   @Test
   void answerLaterThanTheTimeoutEndsTheConnection() throws Exception {
-    try (PostgresClient client = GuestClient.connect(PATIENCE, () -> connect(Duration.ofSeconds(1)))) {
+    try (PostgresClient client =
+        GuestClient.connect(PATIENCE, () -> connect(Duration.ofSeconds(1)))) {
       assertThatThrownBy(() -> client.query("select pg_sleep(1000)"))
           .hasRootCauseInstanceOf(SocketTimeoutException.class);
       assertThatThrownBy(client::request).isInstanceOf(IOException.class);

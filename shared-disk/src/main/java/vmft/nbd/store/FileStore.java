@@ -1,9 +1,7 @@
 package vmft.nbd.store;
 
-import vmft.core.DurableFile;
 import java.io.EOFException;
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;

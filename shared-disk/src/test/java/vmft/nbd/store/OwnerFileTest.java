@@ -1,6 +1,5 @@
 package vmft.nbd.store;
 
-import vmft.testing.RecordedFolder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,6 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import vmft.core.Term;
 import vmft.testing.HostileInput;
+import vmft.testing.RecordedFolder;
 
 final class OwnerFileTest {
   @TempDir private Path folder;
@@ -38,7 +38,8 @@ final class OwnerFileTest {
     OwnerFile file = new OwnerFile(disk.resolve("f"));
     file.save(new Term("m", 1));
     file.save(new Term("m", 2));
-    assertThat(disk.steps()).containsExactly("write f~", "force f~", "rename f~ f", "force .", "write f", "force f");
+    assertThat(disk.steps())
+        .containsExactly("write f~", "force f~", "rename f~ f", "force .", "write f", "force f");
   }
 
   @Test

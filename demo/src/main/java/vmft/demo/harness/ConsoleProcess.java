@@ -1,4 +1,4 @@
-package vmft.cluster;
+package vmft.demo.harness;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -13,6 +13,12 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import vmft.channel.HostAndPort;
+import vmft.cluster.ChildProcess;
+import vmft.cluster.Cluster;
+import vmft.cluster.Pair;
+import vmft.cluster.VmftProcess;
 
 /**
  * A terminal of a machine: a {@code vmft console} process, which survives a failover of the
@@ -37,9 +43,30 @@ public final class ConsoleProcess extends ChildProcess {
   private final Deque<Line> lines = new ArrayDeque<>();
   private long count;
 
-  ConsoleProcess(List<String> command, Path log) throws IOException {
+  private ConsoleProcess(List<String> command, Path log) throws IOException {
     super("console", command, log);
     read(line -> add(CONTROL_SEQUENCES.matcher(line).replaceAll("")), () -> {});
+  }
+
+  /** Attaches a terminal to a pair's console. */
+  public static ConsoleProcess attach(Cluster cluster, Pair pair) throws IOException {
+    String addresses =
+        pair.consoles().stream().map(HostAndPort::toString).collect(Collectors.joining(","));
+    List<String> arguments = List.of("console", addresses, "--linger", "1");
+    return start(
+        cluster,
+        VmftProcess.commandLine(Cluster.SMALL_JVM, arguments),
+        pair.folder().resolve("console.log"));
+  }
+
+  /**
+   * Starts a program through which one can type in a machine, such as ssh.
+   *
+   * @param log for its error messages
+   */
+  public static ConsoleProcess start(Cluster cluster, List<String> command, Path log)
+      throws IOException {
+    return cluster.startChild(command.get(0), () -> new ConsoleProcess(command, log));
   }
 
   private synchronized void add(String text) {

@@ -1,4 +1,4 @@
-package vmft.cluster;
+package vmft.demo.harness;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -14,6 +14,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import vmft.channel.HostAndPort;
+import vmft.cluster.Cluster;
 
 class RelayTest {
   private static final int TIMEOUT_MILLIS = 10_000;

@@ -1,8 +1,9 @@
-package vmft.cluster;
+package vmft.demo.harness;
 
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import vmft.cluster.ClusterException;
 
 /** Waits for what must happen soon. */
 public final class Await {

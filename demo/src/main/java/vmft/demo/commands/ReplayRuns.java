@@ -1,4 +1,4 @@
-package vmft.inspect;
+package vmft.demo.commands;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

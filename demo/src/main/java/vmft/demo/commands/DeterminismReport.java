@@ -1,4 +1,4 @@
-package vmft.inspect;
+package vmft.demo.commands;
 
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -7,6 +7,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import vmft.inspect.TraceStatistics;
 import vmft.json.Json;
 import vmft.playback.ReplayResult;
 
