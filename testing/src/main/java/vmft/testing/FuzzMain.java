@@ -5,6 +5,7 @@ import java.lang.reflect.Constructor;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Connects a {@link FuzzTarget} to {@code tools/fuzz-parsers} and to Jazzer. */
 public final class FuzzMain {
@@ -12,12 +13,19 @@ public final class FuzzMain {
 
   private FuzzMain() {}
 
-  /** {@code seeds CLASS FOLDER} writes seeds and prints aims; {@code run CLASS FILE} reproduces. */
+  /**
+   * {@code seeds CLASS FOLDER} writes seeds and prints aims; {@code run CLASS PATH} runs the input
+   * in a file, or all in a folder.
+   */
   public static void main(String[] arguments) throws Exception {
     Path path = Path.of(arguments[2]);
     try (FuzzTarget chosen = create(arguments[1])) {
       if (arguments[0].equals("run")) {
-        Fuzzing.run(chosen, Files.readAllBytes(path));
+        try (Stream<Path> files = Files.walk(path)) {
+          for (Path file : files.filter(Files::isRegularFile).sorted().toList()) {
+            Fuzzing.run(chosen, Files.readAllBytes(file));
+          }
+        }
         return;
       }
       List<byte[]> seeds = chosen.seeds();
