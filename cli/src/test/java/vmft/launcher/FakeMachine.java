@@ -39,6 +39,7 @@ final class FakeMachine {
           "mktemp",
           "rm",
           "mv",
+          "sync",
           "cp",
           "cat",
           "head",
