@@ -183,6 +183,18 @@ final class ArchitectureTest {
                           .matches(
                               "java\\.(nio\\.file\\.Files\\.move|io\\.File\\.renameTo)\\(.*")));
 
+  /**
+   * The library stays compatible, so neither its signatures nor its code may name anything else.
+   */
+  @ArchTest
+  static final ArchRule libraryShowsNoInternalType =
+      classes()
+          .that()
+          .resideInAPackage("vmft.api..")
+          .should()
+          .onlyDependOnClassesThat()
+          .resideInAnyPackage("vmft.api", "java..");
+
   @ArchTest
   static final ArchRule packagesHaveNoCycles =
       slices().matching("vmft.(**)").should().beFreeOfCycles();

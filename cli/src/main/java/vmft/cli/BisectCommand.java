@@ -89,7 +89,7 @@ final class BisectCommand implements Callable<Integer> {
       debugger.goTo(isFalse);
       PrintWriter out = spec.commandLine().getOut();
       out.printf("It became true behind %s%n", debugger.when());
-      Backtrace.of(debugger.machine(), recording.functions())
+      Backtrace.of(debugger.view(), recording.functions())
           .lines()
           .forEach(line -> out.println("  " + line));
       return ExitStatus.OK.code();

@@ -1,42 +1,37 @@
 package vmft.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
-import vmft.core.Failure;
-import vmft.core.Version;
+import vmft.api.MachineException;
 import vmft.core.VmftException;
 import vmft.explore.Exploration;
 import vmft.explore.Exploration.Found;
 import vmft.explore.Goal;
 import vmft.explore.Strategy;
 import vmft.image.GuestFiles;
-import vmft.log.LogEntry;
+import vmft.library.Failures;
+import vmft.library.Origin;
 import vmft.log.MachineIdentity;
 import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
 import vmft.packet.EthernetFrame;
 import vmft.packet.MacAddress;
 import vmft.packet.PcapFile;
-import vmft.run.Tracing;
-import vmft.store.ImageIdentity;
-import vmft.store.SnapshotFile;
-import vmft.trace.TraceHeader;
-import vmft.trace.TraceHeader.Role;
-import vmft.trace.TraceWriter;
+import vmft.replay.InputQueue;
 
 /** Looks for a run of a guest that goes wrong. */
 @Command(
@@ -143,16 +138,22 @@ final class ExploreCommand implements Callable<Integer> {
       MachineIdentity identity = options.identity("explored", machine);
       List<byte[]> sent = framesFor(MachineConfig.parse(identity.configuration()).mac());
       machine.powerOn(identity.powerOnEpochNanos());
-      if (!after.isEmpty() && !Exploration.boot(machine, after, BOOT_SECONDS)) {
+      Origin origin = new Origin(identity, GuestFiles.parse(options.hint()));
+      if (!after.isEmpty()
+          && !Exploration.boot(machine, origin, after, Duration.ofSeconds(BOOT_SECONDS))) {
         throw VmftException.badInput(
             "--after: expected the guest to print '%s' within %d s, found other output",
             after, BOOT_SECONDS);
       }
       String lines = String.join("", typed.stream().map(line -> line + "\n").toList());
+      if (lines.getBytes(UTF_8).length > InputQueue.MAX_CONSOLE_BYTES) {
+        throw VmftException.badInput("--type: expected at most 64 KiB in all lines; type less");
+      }
       Exploration exploration =
           new Exploration(
               options::machine,
               machine,
+              origin,
               new Goal(until, done, lines, sent, seconds),
               strategy,
               progress::seedDone);
@@ -165,9 +166,11 @@ final class ExploreCommand implements Callable<Integer> {
       Path file = trace == null ? defaultFile(found.get()) : trace;
       report(found.get(), progress);
       Found shortest = exploration.shorten(found.get(), machine);
-      save(shortest, exploration, machine, identity, file);
+      exploration.record(shortest, machine, file);
       explain(shortest, file);
       return ExitStatus.FAILED.code();
+    } catch (MachineException e) {
+      throw Failures.forCommands(e);
     }
   }
 
@@ -224,42 +227,5 @@ final class ExploreCommand implements Callable<Integer> {
                 + ".");
     out.printf("To look at this run: vmft replay %s --gdb 1234%n", file);
     out.flush();
-  }
-
-  /** Writes the trace, and the state in which it starts unless that is power-on. */
-  private void save(
-      Found found, Exploration exploration, Machine machine, MachineIdentity identity, Path file) {
-    try {
-      MachineIdentity self = identity;
-      GuestFiles files = GuestFiles.parse(options.hint());
-      exploration.restart(machine);
-      if (machine.count() > 0) {
-        Path state = Tracing.origin(file);
-        String id = SnapshotFile.write(state, identity, files.text(), machine);
-        self = ImageIdentity.startingFrom(id, identity);
-        files = files.withSnapshot(state.toAbsolutePath());
-      }
-      TraceHeader header =
-          new TraceHeader(
-              Version.ofTheBuild(),
-              self,
-              Role.UNPROTECTED,
-              System.currentTimeMillis(),
-              files.text());
-      AtomicReference<String> problem = new AtomicReference<>();
-      try (TraceWriter writer = TraceWriter.create(file, header, problem::set)) {
-        for (LogEntry entry : found.log()) {
-          while (!writer.keepsUp()) {
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
-          }
-          writer.append(entry);
-        }
-      }
-      if (problem.get() != null) {
-        throw new IOException(problem.get());
-      }
-    } catch (IOException e) {
-      throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
-    }
   }
 }

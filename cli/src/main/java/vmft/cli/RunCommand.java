@@ -33,7 +33,6 @@ import vmft.run.Network;
 import vmft.run.PreparedMachine;
 import vmft.run.ReplicaSetup;
 import vmft.run.ReplicaSetup.Surroundings;
-import vmft.run.Tracing;
 import vmft.setup.Engine;
 import vmft.store.ImageIdentity;
 import vmft.store.SnapshotFile;
@@ -248,7 +247,7 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
       throw VmftException.badInput("--trace would replace the recording; choose another file");
     }
     try (TraceFolder temporary = TraceFolder.of(null)) {
-      Path state = own == null ? temporary.file("state") : Tracing.origin(own);
+      Path state = own == null ? temporary.file("state") : SnapshotFile.startOf(own);
       TraceCommand.read(
           from,
           spec().commandLine().getErr(),

@@ -5,11 +5,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
-import vmft.engine.GuestMemory;
-import vmft.engine.HartState;
+import vmft.api.Hart;
+import vmft.api.MachineView;
 import vmft.engine.jit.Instruction;
-import vmft.inspect.GuestAddresses;
-import vmft.machine.Machine;
 
 /**
  * The function that the guest is in, and those that have called it. Callers are found through frame
@@ -17,37 +15,42 @@ import vmft.machine.Machine;
  *
  * @param functions names by address, and an empty one where code ends; may be empty
  */
-public record Backtrace(HartState hart, GuestMemory memory, NavigableMap<Long, String> functions) {
+public record Backtrace(MachineView machine, Hart hart, NavigableMap<Long, String> functions) {
   private static final int MAX_CALLERS = 32;
   private static final int RETURN_ADDRESS = 1;
   private static final int FRAME_POINTER = 8;
 
-  public static Backtrace of(Machine machine, NavigableMap<Long, String> functions) {
-    return new Backtrace(machine.hart(), machine.memory(), functions);
+  public static Backtrace of(MachineView machine, NavigableMap<Long, String> functions) {
+    return new Backtrace(machine, machine.hart(), functions);
   }
 
   /** Whether the next instruction writes to memory. */
   public boolean writes() {
-    long low = GuestAddresses.physical(hart.pc(), hart, memory);
-    long high = GuestAddresses.physical(hart.pc() + 2, hart, memory);
+    long low = machine.translate(hart, hart.pc()).orElse(0);
+    long high = machine.translate(hart, hart.pc() + 2).orElse(0);
     if (low == 0) {
       return false;
     }
-    int word = memory.getShort(low) | (high == 0 ? 0 : memory.getShort(high) << 16);
+    int word = halfWord(low) | (high == 0 ? 0 : halfWord(high) << 16);
     Instruction.Op op = Instruction.decode(word).op();
     return op.isStore() || op == Instruction.Op.ATOMIC || op == Instruction.Op.CACHE_BLOCK;
+  }
+
+  private int halfWord(long physical) {
+    byte[] bytes = machine.memory().read(physical, 2);
+    return bytes[0] & 0xff | (bytes[1] & 0xff) << 8;
   }
 
   /** One line for each function. */
   public List<String> lines() {
     List<String> lines = new ArrayList<>();
     lines.add("in " + name(hart.pc()));
-    long frame = hart.x()[FRAME_POINTER];
+    long frame = hart.x(FRAME_POINTER);
     long caller = read(frame - 8);
     long next = read(frame - 16);
     if (!isCode(caller)) { // a function that calls no other saves only the frame pointer
       next = caller;
-      caller = hart.x()[RETURN_ADDRESS];
+      caller = hart.x(RETURN_ADDRESS);
       if (Objects.equals(functions.floorKey(caller), functions.floorKey(hart.pc()))) {
         return lines; // it has called others, so there are no frame pointers
       }
@@ -67,8 +70,8 @@ public record Backtrace(HartState hart, GuestMemory memory, NavigableMap<Long, S
   }
 
   private long read(long address) {
-    long physical = (address & 7) == 0 ? GuestAddresses.physical(address, hart, memory) : 0;
-    return physical == 0 ? 0 : memory.getLong(physical);
+    long physical = (address & 7) == 0 ? machine.translate(hart, address).orElse(0) : 0;
+    return physical == 0 ? 0 : machine.memory().readLong(physical);
   }
 
   private String name(long address) {

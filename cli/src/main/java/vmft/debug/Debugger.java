@@ -8,8 +8,10 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import vmft.api.MachineView;
 import vmft.engine.AddressRange;
 import vmft.engine.DebugStops;
+import vmft.library.View;
 import vmft.log.Invariants;
 import vmft.machine.Machine;
 import vmft.machine.MachineCheckpoint;
@@ -93,7 +95,12 @@ public final class Debugger implements AutoCloseable {
   }
 
   /** To look at registers and memory. */
-  public Machine machine() {
+  public MachineView view() {
+    return new View(machine);
+  }
+
+  /** For tests, which compare all of its state. */
+  Machine machine() {
     return machine;
   }
 

@@ -5,21 +5,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;
-import vmft.engine.HartState;
+import vmft.api.Hart;
 
 /** A hart's registers by gdb's numbers, and the target description that gives gdb their names. */
 final class GdbRegisters {
-  private static final int SSTATUS = 0x100;
-  private static final int SIE = 0x104;
-  private static final int SIP = 0x144;
-  private static final int MSTATUS = 0x300;
-  private static final int MIDELEG = 0x303;
-  private static final int MIE = 0x304;
-  private static final int MIP = 0x344;
+  private static final int FFLAGS = 0x001;
+  private static final int FRM = 0x002;
   private static final int FCSR = 0x003;
-
-  /** What {@code sstatus} shows of {@code mstatus}. */
-  private static final long SUPERVISOR_STATUS = 0x8000_0003_000d_e762L;
 
   private static final String[] X_NAMES =
       ("zero ra sp gp tp t0 t1 t2 fp s1 a0 a1 a2 a3 a4 a5 a6 a7 s2 s3 s4 s5 s6 s7 s8 s9 s10 s11"
@@ -33,8 +25,8 @@ final class GdbRegisters {
   private static final Map<Integer, String> CSR_NAMES =
       new TreeMap<>(
           Map.ofEntries(
-              Map.entry(SSTATUS, "sstatus"),
-              Map.entry(SIE, "sie"),
+              Map.entry(0x100, "sstatus"),
+              Map.entry(0x104, "sie"),
               Map.entry(0x105, "stvec"),
               Map.entry(0x106, "scounteren"),
               Map.entry(0x10a, "senvcfg"),
@@ -42,13 +34,13 @@ final class GdbRegisters {
               Map.entry(0x141, "sepc"),
               Map.entry(0x142, "scause"),
               Map.entry(0x143, "stval"),
-              Map.entry(SIP, "sip"),
+              Map.entry(0x144, "sip"),
               Map.entry(0x180, "satp"),
-              Map.entry(MSTATUS, "mstatus"),
+              Map.entry(0x300, "mstatus"),
               Map.entry(0x301, "misa"),
               Map.entry(0x302, "medeleg"),
-              Map.entry(MIDELEG, "mideleg"),
-              Map.entry(MIE, "mie"),
+              Map.entry(0x303, "mideleg"),
+              Map.entry(0x304, "mie"),
               Map.entry(0x305, "mtvec"),
               Map.entry(0x306, "mcounteren"),
               Map.entry(0x30a, "menvcfg"),
@@ -56,13 +48,13 @@ final class GdbRegisters {
               Map.entry(0x341, "mepc"),
               Map.entry(0x342, "mcause"),
               Map.entry(0x343, "mtval"),
-              Map.entry(MIP, "mip"),
+              Map.entry(0x344, "mip"),
               Map.entry(0xb00, "mcycle"),
               Map.entry(0xb02, "minstret"),
               Map.entry(0xf14, "mhartid")));
 
-  private record Register(String name, int bits, String type, ToLongFunction<HartState> value) {
-    String hex(HartState hart) {
+  private record Register(String name, int bits, String type, ToLongFunction<Hart> value) {
+    String hex(Hart hart) {
       StringBuilder text = new StringBuilder();
       long left = value.applyAsLong(hart);
       for (int i = 0; i < bits; i += 8) {
@@ -83,21 +75,21 @@ final class GdbRegisters {
     for (int i = 0; i < X_NAMES.length; i++) {
       int number = i;
       String type = i == 1 ? "code_ptr" : i >= 2 && i <= 4 ? "data_ptr" : "int";
-      add(X_NAMES[i], 64, type, hart -> hart.x()[number]);
+      add(X_NAMES[i], 64, type, hart -> hart.x(number));
     }
-    add("pc", 64, "code_ptr", HartState::pc);
+    add("pc", 64, "code_ptr", Hart::pc);
     feature("fpu");
     xml.append("<union id=\"riscv_double\"><field name=\"float\" type=\"ieee_single\"/>");
     xml.append("<field name=\"double\" type=\"ieee_double\"/></union>");
     for (int i = 0; i < F_NAMES.length; i++) {
       int number = i;
-      add(F_NAMES[i], 64, "riscv_double", hart -> hart.f()[number]);
+      add(F_NAMES[i], 64, "riscv_double", hart -> hart.f(number));
     }
-    add("fflags", 32, "int", hart -> csr(hart, FCSR) & 31);
-    add("frm", 32, "int", hart -> csr(hart, FCSR) >>> 5 & 7);
+    add("fflags", 32, "int", hart -> csr(hart, FFLAGS));
+    add("frm", 32, "int", hart -> csr(hart, FRM));
     add("fcsr", 32, "int", hart -> csr(hart, FCSR));
     feature("virtual");
-    add("priv", 64, "int", HartState::privilege);
+    add("priv", 64, "int", GdbRegisters::privilege);
     feature("csr");
     CSR_NAMES.forEach((address, name) -> add(name, 64, "int", hart -> csr(hart, address)));
     xml.append("</feature></target>");
@@ -108,7 +100,7 @@ final class GdbRegisters {
     xml.append("<feature name=\"org.gnu.gdb.riscv.").append(name).append("\">");
   }
 
-  private void add(String name, int bits, String type, ToLongFunction<HartState> value) {
+  private void add(String name, int bits, String type, ToLongFunction<Hart> value) {
     xml.append(
         String.format(
             "<reg name=\"%s\" bitsize=\"%d\" type=\"%s\" regnum=\"%d\"/>",
@@ -116,12 +108,15 @@ final class GdbRegisters {
     registers.add(new Register(name, bits, type, value));
   }
 
-  private static long csr(HartState hart, int address) {
-    return switch (address) {
-      case SSTATUS -> csr(hart, MSTATUS) & SUPERVISOR_STATUS;
-      case SIE -> csr(hart, MIE) & csr(hart, MIDELEG);
-      case SIP -> csr(hart, MIP) & csr(hart, MIDELEG);
-      default -> hart.csrs().getOrDefault(address, 0L);
+  private static long csr(Hart hart, int address) {
+    return hart.csr(address).orElse(0);
+  }
+
+  private static long privilege(Hart hart) {
+    return switch (hart.mode()) {
+      case USER -> 0;
+      case SUPERVISOR -> 1;
+      case MACHINE -> 3;
     };
   }
 
@@ -131,14 +126,14 @@ final class GdbRegisters {
   }
 
   /** Integer registers and the pc, as packet {@code g} has them. */
-  String general(HartState hart) {
+  String general(Hart hart) {
     StringBuilder text = new StringBuilder();
     registers.subList(0, X_NAMES.length + 1).forEach(each -> text.append(each.hex(hart)));
     return text.toString();
   }
 
   /** One register; empty if there is none with this number. */
-  String one(long number, HartState hart) {
+  String one(long number, Hart hart) {
     return number >= 0 && number < registers.size() ? registers.get((int) number).hex(hart) : "";
   }
 }

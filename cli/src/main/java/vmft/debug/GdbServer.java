@@ -11,12 +11,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
+import vmft.api.Hart;
 import vmft.debug.Debugger.Stop;
 import vmft.engine.AddressRange;
 import vmft.engine.DebugStops;
-import vmft.engine.GuestMemory;
-import vmft.engine.HartState;
-import vmft.inspect.GuestAddresses;
+import vmft.machine.GuestAddresses;
 import vmft.playback.Moment;
 
 /**
@@ -108,16 +107,16 @@ public final class GdbServer {
 
   // ---- Threads ---------------------------------------------------------------------------------
 
-  private List<HartState> harts() {
-    return debugger.machine().harts();
+  private List<Hart> harts() {
+    return debugger.view().harts();
   }
 
-  private HartState hart() {
+  private Hart hart() {
     return harts().get(thread - 1);
   }
 
   private int running() {
-    return debugger.machine().running() + 1;
+    return debugger.view().hart().number() + 1;
   }
 
   /** The other kinds of {@code H} name the thread to move, which {@code vCont} does, too. */
@@ -257,11 +256,11 @@ public final class GdbServer {
   }
 
   private long physical(long address) {
-    GuestMemory memory = debugger.machine().memory();
+
     if (physicalAddresses) {
-      return memory.contains(address, 1) ? address : 0;
+      return debugger.view().memory().contains(address, 1) ? address : 0;
     }
-    return GuestAddresses.physical(address, hart(), memory);
+    return debugger.view().translate(hart(), address).orElse(0);
   }
 
   /** As many bytes as there are; gdb asks for the others again. */
@@ -276,8 +275,7 @@ public final class GdbServer {
         break;
       }
       long left = GuestAddresses.PAGE_BYTES - (physical & GuestAddresses.PAGE_BYTES - 1);
-      byte[] bytes = new byte[(int) Math.min(length - done, left)];
-      debugger.machine().memory().read(physical, bytes, 0, bytes.length);
+      byte[] bytes = debugger.view().memory().read(physical, (int) Math.min(length - done, left));
       text.append(HexFormat.of().formatHex(bytes));
       done += bytes.length;
     }

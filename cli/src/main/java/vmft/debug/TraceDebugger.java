@@ -8,14 +8,13 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import vmft.api.MachineView;
 import vmft.core.VmftException;
 import vmft.debug.Debugger.Reason;
 import vmft.engine.AddressRange;
 import vmft.engine.DebugStops;
 import vmft.image.BadImageException;
 import vmft.image.ElfFile;
-import vmft.inspect.GuestAddresses;
-import vmft.machine.Machine;
 import vmft.playback.Moment;
 import vmft.playback.Recording;
 import vmft.playback.TracedMachine;
@@ -73,8 +72,8 @@ public record TraceDebugger(TracedMachine machine, TraceReader trace, PrintWrite
     long address = address(where);
     try (Debugger debugger = open()) {
       debugger.goTo(until == null ? Moment.END : until);
-      Machine guest = debugger.machine();
-      long mapped = GuestAddresses.physical(address, guest.hart(), guest.memory());
+      MachineView guest = debugger.view();
+      long mapped = guest.translate(guest.hart(), address).orElse(0);
       long physical = mapped == 0 && guest.memory().contains(address, 1) ? address : mapped;
       if (physical == 0) {
         throw VmftException.badInput(

@@ -1,7 +1,9 @@
 package vmft.explore;
 
 import java.util.Random;
-import vmft.engine.GuestClock;
+import java.util.SplittableRandom;
+import java.util.function.LongSupplier;
+import vmft.library.MachineClock;
 
 /**
  * Guest time that depends on the guest's instructions and a seed alone. Now and then it jumps to
@@ -9,7 +11,7 @@ import vmft.engine.GuestClock;
  * come between any two instructions at which the machine can stop, often in some runs and seldom in
  * others.
  */
-final class ChosenClock extends GuestClock {
+final class ChosenClock extends MachineClock {
   /** As on a fast host. */
   private static final double TICKS_PER_INSTRUCTION = 0.02;
 
@@ -29,8 +31,7 @@ final class ChosenClock extends GuestClock {
    * @param count where it has seen them
    */
   ChosenClock(long ticks, long count, Random random) {
-    super(ticks, 0);
-    resume(ticks, count);
+    super(ticks, count, 0);
     this.random = random;
     this.ticks = ticks;
     this.count = count;
@@ -85,9 +86,31 @@ final class ChosenClock extends GuestClock {
     return missing < jumpsAt - count ? count + (long) missing : jumpsAt;
   }
 
-  /** Lets the time pass for which a guest waits. */
-  void skipTo(long deadline) {
+  @Override
+  protected long ticks(long now) {
+    return (long) (ticks + (now - count) * TICKS_PER_INSTRUCTION);
+  }
+
+  @Override
+  protected long boundFor(long deadline, long now) {
+    return Math.max(now + 1, steer(deadline));
+  }
+
+  @Override
+  protected void waitUntil(long deadline, long now) {
     ticks = Math.max(ticks, (double) deadline);
+  }
+
+  @Override
+  protected byte[] randomBytes(int length, long now) {
+    byte[] bytes = new byte[length];
+    random.nextBytes(bytes);
+    return bytes;
+  }
+
+  @Override
+  public long seed(long now, LongSupplier host) {
+    return new SplittableRandom(jumpsAt + now).nextLong();
   }
 
   /** Guest time since the start, without the jumps. */

@@ -1,5 +1,7 @@
 package vmft.explore;
 
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -10,12 +12,18 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import vmft.api.MachineException;
+import vmft.api.VirtualMachine;
 import vmft.core.Daemon;
-import vmft.log.LogEntry;
+import vmft.library.LiveMachine;
+import vmft.library.Origin;
+import vmft.library.VirtualClock;
+import vmft.log.Invariants;
 import vmft.log.LogEntry.Command;
 import vmft.log.LogEntry.Control;
 import vmft.machine.Machine;
 import vmft.machine.MachineCheckpoint;
+import vmft.replay.DigestSchedule;
 
 /**
  * Runs of one guest from one state, each with another seed, several at a time. Starting again takes
@@ -28,7 +36,6 @@ public final class Exploration {
    * @param seconds of guest time since the start
    * @param disturbances interrupts, turns and frames whose moments the seed has chosen
    * @param disturbedAt the count at the last of them
-   * @param log from the start to the end
    */
   public record Found(
       long seed,
@@ -36,10 +43,10 @@ public final class Exploration {
       double seconds,
       int disturbances,
       long disturbedAt,
-      List<String> lastLines,
-      List<LogEntry> log) {}
+      List<String> lastLines) {}
 
   private final Supplier<Machine> machines;
+  private final Origin origin;
   private final Goal goal;
   private final MachineCheckpoint start;
   private final Strategy strategy;
@@ -53,15 +60,21 @@ public final class Exploration {
    * @param booted one of them, which stands where all runs start
    */
   public Exploration(
-      Supplier<Machine> machines, Machine booted, Goal goal, Strategy strategy, Runnable onRun) {
+      Supplier<Machine> machines,
+      Machine booted,
+      Origin origin,
+      Goal goal,
+      Strategy strategy,
+      Runnable onRun) {
     this.machines = machines;
+    this.origin = origin;
     this.goal = goal;
     this.start = booted.checkpoint(null);
     this.onRun = onRun;
     this.strategy = strategy;
     if (strategy == Strategy.PCT) {
       restart(booted);
-      new Run(booted, goal, Run.Plan.UNDISTURBED).toEnd();
+      new Run(booted, origin, goal, Run.Plan.UNDISTURBED).toEnd();
     }
     usualLength = booted.count() - start.count();
   }
@@ -71,17 +84,25 @@ public final class Exploration {
    *
    * @param machine switched on
    * @param ready the text that it prints in the end
+   * @param limit in guest time
    * @return whether it has
    */
-  public static boolean boot(Machine machine, String ready, double maxSeconds) {
-    boolean booted =
-        new Run(machine, new Goal(ready, "", "", List.of(), maxSeconds), Run.Plan.UNDISTURBED)
-                .toEnd()
-            == End.FOUND;
-    if (booted) {
-      forgetPast(machine);
+  public static boolean boot(Machine machine, Origin origin, String ready, Duration limit) {
+    VirtualMachine guest =
+        new LiveMachine(machine, origin, new VirtualClock(0, 0, 0), DigestSchedule.OFF, null);
+    try {
+      guest.runUntil(ready, limit);
+    } catch (MachineException e) {
+      if (e.reason() != MachineException.Reason.NOT_REACHED) {
+        throw e;
+      }
+      return false;
     }
-    return booted;
+    if (guest.exitCode().isPresent()) {
+      return false;
+    }
+    forgetPast(machine);
+    return true;
   }
 
   /** The machine continues exactly like one that is restored from a snapshot taken here. */
@@ -91,7 +112,7 @@ public final class Exploration {
   }
 
   /** Brings a machine to the state in which all runs start. */
-  public void restart(Machine machine) {
+  private void restart(Machine machine) {
     machine.returnTo(start);
     forgetPast(machine);
   }
@@ -146,21 +167,29 @@ public final class Exploration {
     return shortest;
   }
 
+  /**
+   * Repeats a run and writes its trace, with the state in which it starts unless that is power-on.
+   */
+  public void record(Found found, Machine machine, Path trace) {
+    End end = prepare(machine, found.seed, found.disturbances).recordToEnd(trace);
+    Invariants.check(
+        end == found.end, "equal seeds make equal runs: first=%s then=%s", found.end, end);
+  }
+
+  private Run prepare(Machine machine, long seed, int maxDisturbances) {
+    restart(machine);
+    return new Run(
+        machine, origin, goal, new Run.Plan(seed, strategy, usualLength, maxDisturbances));
+  }
+
   /** Empty if the run goes well. */
   private Optional<Found> run(Machine machine, long seed, int maxDisturbances) {
-    restart(machine);
-    Run run = new Run(machine, goal, new Run.Plan(seed, strategy, usualLength, maxDisturbances));
+    Run run = prepare(machine, seed, maxDisturbances);
     End end = run.toEnd();
     return end == End.GOOD
         ? Optional.empty()
         : Optional.of(
             new Found(
-                seed,
-                end,
-                run.seconds(),
-                run.disturbances(),
-                run.disturbedAt(),
-                run.lastLines(),
-                run.log()));
+                seed, end, run.seconds(), run.disturbances(), run.disturbedAt(), run.lastLines()));
   }
 }

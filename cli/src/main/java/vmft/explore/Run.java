@@ -1,21 +1,15 @@
 package vmft.explore;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
-import java.util.ArrayList;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
 import java.util.SplittableRandom;
-import vmft.log.LogEntry;
+import java.util.function.BooleanSupplier;
+import vmft.library.LiveMachine;
+import vmft.library.Origin;
 import vmft.log.LogEntry.Command;
-import vmft.log.LogEntry.Control;
-import vmft.log.LogEntry.OutputKind;
-import vmft.log.LogPosition;
 import vmft.machine.Machine;
 import vmft.replay.DigestSchedule;
-import vmft.replay.InputQueue;
-import vmft.replay.Output;
-import vmft.replay.Recorder;
 import vmft.replay.RunLoop;
 
 /**
@@ -25,6 +19,9 @@ import vmft.replay.RunLoop;
 final class Run {
   /** Longest stretch without a look at the console, in instructions. */
   private static final long STRETCH = 10_000_000;
+
+  /** Only at the end of a trace, so that recording adds no stops to a run. */
+  private static final DigestSchedule LAST_DIGEST = DigestSchedule.every(Long.MAX_VALUE);
 
   private static final int SHOWN_LINES = 8;
   private static final long NEVER = Long.MAX_VALUE;
@@ -37,13 +34,9 @@ final class Run {
 
   private final Machine machine;
   private final Goal goal;
-  private final InputQueue inputs = new InputQueue();
+
   private final ChosenClock clock;
-  private final Recorder recorder;
-  private final RunLoop loop;
-  private final List<LogEntry> entries = new ArrayList<>();
-  private final StringBuilder console = new StringBuilder();
-  private int searched; // in the console
+  private final LiveMachine guest;
   private final Random random;
   private final long start;
   private final Turns turns;
@@ -68,26 +61,13 @@ final class Run {
   /**
    * @param machine at its start; answers live from now on
    */
-  Run(Machine machine, Goal goal, Plan plan) {
+  Run(Machine machine, Origin origin, Goal goal, Plan plan) {
     this.machine = machine;
     this.goal = goal;
     // The first numbers of Random hardly differ between neighbouring seeds.
     random = new Random(new SplittableRandom(plan.seed).nextLong());
     clock = new ChosenClock(machine.guestTicks(), machine.count(), random);
-    recorder =
-        new Recorder(
-            inputs,
-            clock,
-            length -> {
-              byte[] bytes = new byte[length];
-              random.nextBytes(bytes);
-              return bytes;
-            },
-            this::append,
-            DigestSchedule.OFF,
-            machine.count());
-    loop = new RunLoop(machine, recorder, (output, entry) -> show(output));
-    machine.answerLive(clock);
+    guest = new LiveMachine(machine, origin, clock, LAST_DIGEST, null);
     int harts = machine.harts().size();
     start = machine.count();
     turns = new Turns(plan.strategy, harts, plan.usualLength, random);
@@ -101,16 +81,11 @@ final class Run {
     return min * Math.pow(max / min, random.nextDouble());
   }
 
-  private void command(Command command, long bound) {
-    inputs.addCommand(command);
-    loop.turn(0, bound);
-  }
-
   /** Goes on to any instruction, because engines stop only behind jumps and the like. */
   private void leavePossibleStop() {
     int steps = random.nextInt((int) between(1, MAX_STEPS + 1, random));
     for (int i = 0; i < steps && !machine.poweredOff() && !machine.waiting(); i++) {
-      command(Command.STEP, machine.count() + 1);
+      guest.command(Command.STEP, machine.count() + 1);
     }
   }
 
@@ -128,7 +103,7 @@ final class Run {
     // The machine ends turns, too.
     while (!machine.poweredOff()
         && machine.running() != turns.choose(machine::isReady, machine.running())) {
-      command(Command.NEXT_HART, machine.count());
+      guest.command(Command.NEXT_HART, machine.count());
     }
     return Math.min(next, Math.min(turnEnd, machine.turnEnd()));
   }
@@ -154,43 +129,28 @@ final class Run {
   /** Only to a guest that has room, so that none is lost. */
   private void sendFrame() {
     if (machine.acceptsFrame()) {
-      inputs.addFrame(goal.frames().get(framesSent++));
+      guest.sendFrame(goal.frames().get(framesSent++));
     }
     boolean chosen = frameAt != NEVER && framesSent < goal.frames().size();
     frameAt = chosen ? machine.count() + (long) between(1, MAX_FRAME_DISTANCE, random) : NEVER;
   }
 
-  private LogPosition append(LogEntry entry) {
-    entries.add(entry);
-    return new LogPosition(entries.size() - 1L);
-  }
-
-  private void show(Output output) {
-    if (output.kind() == OutputKind.CONSOLE) {
-      console.append(new String(output.data(), ISO_8859_1));
-    }
-  }
-
   /** Runs until the guest has reached the goal or has ended. */
   End toEnd() {
-    inputs.addConsoleBytes(goal.typed().getBytes(ISO_8859_1));
+    guest.type(goal.typed());
+    BooleanSupplier found = printed(goal.until());
+    BooleanSupplier done = printed(goal.done());
     while (true) {
       long next = steer();
       RunLoop.Turn turn =
-          loop.turn(0, Math.max(machine.count() + 1, Math.min(next, machine.count() + STRETCH)));
-      boolean found = newlyContains(goal.until());
-      boolean done = newlyContains(goal.done());
-      searched = console.length();
-      if (found) {
+          guest.turn(Math.max(machine.count() + 1, Math.min(next, machine.count() + STRETCH)));
+      if (found.getAsBoolean()) {
         return End.FOUND;
       }
-      if (turn == RunLoop.Turn.DEAD) {
-        return End.CRASHED;
+      if (guest.exitCode().isPresent()) {
+        return guest.exitCode().getAsInt() == 0 ? End.GOOD : End.CRASHED;
       }
-      if (turn == RunLoop.Turn.POWERED_OFF) {
-        return machine.exitCode() == 0 ? End.GOOD : End.CRASHED;
-      }
-      if (done) {
+      if (done.getAsBoolean()) {
         return End.GOOD;
       }
       if (clock.seconds() > goal.maxSeconds()) {
@@ -207,18 +167,26 @@ final class Run {
         if (deadline < 0) {
           return End.HANGS;
         }
-        clock.skipTo(deadline);
+        clock.waitUntil(deadline, machine.count());
       }
     }
   }
 
-  private boolean newlyContains(String text) {
-    return !text.isEmpty() && console.indexOf(text, searched - text.length()) >= 0;
+  private BooleanSupplier printed(String text) {
+    return text.isEmpty() ? () -> false : guest.printed(text);
+  }
+
+  /** As {@link #toEnd}, and writes a trace. */
+  End recordToEnd(Path trace) {
+    guest.record(trace);
+    End end = toEnd();
+    guest.stopRecording();
+    return end;
   }
 
   /** The last lines that the guest has printed. */
   List<String> lastLines() {
-    List<String> lines = console.toString().lines().toList();
+    List<String> lines = guest.console().lines().toList();
     return lines.subList(Math.max(0, lines.size() - SHOWN_LINES), lines.size());
   }
 
@@ -234,15 +202,5 @@ final class Run {
   /** Guest time since the start. */
   double seconds() {
     return clock.seconds();
-  }
-
-  /** The log up to now. Ends with an event, so that a replay reaches this point. */
-  List<LogEntry> log() {
-    if (machine.poweredOff()) {
-      entries.add(new LogEntry.PoweredOff(machine.count()));
-    } else {
-      entries.add(new Control(machine.count(), Command.CHECKPOINT));
-    }
-    return entries;
   }
 }

@@ -10,6 +10,7 @@ import vmft.engine.GuestMemory;
 import vmft.engine.HartState;
 import vmft.engine.jit.Instruction;
 import vmft.inspect.Narrowing.ReplayStarter;
+import vmft.machine.GuestAddresses;
 import vmft.machine.Machine;
 import vmft.playback.OfflineReplay;
 import vmft.replay.DivergenceException;

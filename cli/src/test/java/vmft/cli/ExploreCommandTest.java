@@ -2,6 +2,7 @@ package vmft.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.channels.Channels;
@@ -15,6 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import vmft.image.ElfFile;
 import vmft.inspect.Recordings;
+import vmft.log.LogEntry;
 import vmft.log.LogEntry.Command;
 import vmft.log.LogEntry.Control;
 import vmft.log.LogEntry.FrameReceived;
@@ -52,9 +54,17 @@ class ExploreCommandTest {
     assertThat(vmft("replay", folder.resolve("one").toString())).as(err.toString()).isZero();
 
     assertThat(explore("wakeup", "other", "--seeds", "0..999", "--jobs", "1")).isEqualTo(1);
-    assertThat(Recordings.entries(folder.resolve("other")))
+    assertThat(events("other"))
         .as("equal seeds make equal runs")
-        .isEqualTo(Recordings.entries(folder.resolve("one")));
+        .isNotEmpty()
+        .isEqualTo(events("one"));
+  }
+
+  /** Without the last digest, which includes the date of power-on. */
+  private List<LogEntry> events(String trace) throws IOException {
+    return Recordings.entries(folder.resolve(trace)).stream()
+        .filter(entry -> !(entry instanceof LogEntry.StateDigested))
+        .toList();
   }
 
   @Test

@@ -22,7 +22,7 @@ import vmft.machine.MachineConfig;
  * @param name for the user
  * @param tohost physical address of the word in which the program reports its result
  */
-public record TestProgram(String name, Path path, GuestImage image, long tohost) {
+public record TestProgram(String name, Path path, long tohost) {
 
   /**
    * Loads the given files, and all test programs in the given folders.
@@ -86,7 +86,7 @@ public record TestProgram(String name, Path path, GuestImage image, long tohost)
   private static TestProgram load(String name, Path path, MachineConfig config)
       throws BadImageException {
     String file = path.toString();
-    GuestImage image = GuestImage.load(path, config.imageRange());
+    GuestImage.load(path, config.imageRange()); // refuses a file that no machine could load
     try {
       byte[] bytes = Files.readAllBytes(path);
       if (!ElfFile.isElf(ByteBuffer.wrap(bytes))) {
@@ -99,7 +99,7 @@ public record TestProgram(String name, Path path, GuestImage image, long tohost)
             "expected a symbol or section 'tohost' in RAM for the test's result, found "
                 + (tohost.isEmpty() ? "none" : "0x" + Long.toHexString(tohost.getAsLong())));
       }
-      return new TestProgram(name, path, image, tohost.getAsLong());
+      return new TestProgram(name, path, tohost.getAsLong());
     } catch (IOException e) {
       throw new BadImageException(file, "expected a readable file, found: " + e);
     }

@@ -83,11 +83,6 @@ public final class Tracing implements AutoCloseable {
     }
   }
 
-  /** The file for the state with which a trace starts. */
-  public static Path origin(Path trace) {
-    return trace.resolveSibling(trace.getFileName() + ".vm");
-  }
-
   /** A backup joins a running machine: the trace starts with the state that it gets. */
   public Origin fromRunningMachine(String guestFiles) {
     return path == null ? null : new Origin(guestFiles);
@@ -96,7 +91,7 @@ public final class Tracing implements AutoCloseable {
   /** The state with which a trace starts. It is saved in a file beside the trace. */
   public final class Origin {
     private final String id = UUID.randomUUID().toString();
-    private final Path file = origin(path);
+    private final Path file = SnapshotFile.startOf(path);
     private final String guestFiles;
     private MachineIdentity machine;
 

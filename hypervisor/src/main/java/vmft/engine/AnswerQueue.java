@@ -94,7 +94,7 @@ public final class AnswerQueue {
   }
 
   public long seed(long count) {
-    long random = clock != null ? seeds.getAsLong() & 0xffff : 0;
+    long random = clock != null ? clock.seed(count, seeds) & 0xffff : 0;
     return answer(Kind.SEED, count, random) & 0xffff | SEED_VALID;
   }
 

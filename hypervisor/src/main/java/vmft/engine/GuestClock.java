@@ -1,5 +1,7 @@
 package vmft.engine;
 
+import java.util.function.LongSupplier;
+
 /**
  * Guest time: ticks of 100 ns since power-on, driven by the host's monotonic clock. A takeover
  * creates a new clock that continues the old one, so guest time never goes back.
@@ -89,5 +91,10 @@ public class GuestClock {
   public long countAt(long ticks) {
     long missing = Math.max(0, ticks - seenTicks);
     return seenCount + (missing + MAX_TICKS_PER_INSTRUCTION - 1) / MAX_TICKS_PER_INSTRUCTION;
+  }
+
+  /** The next value of the seed register. A clock for reproducible runs does not ask the host. */
+  public long seed(long count, LongSupplier host) {
+    return host.getAsLong();
   }
 }

@@ -54,6 +54,7 @@ final class Board implements Bus {
   final ConsoleInput consoleInput;
   final Optional<VirtioRemoteDisk> remoteDisk;
 
+  private final boolean hasPlatformBus;
   private final Plic plic;
   private final VirtioSlots slots;
   private final Consumer<String> notes;
@@ -73,9 +74,11 @@ final class Board implements Bus {
       MachineConfig config,
       CpuEngine.Factory engines,
       DiskImage image,
+      List<PlatformBus.Plug> plugs,
       OutputSink outputs,
       Consumer<String> notes) {
     this.notes = notes;
+    hasPlatformBus = !plugs.isEmpty();
     engine = engines.create(MemoryMap.RAM_BASE, config.memoryBytes(), this);
     engine.setHarts(config.harts());
     harts = new Harts(engine, config.harts());
@@ -116,8 +119,13 @@ final class Board implements Bus {
       plug(Kind.DISK, slot -> new VirtioImageDisk(slot, imageDisk));
     }
 
+    if (hasPlatformBus) {
+      devices.put(MemoryMap.PLATFORM_BUS, new PlatformBus(plugs, plic, engine.memory()));
+    }
     for (MemoryMap place : PLACES) {
-      devices.computeIfAbsent(place, empty -> new VirtioDevice.EmptySlot(slots.legacy()));
+      if (place.isVirtio()) {
+        devices.computeIfAbsent(place, empty -> new VirtioDevice.EmptySlot(slots.legacy()));
+      }
     }
   }
 
@@ -162,6 +170,7 @@ final class Board implements Bus {
   @Override
   public List<AddressRange> windows() {
     return Arrays.stream(PLACES)
+        .filter(place -> place != MemoryMap.PLATFORM_BUS || hasPlatformBus)
         .map(place -> new AddressRange(place.base(), place.size()))
         .toList();
   }

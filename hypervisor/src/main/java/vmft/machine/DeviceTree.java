@@ -153,6 +153,19 @@ final class DeviceTree {
         device("virtio_mmio", place, () -> {}, "virtio,mmio");
       }
     }
+    IntStream.range(0, config.devices().size()).forEach(this::platformDevice);
+  }
+
+  private void platformDevice(int number) {
+    long address = PlatformBus.address(number);
+    tree.node(
+        "device@" + Long.toHexString(address),
+        () -> {
+          tree.strings("compatible", config.devices().get(number));
+          tree.longs("reg", address, PlatformBus.WINDOW_BYTES);
+          tree.cells("interrupts", PlatformBus.interrupt(number));
+          tree.cells("interrupt-parent", PLIC_PHANDLE);
+        });
   }
 
   private void device(String name, MemoryMap place, Runnable content, String... compatible) {

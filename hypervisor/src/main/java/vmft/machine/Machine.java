@@ -130,13 +130,30 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
    */
   public Machine(
       MachineConfig config, GuestImage image, DiskImage disk, CpuEngine.Factory engines) {
+    this(config, image, disk, List.of(), engines);
+  }
+
+  /**
+   * @param plugs one for each of the configuration's {@link MachineConfig#devices}
+   */
+  public Machine(
+      MachineConfig config,
+      GuestImage image,
+      DiskImage disk,
+      List<PlatformBus.Plug> plugs,
+      CpuEngine.Factory engines) {
+    Invariants.check(
+        plugs.size() == config.devices().size(),
+        "devices: expected %s, found %d",
+        config.devices(),
+        plugs.size());
     Invariants.check(
         config.disk().filter(ImageDisk.class::isInstance).isPresent() == (disk != null),
         "disk: expected an image if one is configured, found config=%s image=%s",
         config.disk(),
         disk);
     boolean supervisor = image.boot().supervisor();
-    board = new Board(config, engines, disk, this::produce, this::note);
+    board = new Board(config, engines, disk, plugs, this::produce, this::note);
     mac = config.mac();
     engine = board.engine;
     harts = board.harts;

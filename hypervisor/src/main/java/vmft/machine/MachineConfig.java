@@ -22,6 +22,7 @@ import vmft.packet.MacAddress;
  * @param slots where the virtio devices are
  * @param harts number of virtual CPUs
  * @param restarts whether a reset starts the guest again, rather than switching the machine off
+ * @param devices the names of those on the {@link PlatformBus}, in order
  */
 public record MachineConfig(
     int memoryMiB,
@@ -32,7 +33,8 @@ public record MachineConfig(
     Cpu cpu,
     VirtioSlots slots,
     int harts,
-    boolean restarts) {
+    boolean restarts,
+    List<String> devices) {
 
   /** The instruction set that the guest may use. */
   public enum Cpu {
@@ -84,7 +86,8 @@ public record MachineConfig(
           Cpu.RV64GC,
           VirtioSlots.DEFAULT,
           1,
-          true);
+          true,
+          List.of());
 
   /**
    * The version of the machine, whichever engine runs it. Increment the number in each release that
@@ -126,6 +129,13 @@ public record MachineConfig(
       throw new IllegalArgumentException(
           "number of harts: expected 1 to " + MAX_HARTS + ", found " + harts);
     }
+    devices = List.copyOf(devices);
+    if (devices.size() > PlatformBus.MAX_DEVICES
+        || !devices.stream().allMatch(name -> name.matches("[\\w,.+-]{1,64}"))) {
+      throw new IllegalArgumentException(
+          "devices: expected at most %d names such as acme,counter, found %s"
+              .formatted(PlatformBus.MAX_DEVICES, devices));
+    }
     requireSlot(VirtioSlots.Kind.DISK, disk.isPresent(), slots);
     requireSlot(VirtioSlots.Kind.CONSOLE, console == Console.VIRTIO, slots);
   }
@@ -138,47 +148,63 @@ public record MachineConfig(
   }
 
   public MachineConfig withMemoryMiB(int value) {
-    return new MachineConfig(value, mac, bootArguments, console, disk, cpu, slots, harts, restarts);
+    return new MachineConfig(
+        value, mac, bootArguments, console, disk, cpu, slots, harts, restarts, devices);
   }
 
   public MachineConfig withMac(MacAddress value) {
     return new MachineConfig(
-        memoryMiB, value, bootArguments, console, disk, cpu, slots, harts, restarts);
+        memoryMiB, value, bootArguments, console, disk, cpu, slots, harts, restarts, devices);
   }
 
   public MachineConfig withBootArguments(String value) {
-    return new MachineConfig(memoryMiB, mac, value, console, disk, cpu, slots, harts, restarts);
+    return new MachineConfig(
+        memoryMiB, mac, value, console, disk, cpu, slots, harts, restarts, devices);
   }
 
   public MachineConfig withConsole(Console value) {
     return new MachineConfig(
-        memoryMiB, mac, bootArguments, value, disk, cpu, slots, harts, restarts);
+        memoryMiB, mac, bootArguments, value, disk, cpu, slots, harts, restarts, devices);
   }
 
   public MachineConfig withDisk(DiskConfig value) {
     return new MachineConfig(
-        memoryMiB, mac, bootArguments, console, Optional.of(value), cpu, slots, harts, restarts);
+        memoryMiB,
+        mac,
+        bootArguments,
+        console,
+        Optional.of(value),
+        cpu,
+        slots,
+        harts,
+        restarts,
+        devices);
   }
 
   public MachineConfig withCpu(Cpu value) {
     return new MachineConfig(
-        memoryMiB, mac, bootArguments, console, disk, value, slots, harts, restarts);
+        memoryMiB, mac, bootArguments, console, disk, value, slots, harts, restarts, devices);
   }
 
   public MachineConfig withSlots(VirtioSlots value) {
     return new MachineConfig(
-        memoryMiB, mac, bootArguments, console, disk, cpu, value, harts, restarts);
+        memoryMiB, mac, bootArguments, console, disk, cpu, value, harts, restarts, devices);
   }
 
   public MachineConfig withHarts(int value) {
     return new MachineConfig(
-        memoryMiB, mac, bootArguments, console, disk, cpu, slots, value, restarts);
+        memoryMiB, mac, bootArguments, console, disk, cpu, slots, value, restarts, devices);
+  }
+
+  public MachineConfig withDevices(List<String> value) {
+    return new MachineConfig(
+        memoryMiB, mac, bootArguments, console, disk, cpu, slots, harts, restarts, value);
   }
 
   /** A reset switches the machine off. */
   public MachineConfig withoutRestart() {
     return new MachineConfig(
-        memoryMiB, mac, bootArguments, console, disk, cpu, slots, harts, false);
+        memoryMiB, mac, bootArguments, console, disk, cpu, slots, harts, false, devices);
   }
 
   public long memoryBytes() {
@@ -219,7 +245,10 @@ public record MachineConfig(
                   .map(VirtioSlots::parse)
                   .orElse(VirtioSlots.DEFAULT),
               Integer.parseInt(values.getOrDefault("harts", "1")),
-              !values.containsKey("reset"));
+              !values.containsKey("reset"),
+              values.containsKey("devices")
+                  ? List.of(values.get("devices").split(" ", -1))
+                  : List.of());
       if (config.canonicalText().equals(canonicalText)) {
         return config;
       }
@@ -294,6 +323,9 @@ public record MachineConfig(
     }
     if (!restarts) {
       lines.add("reset=off");
+    }
+    if (!devices.isEmpty()) {
+      lines.add("devices=" + String.join(" ", devices));
     }
     disk.ifPresent(settings -> lines.add("disk=" + settings.canonicalText()));
     return String.join("\n", lines);

@@ -120,6 +120,9 @@ record MachineState(List<HartState> harts, long[] turn, Map<MemoryMap, byte[]> d
     }
     Map<MemoryMap, byte[]> devices = new EnumMap<>(MemoryMap.class);
     for (MemoryMap place : MemoryMap.values()) {
+      if (place == MemoryMap.PLATFORM_BUS && !in.hasRemaining()) {
+        continue;
+      }
       byte[] state = new byte[Math.min(in.getInt(), in.remaining())];
       in.get(state);
       devices.put(place, state);

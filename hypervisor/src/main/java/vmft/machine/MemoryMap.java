@@ -17,7 +17,9 @@ public enum MemoryMap {
   VIRTIO_4(0x1000_5000, 0x1000, 5),
   VIRTIO_5(0x1000_6000, 0x1000, 6),
   VIRTIO_6(0x1000_7000, 0x1000, 7),
-  VIRTIO_7(0x1000_8000, 0x1000, 8);
+  VIRTIO_7(0x1000_8000, 0x1000, 8),
+  /** Only in machines with {@linkplain MachineConfig#devices devices of a Java program}. */
+  PLATFORM_BUS(0x0400_0000, PlatformBus.MAX_DEVICES * PlatformBus.WINDOW_BYTES, 0);
 
   public static final long RAM_BASE = 0x8000_0000L;
 

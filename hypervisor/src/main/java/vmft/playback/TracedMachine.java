@@ -3,16 +3,19 @@ package vmft.playback;
 import java.io.IOException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import vmft.core.Failure;
 import vmft.core.VmftException;
-import vmft.device.disk.DiskImage;
 import vmft.device.disk.ImageDisk;
+import vmft.engine.CpuEngine;
 import vmft.image.DiskFile;
 import vmft.image.GuestFiles;
 import vmft.image.GuestImage;
 import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
+import vmft.machine.PlatformBus;
 import vmft.replay.DivergenceException;
 import vmft.setup.Engine;
 import vmft.setup.Guests;
@@ -28,18 +31,31 @@ import vmft.trace.TraceReader;
 public final class TracedMachine {
   private final Path source;
   private final TraceHeader header;
+  private final Caller caller;
   private final MachineConfig config;
   private final GuestImage image;
-  private final DiskImage disk;
+  private final DiskFile disk;
   private final GuestFiles files;
 
   /** Where the machine starts; null for power-on. */
   private final SnapshotFile snapshot;
 
-  private TracedMachine(Path source, TraceHeader header, GuestFiles named) {
+  /**
+   * Who loads the machine.
+   *
+   * @param devices names of the devices that it brings
+   * @param option how it names a file, given the option of the command line without its dashes
+   */
+  public record Caller(List<String> devices, UnaryOperator<String> option) {
+    private static final Caller COMMAND = new Caller(List.of(), name -> "--" + name);
+  }
+
+  private TracedMachine(Path source, TraceHeader header, GuestFiles named, Caller caller) {
     this.source = source;
     this.header = header;
+    this.caller = caller;
     this.config = config();
+    requireDevices();
     GuestFiles recorded = recordedFiles();
     this.files = recorded.overriddenBy(named);
     boolean imageNamed = !named.withDisk(null).withSnapshot(null).equals(GuestFiles.NONE);
@@ -56,13 +72,25 @@ public final class TracedMachine {
             : null;
   }
 
+  private void requireDevices() {
+    if (!config.devices().equals(caller.devices)) {
+      throw failure(
+          Failure.MISSING,
+          "the machine had the custom devices %s, but got %s; add the same ones in this order with"
+              + " MachineLoader.device in a Java program (docs/LIBRARY.md)",
+          config.devices(),
+          caller.devices.isEmpty() ? "none" : caller.devices);
+    }
+  }
+
   private SnapshotFile openSnapshot(Path path) {
     SnapshotFile found = SnapshotFile.open(path);
     if (!found.description().identity().imageDigest().equals(header.identity().imageDigest())) {
       throw failure(
           Failure.BAD_INPUT,
-          "it starts from a snapshot that %s has replaced; name the old one with --snapshot",
-          path);
+          "it starts from a snapshot that %s has replaced; name the old one with %s",
+          path,
+          caller.option.apply("snapshot"));
     }
     return found;
   }
@@ -74,10 +102,20 @@ public final class TracedMachine {
    * @throws OtherRelease if only another release can replay the trace
    */
   public static TracedMachine of(Path source, TraceHeader header, GuestFiles named) {
+    return of(source, header, named, Caller.COMMAND);
+  }
+
+  /** The same for a Java program. */
+  public static TracedMachine of(Path source, TraceHeader header, GuestFiles named, Caller caller) {
     if (!MachineConfig.isOfThisBoard(header.identity().configuration())) {
       throw new OtherRelease(source, header);
     }
-    return new TracedMachine(source, header, named);
+    return new TracedMachine(source, header, named, caller);
+  }
+
+  /** The disk image that all machines from here share; null if there is none. */
+  public DiskFile disk() {
+    return disk;
   }
 
   /** Where the guest was found, as far as files were named. */
@@ -87,7 +125,12 @@ public final class TracedMachine {
 
   /** Creates a new machine that can continue what the other did. May be called repeatedly. */
   public Machine create(Engine engine) {
-    Machine machine = blank(engine);
+    return create(engine.factory(), List.of());
+  }
+
+  /** The same with the caller's devices. */
+  public Machine create(CpuEngine.Factory engines, List<PlatformBus.Plug> plugs) {
+    Machine machine = new Machine(config, image, disk, plugs, engines);
     if (snapshot != null) {
       snapshot.restore(machine);
     }
@@ -192,15 +235,17 @@ public final class TracedMachine {
                         + " %s",
                     header.guestFiles().replace("\n", ", "),
                     ImageIdentity.of(header.identity()).image(),
-                    source.toAbsolutePath().equals(recorded.snapshot()) ? "--kernel" : "--image"));
+                    caller.option.apply(
+                        source.toAbsolutePath().equals(recorded.snapshot()) ? "kernel" : "image")));
   }
 
   private DiskFile openDisk(ImageDisk recorded, Path path) {
     if (path == null) {
       throw failure(
           Failure.BAD_INPUT,
-          "the machine had a disk with sha256 %s; name it with --disk",
-          recorded.sha256());
+          "the machine had a disk with sha256 %s; name it with %s",
+          recorded.sha256(),
+          caller.option.apply("disk"));
     }
     DiskFile found = Guests.reopenDisk(path);
     requireSame("disk", recorded.sha256(), found.sha256());

@@ -26,7 +26,7 @@ public final class InputQueue {
   static final int MAX_FRAMES = 4096;
 
   /** More than a person pastes. More bytes are refused. */
-  static final int MAX_CONSOLE_BYTES = 64 * 1024;
+  public static final int MAX_CONSOLE_BYTES = 64 * 1024;
 
   static final int MAX_COMMANDS = 16;
 
@@ -51,7 +51,7 @@ public final class InputQueue {
   private int frameBytes;
 
   public void addFrame(byte[] frame) {
-    if (frameBytes + roomFor(frame) <= MAX_FRAME_BYTES) {
+    if (hasRoomForFrame(frame)) {
       frames.add(frame);
       frameBytes += roomFor(frame);
     }
@@ -64,7 +64,7 @@ public final class InputQueue {
 
   /** Adds all of these bytes if there is room for them, otherwise none. */
   public void addConsoleBytes(byte[] bytes) {
-    if (console.size() + bytes.length <= MAX_CONSOLE_BYTES) {
+    if (hasRoomForConsoleBytes(bytes)) {
       for (byte value : bytes) {
         console.add(value);
       }
@@ -119,5 +119,15 @@ public final class InputQueue {
 
   boolean hasDiskEvent() {
     return !diskAnswers.isEmpty();
+  }
+
+  /** Whether {@link #addFrame} would keep this frame. */
+  public boolean hasRoomForFrame(byte[] frame) {
+    return frameBytes + roomFor(frame) <= MAX_FRAME_BYTES;
+  }
+
+  /** Whether {@link #addConsoleBytes} would keep these bytes. */
+  public boolean hasRoomForConsoleBytes(byte[] bytes) {
+    return console.size() + bytes.length <= MAX_CONSOLE_BYTES;
   }
 }

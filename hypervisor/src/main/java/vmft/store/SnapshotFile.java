@@ -218,6 +218,11 @@ public final class SnapshotFile {
     return ImageIdentity.startingFrom(header.id, machine).in(new Term(name, 1)).withEngine(engine);
   }
 
+  /** The file for the state with which a trace starts. */
+  public static Path startOf(Path trace) {
+    return trace.resolveSibling(trace.getFileName() + ".vm");
+  }
+
   public Checkpoint at() {
     return header.at;
   }

@@ -6,10 +6,13 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.engine.CpuEngine;
+import vmft.image.GuestImage;
 import vmft.image.GuestImage.Boot;
 
 class DeviceTreeTest {
@@ -143,5 +146,16 @@ class DeviceTreeTest {
     assertThat(dtc.waitFor(30, TimeUnit.SECONDS)).isTrue();
     assertThat(complaints).isEmpty();
     assertThat(dtc.exitValue()).isZero();
+  }
+
+  @Test
+  void listsDevicesOfAProgram() {
+    MachineConfig config = MachineConfig.DEFAULT.withDevices(List.of("acme,a", "acme,b"));
+    FdtReader listed =
+        new FdtReader(DeviceTree.of(config, GuestImage.Boot.MACHINE, CpuEngine.RV64GC));
+    assertThat(listed.strings("/soc/device@4010000:compatible")).isEqualTo("acme,b");
+    assertThat(listed.cells("/soc/device@4010000:reg")).containsExactly(0, 0x401_0000, 0, 0x1_0000);
+    assertThat(listed.cells("/soc/device@4010000:interrupts")).containsExactly(65);
+    assertThat(MachineConfig.parse(config.canonicalText())).isEqualTo(config);
   }
 }

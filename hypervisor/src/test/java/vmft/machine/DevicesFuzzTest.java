@@ -7,6 +7,7 @@ import java.nio.ByteOrder;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Queue;
 import java.util.function.Consumer;
@@ -258,7 +259,8 @@ final class DevicesFuzzTest implements FuzzTarget {
     }
 
     private void access(boolean writes) {
-      MemoryMap place = steps.pick(List.of(MemoryMap.values()));
+      MemoryMap place =
+          steps.pick(List.copyOf(EnumSet.complementOf(EnumSet.of(MemoryMap.PLATFORM_BUS))));
       int size = 1 << steps.pick(3);
       long address = place.base() + (steps.upTo(place.size() - 1) & -size);
       long value = writes ? steps.number() & (1L << 8 * size) - 1 : 0;

@@ -6,6 +6,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -221,7 +222,8 @@ class RandomGuestTest {
 
   /** Usually an address with a register, sometimes any address in the window. */
   private static long randomAddress(Random random) {
-    MemoryMap[] places = MemoryMap.values();
+    MemoryMap[] places =
+        EnumSet.complementOf(EnumSet.of(MemoryMap.PLATFORM_BUS)).toArray(MemoryMap[]::new);
     MemoryMap place = places[random.nextInt(places.length)];
     int span = random.nextInt(4) == 0 ? place.size() : Math.min(place.size(), 0x110);
     return place.base() + random.nextInt(span / 4) * 4L;

@@ -1,6 +1,5 @@
 package vmft.demo.commands;
 
-import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -12,6 +11,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
+import vmft.api.MachineException;
 import vmft.cli.ExitStatus;
 import vmft.cli.TraceFolder;
 import vmft.conformance.CountCheck;
@@ -20,10 +20,10 @@ import vmft.conformance.TestResult;
 import vmft.conformance.TestResult.Verdict;
 import vmft.conformance.TestRunner;
 import vmft.core.Failure;
-import vmft.core.Version;
 import vmft.core.VmftException;
 import vmft.engine.CpuEngine;
 import vmft.image.BadImageException;
+import vmft.library.Failures;
 import vmft.machine.MachineConfig;
 import vmft.setup.Engine;
 
@@ -141,13 +141,15 @@ final class ConformanceCommand implements Callable<Integer> {
       for (TestProgram program : programs) {
         TestResult result =
             record
-                ? runner.runAndReplay(program, folder.file(program.name()), Version.ofTheBuild())
+                ? runner.runAndReplay(program, folder.file(program.name()))
                 : runner.run(program);
         results.add(result);
         show(result.row(format));
       }
       return results;
-    } catch (BadImageException | IllegalArgumentException | IOException e) {
+    } catch (MachineException e) {
+      throw Failures.forCommands(e);
+    } catch (BadImageException | IllegalArgumentException e) {
       throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
     }
   }

@@ -1,6 +1,5 @@
 package vmft.engine.jit;
 
-import org.slf4j.LoggerFactory;
 import vmft.engine.jit.Interpreter.Next;
 
 /**
@@ -304,8 +303,11 @@ final class Executor {
   private int lookup() {
     if (cache.full()) {
       // The logger is loaded here, because most guests end before.
-      LoggerFactory.getLogger(Executor.class)
-          .info("generated code has filled its cache at instruction {}", hart.count());
+      System.getLogger(Executor.class.getName())
+          .log(
+              System.Logger.Level.DEBUG,
+              "generated code has filled its cache at instruction {0}",
+              hart.count());
       cache.clear();
     }
     long pc = hart.pc();

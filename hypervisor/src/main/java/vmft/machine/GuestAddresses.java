@@ -1,4 +1,4 @@
-package vmft.inspect;
+package vmft.machine;
 
 import vmft.engine.GuestMemory;
 import vmft.engine.HartState;
@@ -6,7 +6,7 @@ import vmft.engine.HartState;
 /** Finds what a guest's virtual addresses mean, without setting accessed bits. */
 public final class GuestAddresses {
   public static final int PAGE_BYTES = 4096;
-  private static final int SATP = 0x180;
+  public static final int SATP = 0x180;
   private static final int MACHINE_MODE = 3;
   private static final int PAGE_BITS = 12;
   private static final long PAGE_NUMBER = 0xfff_ffff_ffffL;
@@ -16,8 +16,14 @@ public final class GuestAddresses {
 
   /** Physical address of a byte, or 0 if the page table has none within RAM. */
   public static long physical(long address, HartState hart, GuestMemory memory) {
-    long satp = hart.csrs().get(SATP);
-    int levels = hart.privilege() == MACHINE_MODE || satp >>> 60 == 0 ? 0 : (int) (satp >>> 60) - 5;
+    return physical(address, hart.privilege() == MACHINE_MODE ? 0 : hart.csrs().get(SATP), memory);
+  }
+
+  /**
+   * @param satp 0 for no translation
+   */
+  public static long physical(long address, long satp, GuestMemory memory) {
+    int levels = satp >>> 60 == 0 ? 0 : (int) (satp >>> 60) - 5;
     long page = levels == 0 ? address >>> PAGE_BITS : satp & PAGE_NUMBER;
     for (int shift = PAGE_BITS + 9 * (levels - 1); shift >= PAGE_BITS; shift -= 9) {
       long entry = (page << PAGE_BITS) + (address >>> shift & 511) * 8;

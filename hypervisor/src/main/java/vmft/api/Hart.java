@@ -1,0 +1,63 @@
+package vmft.api;
+
+import java.util.OptionalLong;
+
+/** The registers of a virtual CPU at one moment. They do not change when the machine runs on. */
+public interface Hart {
+  /** A privilege mode. */
+  enum Mode {
+    /** For applications. */
+    USER,
+    /** For kernels. */
+    SUPERVISOR,
+    /** For firmware and bare-metal programs. */
+    MACHINE
+  }
+
+  /**
+   * Returns the hart's number.
+   *
+   * @return its {@code mhartid}, from 0
+   */
+  int number();
+
+  /**
+   * Returns the privilege mode.
+   *
+   * @return the mode of the next instruction
+   */
+  Mode mode();
+
+  /**
+   * Returns the program counter.
+   *
+   * @return the virtual address of the next instruction
+   */
+  long pc();
+
+  /**
+   * Reads an integer register.
+   *
+   * @param number 0 to 31; 10 is {@code a0}
+   * @return its value
+   * @throws IndexOutOfBoundsException if there is no such register
+   */
+  long x(int number);
+
+  /**
+   * Reads a floating-point register.
+   *
+   * @param number 0 to 31
+   * @return its raw bits
+   * @throws IndexOutOfBoundsException if there is no such register
+   */
+  long f(int number);
+
+  /**
+   * Reads a control and status register.
+   *
+   * @param address as in the RISC-V specification; 0x300 is {@code mstatus}
+   * @return its value; empty if the hart stores no such register, as for {@code time}
+   */
+  OptionalLong csr(int address);
+}

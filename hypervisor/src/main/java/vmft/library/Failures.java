@@ -1,0 +1,82 @@
+package vmft.library;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import vmft.api.MachineException;
+import vmft.api.MachineException.Reason;
+import vmft.core.Failure;
+import vmft.core.VmftException;
+import vmft.engine.EngineUnavailableException;
+import vmft.playback.OtherRelease;
+import vmft.replay.DivergenceException;
+
+/** Turns internal failures into the one exception of the library, and back. */
+public final class Failures {
+  private Failures() {}
+
+  /** Work with files or a machine. */
+  @FunctionalInterface
+  interface Work<T> {
+    T run() throws IOException;
+  }
+
+  static <T> T translating(Work<T> work) {
+    try {
+      return work.run();
+    } catch (IOException | UncheckedIOException e) {
+      requireNoInterrupt(); // an interrupt closes files
+      throw new MachineException(Reason.BAD_INPUT, e.getMessage(), e);
+    } catch (VmftException e) {
+      Reason reason = e.failure() == Failure.MISSING ? Reason.UNAVAILABLE : Reason.BAD_INPUT;
+      throw new MachineException(reason, e.getMessage(), e);
+    } catch (DivergenceException e) {
+      throw new MachineException(Reason.DIVERGED, e.getMessage(), e);
+    } catch (OtherRelease e) {
+      String advice = "; replay it with that release, or with 'vmft replay'";
+      throw new MachineException(Reason.UNAVAILABLE, e.getMessage() + advice, e);
+    } catch (EngineUnavailableException | UnsatisfiedLinkError e) {
+      throw new MachineException(
+          Reason.UNAVAILABLE,
+          "cannot run machines here; the library needs Linux on x86-64, and a java.io.tmpdir that"
+              + " allows native code: "
+              + e.getMessage(),
+          e);
+    }
+  }
+
+  /** For commands that use the library: the failure as they report it without the library. */
+  public static RuntimeException forCommands(MachineException e) {
+    if (e.getCause() instanceof EngineUnavailableException unavailable) {
+      return unavailable;
+    }
+    Failure failure =
+        switch (e.reason()) {
+          case BAD_INPUT -> Failure.BAD_INPUT;
+          case UNAVAILABLE -> Failure.MISSING;
+          case DIVERGED -> Failure.DIVERGED;
+          case NOT_REACHED, DEVICE_FAILED, INTERRUPTED -> Failure.FAILED;
+        };
+    return new VmftException(failure, e.getMessage(), e);
+  }
+
+  static MachineException badInput(String message, Object... values) {
+    return new MachineException(Reason.BAD_INPUT, message.formatted(values), null);
+  }
+
+  static void requireNoInterrupt() {
+    if (Thread.currentThread().isInterrupted()) {
+      throw new MachineException(Reason.INTERRUPTED, "the machine's thread was interrupted", null);
+    }
+  }
+
+  /** Closes files that were only read, except those that are null. */
+  static void closeAll(AutoCloseable... files) {
+    for (AutoCloseable file : files) {
+      try (file) {
+        // only closes
+      } catch (Exception e) {
+        // Nothing is lost, and the other files must still be closed.
+      }
+    }
+  }
+}

@@ -1,0 +1,165 @@
+package vmft.library;
+
+import static java.util.Objects.requireNonNull;
+
+import java.nio.file.Path;
+import vmft.api.Device;
+import vmft.api.MachineLoader;
+import vmft.api.Replay;
+import vmft.api.VirtualMachine;
+import vmft.core.MachineId;
+import vmft.engine.CpuEngine;
+import vmft.image.GuestFiles;
+import vmft.machine.Machine;
+import vmft.playback.OtherRelease;
+import vmft.playback.TracedMachine;
+import vmft.setup.Engine;
+import vmft.store.SnapshotFile;
+import vmft.trace.TraceHeader;
+import vmft.trace.TraceReader;
+
+/** Creates the machine of a snapshot or a trace. */
+public final class Loader implements MachineLoader {
+  private final CpuEngine.Factory engines;
+  private final Setup setup = new Setup();
+  private Path source;
+  private Path origin;
+
+  /** Uses the JIT engine, which needs no file outside the jars. */
+  public Loader() {
+    this(Engine.JIT.factory());
+  }
+
+  public Loader(CpuEngine.Factory engines) {
+    this.engines = engines;
+  }
+
+  @Override
+  public MachineLoader file(Path file) {
+    source = requireNonNull(file, "file");
+    return this;
+  }
+
+  @Override
+  public MachineLoader snapshot(Path file) {
+    origin = requireNonNull(file, "file");
+    return this;
+  }
+
+  @Override
+  public MachineLoader guest(Path guest) {
+    setup.guest = requireNonNull(guest, "guest");
+    return this;
+  }
+
+  @Override
+  public MachineLoader initrd(Path file) {
+    setup.initrd = requireNonNull(file, "file");
+    return this;
+  }
+
+  @Override
+  public MachineLoader disk(Path image) {
+    setup.disk = requireNonNull(image, "image");
+    return this;
+  }
+
+  @Override
+  public MachineLoader device(String compatible, Device device) {
+    setup.devices.add(new CustomDevice.Added(compatible, device));
+    return this;
+  }
+
+  @Override
+  public MachineLoader seed(long seed) {
+    setup.seed = seed;
+    return this;
+  }
+
+  @Override
+  public MachineLoader realTime() {
+    setup.realTime = true;
+    return this;
+  }
+
+  @Override
+  public VirtualMachine restore() {
+    setup.requireOneClock();
+    if (TraceReader.isTrace(source)) {
+      throw Failures.badInput("%s: expected a snapshot, found a trace; call replay", source);
+    }
+    if (origin != null) {
+      throw Failures.badInput("snapshot names the start of a trace; leave it out for restore");
+    }
+    return Failures.translating(
+        () -> {
+          SnapshotFile saved = SnapshotFile.open(source);
+          TraceHeader description = saved.description();
+          TracedMachine traced = traced(description);
+          Machine machine = create(traced);
+          MachineId copy = MachineId.create(description.identity().machine().name());
+          Origin start = new Origin(saved.identity(copy, machine.engineIdentity()), traced.files());
+          LiveMachine live = setup.live(machine, start, saved.at().guestTicks(), traced.disk());
+          if (machine.hasRemoteDisk()) {
+            live.close();
+            throw Failures.badInput(
+                "%s: expected a machine with a disk image, found a disk on a server", source);
+          }
+          return live;
+        });
+  }
+
+  @Override
+  public Replay replay() {
+    if (setup.realTime || setup.seed != null) {
+      throw Failures.badInput(
+          "a replay takes times and random numbers from its trace; leave out seed and realTime");
+    }
+    return Failures.translating(
+        () -> {
+          TraceReader trace = TraceReader.open(source);
+          try {
+            TracedMachine traced = traced(trace.header());
+            Machine machine = create(traced);
+            String recorded = trace.header().identity().engine();
+            String found = machine.engineIdentity();
+            if (Engine.of(recorded) == Engine.of(found) && !recorded.equals(found)) {
+              Failures.closeAll(machine, traced.disk());
+              throw new OtherRelease(source, trace.header());
+            }
+            return new TraceReplay(machine, trace, traced.disk());
+          } catch (RuntimeException e) {
+            Failures.closeAll(trace);
+            throw e;
+          }
+        });
+  }
+
+  private TracedMachine traced(TraceHeader header) {
+    GuestFiles named = setup.folder().files().withSnapshot(origin);
+    TracedMachine traced =
+        TracedMachine.of(
+            source,
+            header,
+            named,
+            new TracedMachine.Caller(setup.deviceNames(), Loader::methodFor));
+    if (setup.disk != null && traced.disk() == null) {
+      throw Failures.badInput("%s: the machine had no disk image; leave out disk", source);
+    }
+    return traced;
+  }
+
+  private static String methodFor(String option) {
+    return "MachineLoader."
+        + (option.equals("kernel") || option.equals("image") ? "guest" : option);
+  }
+
+  private Machine create(TracedMachine traced) {
+    try {
+      return traced.create(engines, setup.plugs());
+    } catch (RuntimeException e) {
+      Failures.closeAll(traced.disk());
+      throw e;
+    }
+  }
+}

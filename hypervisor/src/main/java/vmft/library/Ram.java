@@ -1,0 +1,63 @@
+package vmft.library;
+
+import java.util.function.Supplier;
+import vmft.api.Memory;
+import vmft.engine.GuestMemory;
+
+/** Reads guest memory. Asks for it at each access, because it may have been freed. */
+class Ram implements Memory {
+  private final Supplier<GuestMemory> memory;
+
+  Ram(Supplier<GuestMemory> memory) {
+    this.memory = memory;
+  }
+
+  @Override
+  public long base() {
+    return memory.get().base();
+  }
+
+  @Override
+  public long size() {
+    return memory.get().size();
+  }
+
+  @Override
+  public boolean contains(long address, long length) {
+    return memory.get().contains(address, length);
+  }
+
+  @Override
+  public byte[] read(long address, int length) {
+    if (!contains(address, length)) { // before a guest's number sizes an array
+      throw new IndexOutOfBoundsException(
+          "expected %d bytes within RAM at 0x%x..0x%x, found them at 0x%x"
+              .formatted(length, base(), base() + size(), address));
+    }
+    byte[] bytes = new byte[length];
+    memory.get().read(address, bytes, 0, length);
+    return bytes;
+  }
+
+  @Override
+  public int readInt(long address) {
+    return memory.get().getInt(address);
+  }
+
+  @Override
+  public long readLong(long address) {
+    return memory.get().getLong(address);
+  }
+
+  /** For a device. */
+  static final class ForDevice extends Ram implements Writable {
+    ForDevice(Supplier<GuestMemory> memory) {
+      super(memory);
+    }
+
+    @Override
+    public void write(long address, byte[] bytes) {
+      super.memory.get().write(address, bytes, 0, bytes.length);
+    }
+  }
+}

@@ -1,0 +1,68 @@
+package vmft.library;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import vmft.image.GuestFiles;
+import vmft.machine.Machine;
+import vmft.machine.PlatformBus;
+import vmft.replay.DigestSchedule;
+import vmft.setup.GuestFolder;
+
+/** What a new machine and a loaded one both get from the program. */
+final class Setup {
+  /** Short runs get a digest every 250 instructions. Those with memory take about 1 % of a run. */
+  private static final DigestSchedule DIGESTS =
+      DigestSchedule.growingFrom(250).withFullEach(16).withFullDistance(250_000_000);
+
+  final List<CustomDevice.Added> devices = new ArrayList<>();
+
+  // Each is null unless the program has set it.
+  Path guest;
+  Path initrd;
+  Path disk;
+  Long seed;
+
+  boolean realTime;
+
+  List<String> deviceNames() {
+    return devices.stream().map(CustomDevice.Added::name).toList();
+  }
+
+  List<PlatformBus.Plug> plugs() {
+    return List.copyOf(devices);
+  }
+
+  /** The guest's own files and settings, except the files that the program has named. */
+  GuestFolder folder() {
+    GuestFolder own = new GuestFolder(GuestFiles.of(guest), null, null);
+    if (guest != null && GuestFolder.isOne(guest)) {
+      own = GuestFolder.read(guest);
+    } else if (guest != null && !Files.isRegularFile(guest)) {
+      throw Failures.badInput(
+          "guest %s: expected a kernel file or a folder with a guest.properties, found %s",
+          guest.toAbsolutePath(), Files.exists(guest) ? "a folder without one" : "nothing");
+    }
+    GuestFiles named = new GuestFiles(null, initrd, null, null, disk, null);
+    return new GuestFolder(
+        own.files().overriddenBy(named).map(Path::toAbsolutePath), own.append(), own.memoryMiB());
+  }
+
+  void requireOneClock() {
+    if (realTime && seed != null) {
+      throw Failures.badInput("seed has no effect with realTime; leave one out");
+    }
+  }
+
+  /**
+   * @param ticks guest time at which the machine stands
+   */
+  LiveMachine live(Machine machine, Origin origin, long ticks, AutoCloseable diskFile) {
+    MachineClock clock =
+        realTime
+            ? new HostClock(ticks, machine.count())
+            : new VirtualClock(ticks, machine.count(), seed == null ? 0 : seed);
+    return new LiveMachine(machine, origin, clock, DIGESTS, diskFile);
+  }
+}
