@@ -23,6 +23,9 @@ import vmft.net.Segment.Header;
  *   <li>passt resets a connection after 16 s without progress, even if the guest's window is merely
  *       closed. So this class acknowledges one byte every few seconds in the guest's name. It keeps
  *       these bytes and delivers them itself.
+ *   <li>passt of Debian 12 keeps its retransmission timer running after the handshake, until the
+ *       peer's first byte is acknowledged. So it resets a connection to a silent peer after 24 s.
+ *       This class {@linkplain #restartTimer restarts that timer}.
  * </ul>
  *
  * <p>It acknowledges to the guest only what passt has acknowledged. Times are milliseconds of a
@@ -37,6 +40,9 @@ final class GatewayConnection {
 
   /** Lasts for more than three hours. Then passt resets the connection. */
   static final int MAX_KEPT_BYTES = 4096;
+
+  /** The timer first expires after 10 s. Most peers have sent something long before. */
+  private static final long SILENT_MILLIS = 4_000;
 
   /** A new primary repeats many frames at once, and as many answers would look like a loss. */
   private static final long ANSWER_MILLIS = 50;
@@ -74,7 +80,7 @@ final class GatewayConnection {
   private byte[] kept = NO_DATA;
 
   // The guest's stream, in ascending order: passtAcknowledged, guestEnd.
-  private Segment guestSyn;
+  private Integer guestStart; // null until its SYN
   private int passtAcknowledged;
   private int passtWindow;
 
@@ -95,8 +101,8 @@ final class GatewayConnection {
 
   /** Whether a SYN belongs to this connection, not to a new one with the same ports. */
   boolean beganWith(Segment syn) {
-    Segment first = guestSyn != null && !guestSyn.has(ACK) ? guestSyn : passtSyn;
-    return first.route().equals(syn.route()) && first.sequence() == syn.sequence();
+    boolean openedByGuest = passtSyn == null || passtSyn.has(ACK);
+    return syn.sequence() == (openedByGuest ? guestStart : passtSyn.sequence());
   }
 
   /** Whether nothing remains to be repeated, unless a takeover loses the last frames. */
@@ -110,7 +116,7 @@ final class GatewayConnection {
   }
 
   private boolean isEstablished() {
-    return passtSyn != null && guestSyn != null && guestAcknowledged != passtSyn.sequence();
+    return passtSyn != null && guestStart != null && guestAcknowledged != passtSyn.sequence();
   }
 
   // ---- from passt ------------------------------------------------------------------------------
@@ -138,6 +144,7 @@ final class GatewayConnection {
       guestAcknowledged = syn.sequence();
       passtReleased = syn.sequence();
       passtEnd = syn.end();
+      passtWaitsSince = now;
       passtWindow = syn.window() >> syn.windowScale();
       repeatAt = now + REPEAT_MILLIS;
     }
@@ -192,7 +199,7 @@ final class GatewayConnection {
       }
     } else if (segment.has(SYN)) {
       onGuestSyn(segment, now);
-    } else if (passtSyn == null || guestSyn == null || !segment.has(ACK)) {
+    } else if (passtSyn == null || guestStart == null || !segment.has(ACK)) {
       cable.toPasst(segment);
     } else {
       onGuestData(segment, now);
@@ -200,8 +207,8 @@ final class GatewayConnection {
   }
 
   private void onGuestSyn(Segment syn, long now) {
-    if (guestSyn == null) {
-      guestSyn = syn;
+    if (guestStart == null) {
+      guestStart = syn.sequence();
       guestEnd = syn.sequence() + 1;
       passtAcknowledged = guestEnd;
       cable.toPasst(syn);
@@ -276,10 +283,29 @@ final class GatewayConnection {
     }
   }
 
+  /** Whether passt of Debian 12 needs {@link #restartTimer} at every tick. */
+  boolean hasSilentPeer(long now) {
+    return isEstablished()
+        && passtEnd == passtSyn.end()
+        && !guestClosed
+        && now - passtWaitsSince >= SILENT_MILLIS;
+  }
+
+  /**
+   * A duplicate acknowledgement makes passt retransmit. If the window is closed, it restarts its
+   * timer instead. Call {@link #acknowledgeToPasst} once passt has handled this.
+   */
+  void restartTimer() {
+    Header closed = new Header(ACK, guestEnd, passtReleased, 0);
+    cable.toPasst(closed);
+    cable.toPasst(closed);
+  }
+
   /** Sends the guest what it may have missed. */
   void repeat(long now) {
     repeatAt = now + REPEAT_MILLIS;
-    if (resetByGuest || passtSyn == null) {
+    // A guest that misses the last acknowledgement retransmits its FIN.
+    if (passtSyn == null || (hasEnded() && !resetByPasst)) {
       return;
     }
     if (resetByPasst) {
@@ -300,7 +326,8 @@ final class GatewayConnection {
     cable.toGuest(new Header(flags, sequence, passtAcknowledged, passtWindow), data);
   }
 
-  private void acknowledgeToPasst() {
+  /** Also opens the window. */
+  void acknowledgeToPasst() {
     cable.toPasst(new Header(ACK, guestEnd, passtReleased, Math.max(1, guestWindow)));
   }
 

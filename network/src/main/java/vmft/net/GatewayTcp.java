@@ -1,11 +1,13 @@
 package vmft.net;
 
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import vmft.net.Segment.Header;
 import vmft.net.Segment.Route;
+import vmft.packet.ArpPacket;
 import vmft.packet.EthernetFrame;
 import vmft.packet.MacAddress;
 import vmft.packet.TcpSegment;
@@ -26,12 +28,20 @@ public final class GatewayTcp {
   /** Enough for the connections that end while frames are being lost. */
   static final int MAX_ENDED = 1024;
 
+  /** More than usually arrive while passt answers. Then the next tick tries again. */
+  private static final int MAX_HELD = 256;
+
   private final Consumer<byte[]> toGuest;
   private final Consumer<byte[]> toPasst;
 
   // By their route to the guest, least recently used first.
   private final Map<Route, GatewayConnection> open = new LinkedHashMap<>();
   private final Map<Route, GatewayConnection> ended = new LinkedHashMap<>();
+
+  /** Connections whose timer passt is restarting, and the frames that wait for that. */
+  private List<GatewayConnection> restarting = List.of();
+
+  private final List<byte[]> held = new ArrayList<>();
 
   private MacAddress guest = MacAddress.BROADCAST;
 
@@ -47,7 +57,7 @@ public final class GatewayTcp {
     Route route = segment == null ? null : segment.route().reversed();
     GatewayConnection connection = segment == null ? null : take(route, segment);
     if (connection == null) {
-      toPasst.accept(frame);
+      send(frame);
     } else {
       connection.fromGuest(segment, nowMillis);
       put(route, connection);
@@ -55,6 +65,10 @@ public final class GatewayTcp {
   }
 
   public void fromPasst(byte[] frame, long nowMillis) {
+    if (!restarting.isEmpty() && isGatewaysArpReply(frame)) {
+      finishRestart();
+      return;
+    }
     Segment segment = Segment.parse(frame).orElse(null);
     Route route = segment == null ? null : segment.route();
     GatewayConnection connection = segment == null ? null : take(route, segment);
@@ -67,7 +81,52 @@ public final class GatewayTcp {
   }
 
   public void tick(long nowMillis) {
+    finishRestart();
     open.values().forEach(connection -> connection.tick(nowMillis));
+    restartTimers(open.values().stream().filter(one -> one.hasSilentPeer(nowMillis)).toList());
+  }
+
+  /**
+   * passt merges the segments of a connection that it reads together, and only the last one counts.
+   * So later frames wait until passt has answered an ARP request that follows the segments.
+   */
+  private void restartTimers(List<GatewayConnection> connections) {
+    if (!connections.isEmpty()) {
+      connections.forEach(GatewayConnection::restartTimer);
+      ArpPacket question = ArpPacket.request(guest, GatewayPort.GUEST, GatewayPort.GATEWAY);
+      send(question.toFrame(GatewayPort.MAC).encode());
+      restarting = connections;
+    }
+  }
+
+  private static boolean isGatewaysArpReply(byte[] frame) {
+    return EthernetFrame.parse(frame)
+        .filter(ethernet -> ethernet.etherType() == EthernetFrame.ARP)
+        .flatMap(ethernet -> ArpPacket.parse(ethernet.payload()))
+        .filter(arp -> arp.operation() == ArpPacket.Operation.REPLY)
+        .filter(arp -> arp.sender().equals(GatewayPort.GATEWAY))
+        .isPresent();
+  }
+
+  private void finishRestart() {
+    List<GatewayConnection> closedWindows = restarting;
+    restarting = List.of();
+    held.forEach(toPasst);
+    held.clear();
+    closedWindows.stream()
+        .filter(connection -> !connection.hasEnded())
+        .forEach(GatewayConnection::acknowledgeToPasst);
+  }
+
+  private void send(byte[] frame) {
+    if (restarting.isEmpty()) {
+      toPasst.accept(frame);
+    } else {
+      held.add(frame);
+      if (held.size() == MAX_HELD) {
+        finishRestart();
+      }
+    }
   }
 
   /** The machine has a new primary or a new cable, so it may have missed any frame. */
@@ -114,12 +173,12 @@ public final class GatewayTcp {
 
     @Override
     public void toPasst(Header header) {
-      toPasst.accept(Segment.encode(guest, GatewayPort.MAC, route.reversed(), header, new byte[0]));
+      send(Segment.encode(guest, GatewayPort.MAC, route.reversed(), header, new byte[0]));
     }
 
     @Override
     public void toPasst(Segment segment) {
-      toPasst.accept(segment.frame().bytes());
+      send(segment.frame().bytes());
     }
   }
 }

@@ -13,6 +13,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import vmft.net.Segment.Header;
 import vmft.net.Segment.Route;
+import vmft.packet.ArpPacket;
 import vmft.packet.EthernetFrame;
 import vmft.packet.Ipv4Packet;
 import vmft.packet.MacAddress;
@@ -122,6 +123,20 @@ class GatewayTcpTest {
   }
 
   @Test
+  void closedConnectionCostsNewPrimaryNothingUnlessItRepeatsItsFin() {
+    connect();
+    passt(FIN | ACK, 1, 1, WINDOW, "");
+    guest(FIN | ACK, 1, 2, WINDOW, "");
+    passt(ACK, 2, 2, WINDOW, "");
+    passtGets();
+    tcp.repeat(now);
+    assertThat(guestGets()).isEmpty();
+    guest(FIN | ACK, 1, 2, WINDOW, "");
+    assertThat(guestGets()).containsExactly(new Seen(ACK, 2, 2, WINDOW, ""));
+    assertThat(passtGets()).isEmpty();
+  }
+
+  @Test
   void passtSeesProgressDuringFiveMinutesOfOutageAndGuestGetsEveryByte() {
     connect();
     String stream = "0123456789".repeat(20);
@@ -150,11 +165,30 @@ class GatewayTcpTest {
   @Test
   void probesClosedWindowAndOpensItForPasst() {
     connect();
-    guest(ACK, 1, 1, 0, "");
+    passt(ACK, 1, 1, WINDOW, "full");
+    guest(ACK, 1, 5, 0, "");
     passtGets();
     pass(4);
-    assertThat(guestGets()).containsOnly(new Seen(ACK, 0, 1, WINDOW, ""));
-    assertThat(passtGets()).containsOnly(new Seen(ACK, 1, 1, 1, ""));
+    assertThat(guestGets()).containsOnly(new Seen(ACK, 4, 1, WINDOW, ""));
+    assertThat(passtGets()).containsOnly(new Seen(ACK, 1, 5, 1, ""));
+  }
+
+  @Test
+  void restartsTimerOfSilentPeerAndHoldsFramesUntilPasstHasSeenThat() {
+    connect();
+    pass(4);
+    ArpPacket question = ArpPacket.request(GUEST, GatewayPort.GUEST, GatewayPort.GATEWAY);
+    assertThat(toPasst.remove(2)).isEqualTo(question.toFrame(GatewayPort.MAC).encode());
+    guest(ACK, 1, 1, WINDOW, "line");
+    assertThat(passtGets()).hasSize(2).containsOnly(new Seen(ACK, 1, 1, 0, ""));
+
+    tcp.fromPasst(ArpPacket.replyTo(question, GatewayPort.MAC).toFrame(GUEST).encode(), now);
+    assertThat(toGuest).isEmpty();
+    assertThat(passtGets())
+        .containsExactly(new Seen(ACK, 1, 1, WINDOW, "line"), new Seen(ACK, 5, 1, WINDOW, ""));
+    passt(ACK, 1, 5, WINDOW, "first");
+    pass(1);
+    assertThat(toPasst).isEmpty();
   }
 
   @Test
@@ -180,6 +214,7 @@ class GatewayTcpTest {
         default -> guest(flag, sequence, random.nextInt(6), random.nextInt(2), data);
       }
       guestGets(); // checks the checksums
+      toPasst.removeIf(frame -> Segment.parse(frame).isEmpty()); // ARP
       passtGets();
     }
   }

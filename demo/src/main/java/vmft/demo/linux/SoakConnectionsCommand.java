@@ -31,7 +31,7 @@ import vmft.replica.Milestone;
     name = "connections",
     description = {
       "Keep ssh, a subscription, a download, an upload and an idle connection open through many"
-          + " takeovers. Each time, frames are lost, the live replica is killed, and the arbiter is"
+          + " takeovers. Each time, frames are lost, the live replica is killed, and its backup is"
           + " frozen for the length of the outage.",
       "Run it in the lab: tools/lab up ./vmft soak connections",
       ""
@@ -168,18 +168,14 @@ public final class SoakConnectionsCommand extends Demo {
       throws IOException, InterruptedException {
     VmftProcess victim = pair.live();
     VmftProcess survivor = pair.standby();
-    for (VmftProcess arbiter : cluster.arbiter()) {
-      arbiter.freeze();
-    }
     cluster.changeLink("cut", "witness", lostDirection);
     TimeUnit.MILLISECONDS.sleep(LOSS_MILLIS);
+    survivor.freeze();
     long killed = System.nanoTime();
     victim.kill();
     cluster.changeLink("mend", "witness");
     TimeUnit.NANOSECONDS.sleep(killed + TimeUnit.SECONDS.toNanos(seconds) - System.nanoTime());
-    for (VmftProcess arbiter : cluster.arbiter()) {
-      arbiter.thaw();
-    }
+    survivor.thaw();
     if (survivor.await(Milestone.Kind.LIVE, TIMEOUT).isEmpty()) {
       throw new ClusterException(survivor.name() + " did not take over");
     }
