@@ -61,6 +61,8 @@ final class GatewayConnection {
     void toPasst(Header header);
 
     void toPasst(Segment segment);
+
+    void afterPasstHasRead(Runnable action);
   }
 
   private final Cable cable;
@@ -88,6 +90,12 @@ final class GatewayConnection {
   private int guestEnd;
 
   private boolean guestClosed;
+
+  /**
+   * Meanwhile nothing may follow the guest's SYN-ACK, so the guest must not hear its
+   * acknowledgement: passt of Debian 12 loops forever if it reads both in one batch.
+   */
+  private boolean synAckUnread;
 
   private boolean resetByPasst;
   private boolean resetByGuest;
@@ -215,11 +223,16 @@ final class GatewayConnection {
       if (passtSyn != null) {
         onAcknowledgement(syn, now);
         guestWindow = syn.window() >> syn.windowScale();
+        synAckUnread = true;
+        cable.afterPasstHasRead(() -> onSynAckRead(now));
       }
     }
-    if (passtSyn != null) {
-      repeat(now);
-    }
+    repeat(now);
+  }
+
+  private void onSynAckRead(long now) {
+    synAckUnread = false;
+    repeat(now);
   }
 
   private void onGuestData(Segment segment, long now) {
@@ -268,7 +281,7 @@ final class GatewayConnection {
   // ---- time ------------------------------------------------------------------------------------
 
   void tick(long now) {
-    if (passtSyn == null || now < repeatAt) {
+    if (passtSyn == null || synAckUnread || now < repeatAt) {
       return;
     }
     boolean closedWindow = isEstablished() && guestWindow == 0 && !passtClosed;
@@ -286,6 +299,7 @@ final class GatewayConnection {
   /** Whether passt of Debian 12 needs {@link #restartTimer} at every tick. */
   boolean hasSilentPeer(long now) {
     return isEstablished()
+        && !synAckUnread
         && passtEnd == passtSyn.end()
         && !guestClosed
         && now - passtWaitsSince >= SILENT_MILLIS;
@@ -305,7 +319,7 @@ final class GatewayConnection {
   void repeat(long now) {
     repeatAt = now + REPEAT_MILLIS;
     // A guest that misses the last acknowledgement retransmits its FIN.
-    if (passtSyn == null || (hasEnded() && !resetByPasst)) {
+    if (passtSyn == null || synAckUnread || (hasEnded() && !resetByPasst)) {
       return;
     }
     if (resetByPasst) {

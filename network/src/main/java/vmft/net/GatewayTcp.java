@@ -44,6 +44,7 @@ public final class GatewayTcp {
   private final List<byte[]> held = new ArrayList<>();
 
   private MacAddress guest = MacAddress.BROADCAST;
+  private final PasstBarrier barrier = new PasstBarrier(this::sendArp);
 
   /** Neither consumer may call this object. */
   public GatewayTcp(Consumer<byte[]> toGuest, Consumer<byte[]> toPasst) {
@@ -65,11 +66,10 @@ public final class GatewayTcp {
   }
 
   public void fromPasst(byte[] frame, long nowMillis) {
-    if (!restarting.isEmpty() && isGatewaysArpReply(frame)) {
-      finishRestart();
+    Segment segment = Segment.parse(frame).orElse(null);
+    if (segment == null && barrier.takes(frame)) {
       return;
     }
-    Segment segment = Segment.parse(frame).orElse(null);
     Route route = segment == null ? null : segment.route();
     GatewayConnection connection = segment == null ? null : take(route, segment);
     if (connection == null) {
@@ -82,30 +82,18 @@ public final class GatewayTcp {
 
   public void tick(long nowMillis) {
     finishRestart();
+    barrier.askAgain();
     open.values().forEach(connection -> connection.tick(nowMillis));
     restartTimers(open.values().stream().filter(one -> one.hasSilentPeer(nowMillis)).toList());
   }
 
-  /**
-   * passt merges the segments of a connection that it reads together, and only the last one counts.
-   * So later frames wait until passt has answered an ARP request that follows the segments.
-   */
+  /** Of a connection's segments in a batch, only the last counts. So later frames must wait. */
   private void restartTimers(List<GatewayConnection> connections) {
     if (!connections.isEmpty()) {
       connections.forEach(GatewayConnection::restartTimer);
-      ArpPacket question = ArpPacket.request(guest, GatewayPort.GUEST, GatewayPort.GATEWAY);
-      send(question.toFrame(GatewayPort.MAC).encode());
+      barrier.afterRead(this::finishRestart);
       restarting = connections;
     }
-  }
-
-  private static boolean isGatewaysArpReply(byte[] frame) {
-    return EthernetFrame.parse(frame)
-        .filter(ethernet -> ethernet.etherType() == EthernetFrame.ARP)
-        .flatMap(ethernet -> ArpPacket.parse(ethernet.payload()))
-        .filter(arp -> arp.operation() == ArpPacket.Operation.REPLY)
-        .filter(arp -> arp.sender().equals(GatewayPort.GATEWAY))
-        .isPresent();
   }
 
   private void finishRestart() {
@@ -116,6 +104,16 @@ public final class GatewayTcp {
     closedWindows.stream()
         .filter(connection -> !connection.hasEnded())
         .forEach(GatewayConnection::acknowledgeToPasst);
+  }
+
+  private void sendArp(ArpPacket question) {
+    send(
+        new EthernetFrame(
+                GatewayPort.MAC,
+                guest,
+                EthernetFrame.ARP,
+                question.toFrame(GatewayPort.MAC).payload())
+            .encode());
   }
 
   private void send(byte[] frame) {
@@ -174,6 +172,11 @@ public final class GatewayTcp {
     @Override
     public void toPasst(Header header) {
       send(Segment.encode(guest, GatewayPort.MAC, route.reversed(), header, new byte[0]));
+    }
+
+    @Override
+    public void afterPasstHasRead(Runnable action) {
+      barrier.afterRead(action);
     }
 
     @Override

@@ -39,13 +39,19 @@ class GatewayTcpTest {
   private record Seen(int flags, int sequence, int acknowledged, int window, String data) {}
 
   @Test
-  void acknowledgesSynAckAndPassesItOnOnce() {
+  void acknowledgesSynAckOnlyAfterPasstHasReadIt() {
     passt(SYN, 0, 0, WINDOW, "");
-    for (int time = 0; time < 2; time++) {
-      guest(SYN | ACK, 0, 1, WINDOW, "");
-      assertThat(guestGets()).containsExactly(new Seen(ACK, 1, 1, WINDOW, ""));
-      assertThat(passtGets()).hasSize(1 - time);
-    }
+    guest(SYN | ACK, 0, 1, WINDOW, "");
+    guest(SYN | ACK, 0, 1, WINDOW, "");
+    toPasst.remove(1); // passt's answer to the barrier gets lost
+    pass(10);
+    tcp.repeat(now);
+    assertThat(guestGets()).isEmpty();
+    answerBarriers();
+    assertThat(passtGets()).containsExactly(new Seen(SYN | ACK, 0, 1, WINDOW, ""));
+    assertThat(guestGets()).containsExactly(new Seen(ACK, 1, 1, WINDOW, ""));
+    guest(SYN | ACK, 0, 1, WINDOW, "");
+    assertThat(guestGets()).containsExactly(new Seen(ACK, 1, 1, WINDOW, ""));
   }
 
   @Test
@@ -54,6 +60,7 @@ class GatewayTcpTest {
     pass(3);
     assertThat(guestGets()).hasSize(3).containsOnly(new Seen(SYN, 0, 0, WINDOW, ""));
     guest(SYN | ACK, 0, 1, WINDOW, "");
+    answerBarriers();
     guestGets();
     pass(60);
     assertThat(guestGets()).isEmpty();
@@ -177,12 +184,12 @@ class GatewayTcpTest {
   void restartsTimerOfSilentPeerAndHoldsFramesUntilPasstHasSeenThat() {
     connect();
     pass(4);
-    ArpPacket question = ArpPacket.request(GUEST, GatewayPort.GUEST, GatewayPort.GATEWAY);
-    assertThat(toPasst.remove(2)).isEqualTo(question.toFrame(GatewayPort.MAC).encode());
     guest(ACK, 1, 1, WINDOW, "line");
+    byte[] barrier = toPasst.remove(2);
     assertThat(passtGets()).hasSize(2).containsOnly(new Seen(ACK, 1, 1, 0, ""));
 
-    tcp.fromPasst(ArpPacket.replyTo(question, GatewayPort.MAC).toFrame(GUEST).encode(), now);
+    toPasst.add(barrier);
+    answerBarriers();
     assertThat(toGuest).isEmpty();
     assertThat(passtGets())
         .containsExactly(new Seen(ACK, 1, 1, WINDOW, "line"), new Seen(ACK, 5, 1, WINDOW, ""));
@@ -196,6 +203,7 @@ class GatewayTcpTest {
     connect();
     passt(SYN, 500, 0, WINDOW, "");
     guest(SYN | ACK, 700, 501, WINDOW, "");
+    answerBarriers();
     assertThat(guestGets()).containsExactly(new Seen(ACK, 501, 701, WINDOW, ""));
   }
 
@@ -213,6 +221,7 @@ class GatewayTcpTest {
         case 2, 3, 4 -> passt(flag, sequence, random.nextInt(6), random.nextInt(2), data);
         default -> guest(flag, sequence, random.nextInt(6), random.nextInt(2), data);
       }
+      answerBarriers();
       guestGets(); // checks the checksums
       toPasst.removeIf(frame -> Segment.parse(frame).isEmpty()); // ARP
       passtGets();
@@ -222,8 +231,20 @@ class GatewayTcpTest {
   private void connect() {
     passt(SYN, 0, 0, WINDOW, "");
     guest(SYN | ACK, 0, 1, WINDOW, "");
+    answerBarriers();
     guestGets();
     passtGets();
+  }
+
+  private void answerBarriers() {
+    for (byte[] frame : List.copyOf(toPasst)) {
+      if (Segment.parse(frame).isEmpty()) {
+        toPasst.remove(frame);
+        ArpPacket question =
+            ArpPacket.parse(EthernetFrame.parse(frame).orElseThrow().payload()).orElseThrow();
+        tcp.fromPasst(ArpPacket.replyTo(question, GatewayPort.MAC).toFrame(GUEST).encode(), now);
+      }
+    }
   }
 
   /** The frame passes unchanged, and the guest misses it. */

@@ -42,6 +42,9 @@ class PasstTcpTest {
   /** A stall lasts about 4 s for each. Without help, passt gives up after 16 s. */
   private static final int STALLED_BYTES = Integer.getInteger("vmft.stalledBytes", 1);
 
+  /** The switch begins to help after 4 s. Without help, passt of Debian 12 gives up after 24 s. */
+  private static final int SILENT_SECONDS = Integer.getInteger("vmft.silentSeconds", 5);
+
   private final BlockingQueue<Segment> segments = new LinkedBlockingQueue<>();
   private final Socket client = new Socket();
   private SwitchServer server;
@@ -85,15 +88,27 @@ class PasstTcpTest {
 
   @Test
   void silentClientGetsGreeting() throws Exception {
-    send(ACK, 1, 0, WINDOW, "hello");
+    deliver(1, WINDOW, "hello");
     assertThat(client.getInputStream().readNBytes(5)).asString(US_ASCII).isEqualTo("hello");
+  }
+
+  @Test
+  void clientMayStaySilentAndSpeakLater() throws Exception {
+    int lines = SILENT_SECONDS * 10;
+    for (int line = 0; line < lines; line++) {
+      deliver(1 + line, WINDOW, "\n");
+      assertThat(client.getInputStream().read()).isEqualTo('\n');
+      TimeUnit.MILLISECONDS.sleep(100);
+    }
+    client.getOutputStream().write('?');
+    assertThat(await(segment -> segment.dataBytes() > 0).byteAt(syn.end())).contains((byte) '?');
   }
 
   @Test
   void retransmissionIsAcknowledgedAgainAndArrivesOnce() throws Exception {
     for (int time = 0; time < 2; time++) {
-      send(ACK, 1, 0, WINDOW, "line");
-      await(segment -> segment.acknowledged() == 5);
+      segments.clear();
+      deliver(1, WINDOW, "line");
     }
     send(FIN | ACK, 5, 0, WINDOW, "");
     assertThat(client.getInputStream().readAllBytes()).asString(US_ASCII).isEqualTo("line");
@@ -101,26 +116,25 @@ class PasstTcpTest {
 
   @Test
   void finThatOvertakesDataTruncatesNothing() throws Exception {
+    deliver(1, WINDOW, "li");
     send(FIN | ACK, 5, 0, WINDOW, "");
-    send(ACK, 1, 0, WINDOW, "li");
-    await(segment -> segment.acknowledged() == 3);
     send(FIN | ACK, 3, 0, WINDOW, "ne");
     assertThat(client.getInputStream().readAllBytes()).asString(US_ASCII).isEqualTo("line");
   }
 
   @Test
   void lostFinIsRepeatedAndHalfClosedConnectionWorks() throws Exception {
+    deliver(1, WINDOW, "hi ");
     client.shutdownOutput();
     await(segment -> segment.has(FIN));
     await(segment -> segment.has(FIN));
-    send(FIN | ACK, 1, 1, WINDOW, "bye");
-    assertThat(client.getInputStream().readAllBytes()).asString(US_ASCII).isEqualTo("bye");
+    send(FIN | ACK, 4, 1, WINDOW, "bye");
+    assertThat(client.getInputStream().readAllBytes()).asString(US_ASCII).isEqualTo("hi bye");
   }
 
   @Test
   void uploadSurvivesOutageThatBeginsWithClosedWindow() throws Exception {
-    send(ACK, 1, 0, 0, "full");
-    await(segment -> segment.acknowledged() == 5);
+    deliver(1, 0, "full");
     String upload = "0123456789".repeat(200);
     client.getOutputStream().write(upload.getBytes(US_ASCII));
     for (int stalled = 1; stalled <= STALLED_BYTES; stalled++) {
@@ -148,6 +162,19 @@ class PasstTcpTest {
     cable.send(
         Segment.encode(
             GUEST, GatewayPort.MAC, syn.route().reversed(), header, data.getBytes(US_ASCII)));
+  }
+
+  /** Retransmits like a real guest, because passt of Debian 12 may put off an acknowledgement. */
+  private void deliver(int sequence, int window, String data) throws InterruptedException {
+    long end = System.nanoTime() + DEADLINE.toNanos();
+    Segment answer = null;
+    while (answer == null || answer.acknowledged() != sequence + data.length()) {
+      assertThat(end - System.nanoTime()).as("deadline for the acknowledgement").isPositive();
+      if (answer == null) {
+        send(ACK, sequence, 0, window, data);
+      }
+      answer = segments.poll(200, TimeUnit.MILLISECONDS);
+    }
   }
 
   /** Skips other segments, as if they were lost. */
