@@ -89,7 +89,8 @@ public final class SoakConnectionsCommand extends Demo {
    * One takeover.
    *
    * @param outageMillis from the kill until the backup was live
-   * @param pauseMillis for each connection, the longest wait for a line after that
+   * @param pauseMillis for each connection, the longest wait for a line after that, before a new
+   *     backup joins
    */
   record Round(int plannedSeconds, long outageMillis, Map<String, Long> pauseMillis) {}
 
@@ -182,12 +183,13 @@ public final class SoakConnectionsCommand extends Demo {
     long outageMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - killed);
     connections.all().forEach(NumberedLines::restartClock);
     connections.awaitProgress();
+    connections.awaitStreams(); // the first line may have been under way before the outage
+    Map<String, Long> pauses = new LinkedHashMap<>();
+    connections.all().forEach(lines -> pauses.put(lines.name(), lines.longestWaitMillis()));
 
     pair.replace(victim);
     Await.until(pair::isProtected, TIMEOUT, () -> "the machine did not get a new backup");
     connections.awaitStreams(); // a connection can also hang after its first new lines
-    Map<String, Long> pauses = new LinkedHashMap<>();
-    connections.all().forEach(lines -> pauses.put(lines.name(), lines.longestWaitMillis()));
     return new Round(seconds, outageMillis, pauses);
   }
 
