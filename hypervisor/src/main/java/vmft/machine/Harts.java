@@ -128,7 +128,9 @@ final class Harts {
 
   /** Lets {@link #chooseNext} choose another hart. */
   void endTurn() {
-    turnEnd = Math.min(turnEnd, engine.count());
+    if (harts.length > 1) { // a single hart would never get another turn
+      turnEnd = Math.min(turnEnd, engine.count());
+    }
   }
 
   /** If none is ready, one that waits: a device may still have work that it waits for. */

@@ -30,6 +30,18 @@ class HartsTest {
     }
   }
 
+  /** A forged log may end the turn of a machine's only hart. */
+  @Test
+  void onlyHartRunsOnAfterItsTurnIsEnded() {
+    Harts single = new Harts(engine, 1);
+    single.endTurn();
+    single.chooseNext();
+    assertThat(single.turnEnd()).isEqualTo(Long.MAX_VALUE);
+    blocks(2);
+    single.run(2 * ScriptedEngine.BLOCK);
+    assertThat(engine.ran).containsExactly(0, 0);
+  }
+
   /** A live machine stops wherever its host has something to do, and a replay elsewhere. */
   @Test
   void interruptedRunsHaveTheSameTurns() {
