@@ -76,6 +76,20 @@ public record ProtocolSettings(
    */
   public static final int DEFAULT_SILENCE_MILLIS = 500;
 
+  // The other defaults. The records above say what each one means.
+  private static final Duration HEARTBEAT_INTERVAL = Duration.ofMillis(25);
+  private static final long FIRST_SILENCE_MILLIS = 1_000;
+  private static final Duration START_GRACE = Duration.ofMillis(2_400);
+  private static final Duration FLUSH_INTERVAL = Duration.ofMillis(5);
+  private static final Duration KEEP_ALIVE_INTERVAL = Duration.ofMillis(25);
+  private static final int MAX_BATCH_BYTES = 64 << 10;
+  private static final long MAX_UNACKNOWLEDGED_BYTES = 8L << 20;
+  private static final long MAX_HELD_OUTPUT_BYTES = 16L << 20;
+  private static final long MAX_WAITING_BYTES = 64L << 20;
+  private static final Duration QUESTION_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration QUESTION_PAUSE = Duration.ofMillis(100);
+  private static final Duration NETWORK_LIMIT = Duration.ofSeconds(2);
+
   public ProtocolSettings {
     require(
         silence.limit.compareTo(log.keepAliveInterval.multipliedBy(3)) >= 0,
@@ -97,14 +111,19 @@ public record ProtocolSettings(
   public static ProtocolSettings withSilenceLimit(long millis) {
     return new ProtocolSettings(
         new Silence(
-            Duration.ofMillis(25),
+            HEARTBEAT_INTERVAL,
             Duration.ofMillis(millis),
-            Duration.ofMillis(Math.max(1_000, millis)),
-            Duration.ofMillis(2_400)),
+            Duration.ofMillis(Math.max(FIRST_SILENCE_MILLIS, millis)),
+            START_GRACE),
         new Log(
-            Duration.ofMillis(5), Duration.ofMillis(25), 64 << 10, 8L << 20, 16L << 20, 64L << 20),
-        new Questions(Duration.ofSeconds(2), Duration.ofMillis(100)),
-        Duration.ofSeconds(2),
+            FLUSH_INTERVAL,
+            KEEP_ALIVE_INTERVAL,
+            MAX_BATCH_BYTES,
+            MAX_UNACKNOWLEDGED_BYTES,
+            MAX_HELD_OUTPUT_BYTES,
+            MAX_WAITING_BYTES),
+        new Questions(QUESTION_TIMEOUT, QUESTION_PAUSE),
+        NETWORK_LIMIT,
         DigestSchedule.growingFrom(DEFAULT_DIGEST_EVERY));
   }
 

@@ -18,6 +18,13 @@ import vmft.tas.TestAndSet.Verdict;
  * nanoseconds and never decrease from call to call.
  */
 public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProtocol {
+  static {
+    // Compiled code assumes that no other subclasses exist. Loading a state during a takeover would
+    // make the JVM discard that code.
+    loadSubclasses(LiveState.class);
+    loadSubclasses(FollowerState.class);
+  }
+
   final Shared shared;
   private final List<Action> actions = new ArrayList<>();
   private boolean networkConnected;
@@ -34,6 +41,14 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
     this.shared = shared;
   }
 
+  private static void loadSubclasses(Class<?> type) {
+    if (type.isSealed()) {
+      for (Class<?> subclass : type.getPermittedSubclasses()) {
+        loadSubclasses(subclass);
+      }
+    }
+  }
+
   /**
    * Names the arbiter servers that decide about the machine; before the first turn.
    *
@@ -42,6 +57,7 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
   public final void useArbiter(String servers, long time) {
     advance(time);
     shared.arbiter().use(servers, time);
+    checkInvariants();
   }
 
   // ---- the half's own part ---------------------------------------------------------------------
@@ -97,16 +113,19 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
   public final void onNetwork(boolean connected) {
     networkConnected = connected;
     everConnected |= connected;
+    checkInvariants();
   }
 
   /** Whether this replica reaches the remote disk of its machine, if there is one. */
   public final void onDisk(boolean reachable) {
     diskReachable = reachable;
+    checkInvariants();
   }
 
   public final void onHeartbeat(Heartbeat heartbeat, long now) {
     advance(now);
     handler().onHeartbeat(heartbeat, now);
+    checkInvariants();
   }
 
   public final void onChannelClosed(String reason) {

@@ -97,7 +97,7 @@ public final class FollowerReplica extends Replica {
   private static void initialize(Class<?> type) {
     try {
       MethodHandles.lookup().ensureInitialized(type);
-      var unused = type.getNestMembers(); // loads the states
+      var unused = type.getNestMembers(); // loads the nested classes
     } catch (IllegalAccessException e) {
       throw new IllegalStateException(e); // they are public
     }

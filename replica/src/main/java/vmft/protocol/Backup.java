@@ -1,0 +1,76 @@
+package vmft.protocol;
+
+import static vmft.protocol.ReplicaState.BACKUP;
+import static vmft.protocol.ReplicaState.POWERED_OFF;
+
+import java.util.concurrent.TimeUnit;
+import vmft.channel.Message;
+import vmft.channel.Message.HandOver;
+
+/** Protects the machine: replays the log, and claims the next term if the primary fails. */
+final class Backup extends Following {
+  /**
+   * A backup that would have to wait for its disk, or reach no client, lets its primary claim the
+   * next term first. If both are alive, the better one then continues.
+   */
+  private static final long COURTESY = TimeUnit.MILLISECONDS.toNanos(200);
+
+  /**
+   * The same for a primary that waits until its backup has taken the machine over. It has compared
+   * both connections to the clients.
+   */
+  private static final long HANDED_OVER_COURTESY = TimeUnit.SECONDS.toNanos(5);
+
+  Backup(FollowerProtocol follower, Joining before) {
+    super(follower, BACKUP, before.primary, before.lastAcknowledgementAt);
+    acknowledgeAtOnce = before.acknowledgeAtOnce;
+  }
+
+  @Override
+  public void onMessage(Message message, long now) {
+    if (message instanceof HandOver handOver) {
+      String why = "its primary has handed it over: " + handOver.reason();
+      Claim claim =
+          newClaim(HANDED_OVER_COURTESY, !follower.diskReachable() || !follower.diskComplete);
+      follower.enter(new ClaimingToTakeOver(follower, primary, claim, why), why);
+    } else {
+      super.onMessage(message, now);
+    }
+  }
+
+  @Override
+  public void suspect(String why) {
+    Claim claim = newClaim(COURTESY, obstacle() != Obstacle.NONE || follower.hasLostNetwork());
+    follower.act(new Action.CloseChannel(why));
+    follower.enter(
+        new ClaimingToTakeOver(follower, primary, claim, "its primary has failed: " + why), why);
+  }
+
+  /**
+   * @param courtesy how long the primary may claim first
+   * @param hampered whether it would serve clients better
+   */
+  private Claim newClaim(long courtesy, boolean hampered) {
+    Claim claim =
+        new Claim(follower.identity.term().next(), shared.settings().questions().pause().toNanos());
+    if (hampered) {
+      claim.postpone(follower.now() + courtesy);
+    }
+    return claim;
+  }
+
+  /** The log has ended, and every output of it has left. */
+  @Override
+  boolean primaryIsDone() {
+    return follower.log.endSeen()
+        && shared.outputs().releasedEnd().isAtLeast(follower.log.lastOutputEnd());
+  }
+
+  @Override
+  void onReplayed(boolean off) {
+    if (off && primaryIsDone()) {
+      follower.act(new Action.CloseChannel("the machine is switched off"));
+      follower.end(POWERED_OFF, "the machine was switched off");
+    }
+  }
+}

@@ -1,0 +1,24 @@
+package vmft.protocol;
+
+import vmft.channel.Heartbeat;
+
+/** Hears the primary's heartbeats. After a suspicion they show how long the silence was. */
+abstract sealed class WithPrimary extends FollowerState
+    permits Following, ClaimingToTakeOver, CatchingUp {
+  final Partner primary;
+
+  WithPrimary(FollowerProtocol follower, ReplicaState name, Partner primary) {
+    super(follower, name);
+    this.primary = primary;
+  }
+
+  @Override
+  public void onHeartbeat(Heartbeat heartbeat, long now) {
+    primary.onHeartbeat(heartbeat, now);
+  }
+
+  @Override
+  boolean hasState() {
+    return true;
+  }
+}
