@@ -1,5 +1,7 @@
 package vmft.cli;
 
+import java.time.Duration;
+import vmft.core.VmftException;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import vmft.cli.terminal.InterruptGuard;
@@ -34,6 +36,14 @@ abstract class PairCommand extends ReplicaCommand {
           "Suspect the other replica after this many milliseconds without a message, 100 to 60000"
               + " (default ${DEFAULT-VALUE}). Busy hosts get more time by themselves.")
   private int silenceLimit;
+
+  @Option(
+      names = "--max-silence",
+      paramLabel = "MS",
+      description =
+          "Never tolerate a silent host for longer than this, however busy it is. Both replicas and"
+              + " all later backups obey it (default: no cap; busy hosts get up to 10000).")
+  private Integer maxSilence;
 
   @Option(
       names = "--digest-every",
@@ -92,7 +102,14 @@ abstract class PairCommand extends ReplicaCommand {
     Ranges.require("--silence-limit", silenceLimit, 60, 60_000);
     Ranges.require("--digest-every", digestEvery, 0, Long.MAX_VALUE);
     Ranges.require("--full-digest-each", fullDigestEach, 0, Long.MAX_VALUE);
-    return ProtocolSettings.withSilenceLimit(Math.max(MIN_SILENCE_MILLIS, silenceLimit))
+    int limit = Math.max(MIN_SILENCE_MILLIS, silenceLimit);
+    if (maxSilence != null) {
+      Ranges.require("--max-silence", maxSilence, MIN_SILENCE_MILLIS, 60_000);
+      if (maxSilence < limit) {
+        throw VmftException.badInput("--max-silence %d is below --silence-limit %d; raise it, or lower --silence-limit", maxSilence, limit);
+      }
+    }
+    return ProtocolSettings.withSilenceLimit(limit).withSilenceCap(Duration.ofMillis(maxSilence == null ? 0 : maxSilence))
         .withDigests(digestEvery, fullDigestEach);
   }
 }

@@ -1,5 +1,7 @@
 package vmft.cli;
 
+import java.util.Comparator;
+import vmft.replica.ReplicaStatus.Tolerance;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -175,6 +177,18 @@ final class StatusCommand implements Callable<Integer> {
       long rate = logRates.getOrDefault(first.process(), 0L);
       out.printf("  term %d, %,d kB of log per second%n", first.status().term(), rate / 1000);
     }
+    machine.replicas().stream()
+        .filter(replica -> replica.status().term() == first.status().term())
+        .map(replica -> replica.status().tolerance())
+        .max(Comparator.comparingLong(Tolerance::silenceLimitNanos))
+        .filter(tolerance -> first.status().isProtected() && tolerance.silenceLimitNanos() > 0)
+        .ifPresent(tolerance -> out.println("  " + describe(tolerance)));
+  }
+
+  private static String describe(Tolerance tolerance) {
+    long limit = TimeUnit.NANOSECONDS.toMillis(tolerance.silenceLimitNanos());
+    long cap = TimeUnit.NANOSECONDS.toMillis(tolerance.maxSilenceNanos());
+    return "a silent host is tolerated for %d ms%s".formatted(limit, cap == 0 ? "" : " (--max-silence " + cap + ")");
   }
 
   static List<String> howToProtect(ReplicaReport replica) {

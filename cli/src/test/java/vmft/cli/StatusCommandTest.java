@@ -32,6 +32,7 @@ class StatusCommandTest {
   private volatile String clientsWait;
   private volatile long logBytes = 5;
   private volatile String weakness;
+  private volatile ReplicaStatus.Tolerance tolerance = ReplicaStatus.Tolerance.NONE;
 
   @Test
   void firstLineAnswersWhetherTheMachineIsProtected() throws IOException {
@@ -94,6 +95,18 @@ class StatusCommandTest {
       assertThat(vmft("suspend", "test-1", "/no/such/folder/x.vm"))
           .contains("cannot write /no/such/folder/x.vm; name a file in a folder that exists")
           .doesNotContain("not now");
+    }
+  }
+
+  @Test
+  void showsHowLongASilentHostIsTolerated() throws IOException {
+    try (ControlSocket socket = listen()) {
+      assertThat(vmft("status", "test-1")).as("of an earlier release").doesNotContain("tolerated");
+      tolerance = new ReplicaStatus.Tolerance(2_800_000_000L, 0);
+      assertThat(vmft("status", "test-1")).contains("a silent host is tolerated for 2800 ms\n");
+      tolerance = new ReplicaStatus.Tolerance(2_800_000_000L, 3_000_000_000L);
+      assertThat(vmft("status", "test-1")).contains("for 2800 ms (--max-silence 3000)");
+      assertThat(vmft("status", "test-1", "--json")).contains("\"silenceLimitNanos\" : 2800000000", "\"maxSilenceNanos\" : 3000000000");
     }
   }
 
@@ -206,7 +219,7 @@ class StatusCommandTest {
             1,
             false,
             clientsWait,
-            weakness);
+            weakness, tolerance);
     return new ReplicaReport(
         obstacle,
         0,

@@ -12,7 +12,7 @@ public final class IdentityCodec {
   public static PairingProto.Pairing encode(MachineIdentity identity) {
     return PairingProto.Pairing.newBuilder()
         .setMachine(identity.machine().name())
-        .setGeneration(identity.term().number())
+        .setTerm(identity.term().number())
         .setImageDigest(identity.imageDigest())
         .setConfiguration(identity.configuration())
         .setEngine(identity.engine())
@@ -30,13 +30,13 @@ public final class IdentityCodec {
    */
   public static MachineIdentity decode(PairingProto.Pairing identity, MachineId machine)
       throws MalformedDataException {
-    if (identity.getGeneration() < 1) {
+    if (identity.getTerm() < 1) {
       throw new MalformedDataException(
           "identity: expected a term of at least 1, found "
-              + Long.toUnsignedString(identity.getGeneration()));
+              + Long.toUnsignedString(identity.getTerm()));
     }
     return new MachineIdentity(
-        new Term(machine, identity.getGeneration()),
+        new Term(machine, identity.getTerm()),
         identity.getImageDigest(),
         identity.getConfiguration(),
         identity.getEngine(),

@@ -25,7 +25,7 @@ final class EventTest {
           1,
           false,
           null,
-          "weak");
+          "weak", new ReplicaStatus.Tolerance(11, 12));
 
   @Test
   void survivesJson() {
@@ -41,7 +41,8 @@ final class EventTest {
         {"state":"HALTED","reason":"why","isProtected":true,"count":1,"lagInstructions":2,
          "lagNanos":3,"cpuShare":0.5,"entries":4,"logBytes":5,"heldOutputs":6,
          "unacknowledgedBytes":7,"digestsCompared":8,"diskRequests":9,"machine":"kv-1",
-         "generation":1,"protectionOff":false,"weakness":"weak","holdNanos":10}
+         "generation":1,"protectionOff":false,"weakness":"weak","holdNanos":10,
+         "silenceLimitNanos":11,"maxSilenceNanos":12}
         """;
     assertThat(Json.MAPPER.readTree(Json.line(STATUS))).isEqualTo(Json.MAPPER.readTree(released));
     assertThat(Json.read(released.replace("{", "{\"ofALaterRelease\":{},"), ReplicaStatus.class))

@@ -26,7 +26,8 @@ final class Reports {
             term,
             false,
             null,
-            null);
+            null,
+            ReplicaStatus.Tolerance.NONE);
     return new ReplicaReport(
         null, 0, "kv-1", 1, address, null, null, false, 0, null, status, null, null);
   }

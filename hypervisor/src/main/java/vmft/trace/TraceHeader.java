@@ -67,7 +67,7 @@ public record TraceHeader(
             .setPairing(IdentityCodec.encode(identity))
             .setRole(TraceProto.TraceHeader.Role.valueOf(role.name()))
             .setStartedAtMillis(startedAtMillis)
-            .setKernelHint(guestFiles)
+            .setGuestFiles(guestFiles)
             .build()
             .toByteArray();
     return new TraceSection(TraceSection.Kind.HEADER, ByteBuffer.wrap(body));
@@ -93,6 +93,6 @@ public record TraceHeader(
         IdentityCodec.decode(header.getPairing()),
         role,
         header.getStartedAtMillis(),
-        header.getKernelHint());
+        header.getGuestFiles());
   }
 }

@@ -127,8 +127,8 @@ public final class Frames {
       }
       checkSequence(envelope.getSequence());
       boolean mayPrecedeHello = envelope.hasJoin() || envelope.hasRefusal();
-      if (!mayPrecedeHello || term != 0 || envelope.getGeneration() != 0) {
-        checkTerm(envelope.getGeneration());
+      if (!mayPrecedeHello || term != 0 || envelope.getTerm() != 0) {
+        checkTerm(envelope.getTerm());
       }
       return MessageCodec.decode(envelope);
     }

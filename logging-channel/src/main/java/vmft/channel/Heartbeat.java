@@ -28,7 +28,7 @@ public record Heartbeat(Term term, Sender sender, long sequence) {
     byte[] message =
         ChannelProto.Heartbeat.newBuilder()
             .setMachine(term.machine().name())
-            .setGeneration(term.number())
+            .setTerm(term.number())
             .setSender(ChannelProto.Heartbeat.Sender.valueOf(sender.name()))
             .setSequence(sequence)
             .build()
@@ -56,10 +56,10 @@ public record Heartbeat(Term term, Sender sender, long sequence) {
           case BACKUP -> Sender.BACKUP;
           case UNKNOWN, UNRECOGNIZED -> null;
         };
-    if (sender == null || message.getGeneration() < 1) {
+    if (sender == null || message.getTerm() < 1) {
       return Optional.empty();
     }
-    Term term = new Term(message.getMachine(), message.getGeneration());
+    Term term = new Term(message.getMachine(), message.getTerm());
     return Optional.of(new Heartbeat(term, sender, message.getSequence()));
   }
 }

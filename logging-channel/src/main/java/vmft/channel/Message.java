@@ -39,17 +39,31 @@ public sealed interface Message {
    * @param arbiter the arbiter replicas that both will use
    * @param takesOver whether the backup is of a newer release, which cannot replay the log: it then
    *     continues the machine itself
+   * @param silenceCap longest silence that a replica may tolerate, in nanoseconds; 0 for no cap
    */
-  record Hello(MachineIdentity identity, long longestSilence, String arbiter, boolean takesOver)
-      implements Message {
+  record Hello(MachineIdentity identity, long longestSilence, String arbiter, boolean takesOver, long silenceCap) implements Message {
+    /** Without a cap. */
+    public Hello(MachineIdentity identity, long longestSilence, String arbiter, boolean takesOver) {
+      this(identity, longestSilence, arbiter, takesOver, 0);
+    }
+
     public Hello {
       Objects.requireNonNull(identity, "identity");
       Objects.requireNonNull(arbiter, "arbiter");
     }
   }
 
-  /** The backup has the same initial state and is ready to replay. */
-  record Welcome() implements Message {}
+  /**
+   * The backup has the same initial state and is ready to replay.
+   *
+   * @param silenceCap as in {@link Hello}: the lower cap of both replicas
+   */
+  record Welcome(long silenceCap) implements Message {
+    /** Without a cap. */
+    public Welcome() {
+      this(0);
+    }
+  }
 
   /** The backup will not pair; {@code reason} says why in one line. */
   record Refusal(String reason) implements Message {}
@@ -158,16 +172,21 @@ public sealed interface Message {
    *     lags behind
    * @param networkConnected whether the backup is connected to the clients' network
    * @param obstacle why the backup could not take over now, in one line; empty if it could
+   * @param silenceLimitMillis how long the backup tolerates a silent primary now; 0 if unknown
    */
   record Acknowledgement(
-      LogPosition receivedEnd, long executedCount, boolean networkConnected, String obstacle)
-      implements Message {
+      LogPosition receivedEnd, long executedCount, boolean networkConnected, String obstacle, int silenceLimitMillis) implements Message {
     public Acknowledgement {
       Objects.requireNonNull(receivedEnd, "receivedEnd");
       Objects.requireNonNull(obstacle, "obstacle");
     }
 
-    /** From a backup that could take over. */
+    /** From a backup that does not report its silence limit. */
+    public Acknowledgement(LogPosition receivedEnd, long executedCount, boolean networkConnected, String obstacle) {
+      this(receivedEnd, executedCount, networkConnected, obstacle, 0);
+    }
+
+    /** The same from a backup that could take over. */
     public Acknowledgement(LogPosition receivedEnd, long executedCount, boolean networkConnected) {
       this(receivedEnd, executedCount, networkConnected, "");
     }

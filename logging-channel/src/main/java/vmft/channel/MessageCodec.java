@@ -47,7 +47,7 @@ public final class MessageCodec {
    * @param term its number; 0 if it is not known yet, as in {@link Join}
    */
   static Envelope encode(long term, long sequence, Message message) {
-    Envelope.Builder envelope = Envelope.newBuilder().setGeneration(term).setSequence(sequence);
+    Envelope.Builder envelope = Envelope.newBuilder().setTerm(term).setSequence(sequence);
     if (message instanceof Batch batch) {
       envelope.setBatch(encode(batch));
     } else if (message instanceof Acknowledgement acknowledgement) {
@@ -56,7 +56,7 @@ public final class MessageCodec {
           .setReceivedEnd(acknowledgement.receivedEnd().value())
           .setExecutedCount(acknowledgement.executedCount())
           .setNetworkConnected(acknowledgement.networkConnected())
-          .setObstacle(acknowledgement.obstacle());
+          .setObstacle(acknowledgement.obstacle()).setSilenceLimitMillis(acknowledgement.silenceLimitMillis());
     } else if (message instanceof Hello hello) {
       envelope
           .getHelloBuilder()
@@ -64,10 +64,10 @@ public final class MessageCodec {
           .setPairing(IdentityCodec.encode(hello.identity()))
           .setLongestSilence(hello.longestSilence())
           .setArbiter(hello.arbiter())
-          .setTakesOver(hello.takesOver())
+          .setTakesOver(hello.takesOver()).setSilenceCap(hello.silenceCap())
           .setMachineKey(ByteString.copyFrom(hello.identity().machine().keyFor(Reader.REPLICA)));
-    } else if (message instanceof Welcome) {
-      envelope.setWelcome(ChannelProto.Welcome.getDefaultInstance());
+    } else if (message instanceof Welcome welcome) {
+envelope.setWelcome(ChannelProto.Welcome.newBuilder().setSilenceCap(welcome.silenceCap()));
     } else if (message instanceof Refusal refusal) {
       envelope.getRefusalBuilder().setReason(refusal.reason());
     } else if (message instanceof Join join) {
@@ -98,8 +98,11 @@ public final class MessageCodec {
 
   static Message decode(Envelope envelope) throws MalformedDataException {
     return switch (envelope.getBodyCase()) {
-      case HELLO -> decode(envelope.getHello(), envelope.getGeneration());
-      case WELCOME -> new Welcome();
+      case HELLO -> decode(envelope.getHello(), envelope.getTerm());
+      case WELCOME -> {
+checkRange(envelope.getWelcome().getSilenceCap(), Long.MAX_VALUE, "welcome: silence cap");
+yield new Welcome(envelope.getWelcome().getSilenceCap());
+}
       case REFUSAL -> new Refusal(oneLine(envelope.getRefusal().getReason()));
       case BATCH -> decode(envelope.getBatch());
       case ACKNOWLEDGEMENT -> decode(envelope.getAcknowledgement());
@@ -152,11 +155,12 @@ public final class MessageCodec {
     long executedCount = acknowledgement.getExecutedCount();
     checkRange(receivedEnd, Long.MAX_VALUE, "acknowledgement: position");
     checkRange(executedCount, Long.MAX_VALUE, "acknowledgement: executed count");
+checkRange(Integer.toUnsignedLong(acknowledgement.getSilenceLimitMillis()), Integer.MAX_VALUE, "acknowledgement: silence limit");
     return new Acknowledgement(
         new LogPosition(receivedEnd),
         executedCount,
         acknowledgement.getNetworkConnected(),
-        oneLine(acknowledgement.getObstacle()));
+        oneLine(acknowledgement.getObstacle()), acknowledgement.getSilenceLimitMillis());
   }
 
   private static Snapshot decode(ChannelProto.Snapshot snapshot) throws MalformedDataException {
@@ -203,8 +207,9 @@ public final class MessageCodec {
               "hello: expected term %d as in its frame, found %s", term, identity.term().number()));
     }
     checkRange(hello.getLongestSilence(), Long.MAX_VALUE, "hello: longest silence");
+checkRange(hello.getSilenceCap(), Long.MAX_VALUE, "hello: silence cap");
     return new Hello(
-        identity, hello.getLongestSilence(), oneLine(hello.getArbiter()), hello.getTakesOver());
+        identity, hello.getLongestSilence(), oneLine(hello.getArbiter()), hello.getTakesOver(), hello.getSilenceCap());
   }
 
   private static MachineId machine(ChannelProto.Hello hello) throws MalformedDataException {

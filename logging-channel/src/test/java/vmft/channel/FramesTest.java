@@ -190,7 +190,7 @@ class FramesTest {
 
   @Test
   void rejectsOtherProtocolVersionWithAdvice() {
-    Envelope.Builder envelope = Envelope.newBuilder().setGeneration(3);
+    Envelope.Builder envelope = Envelope.newBuilder().setTerm(3);
     envelope.getHelloBuilder().setProtocolVersion(9);
     assertRefused(
         Frames.wrap(envelope.build().toByteArray()),
@@ -215,7 +215,7 @@ class FramesTest {
 
   @Test
   void rejectsUnknownMessage() {
-    Envelope envelope = Envelope.newBuilder().setGeneration(3).build();
+    Envelope envelope = Envelope.newBuilder().setTerm(3).build();
     assertRefused(Frames.wrap(envelope.toByteArray()), "message: not one of protocol version 8");
   }
 
@@ -257,7 +257,7 @@ class FramesTest {
   }
 
   private void assertBatchRefused(ChannelProto.Batch batch, String message) {
-    Envelope envelope = Envelope.newBuilder().setGeneration(3).setBatch(batch).build();
+    Envelope envelope = Envelope.newBuilder().setTerm(3).setBatch(batch).build();
     byte[] frame = Frames.wrap(envelope.toByteArray());
     assertThatThrownBy(() -> new Frames.Decoder(TERM).decode(ByteBuffer.wrap(frame)))
         .isInstanceOf(MalformedDataException.class)

@@ -24,6 +24,9 @@ final class AddingBackup extends WithBackup {
 
   private long handOverDeadline;
 
+/** Applies once the backup protects the machine, so that a failed join changes nothing. */
+private long backupsCap;
+
   AddingBackup(LiveProtocol live, ReplicaState name, BackupLink backup) {
     super(live, name, backup);
   }
@@ -37,7 +40,8 @@ final class AddingBackup extends WithBackup {
   public void onMessage(Message message, long now) {
     if (backup.isPaired()) {
       super.onMessage(message, now);
-    } else if (message instanceof Welcome) {
+    } else if (message instanceof Welcome welcome) {
+backupsCap = welcome.silenceCap();
       live.act(new Action.TakeSnapshot(false));
     } else if (message instanceof Refusal refusal) {
       suspect("the backup refused to pair: " + refusal.reason());
@@ -138,6 +142,7 @@ final class AddingBackup extends WithBackup {
   private void beginProtection() {
     live.act(new Action.Send(new Begin(live.logEnd)));
     shared.outputs().startWaiting();
+shared.patience().capAt(backupsCap);
     backup.beginProtection();
     live.act(new Action.ShowTerm(backup.identity().term()));
   }

@@ -113,6 +113,9 @@ final class BackupLink {
 
   private long obstacleSince;
 
+/** As the backup last reported it, in nanoseconds; 0 if it does not. */
+private long silenceLimit;
+
   /** The backup has received the log at least up to this count. */
   private long acknowledgedHorizon;
 
@@ -290,6 +293,7 @@ final class BackupLink {
       obstacleSince = now; // a backup whose copy stands still gives up itself
     }
     obstacle = Obstacle.of(ack.obstacle());
+silenceLimit = TimeUnit.MILLISECONDS.toNanos(ack.silenceLimitMillis());
     boolean meansLastSnapshot = !takesOver || ack.receivedEnd().equals(end);
     boolean restored = meansLastSnapshot && obstacle != Obstacle.STATE_INCOMPLETE;
     restoredAt = restored && !hasState ? now : restoredAt;
@@ -357,7 +361,12 @@ final class BackupLink {
     return partner.suspicion(now);
   }
 
-  /** Whether the backup reaches the clients' network. */
+  /** How long the backup tolerates a silent primary, in nanoseconds; 0 if unknown. */
+long silenceLimit() {
+return silenceLimit;
+}
+
+/** Whether the backup reaches the clients' network. */
   boolean networkConnected() {
     return network.backupReaches();
   }

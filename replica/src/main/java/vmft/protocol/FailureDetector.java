@@ -6,7 +6,7 @@ import java.util.Optional;
 import vmft.protocol.ProtocolSettings.Silence;
 
 /**
- * Suspects the other replica when one of its signals stays out for too long. Each signal counts
+ * Suspects the other replica when one of its signals is missing for too long. Each signal counts
  * separately: a host can hang in such a way that its heartbeats continue and its log does not
  * (paper §2.3). Suspicion proves nothing; the arbiter decides.
  */
@@ -19,7 +19,7 @@ final class FailureDetector {
 
     private final String description;
 
-    /** How much longer than heartbeats it may stay out. */
+    /** How much longer than heartbeats it may be missing. */
     private final int factor;
 
     Signal(String description, int factor) {
@@ -42,19 +42,19 @@ final class FailureDetector {
   private static final int TCP_FACTOR = 3;
 
   private final Patience patience;
-  private final long maxPause;
+  
   private final long graceEnd;
   private final Map<Signal, Long> lastHeard = new EnumMap<>(Signal.class);
   private long lastCheck;
   private boolean joining;
 
   /**
-   * @param limits say how long from now silence does not count: two new processes run cold code
+   * @param limits give the grace period, in which silence does not count: two new processes run cold code
    * @param signals the signals that the other replica sends
    */
   FailureDetector(Silence limits, Patience patience, long now, Signal... signals) {
     this.patience = patience;
-    this.maxPause = limits.limit().toNanos() / 4;
+    
     this.graceEnd = now + limits.startGrace().toNanos();
     for (Signal signal : signals) {
       lastHeard.put(signal, now);
@@ -63,8 +63,8 @@ final class FailureDetector {
   }
 
   /**
-   * Whether a new backup receives the machine's state. Its host is busy then, and nobody waits for
-   * it, so silence is tolerated for as long as it ever is.
+   * Whether a new backup receives the machine's state. Its host is busy then, and no output waits for
+   * it, so the longest limit applies, regardless of the cap.
    */
   void setJoining(boolean joining) {
     this.joining = joining;
@@ -76,7 +76,7 @@ final class FailureDetector {
 
   /**
    * @param heard the time up to which the signal shows progress; earlier than {@code now} if the
-   *     other replica owes something since then
+   *     other replica has left a batch unacknowledged since then
    */
   void onSignal(Signal signal, long heard, long now) {
     discountOwnPause(now);
@@ -87,17 +87,19 @@ final class FailureDetector {
     }
   }
 
-  /** How long a signal has been missing, in nanoseconds. */
-  private long silence(Signal signal, long now) {
-    return now - Math.max(lastHeard.get(signal), graceEnd);
+  /** From when a signal counts as missing. The grace period never extends a silence past the cap. */
+  private long missingSince(Signal signal, long limit) {
+    long heard = lastHeard.get(signal);
+    long since = Math.max(heard, graceEnd);
+    return joining || patience.cap() == 0 ? since : Math.min(since, heard + signal.factor * patience.cap() - limit);
   }
 
   /** Names the signal that has been silent for too long, if any. Call this often. */
   Optional<Suspicion> suspicion(long now) {
     discountOwnPause(now);
     for (Signal signal : lastHeard.keySet()) {
-      long silence = silence(signal, now);
       long limit = limit(signal, now);
+long silence = now - missingSince(signal, limit);
       if (silence > limit) {
         patience.onSilence(silence / signal.factor, now);
         return Optional.of(new Suspicion(signal, silence, limit));
@@ -111,12 +113,12 @@ final class FailureDetector {
   }
 
   /**
-   * A long time between two calls means that this process itself stood still and could hear
+   * A long time between two calls means that this process itself was paused and could hear
    * nothing, so only a part of it counts. A slow process still suspects a dead partner after some
    * calls; a thawed one does not suspect a live partner at once.
    */
   private void discountOwnPause(long now) {
-    long discount = now - lastCheck - maxPause;
+    long discount = now - lastCheck - patience.shortestLimit() / 4;
     lastCheck = now;
     if (discount > 0) {
       lastHeard.replaceAll((signal, heard) -> Math.min(now, heard + discount));
@@ -126,9 +128,9 @@ final class FailureDetector {
   /** The earliest time at which a suspicion can arise, in monotonic nanoseconds. */
   long nextDeadline() {
     long earliest = Long.MAX_VALUE;
-    for (Map.Entry<Signal, Long> entry : lastHeard.entrySet()) {
-      long limit = limit(entry.getKey(), lastCheck);
-      earliest = Math.min(earliest, Math.max(entry.getValue(), graceEnd) + limit + 1);
+    for (Signal signal : lastHeard.keySet()) {
+      long limit = limit(signal, lastCheck);
+      earliest = Math.min(earliest, missingSince(signal, limit) + limit + 1);
     }
     return earliest;
   }

@@ -271,6 +271,11 @@ public final class FollowerProtocol extends ReplicaProtocol {
     return identity;
   }
 
+  /** How long a silent primary is tolerated now; 0 unless this replica protects the machine. */
+  public long silenceLimitNanos(long now) {
+    return current instanceof Backup ? shared.patience().limit(now) : 0;
+  }
+
   /** How long ago the primary stood where this replica stands, in nanoseconds. */
   public long lagNanos(long now) {
     return current instanceof Backup ? lag.lag(now) : 0;

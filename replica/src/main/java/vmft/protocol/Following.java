@@ -1,5 +1,6 @@
 package vmft.protocol;
 
+import java.util.concurrent.TimeUnit;
 import java.util.ArrayList;
 import java.util.List;
 import vmft.channel.Message;
@@ -129,7 +130,7 @@ abstract sealed class Following extends WithPrimary permits Joining, Backup {
                 follower.log.receivedEnd(),
                 count,
                 follower.networkConnected(),
-                obstacle().wireText())));
+                obstacle().wireText(), (int) TimeUnit.NANOSECONDS.toMillis(shared.patience().limit(now)))));
     acknowledgeAtOnce = false;
     lastAcknowledgementAt = now;
   }

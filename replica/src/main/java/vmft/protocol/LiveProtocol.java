@@ -430,6 +430,11 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
     return shared.arbiter().answers() ? null : "the arbiter has no majority";
   }
 
+  /** The longer silence limit of the two replicas; 0 unless the machine is protected. */
+  public long silenceLimitNanos(long now) {
+    return current instanceof Primary primary ? Math.max(shared.patience().limit(now), primary.backup.silenceLimit()) : 0;
+  }
+
   public LogPosition logEnd() {
     return logEnd;
   }
@@ -496,7 +501,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
 
   AddingBackup greetBackup(ReplicaState name, boolean takesOver, long now) {
     long silence = shared.patience().longestSilence(now);
-    act(new Action.Send(new Hello(identity, silence, shared.arbiter().servers(), takesOver)));
+    act(new Action.Send(new Hello(identity, silence, shared.arbiter().servers(), takesOver, shared.patience().cap())));
     return new AddingBackup(
         this,
         name,

@@ -4,13 +4,12 @@ import java.util.concurrent.TimeUnit;
 import vmft.protocol.ProtocolSettings.Silence;
 
 /**
- * How long a replica waits for signs of life before it suspects its partner. The limit follows what
- * these hosts and their network have shown: several times the longest silence that was no failure,
- * or could have been none.
+ * How long a replica waits for signs of life before it suspects its partner. The limit is several
+ * times the longest silence that this replica has observed, and at most the operator's cap.
  *
  * <p>A replica cannot tell a false alarm from a real one, so the silence that raised a suspicion
- * counts too. The next partner gets more time, and a host that stalls again and again does not
- * cause a takeover each time.
+ * counts too. The next partner gets more time, and a host that stalls repeatedly does not cause a
+ * takeover each time.
  *
  * <p>Times are monotonic nanoseconds.
  */
@@ -18,24 +17,53 @@ final class Patience {
   /** On a host that gets busy, each silence may be a few times longer than those before. */
   private static final int MARGIN = 4;
 
-  /** Stalls that return within twice this time find a replica that still expects them. */
+  /** The margin still covers a stall that recurs within two half-lives. */
   private static final long HALF_LIFE = TimeUnit.MINUTES.toNanos(10);
 
   /** However much a host stalls, clients should not wait longer for the takeover. */
   static final long MAXIMUM = TimeUnit.SECONDS.toNanos(10);
 
+  private static final long NO_CAP = Long.MAX_VALUE;
+
+  /** No replica accepts a longer cap as an option, and much longer ones would overflow. */
+  private static final long LONGEST_CAP = TimeUnit.HOURS.toNanos(1);
+
   private final long minimum;
+
+  /** A shorter cap would expire between the heartbeats of a healthy partner. */
+  private final long shortestCap;
+
+  private long cap = NO_CAP;
   private long longestSilence;
 
-  /** The first time that this was asked, or a multiple of the half-life later. */
+  /** When {@link #longestSilence} was last set or halved; unset before its first use. */
   private long halvedAt = Long.MIN_VALUE;
 
   Patience(Silence limits) {
     minimum = limits.limit().toNanos();
     longestSilence = limits.firstLimit().toNanos() / MARGIN;
+    shortestCap = 3 * limits.heartbeatInterval().toNanos();
+    capAt(limits.cap().toNanos());
   }
 
-  /** The partner was silent for so long, and may be alive. */
+  /** Adopts a cap unless a lower one applies already; 0 means none. */
+  void capAt(long nanos) {
+    if (nanos > 0) {
+      cap = Math.min(cap, Math.max(shortestCap, Math.min(nanos, LONGEST_CAP)));
+    }
+  }
+
+  /** The cap that applies; 0 if there is none. */
+  long cap() {
+    return cap == NO_CAP ? 0 : cap;
+  }
+
+  /** The limit between quiet hosts. */
+  long shortestLimit() {
+    return Math.min(minimum, cap);
+  }
+
+  /** Records a silence of the partner, whether or not it has failed. */
   void onSilence(long nanos, long now) {
     if (nanos > longestSilence(now)) {
       longestSilence = nanos;
@@ -53,8 +81,8 @@ final class Patience {
     return longestSilence;
   }
 
-  /** Longer silence is suspicious. */
+  /** The longest silence that raises no suspicion now. */
   long limit(long now) {
-    return Math.max(minimum, Math.min(MARGIN * longestSilence(now), MAXIMUM));
+    return Math.min(cap, Math.max(minimum, Math.min(MARGIN * longestSilence(now), MAXIMUM)));
   }
 }

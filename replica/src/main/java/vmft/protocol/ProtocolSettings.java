@@ -21,14 +21,17 @@ public record ProtocolSettings(
    * @param firstLimit the same between hosts that do not know each other yet
    * @param startGrace how long after pairing silence does not count, because two new processes run
    *     cold code; a broken connection counts at once
+   * @param cap longest silence that either replica of a protected machine tolerates, however busy
+   *     the hosts are; zero for no cap. The other replica adopts it when they pair
    */
   public record Silence(
-      Duration heartbeatInterval, Duration limit, Duration firstLimit, Duration startGrace) {
+      Duration heartbeatInterval, Duration limit, Duration firstLimit, Duration startGrace, Duration cap) {
     public Silence {
       require(
           !heartbeatInterval.isZero() && limit.compareTo(heartbeatInterval.multipliedBy(3)) >= 0,
           "silence limit must be at least three heartbeat intervals");
       require(firstLimit.compareTo(limit) >= 0, "first silence limit must not be the shorter one");
+require(cap.isZero() || cap.compareTo(limit) >= 0, "silence cap must not be below the limit");
     }
   }
 
@@ -114,7 +117,7 @@ public record ProtocolSettings(
             HEARTBEAT_INTERVAL,
             Duration.ofMillis(millis),
             Duration.ofMillis(Math.max(FIRST_SILENCE_MILLIS, millis)),
-            START_GRACE),
+            START_GRACE, Duration.ZERO),
         new Log(
             FLUSH_INTERVAL,
             KEEP_ALIVE_INTERVAL,
@@ -125,6 +128,12 @@ public record ProtocolSettings(
         new Questions(QUESTION_TIMEOUT, QUESTION_PAUSE),
         NETWORK_LIMIT,
         DigestSchedule.growingFrom(DEFAULT_DIGEST_EVERY));
+  }
+
+  /** See {@link Silence#cap}. */
+  public ProtocolSettings withSilenceCap(Duration cap) {
+    Silence capped = new Silence(silence.heartbeatInterval, silence.limit, silence.firstLimit, silence.startGrace, cap);
+    return new ProtocolSettings(capped, log, questions, networkLimit, digests);
   }
 
   /**

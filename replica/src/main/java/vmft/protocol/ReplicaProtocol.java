@@ -255,7 +255,12 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
     return shared.lifecycle().state();
   }
 
-  /** Null unless the replica has halted. */
+  /** The operator's cap on the silence limit; 0 if there is none. */
+public final long silenceCapNanos() {
+return shared.patience().cap();
+}
+
+/** Null unless the replica has halted. */
   public final HaltCause haltCause() {
     return haltCause;
   }

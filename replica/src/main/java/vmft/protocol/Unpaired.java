@@ -38,18 +38,19 @@ abstract sealed class Unpaired extends FollowerState permits Waiting, Asking {
     if (!differences.isEmpty()) {
       refuse(String.join("; ", differences));
     } else {
-      accept(machine, hello.longestSilence(), now);
+      accept(machine, hello, now);
     }
   }
 
-  private void accept(MachineIdentity machine, long longestSilence, long now) {
+  private void accept(MachineIdentity machine, Hello hello, long now) {
     follower.identity = machine;
-    shared.patience().onSilence(longestSilence, now);
+    shared.patience().onSilence(hello.longestSilence(), now);
+shared.patience().capAt(hello.silenceCap());
     Partner primary =
         Partner.primary(follower.identity, shared.settings().silence(), shared.patience(), now);
     primary.setJoining(true);
     follower.newestTicksAt = now;
-    follower.act(new Action.Send(new Welcome()));
+    follower.act(new Action.Send(new Welcome(shared.patience().cap())));
     follower.enter(new Joining(follower, primary, now), "receives the machine's state");
   }
 

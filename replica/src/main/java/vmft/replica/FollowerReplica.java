@@ -322,8 +322,6 @@ public final class FollowerReplica extends Replica {
         new ReplicaStatus.Pending(protocol.heldOutputs(), 0, machine.diskRequests().size()),
         identity() == null ? null : identity().machine().name(),
         identity() == null ? 0 : identity().term().number(),
-        false,
-        null,
-        null);
+        false, null, null, new ReplicaStatus.Tolerance(protocol.silenceLimitNanos(now), protocol.silenceCapNanos()));
   }
 }

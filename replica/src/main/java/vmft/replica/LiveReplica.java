@@ -683,6 +683,6 @@ public final class LiveReplica extends Replica {
         identity == null ? 0 : identity.term().number(),
         protocol.protectionOff(),
         protocol.clientsWait(now),
-        protocol.weakness());
+        protocol.weakness(), new ReplicaStatus.Tolerance(protocol.silenceLimitNanos(now), protocol.silenceCapNanos()));
   }
 }

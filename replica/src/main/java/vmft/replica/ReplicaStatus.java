@@ -33,7 +33,19 @@ public record ReplicaStatus(
     @JsonProperty("generation") long term,
     boolean protectionOff,
     String clientsWait,
-    String weakness) {
+    String weakness,
+    @JsonUnwrapped Tolerance tolerance) {
+  /**
+   * How long a silent host is tolerated.
+   *
+   * @param silenceLimitNanos right now; a primary reports the longer limit of the pair. 0 unless the
+   *     machine is protected
+   * @param maxSilenceNanos the operator's cap on that limit; 0 if there is none
+   */
+  public record Tolerance(long silenceLimitNanos, long maxSilenceNanos) {
+    public static final Tolerance NONE = new Tolerance(0, 0);
+  }
+
   /**
    * How well the backup keeps up, as this replica knows it.
    *

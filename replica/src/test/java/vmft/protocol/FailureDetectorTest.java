@@ -1,6 +1,7 @@
 package vmft.protocol;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -12,7 +13,7 @@ class FailureDetectorTest {
   private static final long HOUR = 3_600_000 * MS;
   private static final Silence LIMITS = ProtocolSettings.withSilenceLimit(500).silence();
   private static final Silence NO_GRACE =
-      new Silence(LIMITS.heartbeatInterval(), LIMITS.limit(), LIMITS.firstLimit(), Duration.ZERO);
+      new Silence(LIMITS.heartbeatInterval(), LIMITS.limit(), LIMITS.firstLimit(), Duration.ZERO, Duration.ZERO);
 
   /** Between hosts that do not know each other yet. */
   private static final long LIMIT = LIMITS.firstLimit().toNanos();
@@ -133,6 +134,39 @@ class FailureDetectorTest {
   void noHostGetsMoreThanTenSeconds() {
     patience.onSilence(HOUR, 0);
     assertThat(patience.limit(0)).isEqualTo(10_000 * MS);
+  }
+
+  @Test
+  void lowestCapBoundsTheLimit() {
+    patience.onSilence(HOUR, 0);
+    patience.capAt(2_000 * MS);
+    patience.capAt(3_000 * MS);
+    patience.capAt(0);
+    assertThat(patience.limit(0)).isEqualTo(2_000 * MS);
+    assertThat(patience.limit(10 * HOUR)).as("quiet hosts").isEqualTo(500 * MS);
+  }
+
+  @Test
+  void absurdCapOfAPeerCausesNoFalseAlarm() {
+    patience.capAt(Long.MAX_VALUE - 1);
+    checkUntil(LIMIT, Signal.LOG_TRAFFIC);
+    patience.capAt(1);
+    assertThat(patience.limit(0)).isEqualTo(75 * MS);
+  }
+
+  @Test
+  void capShortensTheGraceAfterPairing() {
+    patience.capAt(1_500 * MS);
+    for (long now = 25 * MS; now <= 1_500 * MS; now += 25 * MS) {
+      assertThat(detectorWithGrace.suspicion(now)).isEmpty();
+    }
+    assertThat(detectorWithGrace.nextDeadline()).isEqualTo(1_500 * MS + 1);
+    assertThat(detectorWithGrace.suspicion(1_500 * MS + 1)).isPresent();
+  }
+
+  @Test
+  void capBelowTheLimitIsRefused() {
+    assertThatIllegalArgumentException().isThrownBy(() -> ProtocolSettings.withSilenceLimit(500).withSilenceCap(Duration.ofMillis(499)));
   }
 
   /** A host that stalls every quarter of an hour, for longer than any replica waits at first. */

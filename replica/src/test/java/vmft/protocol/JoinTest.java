@@ -1,5 +1,6 @@
 package vmft.protocol;
 
+import java.time.Duration;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static vmft.protocol.ReplicaState.ADDING_BACKUP;
@@ -45,7 +46,7 @@ class JoinTest {
   private static final MachineIdentity OWN =
       new MachineIdentity(new Term("other", 1), "image", "memory=1", "engine", 0);
 
-  private final LiveProtocol live = elected(MACHINE.in(new Term("machine", 2)), "");
+  private LiveProtocol live = elected(MACHINE.in(new Term("machine", 2)), "");
   private final List<Action> liveActions = new ArrayList<>();
   private Replayer log;
   private FollowerProtocol joiner;
@@ -465,6 +466,50 @@ class JoinTest {
   }
 
   @Test
+  void primaryReportsTheLongerSilenceLimitOfThePair() {
+    assertThat(live.silenceLimitNanos(now)).isZero();
+    join(OWN);
+    turns(8);
+    joiner.shared.patience().onSilence(700 * MS, now);
+    turns(4);
+    assertThat(joiner.silenceLimitNanos(now)).isEqualTo(2_800 * MS);
+    assertThat(live.silenceLimitNanos(now)).isEqualTo(2_800 * MS);
+  }
+
+  @Test
+  void capOfOneBackupBindsItsPrimaryAndAllLaterReplicas() {
+    live.shared.patience().onSilence(60_000 * MS, now); // without a cap, 10 s from now on
+    join(OWN, capped(600));
+    turns(8);
+    assertThat(live.silenceLimitNanos(now)).isEqualTo(600 * MS);
+
+    for (int takeover = 0; takeover < 2; takeover++) {
+      long silentSince = now;
+      while (joiner.state() == BACKUP) {
+        now += 10 * MS;
+        joiner.onTick(now, count);
+      }
+      assertThat(now - silentSince).isBetween(570 * MS, 610 * MS);
+      joiner.onVerdict(Verdict.WON, now);
+      live = joiner.takeOver(joiner.continuingClock(now, count), entry -> {});
+      join(OWN);
+      turns(8);
+      assertThat(live.state()).isEqualTo(PRIMARY);
+      assertThat(joiner.silenceCapNanos()).isEqualTo(600 * MS);
+      assertThat(live.silenceLimitNanos(now)).isEqualTo(600 * MS);
+    }
+  }
+
+  @Test
+  void backupThatFailsToJoinLeavesNoCap() {
+    stateArrives = false;
+    join(OWN, capped(600));
+    turns(8);
+    live.onChannelClosed("reset");
+    assertThat(live.silenceCapNanos()).isZero();
+  }
+
+  @Test
   void onlyAnUnprotectedMachineTakesANewBackup() {
     assertThat(live.refusalOf(JOIN)).isEmpty();
     assertThat(live.refusalOf(new Hello(OWN, 0, "", false))).get().asString().contains("--join");
@@ -477,10 +522,18 @@ class JoinTest {
 
   // ---- vocabulary ------------------------------------------------------------------------------
 
+  private static ProtocolSettings capped(long millis) {
+    return Settings.SMALL.withSilenceCap(Duration.ofMillis(millis));
+  }
+
   private void join(MachineIdentity own) {
+    join(own, Settings.SMALL);
+  }
+
+  private void join(MachineIdentity own, ProtocolSettings settings) {
     log = new Replayer(LogPosition.START, DigestCheck::strict);
     joiner =
-        new FollowerProtocol(own, Settings.SMALL, log, false, entry -> {}, (from, to, why) -> {});
+        new FollowerProtocol(own, settings, log, false, entry -> {}, (from, to, why) -> {});
     toJoiner.clear();
     joiner.useArbiter(JOIN.arbiter(), now);
     joiner.join(now);

@@ -1,5 +1,6 @@
 package vmft.sim;
 
+import java.time.Duration;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -37,6 +38,7 @@ class Checkers {
   }
 
   private final EventLog log;
+  private final Duration silenceCap;
   private final OutputChecker outputs;
   private final BufferChecker buffers;
 
@@ -75,6 +77,7 @@ class Checkers {
 
   Checkers(SimWorld world) {
     log = world.log;
+    silenceCap = world.settings.silence().cap();
     outputs = new OutputChecker(log);
     buffers = new BufferChecker(world);
     disk = world.hasDisk() ? new DiskChecker(world) : null;
@@ -141,6 +144,10 @@ class Checkers {
   // ---- the logging channel ---------------------------------------------------------------------
 
   void messageSent(Role from, Message message) {
+    long cap = silenceCap.toMillis();
+    if (cap > 0 && message instanceof Message.Acknowledgement ack) {
+      Violation.unless(ack.silenceLimitMillis() <= cap, "every backup obeys the machine's silence cap", () -> "%s tolerates %d ms, cap %d ms".formatted(from, ack.silenceLimitMillis(), cap));
+    }
     logMessage(from + " sends", message);
     if (message instanceof Batch batch) {
       buffers.sent(batch);
