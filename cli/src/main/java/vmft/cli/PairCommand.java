@@ -1,10 +1,10 @@
 package vmft.cli;
 
 import java.time.Duration;
-import vmft.core.VmftException;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import vmft.cli.terminal.InterruptGuard;
+import vmft.core.VmftException;
 import vmft.event.EventSink;
 import vmft.protocol.ProtocolSettings;
 import vmft.replica.runtime.RunningReplica;
@@ -106,10 +106,13 @@ abstract class PairCommand extends ReplicaCommand {
     if (maxSilence != null) {
       Ranges.require("--max-silence", maxSilence, MIN_SILENCE_MILLIS, 60_000);
       if (maxSilence < limit) {
-        throw VmftException.badInput("--max-silence %d is below --silence-limit %d; raise it, or lower --silence-limit", maxSilence, limit);
+        throw VmftException.badInput(
+            "--max-silence %d is below --silence-limit %d; raise it, or lower --silence-limit",
+            maxSilence, limit);
       }
     }
-    return ProtocolSettings.withSilenceLimit(limit).withSilenceCap(Duration.ofMillis(maxSilence == null ? 0 : maxSilence))
+    return ProtocolSettings.withSilenceLimit(limit)
+        .withSilenceCap(Duration.ofMillis(maxSilence == null ? 0 : maxSilence))
         .withDigests(digestEvery, fullDigestEach);
   }
 }

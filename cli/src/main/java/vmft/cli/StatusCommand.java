@@ -1,11 +1,10 @@
 package vmft.cli;
 
-import java.util.Comparator;
-import vmft.replica.ReplicaStatus.Tolerance;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -28,6 +27,7 @@ import vmft.core.VmftException;
 import vmft.json.Json;
 import vmft.protocol.ReplicaState;
 import vmft.replica.ReplicaStatus;
+import vmft.replica.ReplicaStatus.Tolerance;
 import vmft.watch.OtherHosts;
 
 /**
@@ -188,7 +188,8 @@ final class StatusCommand implements Callable<Integer> {
   private static String describe(Tolerance tolerance) {
     long limit = TimeUnit.NANOSECONDS.toMillis(tolerance.silenceLimitNanos());
     long cap = TimeUnit.NANOSECONDS.toMillis(tolerance.maxSilenceNanos());
-    return "a silent host is tolerated for %d ms%s".formatted(limit, cap == 0 ? "" : " (--max-silence " + cap + ")");
+    return "a silent host is tolerated for %d ms%s"
+        .formatted(limit, cap == 0 ? "" : " (--max-silence " + cap + ")");
   }
 
   static List<String> howToProtect(ReplicaReport replica) {

@@ -106,7 +106,8 @@ class StatusCommandTest {
       assertThat(vmft("status", "test-1")).contains("a silent host is tolerated for 2800 ms\n");
       tolerance = new ReplicaStatus.Tolerance(2_800_000_000L, 3_000_000_000L);
       assertThat(vmft("status", "test-1")).contains("for 2800 ms (--max-silence 3000)");
-      assertThat(vmft("status", "test-1", "--json")).contains("\"silenceLimitNanos\" : 2800000000", "\"maxSilenceNanos\" : 3000000000");
+      assertThat(vmft("status", "test-1", "--json"))
+          .contains("\"silenceLimitNanos\" : 2800000000", "\"maxSilenceNanos\" : 3000000000");
     }
   }
 
@@ -219,7 +220,8 @@ class StatusCommandTest {
             1,
             false,
             clientsWait,
-            weakness, tolerance);
+            weakness,
+            tolerance);
     return new ReplicaReport(
         obstacle,
         0,

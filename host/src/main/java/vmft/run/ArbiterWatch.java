@@ -21,7 +21,7 @@ import vmft.tls.TlsSettings;
 
 /**
  * Warns when no failover is possible because the arbiter has no majority. Takes the result of each
- * probe. Short outages, and services that start after the replicas, are not worth a line.
+ * probe. Short outages, and services that start after the replicas, cause no warning.
  */
 public final class ArbiterWatch implements Consumer<Boolean> {
   /** A failed probe takes two seconds, and the next one follows after another second. */

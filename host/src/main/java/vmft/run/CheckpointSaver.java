@@ -21,14 +21,16 @@ import vmft.trace.TraceException;
 import vmft.trace.TraceHeader;
 
 /**
- * Saves the state of a traced machine from time to time, less often in long runs. It receives each
- * log entry that the trace gets, to know where a checkpoint belongs.
+ * Saves the state of a traced machine periodically, less often in long runs. It receives each log
+ * entry that the trace gets, to know where a checkpoint belongs.
  */
 public final class CheckpointSaver implements Consumer<LogEntry> {
-  /** Recordings that are not longer replay at once. */
+  /** Shorter recordings replay quickly and need no checkpoint. */
   public static final Duration FIRST = Duration.ofSeconds(2);
 
-  /** Two checkpoints are apart by this part of the run, so an hour gets about a hundred. */
+  /**
+   * The interval between checkpoints is this fraction of the run, so an hour gets about a hundred.
+   */
   private static final int GROWTH = 16;
 
   private static final long POLL_MILLIS = 50;
@@ -117,7 +119,7 @@ public final class CheckpointSaver implements Consumer<LogEntry> {
       try {
         var unused = answer.get(POLL_MILLIS, TimeUnit.MILLISECONDS);
       } catch (TimeoutException e) {
-        ended = replica.awaitEnd(Duration.ZERO); // then nobody answers
+        ended = replica.awaitEnd(Duration.ZERO); // an ended replica never answers
       } catch (ExecutionException e) {
         throw new IllegalStateException(e.getCause());
       }

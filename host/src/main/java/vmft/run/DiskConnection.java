@@ -42,7 +42,7 @@ public final class DiskConnection implements DiskAttachment {
   private RemoteDisk disk;
   private boolean closed;
 
-  /** Used instead of {@link #link} while the disk becomes equal to another one; null if it is. */
+  /** Used instead of {@link #link} while the live replica's disk is copied; otherwise null. */
   private CopyingDiskLink copy;
 
   private volatile EventSink events = event -> {};

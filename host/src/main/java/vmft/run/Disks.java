@@ -24,7 +24,7 @@ public final class Disks {
     }
   }
 
-  /** What a guest with write access must not rely on, in one line. */
+  /** A warning for a disk that cannot make writes durable; empty if it can. */
   public static Optional<String> weakness(NbdUri uri, ExportInfo info) {
     return info.canFlush()
         ? Optional.empty()

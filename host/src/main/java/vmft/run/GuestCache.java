@@ -25,7 +25,7 @@ import vmft.core.UserFolders;
  * @param freeBytes measures the free space in the folder
  */
 record GuestCache(Path folder, long maxBytes, LongSupplier freeBytes) {
-  /** Room for the images of some dozens of guests. */
+  /** Room for the images of a few dozen guests. */
   static final long MAX_BYTES = 8L << 30;
 
   /** Stays free, because the arbiter and the logs often share the file system. */
@@ -107,8 +107,8 @@ record GuestCache(Path folder, long maxBytes, LongSupplier freeBytes) {
   }
 
   /**
-   * Deletes what has not been used for longest while the cache is too large. A replica that runs
-   * has its files open and needs no names.
+   * Deletes the least recently used files while the cache is too large. Running replicas keep their
+   * files open, so deleting them is safe.
    */
   void prune(Set<Path> keep) throws IOException {
     if (!Files.isDirectory(folder)) {

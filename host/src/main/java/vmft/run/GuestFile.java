@@ -26,8 +26,8 @@ import vmft.store.ImageIdentity;
  *
  * @param path where the replica that runs the guest has found it
  * @param sha256 64 hexadecimal digits
- * @param minBytes it cannot be smaller
- * @param maxBytes it cannot be larger
+ * @param minBytes lower bound of its size
+ * @param maxBytes upper bound of its size
  */
 record GuestFile(Path path, String sha256, long minBytes, long maxBytes) {
   /**

@@ -20,7 +20,7 @@ final class GuestShelf implements AutoCloseable {
       try {
         files.put(file.sha256(), FileChannel.open(file.path()));
       } catch (IOException e) {
-        // somebody has just deleted it; a new backup learns that from read()
+        // the file was just deleted; read() reports that to a new backup
       }
     }
   }

@@ -181,7 +181,7 @@ public record MachineOffer(
     return arbiter;
   }
 
-  /** The address 127.0.0.1 means another host there than here. */
+  /** Refuses a loopback address from another host, because it would name this host here. */
   static void requireReachable(HostAndPort live, String what, String host, String option) {
     if (host.matches("localhost|127\\..*|::1") && !isOnThisHost(live)) {
       throw VmftException.badInput(
@@ -229,7 +229,7 @@ public record MachineOffer(
         && isLine(arbiter);
   }
 
-  /** Messages repeat these. */
+  /** Error messages quote these values. */
   private static boolean isLine(Object value) {
     return value != null && value.toString().indexOf('\n') < 0;
   }

@@ -42,7 +42,10 @@ public record OfferedMachine(
   /** The question to which a replica answers with its {@link ReplicaReport}. */
   static final String STATUS = "status";
 
-  /** The same, but a protected replica answers only when that ends, or after {@link #WATCH}. */
+  /**
+   * The same as a long poll: a protected replica answers when it loses protection, or after {@link
+   * #WATCH}.
+   */
   static final String CHANGE = "change";
 
   static final Duration WATCH = Duration.ofSeconds(1);
@@ -118,7 +121,7 @@ public record OfferedMachine(
   }
 
   /**
-   * Asks any replica how it is.
+   * Asks a replica for its status.
    *
    * @param patience how long to retry the connection, and how long to wait for the answer
    * @throws IOException with one line if it does not answer
@@ -129,7 +132,7 @@ public record OfferedMachine(
   }
 
   /**
-   * Asks a replica how it is after {@link #WATCH}.
+   * Asks a replica for its status after {@link #WATCH}.
    *
    * @return empty as soon as it has no backup or fails, and if its release lacks this question
    */

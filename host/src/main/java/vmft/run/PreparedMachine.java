@@ -7,7 +7,8 @@ import vmft.run.MachineOffer.Services;
 import vmft.snapshot.Checkpoint;
 
 /**
- * A machine that a replica on this host is about to run. Whoever runs it closes machine and disk.
+ * A machine that a replica on this host is about to run. The code that runs it closes the machine
+ * and the disk.
  *
  * @param self identifies it
  * @param guestFiles see {@link vmft.image.GuestFiles#text}

@@ -20,7 +20,7 @@ import vmft.run.ReplicaSetup.Surroundings;
 /**
  * Runs one replica of a protected machine.
  *
- * @param onStart learns of the replica, and of where it reports
+ * @param onStart receives the started replica and its event sink
  */
 public record ProtectedRun(
     ReplicaSetup setup, ProtocolSettings settings, BiConsumer<RunningReplica, EventSink> onStart) {
@@ -57,7 +57,7 @@ public record ProtectedRun(
   public ReplicaEnd run(String arbiter, Role role) throws InterruptedException {
     Function<String, TermClaimer> arbiters =
         ArbiterWatch.claimers(settings, setup.tls(), setup.events());
-    // Its client takes longer to load than all the rest, so it comes first.
+    // The arbiter's client takes longest to load, so it starts first.
     try (TermClaimer claimer = arbiters.apply(arbiter)) {
       return setup.run(role.prepare(), with -> start(role, with, arbiter, claimer, arbiters));
     }

@@ -15,13 +15,13 @@ import vmft.replay.RunLoop;
  * before clients wait for it.
  */
 final class Rehearsal {
-  /** Linux gets to its first processes. */
+  /** Enough for Linux to start its first processes. */
   private static final long MAX_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** A guest that has waited for so long in all has nothing more to show. */
+  /** The rehearsal ends once the guest has been idle for this long in total. */
   private static final int MAX_IDLE_MILLIS = 300;
 
-  /** Instructions between two looks at the clock. */
+  /** Instructions between two checks of the clock. */
   private static final long STRETCH = 200_000;
 
   private Rehearsal() {}

@@ -68,7 +68,7 @@ public final class ReplicaControl implements Responder, AutoCloseable {
   private volatile Supplier<Reach> reach = () -> null;
   private volatile String console;
 
-  /** Waiting spares must leave most of the threads for questions to others. */
+  /** Limits the long polls of spares, so that most threads stay free for other questions. */
   private final Semaphore watchers = new Semaphore(4);
 
   /**

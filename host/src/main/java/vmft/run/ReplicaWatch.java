@@ -51,7 +51,7 @@ public final class ReplicaWatch implements Consumer<Milestone>, AutoCloseable {
   /** When the primary was last heard; 0 in a replica that did not suspect its primary. */
   private long lastMessageNanos;
 
-  /** A backup that gets no verdict reports it again and again. */
+  /** Bounds the list: a backup reports each unanswered claim. */
   private static final int MAX_STEPS = 50;
 
   /** What has happened since the last message of a silent primary; empty if none was. */

@@ -88,7 +88,7 @@ public final class Tracing implements AutoCloseable {
     return path == null ? null : new Origin(guestFiles);
   }
 
-  /** The state with which a trace starts. It is saved in a file beside the trace. */
+  /** The initial state of a trace. It is saved in a file beside the trace. */
   public final class Origin {
     private final String id = UUID.randomUUID().toString();
     private final Path file = SnapshotFile.startOf(path);
@@ -114,7 +114,8 @@ public final class Tracing implements AutoCloseable {
     private void write(Checkpoint at, MachineSnapshot state) {
       try (state) {
         SnapshotFile.write(file, id, machine, guestFiles, at, state);
-      } catch (IOException | IllegalStateException e) { // the latter if the machine has ended
+      } catch (IOException
+          | IllegalStateException e) { // IllegalStateException means that the machine has ended
         String reason = e instanceof IOException io ? TraceException.reason(io) : e.getMessage();
         String problem = "trace %s cannot be replayed: cannot write %s: %s";
         events.note(problem.formatted(path, file, reason));

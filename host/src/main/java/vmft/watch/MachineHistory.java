@@ -15,7 +15,7 @@ import vmft.watch.MachineEvent.Kind;
 
 /** What has happened to a machine while it was watched. Not thread-safe. */
 public final class MachineHistory {
-  /** More than anybody reads. */
+  /** Bounds the history; an operator reads only the latest events. */
   private static final int MAX_EVENTS = 50;
 
   /** One a second, for five minutes. */
@@ -31,7 +31,7 @@ public final class MachineHistory {
   /** Null before the first one. */
   private MachineReport last;
 
-  /** Says that no replica answers; null if one does. */
+  /** The message that no replica answers; null while one does. */
   private String silence;
 
   /** The replica that was last live; null if none was. */
@@ -48,7 +48,7 @@ public final class MachineHistory {
   }
 
   /**
-   * Compares a report with the last one. The first one says how things are.
+   * Compares a report with the last one. The first report yields the initial state.
    *
    * @param millis wall clock, since 1970 UTC
    * @return what has changed, in order
@@ -60,7 +60,7 @@ public final class MachineHistory {
     boolean known = last != null && silence == null;
     boolean wasProtected = known && last.isProtected();
     boolean replaced = wasProtected && now.isProtected() && term(now) > term(last);
-    if (replaced) { // faster than anybody looked
+    if (replaced) { // the change happened between two polls
       add.accept(Kind.UNPROTECTED, name + " was NOT PROTECTED: it had lost a replica.");
     }
     if (!now.isProtected() && (wasProtected || !known)) {

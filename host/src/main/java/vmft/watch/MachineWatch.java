@@ -54,7 +54,7 @@ public final class MachineWatch implements AutoCloseable {
           ReplicaState.POWERED_OFF,
           ReplicaState.HALTED);
 
-  /** Even a replica on a very busy host answers earlier, unless it is lost. */
+  /** A replica that is silent for this long is lost; even a very busy host answers sooner. */
   private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /** After a run on one computer has ended. With a list of hosts, the arbiter decides. */
@@ -82,7 +82,7 @@ public final class MachineWatch implements AutoCloseable {
 
   private final Map<String, Watched> machines = new TreeMap<>();
 
-  /** Why the last look has failed; empty if it has not. */
+  /** Why the last poll failed; empty if it succeeded. */
   private String failure = "";
 
   /** What the arbiter knows, by machine. */
@@ -177,7 +177,7 @@ public final class MachineWatch implements AutoCloseable {
 
   // ---- questions -------------------------------------------------------------------------------
 
-  /** An alarm must not end because of one strange answer. */
+  /** One malformed answer must not stop the alarms. */
   private void look(Consumer<MachineEvent> listener) {
     try {
       look(System.nanoTime()).forEach(listener);
@@ -314,7 +314,7 @@ public final class MachineWatch implements AutoCloseable {
         path, machines.values().stream().map(it -> it.history).toList(), certificateEnd);
   }
 
-  /** Another host cannot make up machines. */
+  /** Accepts a remote replica only if its machine is known already. */
   private boolean isOfMachine(ReplicaReport replica) {
     ReplicaState state = replica.status().state();
     return !WITHOUT_MACHINE.contains(state)

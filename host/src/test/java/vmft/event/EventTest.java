@@ -25,7 +25,8 @@ final class EventTest {
           1,
           false,
           null,
-          "weak", new ReplicaStatus.Tolerance(11, 12));
+          "weak",
+          new ReplicaStatus.Tolerance(11, 12));
 
   @Test
   void survivesJson() {

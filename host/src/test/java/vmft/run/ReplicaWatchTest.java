@@ -114,7 +114,20 @@ class ReplicaWatchTest {
   private String reportHalt(HaltCause cause) {
     ReplicaStatus end =
         new ReplicaStatus(
-            HALTED, "why", cause, false, 1, null, null, null, "kv", 1, false, null, null, ReplicaStatus.Tolerance.NONE);
+            HALTED,
+            "why",
+            cause,
+            false,
+            1,
+            null,
+            null,
+            null,
+            "kv",
+            1,
+            false,
+            null,
+            null,
+            ReplicaStatus.Tolerance.NONE);
     assertThat(Json.line(end)).doesNotContain("haltCause");
     ReplicaWatch.reportEnd(end, null, events::add);
     return events.remove(0).detail();

@@ -40,7 +40,8 @@ class NextStepTest {
             3,
             protectionOff,
             null,
-            null, ReplicaStatus.Tolerance.NONE);
+            null,
+            ReplicaStatus.Tolerance.NONE);
     return Optional.of(
         new ReplicaReport(
             null, 0, "kv", 1, "a:7200", null, null, false, 0, null, status, null, null));

@@ -41,7 +41,13 @@ public sealed interface Message {
    *     continues the machine itself
    * @param silenceCap longest silence that a replica may tolerate, in nanoseconds; 0 for no cap
    */
-  record Hello(MachineIdentity identity, long longestSilence, String arbiter, boolean takesOver, long silenceCap) implements Message {
+  record Hello(
+      MachineIdentity identity,
+      long longestSilence,
+      String arbiter,
+      boolean takesOver,
+      long silenceCap)
+      implements Message {
     /** Without a cap. */
     public Hello(MachineIdentity identity, long longestSilence, String arbiter, boolean takesOver) {
       this(identity, longestSilence, arbiter, takesOver, 0);
@@ -175,14 +181,20 @@ public sealed interface Message {
    * @param silenceLimitMillis how long the backup tolerates a silent primary now; 0 if unknown
    */
   record Acknowledgement(
-      LogPosition receivedEnd, long executedCount, boolean networkConnected, String obstacle, int silenceLimitMillis) implements Message {
+      LogPosition receivedEnd,
+      long executedCount,
+      boolean networkConnected,
+      String obstacle,
+      int silenceLimitMillis)
+      implements Message {
     public Acknowledgement {
       Objects.requireNonNull(receivedEnd, "receivedEnd");
       Objects.requireNonNull(obstacle, "obstacle");
     }
 
     /** From a backup that does not report its silence limit. */
-    public Acknowledgement(LogPosition receivedEnd, long executedCount, boolean networkConnected, String obstacle) {
+    public Acknowledgement(
+        LogPosition receivedEnd, long executedCount, boolean networkConnected, String obstacle) {
       this(receivedEnd, executedCount, networkConnected, obstacle, 0);
     }
 

@@ -56,7 +56,8 @@ public final class MessageCodec {
           .setReceivedEnd(acknowledgement.receivedEnd().value())
           .setExecutedCount(acknowledgement.executedCount())
           .setNetworkConnected(acknowledgement.networkConnected())
-          .setObstacle(acknowledgement.obstacle()).setSilenceLimitMillis(acknowledgement.silenceLimitMillis());
+          .setObstacle(acknowledgement.obstacle())
+          .setSilenceLimitMillis(acknowledgement.silenceLimitMillis());
     } else if (message instanceof Hello hello) {
       envelope
           .getHelloBuilder()
@@ -64,10 +65,11 @@ public final class MessageCodec {
           .setPairing(IdentityCodec.encode(hello.identity()))
           .setLongestSilence(hello.longestSilence())
           .setArbiter(hello.arbiter())
-          .setTakesOver(hello.takesOver()).setSilenceCap(hello.silenceCap())
+          .setTakesOver(hello.takesOver())
+          .setSilenceCap(hello.silenceCap())
           .setMachineKey(ByteString.copyFrom(hello.identity().machine().keyFor(Reader.REPLICA)));
     } else if (message instanceof Welcome welcome) {
-envelope.setWelcome(ChannelProto.Welcome.newBuilder().setSilenceCap(welcome.silenceCap()));
+      envelope.setWelcome(ChannelProto.Welcome.newBuilder().setSilenceCap(welcome.silenceCap()));
     } else if (message instanceof Refusal refusal) {
       envelope.getRefusalBuilder().setReason(refusal.reason());
     } else if (message instanceof Join join) {
@@ -100,9 +102,9 @@ envelope.setWelcome(ChannelProto.Welcome.newBuilder().setSilenceCap(welcome.sile
     return switch (envelope.getBodyCase()) {
       case HELLO -> decode(envelope.getHello(), envelope.getTerm());
       case WELCOME -> {
-checkRange(envelope.getWelcome().getSilenceCap(), Long.MAX_VALUE, "welcome: silence cap");
-yield new Welcome(envelope.getWelcome().getSilenceCap());
-}
+        checkRange(envelope.getWelcome().getSilenceCap(), Long.MAX_VALUE, "welcome: silence cap");
+        yield new Welcome(envelope.getWelcome().getSilenceCap());
+      }
       case REFUSAL -> new Refusal(oneLine(envelope.getRefusal().getReason()));
       case BATCH -> decode(envelope.getBatch());
       case ACKNOWLEDGEMENT -> decode(envelope.getAcknowledgement());
@@ -155,12 +157,16 @@ yield new Welcome(envelope.getWelcome().getSilenceCap());
     long executedCount = acknowledgement.getExecutedCount();
     checkRange(receivedEnd, Long.MAX_VALUE, "acknowledgement: position");
     checkRange(executedCount, Long.MAX_VALUE, "acknowledgement: executed count");
-checkRange(Integer.toUnsignedLong(acknowledgement.getSilenceLimitMillis()), Integer.MAX_VALUE, "acknowledgement: silence limit");
+    checkRange(
+        Integer.toUnsignedLong(acknowledgement.getSilenceLimitMillis()),
+        Integer.MAX_VALUE,
+        "acknowledgement: silence limit");
     return new Acknowledgement(
         new LogPosition(receivedEnd),
         executedCount,
         acknowledgement.getNetworkConnected(),
-        oneLine(acknowledgement.getObstacle()), acknowledgement.getSilenceLimitMillis());
+        oneLine(acknowledgement.getObstacle()),
+        acknowledgement.getSilenceLimitMillis());
   }
 
   private static Snapshot decode(ChannelProto.Snapshot snapshot) throws MalformedDataException {
@@ -207,9 +213,13 @@ checkRange(Integer.toUnsignedLong(acknowledgement.getSilenceLimitMillis()), Inte
               "hello: expected term %d as in its frame, found %s", term, identity.term().number()));
     }
     checkRange(hello.getLongestSilence(), Long.MAX_VALUE, "hello: longest silence");
-checkRange(hello.getSilenceCap(), Long.MAX_VALUE, "hello: silence cap");
+    checkRange(hello.getSilenceCap(), Long.MAX_VALUE, "hello: silence cap");
     return new Hello(
-        identity, hello.getLongestSilence(), oneLine(hello.getArbiter()), hello.getTakesOver(), hello.getSilenceCap());
+        identity,
+        hello.getLongestSilence(),
+        oneLine(hello.getArbiter()),
+        hello.getTakesOver(),
+        hello.getSilenceCap());
   }
 
   private static MachineId machine(ChannelProto.Hello hello) throws MalformedDataException {

@@ -31,7 +31,11 @@ public final class RandomMessages {
     return switch (random.nextInt(12)) {
       case 0 ->
           new Hello(
-              identity(term), anyLong(), "t1=host:" + random.nextInt(9_999), random.nextBoolean(), anyLong());
+              identity(term),
+              anyLong(),
+              "t1=host:" + random.nextInt(9_999),
+              random.nextBoolean(),
+              anyLong());
       case 1 -> new Welcome(anyLong());
       case 2 -> new Refusal("reason " + random.nextInt());
       case 3 ->
@@ -39,7 +43,8 @@ public final class RandomMessages {
               new LogPosition(anyLong()),
               anyLong(),
               random.nextBoolean(),
-              random.nextBoolean() ? "" : "obstacle " + random.nextInt(), random.nextInt(60_001));
+              random.nextBoolean() ? "" : "obstacle " + random.nextInt(),
+              random.nextInt(60_001));
       case 4 -> new Join("t1=host:" + random.nextInt(9_999), random.nextInt(9));
       case 5 -> snapshot();
       case 6 -> new SnapshotPart(bytes(random.nextInt(2_000)));

@@ -19,7 +19,7 @@ final class FailedRequests {
   /** The last fault that the operator was told. Each one may concern many requests. */
   private String reported = "";
 
-  /** Sets who learns, in one line each, why requests fail. */
+  /** Sets the listener that receives one line for each fault. */
   void reportTo(Consumer<String> to) {
     operator = to;
   }

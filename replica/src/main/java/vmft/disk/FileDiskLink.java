@@ -47,7 +47,7 @@ public final class FileDiskLink implements DiskLink, AutoCloseable {
     this.store = Objects.requireNonNull(store, "store");
   }
 
-  /** Sets who learns, in one line each, why requests fail. */
+  /** Sets the listener that receives one line for each fault. */
   public void onFault(Consumer<String> to) {
     failures.reportTo(to);
   }

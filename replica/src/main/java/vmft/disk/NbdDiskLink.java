@@ -35,7 +35,7 @@ public final class NbdDiskLink implements DiskLink {
     this.client = Objects.requireNonNull(client, "client");
   }
 
-  /** Who opens the disk in this term. */
+  /** The holder that opens the disk in this term. */
   public static Holder holderOf(Term term, boolean begins) {
     String machine = term.machine().name().replaceAll("[^A-Za-z0-9-]", "-");
     // Machines of the same name differ at the end, so keep that.
@@ -44,7 +44,7 @@ public final class NbdDiskLink implements DiskLink {
     return new Holder(new Term(id, term.number()), begins);
   }
 
-  /** Sets who learns, in one line each, why requests fail. */
+  /** Sets the listener that receives one line for each fault. */
   public void onFault(Consumer<String> to) {
     failures.reportTo(to);
   }

@@ -21,7 +21,7 @@ public sealed interface Action {
    * Claim the next term.
    *
    * @param probeFirst whether the arbiter must answer a probe first. The partner was silent, so
-   *     perhaps this host hears nobody, and it could win without learning of it
+   *     this host may be unable to receive, and it could win without learning of it
    */
   record ClaimTerm(Term term, boolean probeFirst) implements Action {}
 

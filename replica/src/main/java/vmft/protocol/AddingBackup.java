@@ -19,13 +19,13 @@ final class AddingBackup extends WithBackup {
    */
   private static final long JOIN_TIMEOUT = TimeUnit.SECONDS.toNanos(30);
 
-  /** Whether the guest stands still, so that a newer release can continue it. */
+  /** Whether the guest is paused, so that a newer release can continue it. */
   private boolean guestRests;
 
   private long handOverDeadline;
 
-/** Applies once the backup protects the machine, so that a failed join changes nothing. */
-private long backupsCap;
+  /** Applies once the backup protects the machine, so that a failed join changes nothing. */
+  private long backupsCap;
 
   AddingBackup(LiveProtocol live, ReplicaState name, BackupLink backup) {
     super(live, name, backup);
@@ -41,7 +41,7 @@ private long backupsCap;
     if (backup.isPaired()) {
       super.onMessage(message, now);
     } else if (message instanceof Welcome welcome) {
-backupsCap = welcome.silenceCap();
+      backupsCap = welcome.silenceCap();
       live.act(new Action.TakeSnapshot(false));
     } else if (message instanceof Refusal refusal) {
       suspect("the backup refused to pair: " + refusal.reason());
@@ -56,7 +56,7 @@ backupsCap = welcome.silenceCap();
     live.act(new Action.Send(new Refusal(why)));
     live.act(new Action.CloseChannel(why));
     if (name == PAIRING) {
-      live.enterHalted(HaltCause.FAULT, why); // nobody has seen this machine
+      live.enterHalted(HaltCause.FAULT, why); // no client has seen this machine
     } else {
       shared.arbiter().useAgain(live.now());
       live.enter(new Unprotected(live), why);
@@ -125,8 +125,8 @@ backupsCap = welcome.silenceCap();
   }
 
   /**
-   * The guest has run on since its last snapshot. It rests once the next one can be the last, so
-   * that a newer release continues exactly there.
+   * The guest has run on since its last snapshot. It is paused once the next one can be the last,
+   * so that a newer release continues exactly there.
    */
   private void copyChanges(long now) {
     guestRests = backup.nextMayBeLast();
@@ -135,14 +135,14 @@ backupsCap = welcome.silenceCap();
   }
 
   /**
-   * Makes the new backup count. Everything logged so far has been sent before {@link Begin}, and no
-   * output logged later leaves without an acknowledgement. So whenever the backup claims the next
-   * term, it can repeat all that clients have seen.
+   * Begins protection. Everything logged so far has been sent before {@link Begin}, and no output
+   * logged later leaves without an acknowledgement. So whenever the backup claims the next term, it
+   * can repeat all that clients have seen.
    */
   private void beginProtection() {
     live.act(new Action.Send(new Begin(live.logEnd)));
     shared.outputs().startWaiting();
-shared.patience().capAt(backupsCap);
+    shared.patience().capAt(backupsCap);
     backup.beginProtection();
     live.act(new Action.ShowTerm(backup.identity().term()));
   }

@@ -25,13 +25,13 @@ final class Arbiter {
   /** In the form of {@code --tas}; empty if the machine has never had a backup. */
   private String servers = "";
 
-  /** Those before the last {@link #use}. */
+  /** The servers before the last {@link #use}. */
   private String previousServers = "";
 
   /** Null if this replica has won none. */
   private Term won;
 
-  /** Null if none is out. */
+  /** Null if no question is pending. */
   private AskArbiter question;
 
   private long askAt = Long.MAX_VALUE;
@@ -86,7 +86,7 @@ final class Arbiter {
     return Optional.of(question);
   }
 
-  /** Someone waits for {@link #hasAnsweredSince}. */
+  /** Asks at once, because a planned change waits for {@link #hasAnsweredSince}. */
   void askAtOnce(long now) {
     if (question == null && !servers.isEmpty()) {
       askAt = now;
@@ -124,7 +124,7 @@ final class Arbiter {
     onAnswered(now);
   }
 
-  /** When to ask next; {@link Long#MAX_VALUE} while a question is out. */
+  /** When to ask next; {@link Long#MAX_VALUE} while a question is pending. */
   long nextDeadline() {
     return askAt;
   }
@@ -145,7 +145,10 @@ final class Arbiter {
     return answers() ? 0 : now - silentSince;
   }
 
-  /** Whether no majority has answered for so long that a backup would know, if it were the same. */
+  /**
+   * Whether the arbiter has been silent for so long that a backup with the same problem would have
+   * reported it.
+   */
   boolean isSilentForLong(long now) {
     return silence(now) >= 2 * pause;
   }

@@ -16,8 +16,8 @@ final class Backup extends Following {
   private static final long COURTESY = TimeUnit.MILLISECONDS.toNanos(200);
 
   /**
-   * The same for a primary that waits until its backup has taken the machine over. It has compared
-   * both connections to the clients.
+   * The same delay after a handover. The network does not count here, because the primary has
+   * compared both hosts' connections.
    */
   private static final long HANDED_OVER_COURTESY = TimeUnit.SECONDS.toNanos(5);
 
@@ -48,7 +48,7 @@ final class Backup extends Following {
 
   /**
    * @param courtesy how long the primary may claim first
-   * @param hampered whether it would serve clients better
+   * @param hampered whether the primary would serve clients better
    */
   private Claim newClaim(long courtesy, boolean hampered) {
     Claim claim =

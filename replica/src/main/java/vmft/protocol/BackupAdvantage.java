@@ -12,7 +12,7 @@ final class BackupAdvantage {
   private final long stayUntil;
   private boolean backupReaches;
 
-  /** When the primary last reached it, or the backup did not. */
+  /** The last time at which the backup had no advantage. */
   private long fineAt;
 
   /**

@@ -46,10 +46,12 @@ final class BackupLink {
   /** A longer time between two turns means that this process itself stood still. */
   private static final long MAX_TURN = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** Of a machine that a newer release takes over; its guest may change faster than they travel. */
+  /**
+   * Limit for an upgrade, because the guest may change its memory faster than snapshots are sent.
+   */
   private static final int MAX_SNAPSHOTS = 30;
 
-  /** How long clients may wait for the last of them; less while the next ones could be shorter. */
+  /** Longest pause for the last snapshot of an upgrade. Early rounds allow less. */
   private static final long MAX_PAUSE = TimeUnit.SECONDS.toNanos(1);
 
   private static final int SNAPSHOTS_TO_MAX_PAUSE = 10;
@@ -113,8 +115,8 @@ final class BackupLink {
 
   private long obstacleSince;
 
-/** As the backup last reported it, in nanoseconds; 0 if it does not. */
-private long silenceLimit;
+  /** As the backup last reported it, in nanoseconds; 0 if it does not. */
+  private long silenceLimit;
 
   /** The backup has received the log at least up to this count. */
   private long acknowledgedHorizon;
@@ -177,8 +179,8 @@ private long silenceLimit;
   }
 
   /**
-   * Whether the guest can rest while the next snapshot travels, so that it is the last. That takes
-   * about as long as the one before.
+   * Whether the guest can be paused while the next snapshot travels, so that it is the last. That
+   * takes about as long as the one before.
    */
   boolean nextMayBeLast() {
     long limit = MAX_PAUSE * Math.min(snapshots, SNAPSHOTS_TO_MAX_PAUSE) / SNAPSHOTS_TO_MAX_PAUSE;
@@ -236,9 +238,9 @@ private long silenceLimit;
   }
 
   /**
-   * Whether a batch is due. The last instructions before a guest came to rest need none of their
-   * own: the entry that wakes it or the keep-alive reports them, which halves the batches of an
-   * idle guest.
+   * Whether a batch is due. The last instructions before a guest went idle need none of their own:
+   * the entry that wakes it or the keep-alive reports them, which halves the batches of an idle
+   * guest.
    *
    * @param running whether the guest runs on at once
    */
@@ -293,7 +295,7 @@ private long silenceLimit;
       obstacleSince = now; // a backup whose copy stands still gives up itself
     }
     obstacle = Obstacle.of(ack.obstacle());
-silenceLimit = TimeUnit.MILLISECONDS.toNanos(ack.silenceLimitMillis());
+    silenceLimit = TimeUnit.MILLISECONDS.toNanos(ack.silenceLimitMillis());
     boolean meansLastSnapshot = !takesOver || ack.receivedEnd().equals(end);
     boolean restored = meansLastSnapshot && obstacle != Obstacle.STATE_INCOMPLETE;
     restoredAt = restored && !hasState ? now : restoredAt;
@@ -304,7 +306,7 @@ silenceLimit = TimeUnit.MILLISECONDS.toNanos(ack.silenceLimitMillis());
       unacknowledgedBytes -= batch.bytes();
       acknowledgedHorizon = batch.horizon();
       acknowledgedAfter = now - batch.sentAt();
-      if (hasState) { // before that, the log may queue behind it
+      if (hasState) { // until then, the snapshot delays the log
         roundTrip = roundTrip == 0 ? acknowledgedAfter : Math.min(roundTrip, acknowledgedAfter);
       }
     }
@@ -362,11 +364,11 @@ silenceLimit = TimeUnit.MILLISECONDS.toNanos(ack.silenceLimitMillis());
   }
 
   /** How long the backup tolerates a silent primary, in nanoseconds; 0 if unknown. */
-long silenceLimit() {
-return silenceLimit;
-}
+  long silenceLimit() {
+    return silenceLimit;
+  }
 
-/** Whether the backup reaches the clients' network. */
+  /** Whether the backup reaches the clients' network. */
   boolean networkConnected() {
     return network.backupReaches();
   }
@@ -385,7 +387,7 @@ return silenceLimit;
     return obstacle != Obstacle.NONE && now - obstacleSince >= nanos;
   }
 
-  /** Whether the backup's replay stands, so that no takeover would ever end. */
+  /** Whether the backup's replay is stuck, so that no takeover would ever end. */
   boolean isStuck() {
     return standstill >= MAX_STANDSTILL;
   }
@@ -429,12 +431,12 @@ return silenceLimit;
     throttle.onRun();
   }
 
-  /** Whether the guest must rest in this turn, because the backup is behind. */
+  /** Whether the guest is paused in this turn, because the backup is behind. */
   boolean restsGuest() {
     return throttle.rests();
   }
 
-  /** Whether the backup owes acknowledgements for more log than this replica keeps. */
+  /** Whether the unacknowledged log exceeds its limit. */
   boolean isFull() {
     return unacknowledgedBytes() > settings.log().maxUnacknowledgedBytes();
   }

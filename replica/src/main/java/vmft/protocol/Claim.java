@@ -41,7 +41,9 @@ final class Claim {
     dueAt = now + retryPause;
   }
 
-  /** When to ask next, in monotonic nanoseconds; {@link Long#MAX_VALUE} while a question is out. */
+  /**
+   * When to ask next, in monotonic nanoseconds; {@link Long#MAX_VALUE} while a question is pending.
+   */
   long nextDeadline() {
     return dueAt;
   }

@@ -42,19 +42,20 @@ final class FailureDetector {
   private static final int TCP_FACTOR = 3;
 
   private final Patience patience;
-  
+
   private final long graceEnd;
   private final Map<Signal, Long> lastHeard = new EnumMap<>(Signal.class);
   private long lastCheck;
   private boolean joining;
 
   /**
-   * @param limits give the grace period, in which silence does not count: two new processes run cold code
+   * @param limits give the grace period, in which silence does not count: two new processes run
+   *     cold code
    * @param signals the signals that the other replica sends
    */
   FailureDetector(Silence limits, Patience patience, long now, Signal... signals) {
     this.patience = patience;
-    
+
     this.graceEnd = now + limits.startGrace().toNanos();
     for (Signal signal : signals) {
       lastHeard.put(signal, now);
@@ -63,8 +64,8 @@ final class FailureDetector {
   }
 
   /**
-   * Whether a new backup receives the machine's state. Its host is busy then, and no output waits for
-   * it, so the longest limit applies, regardless of the cap.
+   * Whether a new backup receives the machine's state. Its host is busy then, and no output waits
+   * for it, so the longest limit applies, regardless of the cap.
    */
   void setJoining(boolean joining) {
     this.joining = joining;
@@ -87,11 +88,15 @@ final class FailureDetector {
     }
   }
 
-  /** From when a signal counts as missing. The grace period never extends a silence past the cap. */
+  /**
+   * From when a signal counts as missing. The grace period never extends a silence past the cap.
+   */
   private long missingSince(Signal signal, long limit) {
     long heard = lastHeard.get(signal);
     long since = Math.max(heard, graceEnd);
-    return joining || patience.cap() == 0 ? since : Math.min(since, heard + signal.factor * patience.cap() - limit);
+    return joining || patience.cap() == 0
+        ? since
+        : Math.min(since, heard + signal.factor * patience.cap() - limit);
   }
 
   /** Names the signal that has been silent for too long, if any. Call this often. */
@@ -99,7 +104,7 @@ final class FailureDetector {
     discountOwnPause(now);
     for (Signal signal : lastHeard.keySet()) {
       long limit = limit(signal, now);
-long silence = now - missingSince(signal, limit);
+      long silence = now - missingSince(signal, limit);
       if (silence > limit) {
         patience.onSilence(silence / signal.factor, now);
         return Optional.of(new Suspicion(signal, silence, limit));
@@ -113,9 +118,9 @@ long silence = now - missingSince(signal, limit);
   }
 
   /**
-   * A long time between two calls means that this process itself was paused and could hear
-   * nothing, so only a part of it counts. A slow process still suspects a dead partner after some
-   * calls; a thawed one does not suspect a live partner at once.
+   * A long time between two calls means that this process itself was paused and could hear nothing,
+   * so only a part of it counts. A slow process still suspects a dead partner after some calls; a
+   * thawed one does not suspect a live partner at once.
    */
   private void discountOwnPause(long now) {
     long discount = now - lastCheck - patience.shortestLimit() / 4;

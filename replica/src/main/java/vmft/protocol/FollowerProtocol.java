@@ -18,9 +18,9 @@ import vmft.replay.Output;
 import vmft.replay.Replayer;
 
 /**
- * The backup's half of the FT protocol. It receives and acknowledges the log. When the primary
- * falls silent it takes over, but only after it has won the next term and replayed every entry that
- * it received.
+ * The backup's half of the FT protocol. It receives and acknowledges the log. When it suspects the
+ * primary, it takes over, but only after it has won the next term and replayed every entry that it
+ * received.
  *
  * <p>It waits for a new machine, or {@linkplain #join joins} one that runs already. It can claim
  * nothing before the live replica has sent {@link Begin}.

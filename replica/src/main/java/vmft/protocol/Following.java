@@ -1,8 +1,8 @@
 package vmft.protocol;
 
-import java.util.concurrent.TimeUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import vmft.channel.Message;
 import vmft.channel.Message.Acknowledgement;
 import vmft.channel.Message.Batch;
@@ -130,7 +130,8 @@ abstract sealed class Following extends WithPrimary permits Joining, Backup {
                 follower.log.receivedEnd(),
                 count,
                 follower.networkConnected(),
-                obstacle().wireText(), (int) TimeUnit.NANOSECONDS.toMillis(shared.patience().limit(now)))));
+                obstacle().wireText(),
+                (int) TimeUnit.NANOSECONDS.toMillis(shared.patience().limit(now)))));
     acknowledgeAtOnce = false;
     lastAcknowledgementAt = now;
   }

@@ -24,7 +24,7 @@ import vmft.replay.Output;
 
 /**
  * The live half of the FT protocol. With a backup it sends the log and releases outputs once they
- * are acknowledged. When the backup falls silent it must win the next term before it continues
+ * are acknowledged. When it suspects the backup, it must win the next term before it continues
  * unprotected. Without a backup, by choice or after a takeover, outputs leave at once.
  *
  * <p>An unprotected machine can take a new backup while it runs. The backup gets the machine's
@@ -308,7 +308,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
     checkInvariants();
   }
 
-  /** Whether the guest stands still, because the backup shall continue it. */
+  /** Whether the guest is paused for a handover to the backup. */
   public boolean guestRests() {
     return current.beforeEnd().guestRests();
   }
@@ -367,7 +367,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
     }
   }
 
-  /** When the next turn is due while the guest rests, in monotonic nanoseconds. */
+  /** When the next turn is due while the guest is paused, in monotonic nanoseconds. */
   public long nextDeadline() {
     return Math.min(nextQuestionAt(), current.nextDeadline());
   }
@@ -432,7 +432,9 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
 
   /** The longer silence limit of the two replicas; 0 unless the machine is protected. */
   public long silenceLimitNanos(long now) {
-    return current instanceof Primary primary ? Math.max(shared.patience().limit(now), primary.backup.silenceLimit()) : 0;
+    return current instanceof Primary primary
+        ? Math.max(shared.patience().limit(now), primary.backup.silenceLimit())
+        : 0;
   }
 
   public LogPosition logEnd() {
@@ -501,7 +503,14 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
 
   AddingBackup greetBackup(ReplicaState name, boolean takesOver, long now) {
     long silence = shared.patience().longestSilence(now);
-    act(new Action.Send(new Hello(identity, silence, shared.arbiter().servers(), takesOver, shared.patience().cap())));
+    act(
+        new Action.Send(
+            new Hello(
+                identity,
+                silence,
+                shared.arbiter().servers(),
+                takesOver,
+                shared.patience().cap())));
     return new AddingBackup(
         this,
         name,

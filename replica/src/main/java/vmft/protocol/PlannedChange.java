@@ -31,7 +31,7 @@ record PlannedChange(Kind kind, String why, boolean servesNobody, long since) {
   /** Enough to replay what fits into the buffers. */
   private static final long LIMIT_IF_USELESS = TimeUnit.SECONDS.toNanos(30);
 
-  /** The guest stands still while the backup replays the rest of the log. */
+  /** The guest is paused while the backup replays the rest of the log. */
   private static final long MAX_LAG = TimeUnit.SECONDS.toNanos(1);
 
   boolean isOverdue(long now) {

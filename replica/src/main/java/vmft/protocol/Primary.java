@@ -7,13 +7,13 @@ import java.util.concurrent.TimeUnit;
 
 /** The machine is protected: outputs wait until the backup acknowledges their log. */
 final class Primary extends WithBackup {
-  /** The primary's own plans wait for this long after one was given up. */
+  /** Delay before the primary plans another change after it has abandoned one. */
   private static final long REPLAN_PAUSE = TimeUnit.SECONDS.toNanos(10);
 
-  /** What shall change about this healthy pair; null if nothing. */
+  /** The pending planned change; null if there is none. */
   private PlannedChange change;
 
-  /** Whether the guest stands still, so that the backup can replay the rest and continue it. */
+  /** Whether the guest is paused, so that the backup can replay the rest and continue it. */
   private boolean guestRests;
 
   /** Whether only the backup has reached the disk for a while. */
@@ -56,7 +56,10 @@ final class Primary extends WithBackup {
     return Optional.empty();
   }
 
-  /** Moves the machine, or drops its backup, if the pair is healthy but serves nobody so. */
+  /**
+   * Moves the machine, or drops its backup, if both replicas are alive but cannot serve clients in
+   * their present roles.
+   */
   private void planOwnChange(long now) {
     boolean clientsLost = backup.aloneReachesClients(live.networkConnected(), now);
     diskLost = backup.aloneReachesDisk(live.diskReachable(), now);

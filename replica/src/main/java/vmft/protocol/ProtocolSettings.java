@@ -25,13 +25,17 @@ public record ProtocolSettings(
    *     the hosts are; zero for no cap. The other replica adopts it when they pair
    */
   public record Silence(
-      Duration heartbeatInterval, Duration limit, Duration firstLimit, Duration startGrace, Duration cap) {
+      Duration heartbeatInterval,
+      Duration limit,
+      Duration firstLimit,
+      Duration startGrace,
+      Duration cap) {
     public Silence {
       require(
           !heartbeatInterval.isZero() && limit.compareTo(heartbeatInterval.multipliedBy(3)) >= 0,
           "silence limit must be at least three heartbeat intervals");
       require(firstLimit.compareTo(limit) >= 0, "first silence limit must not be the shorter one");
-require(cap.isZero() || cap.compareTo(limit) >= 0, "silence cap must not be below the limit");
+      require(cap.isZero() || cap.compareTo(limit) >= 0, "silence cap must not be below the limit");
     }
   }
 
@@ -41,8 +45,8 @@ require(cap.isZero() || cap.compareTo(limit) >= 0, "silence cap must not be belo
    * @param flushInterval how long log entries may wait to share a batch
    * @param keepAliveInterval maximum time between two batches, and between two acknowledgements
    * @param maxBatchBytes approximate size of a batch
-   * @param maxUnacknowledgedBytes log that the backup may owe acknowledgements for before the guest
-   *     waits; some seconds of a busy guest
+   * @param maxUnacknowledgedBytes unacknowledged log at which the guest waits; some seconds of a
+   *     busy guest
    * @param maxHeldOutputBytes held outputs before the guest waits
    * @param maxWaitingBytes approximate memory of log that the backup has not replayed; beyond it
    *     the backup stops reading, and flow control slows the primary down
@@ -117,7 +121,8 @@ require(cap.isZero() || cap.compareTo(limit) >= 0, "silence cap must not be belo
             HEARTBEAT_INTERVAL,
             Duration.ofMillis(millis),
             Duration.ofMillis(Math.max(FIRST_SILENCE_MILLIS, millis)),
-            START_GRACE, Duration.ZERO),
+            START_GRACE,
+            Duration.ZERO),
         new Log(
             FLUSH_INTERVAL,
             KEEP_ALIVE_INTERVAL,
@@ -132,7 +137,9 @@ require(cap.isZero() || cap.compareTo(limit) >= 0, "silence cap must not be belo
 
   /** See {@link Silence#cap}. */
   public ProtocolSettings withSilenceCap(Duration cap) {
-    Silence capped = new Silence(silence.heartbeatInterval, silence.limit, silence.firstLimit, silence.startGrace, cap);
+    Silence capped =
+        new Silence(
+            silence.heartbeatInterval, silence.limit, silence.firstLimit, silence.startGrace, cap);
     return new ProtocolSettings(capped, log, questions, networkLimit, digests);
   }
 

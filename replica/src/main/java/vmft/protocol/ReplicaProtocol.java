@@ -62,7 +62,7 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
 
   // ---- the half's own part ---------------------------------------------------------------------
 
-  /** What a state does with news of the other replica. It ignores what it does not handle. */
+  /** How a state handles input from the other replica. It ignores what it does not handle. */
   interface Handler {
     default void onMessage(Message message, long now) {}
 
@@ -256,11 +256,11 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
   }
 
   /** The operator's cap on the silence limit; 0 if there is none. */
-public final long silenceCapNanos() {
-return shared.patience().cap();
-}
+  public final long silenceCapNanos() {
+    return shared.patience().cap();
+  }
 
-/** Null unless the replica has halted. */
+  /** Null unless the replica has halted. */
   public final HaltCause haltCause() {
     return haltCause;
   }

@@ -14,7 +14,7 @@ public enum ReplicaState {
   JOINING,
   /** Live and protected: outputs wait for the backup's acknowledgement. */
   PRIMARY,
-  /** Has asked the backup to continue the machine. The guest stands still, its outputs are held. */
+  /** Has asked the backup to continue the machine. The guest is paused, its outputs are held. */
   HANDING_OVER,
   /** Replays the primary's log; its own outputs go nowhere. */
   BACKUP,

@@ -6,8 +6,8 @@ import java.util.concurrent.TimeUnit;
  * Slows the primary's guest down while the backup falls behind (paper §3.2). A takeover lasts at
  * least as long as the backup's lag, and the log buffers alone would allow many seconds of it.
  *
- * <p>The guest gets a share of its CPU: after each run it rests for as long as the share demands.
- * Times are monotonic nanoseconds.
+ * <p>The guest gets a share of its CPU: after each run it is paused for as long as the share
+ * demands. Times are monotonic nanoseconds.
  */
 final class Throttle {
   /** Healthy hosts stay below this lag, and clients hardly notice it. */
@@ -26,7 +26,7 @@ final class Throttle {
   private static final double FASTER = 1.2;
   private static final double MIN_SHARE = 0.05;
 
-  /** Bounds the latency that a rest adds to a request. */
+  /** Bounds the latency that a pause adds to a request. */
   private static final long MAX_REST = TimeUnit.MILLISECONDS.toNanos(100);
 
   private double share = 1;
@@ -72,12 +72,12 @@ final class Throttle {
     ran = true;
   }
 
-  /** Whether the guest must rest in this turn. */
+  /** Whether the guest is paused in this turn. */
   boolean rests() {
     return turnStart < restsUntil;
   }
 
-  /** When a resting guest may run again; {@link Long#MAX_VALUE} if it does not rest. */
+  /** When a paused guest may run again; {@link Long#MAX_VALUE} if it is not paused. */
   long restsUntil() {
     return rests() ? restsUntil : Long.MAX_VALUE;
   }

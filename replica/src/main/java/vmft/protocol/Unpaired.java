@@ -45,7 +45,7 @@ abstract sealed class Unpaired extends FollowerState permits Waiting, Asking {
   private void accept(MachineIdentity machine, Hello hello, long now) {
     follower.identity = machine;
     shared.patience().onSilence(hello.longestSilence(), now);
-shared.patience().capAt(hello.silenceCap());
+    shared.patience().capAt(hello.silenceCap());
     Partner primary =
         Partner.primary(follower.identity, shared.settings().silence(), shared.patience(), now);
     primary.setJoining(true);

@@ -322,6 +322,9 @@ public final class FollowerReplica extends Replica {
         new ReplicaStatus.Pending(protocol.heldOutputs(), 0, machine.diskRequests().size()),
         identity() == null ? null : identity().machine().name(),
         identity() == null ? 0 : identity().term().number(),
-        false, null, null, new ReplicaStatus.Tolerance(protocol.silenceLimitNanos(now), protocol.silenceCapNanos()));
+        false,
+        null,
+        null,
+        new ReplicaStatus.Tolerance(protocol.silenceLimitNanos(now), protocol.silenceCapNanos()));
   }
 }

@@ -21,11 +21,11 @@ final class HandOverFlush {
   private boolean failed;
 
   /**
-   * Flushes the disk once the guest has come to rest.
+   * Flushes the disk once the guest is paused.
    *
    * @param resting whether the guest has seen its last request complete
    * @param disk takes the flush; the answer arrives at {@link #takes}
-   * @return whether nothing has to be waited for
+   * @return whether the handover may proceed
    */
   boolean isDone(boolean resting, Consumer<DiskRequest> disk) {
     if (resting && !wanted) {

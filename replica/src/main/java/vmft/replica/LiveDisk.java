@@ -5,7 +5,7 @@ import vmft.log.LogEntry;
 import vmft.replay.ReplayableMachine;
 
 /**
- * A live replica's way to a remote disk: when a request may leave, and how much of its result the
+ * How a live replica uses a remote disk: when a request may leave, and how much of its result the
  * backup gets through the log. There is one subclass for each way in which two replicas can use a
  * disk (paper §4.1 and §4.2).
  */

@@ -58,7 +58,7 @@ public final class LiveReplica extends Replica {
   /** Frames that the machine has received before a takeover. */
   private final LoggedFrames loggedFrames;
 
-  /** After a takeover the network must learn where the machine lives now. */
+  /** After a takeover the network must learn where the machine runs now. */
   private long announceAt = Long.MAX_VALUE;
 
   /** What a joining backup has not been sent yet; null if there is nothing. */
@@ -67,7 +67,7 @@ public final class LiveReplica extends Replica {
   /** Number of the last snapshot for a joining backup. */
   private int snapshotNumber;
 
-  /** Waits for {@link Action.ChangeDecided}; null if nobody does. */
+  /** Waits for {@link Action.ChangeDecided}; null if no request is pending. */
   private Consumer<Optional<Objection>> operator;
 
   /** The shared disk, to be opened once the backup has accepted the new machine; null if it is. */
@@ -104,7 +104,7 @@ public final class LiveReplica extends Replica {
     machine.answerLive(clock);
   }
 
-  /** A machine that has no past on this host. */
+  /** A machine that starts on this host instead of being taken over. */
   private LiveReplica(
       ReplayableMachine machine,
       ReplicaPorts ports,
@@ -683,6 +683,7 @@ public final class LiveReplica extends Replica {
         identity == null ? 0 : identity.term().number(),
         protocol.protectionOff(),
         protocol.clientsWait(now),
-        protocol.weakness(), new ReplicaStatus.Tolerance(protocol.silenceLimitNanos(now), protocol.silenceCapNanos()));
+        protocol.weakness(),
+        new ReplicaStatus.Tolerance(protocol.silenceLimitNanos(now), protocol.silenceCapNanos()));
   }
 }

@@ -16,7 +16,10 @@ final class LoggedFrames {
   /** As many as the switch repeats. */
   private static final int MAX_FRAMES = 256;
 
-  /** The switch repeats them sooner. Later frames are news, even if they look the same. */
+  /**
+   * The switch repeats its frames within this time. Later frames are new, even if they look the
+   * same.
+   */
   private static final long REPEATED_WITHIN = TimeUnit.MILLISECONDS.toNanos(200);
 
   private final Deque<byte[]> frames = new ArrayDeque<>();

@@ -38,8 +38,8 @@ public record ReplicaStatus(
   /**
    * How long a silent host is tolerated.
    *
-   * @param silenceLimitNanos right now; a primary reports the longer limit of the pair. 0 unless the
-   *     machine is protected
+   * @param silenceLimitNanos right now; a primary reports the longer limit of the pair. 0 unless
+   *     the machine is protected
    * @param maxSilenceNanos the operator's cap on that limit; 0 if there is none
    */
   public record Tolerance(long silenceLimitNanos, long maxSilenceNanos) {

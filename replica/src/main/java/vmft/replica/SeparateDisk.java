@@ -39,7 +39,7 @@ final class SeparateDisk extends LiveDisk {
   private boolean everythingInDoubt;
   private boolean isProtected = true;
 
-  /** Requests below this number were made before the present backup counted. */
+  /** Requests below this number were made before the present backup protected the machine. */
   private long termStart;
 
   /**

@@ -13,7 +13,12 @@ class FailureDetectorTest {
   private static final long HOUR = 3_600_000 * MS;
   private static final Silence LIMITS = ProtocolSettings.withSilenceLimit(500).silence();
   private static final Silence NO_GRACE =
-      new Silence(LIMITS.heartbeatInterval(), LIMITS.limit(), LIMITS.firstLimit(), Duration.ZERO, Duration.ZERO);
+      new Silence(
+          LIMITS.heartbeatInterval(),
+          LIMITS.limit(),
+          LIMITS.firstLimit(),
+          Duration.ZERO,
+          Duration.ZERO);
 
   /** Between hosts that do not know each other yet. */
   private static final long LIMIT = LIMITS.firstLimit().toNanos();
@@ -166,7 +171,9 @@ class FailureDetectorTest {
 
   @Test
   void capBelowTheLimitIsRefused() {
-    assertThatIllegalArgumentException().isThrownBy(() -> ProtocolSettings.withSilenceLimit(500).withSilenceCap(Duration.ofMillis(499)));
+    assertThatIllegalArgumentException()
+        .isThrownBy(
+            () -> ProtocolSettings.withSilenceLimit(500).withSilenceCap(Duration.ofMillis(499)));
   }
 
   /** A host that stalls every quarter of an hour, for longer than any replica waits at first. */

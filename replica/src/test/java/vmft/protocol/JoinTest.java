@@ -1,6 +1,5 @@
 package vmft.protocol;
 
-import java.time.Duration;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static vmft.protocol.ReplicaState.ADDING_BACKUP;
@@ -14,6 +13,7 @@ import static vmft.protocol.ReplicaState.POWERED_OFF;
 import static vmft.protocol.ReplicaState.PRIMARY;
 import static vmft.protocol.ReplicaState.UNPROTECTED;
 
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -532,8 +532,7 @@ class JoinTest {
 
   private void join(MachineIdentity own, ProtocolSettings settings) {
     log = new Replayer(LogPosition.START, DigestCheck::strict);
-    joiner =
-        new FollowerProtocol(own, settings, log, false, entry -> {}, (from, to, why) -> {});
+    joiner = new FollowerProtocol(own, settings, log, false, entry -> {}, (from, to, why) -> {});
     toJoiner.clear();
     joiner.useArbiter(JOIN.arbiter(), now);
     joiner.join(now);

@@ -12,7 +12,11 @@ final class Settings {
   static final ProtocolSettings SMALL =
       new ProtocolSettings(
           new Silence(
-              Duration.ofMillis(25), Duration.ofMillis(300), Duration.ofMillis(300), Duration.ZERO, Duration.ZERO),
+              Duration.ofMillis(25),
+              Duration.ofMillis(300),
+              Duration.ofMillis(300),
+              Duration.ZERO,
+              Duration.ZERO),
           new Log(Duration.ofMillis(5), Duration.ofMillis(25), 500, 1000, 100, 1000),
           new Questions(Duration.ofSeconds(1), Duration.ofMillis(100)),
           Duration.ofMillis(200),

@@ -146,7 +146,10 @@ class Checkers {
   void messageSent(Role from, Message message) {
     long cap = silenceCap.toMillis();
     if (cap > 0 && message instanceof Message.Acknowledgement ack) {
-      Violation.unless(ack.silenceLimitMillis() <= cap, "every backup obeys the machine's silence cap", () -> "%s tolerates %d ms, cap %d ms".formatted(from, ack.silenceLimitMillis(), cap));
+      Violation.unless(
+          ack.silenceLimitMillis() <= cap,
+          "every backup obeys the machine's silence cap",
+          () -> "%s tolerates %d ms, cap %d ms".formatted(from, ack.silenceLimitMillis(), cap));
     }
     logMessage(from + " sends", message);
     if (message instanceof Batch batch) {

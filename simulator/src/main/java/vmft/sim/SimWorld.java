@@ -129,24 +129,30 @@ final class SimWorld {
     long keepAlive = silence / random.between(8, 14);
     boolean realBuffers = random.chance(20);
     Log real = ProtocolSettings.defaults().log();
-    ProtocolSettings uncapped = new ProtocolSettings(new Silence(
-            Duration.ofNanos(silence / random.between(6, 14)),
-            Duration.ofNanos(silence),
-            Duration.ofNanos(silence * random.between(1, 3)),
-            Duration.ofMillis(random.chance(30) ? random.between(0, 600) : 0), Duration.ZERO),
-        new Log(
-            Duration.ofNanos(keepAlive / random.between(1, 5)),
-            Duration.ofNanos(keepAlive),
-            realBuffers ? real.maxBatchBytes() : (int) random.between(50, 4_000),
-            realBuffers ? real.maxUnacknowledgedBytes() : random.between(400, 20_000),
-            realBuffers ? real.maxHeldOutputBytes() : random.between(400, 20_000),
-            realBuffers ? real.maxWaitingBytes() : random.between(1_000, 60_000)),
-        new Questions(
-            Duration.ofMillis(random.between(50, 400)), Duration.ofMillis(random.between(10, 100))),
-        Duration.ofNanos(silence / 2),
-        DigestSchedule.growingFrom(random.between(0, 2) * random.between(50, 2_000))
-            .withFullEach(3));
-return random.chance(30) ? uncapped.withSilenceCap(Duration.ofNanos(silence * random.between(1, 4))) : uncapped;
+    ProtocolSettings uncapped =
+        new ProtocolSettings(
+            new Silence(
+                Duration.ofNanos(silence / random.between(6, 14)),
+                Duration.ofNanos(silence),
+                Duration.ofNanos(silence * random.between(1, 3)),
+                Duration.ofMillis(random.chance(30) ? random.between(0, 600) : 0),
+                Duration.ZERO),
+            new Log(
+                Duration.ofNanos(keepAlive / random.between(1, 5)),
+                Duration.ofNanos(keepAlive),
+                realBuffers ? real.maxBatchBytes() : (int) random.between(50, 4_000),
+                realBuffers ? real.maxUnacknowledgedBytes() : random.between(400, 20_000),
+                realBuffers ? real.maxHeldOutputBytes() : random.between(400, 20_000),
+                realBuffers ? real.maxWaitingBytes() : random.between(1_000, 60_000)),
+            new Questions(
+                Duration.ofMillis(random.between(50, 400)),
+                Duration.ofMillis(random.between(10, 100))),
+            Duration.ofNanos(silence / 2),
+            DigestSchedule.growingFrom(random.between(0, 2) * random.between(50, 2_000))
+                .withFullEach(3));
+    return random.chance(30)
+        ? uncapped.withSilenceCap(Duration.ofNanos(silence * random.between(1, 4)))
+        : uncapped;
   }
 
   void start() {
@@ -288,8 +294,8 @@ return random.chance(30) ? uncapped.withSilenceCap(Duration.ofNanos(silence * ra
     return new FollowerReplica(
         machine,
         identity(),
-settings.withSilenceCap(Duration.ZERO), // a backup must learn the cap from its primary
-bug.ports(host, draws.fork()),
+        settings.withSilenceCap(Duration.ZERO), // a backup must learn the cap from its primary
+        bug.ports(host, draws.fork()),
         entry -> log.add(entry instanceof DiskDataOmitted ? source.get(log.size()) : entry));
   }
 

@@ -24,8 +24,8 @@ import vmft.tls.TlsSettings;
 import vmft.watch.WatchPages.Page;
 
 /**
- * Shows pages to browsers and monitoring. Each connection gets one answer, within the time that a
- * newcomer has.
+ * Shows pages to browsers and monitoring. Each connection gets one answer, within the timeout for
+ * new connections.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // a failed write or close ends the connection
 public final class WebServer implements AutoCloseable {
@@ -37,7 +37,7 @@ public final class WebServer implements AutoCloseable {
   private static final Pattern REQUEST =
       Pattern.compile("(GET|HEAD) (/[^ ?]*)(\\?[^ ]*)? HTTP/1\\..*");
 
-  /** A page of a stranger can give its own name this host's address, but not these names. */
+  /** Names that a foreign site cannot point at this host by DNS rebinding. */
   private static final Pattern LOCAL_HOST =
       Pattern.compile("(?im)^host: *(localhost|127\\.[0-9.]+|\\[::1])(:\\d+)? *\\r?$");
 

@@ -83,7 +83,7 @@ final class PartnerConnection implements AutoCloseable {
     this.joins = joins;
   }
 
-  /** Lets hosts that are no partners ask questions; {@link #listen} comes later. */
+  /** Answers questions from hosts other than the partner; {@link #listen} comes later. */
   void answerWith(Responder toOthers) {
     answers = toOthers;
   }
@@ -125,8 +125,8 @@ final class PartnerConnection implements AutoCloseable {
   }
 
   /**
-   * Ignores heartbeats that are no news. They come from an earlier partner that was frozen, or from
-   * an attacker who repeats recorded ones to redirect ours.
+   * Ignores stale heartbeats. They come from an earlier partner that was frozen, or from an
+   * attacker who repeats recorded ones to redirect ours.
    */
   private void onHeartbeat(Heartbeat heartbeat, InetSocketAddress from) {
     Heard last = partner;

@@ -520,7 +520,7 @@ public final class RunningReplica implements AutoCloseable {
   /**
    * Captures the machine, if this replica is live.
    *
-   * @param receiver called on the replica's thread, so the guest stands still until it returns. It
+   * @param receiver called on the replica's thread, so the guest is paused until it returns. It
    *     closes the snapshot, now or later.
    * @return like {@link #change}
    */
