@@ -36,9 +36,13 @@ public record LargeFrame(byte[] frame, int segmentBytes) {
     return TcpFrame.parse(frame).stream().flatMap(tcp -> tcp.segments(segmentBytes));
   }
 
-  /** Sends these frames. Once the queue is full, it drops the others, too. */
-  public void sendTo(FrameSink network) {
-    var unused = segments().allMatch(network::send);
+  /**
+   * Sends these frames. Once the queue is full, it drops the others, too.
+   *
+   * @return whether the network took all
+   */
+  public boolean sendTo(FrameSink network) {
+    return segments().allMatch(network::send);
   }
 
   /**

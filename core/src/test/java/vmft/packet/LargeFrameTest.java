@@ -91,7 +91,10 @@ class LargeFrameTest {
 
   @Test
   void hostileFramesAreCutAndJoinedWithoutErrors() {
-    HostileInput.from(segments(false).get(0), segments(true).get(0), frame(false, 100))
+    Random random = new Random(1);
+    byte[][] frames = new byte[12][];
+    Arrays.setAll(frames, i -> new RandomStream(random).frame(0, 100, RandomStream.ACK, 0));
+    HostileInput.from(frames)
         .refusedWith(IllegalArgumentException.class)
         .feedTo(
             frame -> {

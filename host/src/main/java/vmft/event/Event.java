@@ -123,7 +123,7 @@ public record Event(
       case JOIN_FAILED -> "could not get a new backup: " + detail;
       case PROTECTED -> "PROTECTED again";
       case HALTED -> "HALTED: " + detail;
-      case STATE_CHANGED, DEVICE_STOPPED, POWERED_OFF -> "";
+      case STATE_CHANGED, DEVICE_STOPPED, FRAME_DROPPED, POWERED_OFF -> "";
     };
   }
 

@@ -109,7 +109,7 @@ public final class ReplicaWatch implements Consumer<Milestone>, AutoCloseable {
                   + milestone.detail()
                   + ". To continue without it: ./vmft unprotect NAME");
       case CLIENTS_SERVED -> say("CONTINUED: clients get answers again.");
-      case DEVICE_STOPPED -> say(milestone.detail());
+      case DEVICE_STOPPED, FRAME_DROPPED -> say(milestone.detail());
       case JOIN_FAILED ->
           say("Still NOT PROTECTED: the new backup could not join: " + milestone.detail());
       default -> {}

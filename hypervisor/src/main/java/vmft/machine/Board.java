@@ -12,6 +12,7 @@ import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import vmft.core.Note;
 import vmft.device.Clint;
 import vmft.device.Device;
 import vmft.device.Device.ConsoleInput;
@@ -57,7 +58,7 @@ final class Board implements Bus {
   private final boolean hasPlatformBus;
   private final Plic plic;
   private final VirtioSlots slots;
-  private final Consumer<String> notes;
+  private final Consumer<Note> notes;
   private final Map<MemoryMap, Device> devices = new EnumMap<>(MemoryMap.class);
 
   /** Those of the devices that can postpone work. */
@@ -76,7 +77,7 @@ final class Board implements Bus {
       DiskImage image,
       List<PlatformBus.Plug> plugs,
       OutputSink outputs,
-      Consumer<String> notes) {
+      Consumer<Note> notes) {
     this.notes = notes;
     hasPlatformBus = !plugs.isEmpty();
     engine = engines.create(MemoryMap.RAM_BASE, config.memoryBytes(), this);

@@ -6,6 +6,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import vmft.core.Note;
 import vmft.device.Finisher;
 import vmft.device.StateWriter;
 import vmft.device.disk.DiskImage;
@@ -54,7 +55,10 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
    */
   private static final long WORK_DISTANCE = 20_000;
 
-  /** Enough to develop a driver. A guest can break its devices any number of times. */
+  /**
+   * Enough to develop a driver. A guest can break its devices any number of times. Notes of dropped
+   * frames limit themselves.
+   */
   private static final int MAX_NOTES = 100;
 
   private final Board board;
@@ -80,8 +84,8 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
   private final List<Output> outputs = new ArrayList<>();
   private long lastProduced = -1;
   private int producedHere;
-  private final List<String> notes = new ArrayList<>();
-  private int notesMade;
+  private final List<Note> notes = new ArrayList<>();
+  private long notesMade;
 
   /** Whether a debugger has stopped the hart within a run, where devices are not serviced. */
   private boolean observed;
@@ -194,10 +198,9 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
     return lastProduced == count() ? producedHere : 0;
   }
 
-  private void note(String line) {
-    if (notesMade < MAX_NOTES) {
-      notesMade++;
-      notes.add(line);
+  private void note(Note note) {
+    if (note.kind() == Note.Kind.FRAME_DROPPED || ++notesMade <= MAX_NOTES) {
+      notes.add(note);
     }
   }
 
@@ -392,7 +395,7 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
   }
 
   @Override
-  public List<String> takeNotes() {
+  public List<Note> takeNotes() {
     return take(notes);
   }
 

@@ -2,15 +2,22 @@ package vmft.replay;
 
 import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.Optional;
 import java.util.Queue;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import vmft.core.Note;
 import vmft.device.disk.DiskAnswer;
 import vmft.log.EntryCodec;
+import vmft.log.Invariants;
 import vmft.log.LogEntry;
 import vmft.log.LogEntry.Command;
 import vmft.log.LogEntry.DiskData;
 import vmft.log.LogEntry.DiskDone;
 import vmft.log.LogEntry.FrameReceived;
+import vmft.packet.FrameDrops;
 import vmft.packet.LargeFrame;
+import vmft.packet.TcpFrame;
 
 /**
  * Input that has arrived from outside and waits until the guest stops. Every queue is bounded, like
@@ -50,8 +57,35 @@ public final class InputQueue {
 
   private int frameBytes;
 
+  private final FrameDrops drops;
+  private final BiFunction<Queue<byte[]>, Integer, LargeFrame> join;
+
+  /** For a machine without an operator. */
+  public InputQueue() {
+    this(note -> {});
+  }
+
+  /**
+   * @param notes learns of dropped frames
+   */
+  public InputQueue(Consumer<Note> notes) {
+    this(notes, LargeFrame::takeFrom);
+  }
+
+  /**
+   * @param join as {@link LargeFrame#takeFrom}
+   */
+  InputQueue(Consumer<Note> notes, BiFunction<Queue<byte[]>, Integer, LargeFrame> join) {
+    this.drops = FrameDrops.forGuest(notes);
+    this.join = join;
+  }
+
   public void addFrame(byte[] frame) {
-    if (hasRoomForFrame(frame)) {
+    if (frame.length > EntryCodec.MAX_FRAME_BYTES) {
+      drops.add("expected at most %d bytes, found %d", EntryCodec.MAX_FRAME_BYTES, frame.length);
+    } else if (!hasRoomForFrame(frame)) {
+      drops.add("%d frames wait already, because the guest takes them too slowly", frames.size());
+    } else {
       frames.add(frame);
       frameBytes += roomFor(frame);
     }
@@ -110,11 +144,30 @@ public final class InputQueue {
     return new DiskDone(count, answer.request(), answer.ok());
   }
 
-  /** Takes the next frame, with those that continue its TCP stream if the guest wants that. */
-  FrameReceived takeFrame(long count, ReplayableMachine machine) {
+  /**
+   * Takes the next frame, with those that continue its TCP stream if the guest wants that.
+   *
+   * @return empty if a bug has cost the frame. It is in no log yet, so replicas stay equal
+   */
+  Optional<FrameReceived> takeFrame(long count, ReplayableMachine machine) {
     int room = frames.size() > 1 ? machine.largeFrameRoom() : 0;
-    LargeFrame taken = LargeFrame.takeFrom(frames, room);
-    return new FrameReceived(count, taken.frame(), taken.segmentBytes());
+    int waiting = frames.size();
+    Optional<LargeFrame> taken = drops.guard(() -> checked(join.apply(frames, room), room));
+    if (frames.size() == waiting) {
+      frames.remove();
+    }
+    return taken.map(large -> new FrameReceived(count, large.frame(), large.segmentBytes()));
+  }
+
+  /** Once it is in the log, a frame that the card refuses would end both replicas. */
+  private static LargeFrame checked(LargeFrame taken, int room) {
+    Invariants.check(
+        taken.segmentBytes() == 0
+            || taken.frame().length <= room && TcpFrame.parse(taken.frame()).isPresent(),
+        "joined frame: expected TCP within room=%d, found bytes=%d",
+        room,
+        taken.frame().length);
+    return taken;
   }
 
   boolean hasDiskEvent() {

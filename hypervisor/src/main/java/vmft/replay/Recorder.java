@@ -2,6 +2,7 @@ package vmft.replay;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Optional;
 import java.util.function.IntFunction;
 import vmft.engine.Answers;
 import vmft.engine.GuestClock;
@@ -27,6 +28,12 @@ public final class Recorder implements EventSource {
    * log of one turn always fits into a frame of the channel.
    */
   private static final int MAX_BYTES_PER_STOP = 64 << 10;
+
+  /**
+   * What even the smallest event counts. Each may walk thousands of descriptors, and rings that
+   * overlap never run out of requests.
+   */
+  private static final int MIN_EVENT_BYTES = 64;
 
   private final InputQueue inputs;
   private final GuestClock clock;
@@ -104,7 +111,7 @@ public final class Recorder implements EventSource {
     digests.recordIfDue(machine);
     LogEntry.Event event = takeEvent(machine, now);
     if (event != null) {
-      bytesAtThisStop += event.payloadBytes();
+      bytesAtThisStop += Math.max(MIN_EVENT_BYTES, event.payloadBytes());
       log.append(event);
     }
     return event;
@@ -128,8 +135,11 @@ public final class Recorder implements EventSource {
     if (disk != null) {
       return disk;
     }
-    if (isFrameDue(machine, now)) {
-      return inputs.takeFrame(count, machine);
+    while (isFrameDue(machine, now)) {
+      Optional<LogEntry.FrameReceived> frame = inputs.takeFrame(count, machine);
+      if (frame.isPresent()) {
+        return frame.get();
+      }
     }
     if (!inputs.console.isEmpty() && machine.acceptsConsoleInput()) {
       return new ConsoleInput(count, inputs.console.remove() & 0xff);

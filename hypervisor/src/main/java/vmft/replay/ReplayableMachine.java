@@ -2,6 +2,7 @@ package vmft.replay;
 
 import java.util.List;
 import java.util.Optional;
+import vmft.core.Note;
 import vmft.device.disk.DiskRequest;
 import vmft.device.disk.RemoteDisk;
 import vmft.engine.Answers;
@@ -60,7 +61,7 @@ public interface ReplayableMachine {
    * What the operator should know about the guest since the last call, in one line each, such as
    * why a device has stopped working. Notes are no part of the machine's state.
    */
-  default List<String> takeNotes() {
+  default List<Note> takeNotes() {
     return List.of();
   }
 

@@ -284,7 +284,8 @@ class MachineTest {
     }
     assertThat(machine.takeNotes())
         .hasSize(100)
-        .allMatch(note -> note.startsWith("virtio entropy source stopped until the guest resets"));
+        .allMatch(
+            note -> note.text().startsWith("virtio entropy source stopped until the guest resets"));
     assertThat(machine.takeNotes()).isEmpty();
   }
 

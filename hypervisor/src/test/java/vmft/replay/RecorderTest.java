@@ -9,6 +9,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import vmft.core.Note;
 import vmft.engine.GuestClock;
 import vmft.log.LogEntry;
 import vmft.log.LogEntry.ClockRead;
@@ -19,6 +20,7 @@ import vmft.log.LogEntry.FrameReceived;
 import vmft.log.LogEntry.OutputProduced;
 import vmft.log.LogEntry.StateDigested;
 import vmft.log.LogPosition;
+import vmft.packet.LargeFrame;
 import vmft.replay.Replayer.DigestCheck;
 
 class RecorderTest {
@@ -63,7 +65,7 @@ class RecorderTest {
   @Test
   void jumboFrameWaitsForBuffers() {
     ScriptedMachine machine = new ScriptedMachine();
-    Recorder recorder = plainRecorder();
+    Recorder recorder = plainRecorder(inputs);
     for (long now = 0; now < 10 * BufferWait.MAX_NANOS; now += 2 * BufferWait.MAX_NANOS) {
       inputs.addFrame(new byte[9000]);
       machine.receiveRoom = 2048;
@@ -78,7 +80,7 @@ class RecorderTest {
   void framesThatNeverFitHoldOthersOnlyOnce() {
     ScriptedMachine machine = new ScriptedMachine();
     machine.receiveRoom = 2048;
-    Recorder recorder = plainRecorder();
+    Recorder recorder = plainRecorder(inputs);
     IntStream.of(9000, 60, 9000, 60).forEach(bytes -> inputs.addFrame(new byte[bytes]));
     assertThat(recorder.next(machine, 5)).isNull();
     long due = recorder.timerDue(machine);
@@ -89,9 +91,58 @@ class RecorderTest {
     assertThat(recorder.timerDue(machine)).isEqualTo(Long.MAX_VALUE);
   }
 
-  private Recorder plainRecorder() {
+  /** Frame 1 causes an exception, and frame 2 a result that the card would refuse. */
+  @Test
+  void bugInJoiningCostsItsFrameAndOneLine() {
+    List<Note> notes = new ArrayList<>();
+    InputQueue faulty =
+        new InputQueue(
+            notes::add,
+            (frames, room) -> {
+              if (frames.element()[0] == 1) {
+                throw new IndexOutOfBoundsException("planted");
+              }
+              byte[] frame = frames.remove();
+              return new LargeFrame(frame, frame[0] == 2 ? 1448 : 0);
+            });
+    IntStream.of(0, 1, 2, 3).forEach(number -> faulty.addFrame(new byte[] {(byte) number}));
+    ScriptedMachine machine = new ScriptedMachine();
+    Recorder recorder = plainRecorder(faulty);
+    assertThat(Stream.generate(() -> recorder.next(machine, 0)).takeWhile(Objects::nonNull))
+        .extracting(event -> (int) ((FrameReceived) event).frame()[0])
+        .containsExactly(0, 3);
+    assertThat(notes)
+        .singleElement()
+        .extracting(Note::text)
+        .asString()
+        .contains("for the guest", "planted", "bug in vmft");
+  }
+
+  @Test
+  void operatorLearnsOfFramesThatFindNoRoomInQueue() {
+    List<Note> notes = new ArrayList<>();
+    InputQueue full = new InputQueue(notes::add);
+    IntStream.range(0, InputQueue.MAX_FRAMES + 999).forEach(i -> full.addFrame(new byte[60]));
+    assertThat(notes)
+        .hasSize(3)
+        .last()
+        .extracting(Note::text)
+        .asString()
+        .contains("(100 so far): 4096 frames wait");
+  }
+
+  @Test
+  void smallEventsDoNotHoldReplicaAtOneStop() {
+    ScriptedMachine machine = new ScriptedMachine();
+    inputs.addConsoleBytes(new byte[60_000]);
+    machine.stopAfter(10);
+    turn(machine);
+    assertThat(log).hasSize(1024);
+  }
+
+  private Recorder plainRecorder(InputQueue from) {
     return new Recorder(
-        inputs, new GuestClock(0, 0), byte[]::new, entry -> new LogPosition(0), digests, 0);
+        from, new GuestClock(0, 0), byte[]::new, entry -> new LogPosition(0), digests, 0);
   }
 
   @Test

@@ -5,6 +5,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import vmft.core.Note;
 import vmft.device.disk.DiskRequest;
 import vmft.device.disk.RemoteDisk;
 import vmft.engine.Answers;
@@ -37,7 +38,7 @@ public final class ScriptedMachine implements ReplayableMachine {
   private final List<Long> answers = new ArrayList<>();
   private final Deque<Answer> queue = new ArrayDeque<>();
   private final int queueCapacity;
-  private final List<String> notes = new ArrayList<>();
+  private final List<Note> notes = new ArrayList<>();
 
   /** What its devices do when an event has taken effect. */
   public Deed afterEvent = machine -> {};
@@ -105,12 +106,12 @@ public final class ScriptedMachine implements ReplayableMachine {
   }
 
   public void note(String line) {
-    notes.add(line);
+    notes.add(new Note(Note.Kind.DEVICE_STOPPED, line));
   }
 
   @Override
-  public List<String> takeNotes() {
-    List<String> taken = List.copyOf(notes);
+  public List<Note> takeNotes() {
+    List<Note> taken = List.copyOf(notes);
     notes.clear();
     return taken;
   }

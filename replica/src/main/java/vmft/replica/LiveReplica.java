@@ -8,6 +8,7 @@ import java.util.function.Supplier;
 import vmft.channel.Message;
 import vmft.console.ConsoleState;
 import vmft.console.ConsoleState.Phase;
+import vmft.core.Note;
 import vmft.core.Term;
 import vmft.device.disk.DiskAnswer;
 import vmft.device.disk.DiskRequest;
@@ -49,7 +50,7 @@ public final class LiveReplica extends Replica {
 
   private final LiveProtocol protocol;
   private final LiveDisk disk;
-  private final InputQueue inputs = new InputQueue();
+  private final InputQueue inputs = new InputQueue(this::tellOperator);
   private final Recorder recorder;
   private final RunLoop loop;
 
@@ -477,6 +478,10 @@ public final class LiveReplica extends Replica {
         && (state() == ReplicaState.PRIMARY ? ports.channelWritable() : ports.hostKeepsUp());
   }
 
+  private void tellOperator(Note note) {
+    milestones.report(Milestone.Kind.of(note), note.text());
+  }
+
   /**
    * @return whether the guest may run on at once
    */
@@ -485,9 +490,7 @@ public final class LiveReplica extends Replica {
     ports.stopGuestAt(Math.min(deadline, announceAt));
     RunLoop.Turn turn = loop.turn(now, Long.MAX_VALUE);
     disk.submitNew();
-    for (String note : machine.takeNotes()) {
-      milestones.report(Milestone.Kind.DEVICE_STOPPED, note);
-    }
+    machine.takeNotes().forEach(this::tellOperator);
     if (turn == RunLoop.Turn.POWERED_OFF) {
       recorder.recordLastDigest(machine);
       protocol.onMachineOff(machine.count(), "the machine was switched off");

@@ -1,5 +1,7 @@
 package vmft.replica;
 
+import vmft.core.Note;
+
 /**
  * A step in a replica's life that the operator should see, such as the steps of a takeover.
  *
@@ -32,8 +34,16 @@ public record Milestone(Kind kind, long nanos, String detail, Facts facts) {
     JOIN_FAILED,
     PROTECTED,
     DEVICE_STOPPED,
+    FRAME_DROPPED,
     HALTED,
     POWERED_OFF;
+
+    public static Kind of(Note note) {
+      return switch (note.kind()) {
+        case DEVICE_STOPPED -> DEVICE_STOPPED;
+        case FRAME_DROPPED -> FRAME_DROPPED;
+      };
+    }
 
     /** The name in JSON events, which stays as released. */
     public String eventName() {

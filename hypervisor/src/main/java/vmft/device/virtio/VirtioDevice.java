@@ -4,6 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import vmft.core.Note;
 import vmft.device.Device;
 import vmft.device.StateWriter;
 import vmft.engine.GuestMemory;
@@ -81,7 +82,7 @@ public abstract class VirtioDevice implements Device {
    * @param notes takes lines for the operator, which are no part of the machine's state
    */
   public record Slot(
-      InterruptLine interrupt, GuestMemory memory, boolean legacy, Consumer<String> notes) {
+      InterruptLine interrupt, GuestMemory memory, boolean legacy, Consumer<Note> notes) {
     /** A slot of a machine without an operator. */
     public Slot(InterruptLine interrupt, GuestMemory memory, boolean legacy) {
       this(interrupt, memory, legacy, note -> {});
@@ -95,7 +96,7 @@ public abstract class VirtioDevice implements Device {
   private final long offeredFeatures;
   private final InterruptLine interrupt;
   private final boolean legacy;
-  private final Consumer<String> notes;
+  private final Consumer<Note> notes;
   private final List<Virtqueue> queues;
   private long acceptedFeatures;
   private int deviceFeaturesSelect;
@@ -172,11 +173,6 @@ public abstract class VirtioDevice implements Device {
     work += bytes;
   }
 
-  /** Tells the operator, in a line that begins with the device's name. */
-  final void note(String text) {
-    notes.accept("virtio " + NAMES.get(deviceId) + " " + text);
-  }
-
   /** The byte at an offset into the device-specific configuration space; 0 beyond its end. */
   int readConfig(int offset) {
     return 0;
@@ -232,7 +228,10 @@ public abstract class VirtioDevice implements Device {
 
   private void explain(MalformedQueueException cause) {
     if ((status & NEEDS_RESET) == 0 && !broken) {
-      note("stopped until the guest resets it: " + cause.getMessage());
+      String text =
+          "virtio %s stopped until the guest resets it: %s"
+              .formatted(NAMES.get(deviceId), cause.getMessage());
+      notes.accept(new Note(Note.Kind.DEVICE_STOPPED, text));
     }
   }
 

@@ -2,10 +2,10 @@ package vmft.device.virtio;
 
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import vmft.core.Incidents;
 import vmft.device.virtio.Virtqueue.Chain;
 import vmft.log.LogEntry.OutputKind;
 import vmft.packet.EthernetFrame;
+import vmft.packet.FrameDrops;
 import vmft.packet.InternetChecksum;
 import vmft.packet.LargeFrame;
 import vmft.packet.TcpFrame;
@@ -60,8 +60,8 @@ public final class VirtioNet extends VirtioStream {
   private final byte[] mac;
 
   // For the operator, so not part of the state.
-  private final Incidents droppedSent = new Incidents();
-  private final Incidents droppedReceived = new Incidents();
+  private final FrameDrops droppedSent;
+  private final FrameDrops droppedReceived;
 
   /**
    * @param mac 6 bytes in network order
@@ -73,6 +73,8 @@ public final class VirtioNet extends VirtioStream {
     }
     this.outputs = outputs;
     this.mac = mac.clone();
+    droppedSent = FrameDrops.fromGuest(slot.notes());
+    droppedReceived = FrameDrops.forGuest(slot.notes());
   }
 
   @Override
@@ -155,12 +157,9 @@ public final class VirtioNet extends VirtioStream {
             header.putShort(NUM_BUFFERS_OFFSET, (short) number);
           }
         },
-        room -> dropReceived(packet.length, room));
-  }
-
-  private void dropReceived(int bytes, long room) {
-    String reason = "expected receive buffers for %d bytes, found %d".formatted(bytes, room);
-    droppedReceived.add(total -> noteDrop("for", total, reason));
+        room ->
+            droppedReceived.add(
+                "expected receive buffers for %d bytes, found %d", packet.length, room));
   }
 
   // ---- transmitting ----------------------------------------------------------------------------
@@ -190,31 +189,37 @@ public final class VirtioNet extends VirtioStream {
     boolean checksumMissing = (header.get(0) & NEEDS_CHECKSUM) != 0;
     int type = Byte.toUnsignedInt(header.get(1));
     if (type != NOT_LARGE && checksumMissing) {
-      transmitLarge(type, new LargeFrame(frame, Short.toUnsignedInt(header.getShort(4))));
+      LargeFrame large = new LargeFrame(frame, Short.toUnsignedInt(header.getShort(4)));
+      droppedSent
+          .guard(() -> TcpFrame.parse(frame))
+          .ifPresent(tcp -> transmitLarge(type, large, tcp.orElse(null)));
     } else if (type != NOT_LARGE) {
-      dropSent("expected a large frame to ask for checksums, found no such flag");
+      droppedSent.add("expected a large frame to ask for checksums, found no such flag");
     } else if (frame.length > MAX_FRAME_BYTES) {
       dropForSize(frame.length);
     } else if (checksumMissing && !addChecksum(frame, header.getShort(6), header.getShort(8))) {
-      dropSent("expected a checksum within its %d bytes, found one outside", frame.length);
+      droppedSent.add("expected a checksum within its %d bytes, found one outside", frame.length);
     } else {
       outputs.produce(OutputKind.FRAME, frame);
     }
   }
 
-  private void transmitLarge(int type, LargeFrame large) {
-    TcpFrame tcp = TcpFrame.parse(large.frame()).orElse(null);
+  /**
+   * @param tcp null if the frame has no valid headers
+   */
+  private void transmitLarge(int type, LargeFrame large, TcpFrame tcp) {
     if (tcp == null
         || type != (tcp.isIpv6() ? LARGE_IPV6 : LARGE_IPV4)
         || !accepted(tcp.isIpv6() ? FEATURE_HOST_TSO6 : FEATURE_HOST_TSO4)) {
-      dropSent("expected TCP with a negotiated offload, found other headers for type %d", type);
+      droppedSent.add(
+          "expected TCP with a negotiated offload, found other headers for type %d", type);
       return;
     }
     int size = large.segmentBytes();
     long work =
         size == 0 ? Long.MAX_VALUE : tcp.segmentCount(size) * (tcp.payload() + SEGMENT_COST);
     if (work > MAX_CUTTING_WORK) {
-      dropSent("expected larger segments for %d bytes, found size %d", tcp.end(), size);
+      droppedSent.add("expected larger segments for %d bytes, found size %d", tcp.end(), size);
       return;
     }
     addWork(work);
@@ -222,15 +227,7 @@ public final class VirtioNet extends VirtioStream {
   }
 
   private void dropForSize(long bytes) {
-    dropSent("expected %d to %d bytes, found %d", MIN_FRAME_BYTES, MAX_FRAME_BYTES, bytes);
-  }
-
-  private void dropSent(String reason, Object... values) {
-    droppedSent.add(total -> noteDrop("from", total, reason.formatted(values)));
-  }
-
-  private void noteDrop(String direction, long total, String reason) {
-    note("dropped a frame %s the guest (%d so far): %s".formatted(direction, total, reason));
+    droppedSent.add("expected %d to %d bytes, found %d", MIN_FRAME_BYTES, MAX_FRAME_BYTES, bytes);
   }
 
   /**

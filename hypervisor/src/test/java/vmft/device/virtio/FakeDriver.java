@@ -38,6 +38,11 @@ final class FakeDriver {
     dma = new GuestMemory(RAM, ram, (address, length) -> bytesReportedWritten += length);
   }
 
+  FakeDriver(GuestMemory ram) {
+    memory = ram;
+    dma = ram;
+  }
+
   void drive(VirtioDevice transport) {
     device = transport;
   }

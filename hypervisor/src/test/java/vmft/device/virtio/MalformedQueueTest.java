@@ -33,7 +33,7 @@ class MalformedQueueTest {
   private boolean line;
   private final VirtioNet net =
       new VirtioNet(
-          new Slot(high -> line = high, driver.dma, false, notes::add),
+          new Slot(high -> line = high, driver.dma, false, note -> notes.add(note.text())),
           (kind, data) -> sent.add(data),
           new byte[6]);
 

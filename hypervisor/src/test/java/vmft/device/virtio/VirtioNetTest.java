@@ -33,7 +33,7 @@ class VirtioNetTest {
   private boolean line;
   private final VirtioNet net =
       new VirtioNet(
-          new Slot(high -> line = high, driver.dma, false, notes::add),
+          new Slot(high -> line = high, driver.dma, false, note -> notes.add(note.text())),
           (kind, data) -> sent.add(data),
           new byte[6]);
 
@@ -180,7 +180,7 @@ class VirtioNetTest {
     assertThat(net.acceptsFrame()).isTrue();
     assertThat(notes)
         .containsExactly(
-            "virtio network card dropped a frame for the guest (1 so far): expected receive buffers for 72 bytes, found 64");
+            "dropped a frame for the guest (1 so far): expected receive buffers for 72 bytes, found 64");
     assertThat(driver.needsReset()).isFalse();
     assertThat(line).isFalse();
   }

@@ -8,7 +8,6 @@ import vmft.channel.Message;
 import vmft.core.Term;
 import vmft.device.disk.DiskRequest;
 import vmft.log.LogEntry.OutputKind;
-import vmft.packet.LargeFrame;
 import vmft.protocol.Action.AskArbiter;
 import vmft.replay.MachineSnapshot;
 import vmft.replay.Output;
@@ -24,6 +23,7 @@ final class HostPorts implements ReplicaPorts, AutoCloseable {
   private final Consumer<AskArbiter> ask;
   private final Consumer<Milestone> milestones;
   private final Runnable wake;
+  private final NetworkOutput network;
 
   /** The last snapshot for a joining backup; null if there was none. */
   private ReadAhead reading;
@@ -53,6 +53,12 @@ final class HostPorts implements ReplicaPorts, AutoCloseable {
     this.ask = ask;
     this.milestones = milestones;
     this.wake = wake;
+    this.network =
+        new NetworkOutput(
+            world.uplink(),
+            note ->
+                milestones.accept(
+                    new Milestone(Milestone.Kind.of(note), System.nanoTime(), note.text())));
     partner.answerWith(world.answers());
   }
 
@@ -117,8 +123,7 @@ final class HostPorts implements ReplicaPorts, AutoCloseable {
   @Override
   public void transmit(Output output) {
     switch (output.kind()) {
-      case FRAME -> world.uplink().send(output.data());
-      case LARGE_FRAME -> LargeFrame.parse(output.data()).sendTo(world.uplink());
+      case FRAME, LARGE_FRAME -> network.transmit(output);
       case CONSOLE -> world.console().write(output.data());
       case DISK -> throw new IllegalStateException("disk requests are submitted: " + output);
     }
