@@ -71,6 +71,26 @@ class DeterminismCommandTest {
     assertThat(report.get("runs")).hasSize(2);
   }
 
+  /** Digests are rare, so that the queue of answers fills between two stops. */
+  @Test
+  void hartsThatReadClockAndPauseReplay() {
+    String trace = "" + folder.resolve("delay");
+    String image = Guests.resolve("delay").toString();
+    String console = "--console=" + folder.resolve("console");
+    assertThat(
+            vmft(
+                "run",
+                image,
+                "--smp=2",
+                "--memory=8",
+                "--digest-every=10000000",
+                "--trace=" + trace,
+                console))
+        .as(err.toString())
+        .isZero();
+    assertThat(vmft("replay", trace)).as(err.toString()).isZero();
+  }
+
   /** Infinity times 0 plus a quiet NaN is invalid, but Unicorn does not say so. */
   @Test
   void lockstepNamesFirstInstructionWithDifferentResult() {

@@ -1,0 +1,1 @@
+#include "../harts/other_hart.S"
