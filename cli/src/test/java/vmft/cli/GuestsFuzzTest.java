@@ -55,8 +55,8 @@ import vmft.watch.netty.WebServer;
 
 /**
  * What describes guests and hosts: programs, folders, options, QEMU's command lines, lists of
- * hosts, the JSON of other hosts, and requests for their pages. No fuzzed name is ever looked up,
- * connected to or opened.
+ * hosts, offers of other hosts, and HTTP requests. No fuzzed name is ever looked up, connected to
+ * or opened.
  */
 final class GuestsFuzzTest implements FuzzTarget {
   private static final MachineConfig CONFIG = MachineConfig.DEFAULT.withMemoryMiB(8).withHarts(2);
@@ -115,7 +115,6 @@ final class GuestsFuzzTest implements FuzzTarget {
         "vmft.net.passt.Publication",
         "vmft.tls.Hosts",
         "vmft.run.MachineOffer",
-        "vmft.control.MachineReport",
         "vmft.watch.netty.");
   }
 

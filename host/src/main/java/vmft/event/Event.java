@@ -7,6 +7,7 @@ import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import vmft.json.Json;
@@ -52,6 +53,12 @@ public record Event(
   private static final DateTimeFormatter SECONDS = DateTimeFormatter.ofPattern("HH:mm:ss");
   private static final DateTimeFormatter MILLIS = DateTimeFormatter.ofPattern("HH:mm:ss.SSS");
 
+  /** Events also arrive inside the reports of other hosts, where any field may be missing. */
+  public Event {
+    Objects.requireNonNull(name, "name");
+    detail = Objects.requireNonNullElse(detail, "");
+  }
+
   public static Event ready(String detail, int port) {
     return new Event(nowMicros(), READY, detail, port, null, 0, 0, Facts.NONE);
   }
@@ -89,7 +96,7 @@ public record Event(
 
   /** Parses a line of {@link #toJson}; empty if it is something else. */
   public static Optional<Event> parse(String line) {
-    return Json.read(line, Event.class).filter(event -> event.name != null);
+    return Json.read(line, Event.class);
   }
 
   /** What a replica did in a failover, for people; empty if the event is no part of one. */

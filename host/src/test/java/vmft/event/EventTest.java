@@ -69,6 +69,16 @@ final class EventTest {
   }
 
   @Test
+  void missingDetailIsEmpty() {
+    assertThat(Event.parse("{\"name\":\"LIVE\"}").orElseThrow().toString()).endsWith(" live");
+  }
+
+  @Test
+  void eventWithoutNameIsRefusedInsideOtherJson() {
+    assertThat(Json.read("[{\"detail\":\"no name\"}]", Event[].class)).isEmpty();
+  }
+
+  @Test
   void ignoresOtherOutput() {
     assertThat(Event.parse("")).isEmpty();
     assertThat(Event.parse("Killed")).isEmpty();
