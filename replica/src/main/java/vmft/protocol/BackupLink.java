@@ -28,6 +28,9 @@ final class BackupLink {
   /** Clients hardly notice a takeover that is this much longer. */
   private static final long MAX_LAG_TO_BEGIN = TimeUnit.MILLISECONDS.toNanos(100);
 
+  /** Longer than a flush takes on a healthy disk. */
+  private static final long MAX_FLUSH_LAG = TimeUnit.SECONDS.toNanos(1);
+
   /** Longer than a healthy backup waits for its disk. */
   private static final long MAX_STANDSTILL = TimeUnit.SECONDS.toNanos(10);
 
@@ -237,6 +240,11 @@ final class BackupLink {
     flushAtOnce |= entry instanceof LogEntry.OutputProduced || entry instanceof LogEntry.PoweredOff;
   }
 
+  /** Makes the next batch due. */
+  void sendAtOnce() {
+    flushAtOnce = true;
+  }
+
   /**
    * Whether a batch is due. The last instructions before a guest went idle need none of their own:
    * the entry that wakes it or the keep-alive reports them, which halves the batches of an idle
@@ -402,12 +410,22 @@ final class BackupLink {
     return disk.exists(primaryReaches, now);
   }
 
-  /** Why outputs have waited for so long that clients notice, in one line; null if they do not. */
-  String reasonForDelay(long now) {
-    return delay(now) <= patience.limit(now)
-        ? null
-        : String.format(
-            Locale.ROOT, "the backup has not acknowledged the log for %.1f s", delay(now) / 1e9);
+  /**
+   * Why outputs have waited for so long that clients notice, in one line; null if they do not.
+   *
+   * @param awaitFlush whether they wait until the backup has replayed a flush
+   */
+  String reasonForDelay(boolean awaitFlush, long now) {
+    if (delay(now) > patience.limit(now)) {
+      return String.format(
+          Locale.ROOT, "the backup has not acknowledged the log for %.1f s", delay(now) / 1e9);
+    }
+    return awaitFlush && lag(now) > MAX_FLUSH_LAG
+        ? String.format(
+            Locale.ROOT,
+            "the backup has not flushed its disk, and is %.1f s behind",
+            lag(now) / 1e9)
+        : null;
   }
 
   Optional<Heartbeat> heartbeatIfDue(long now) {

@@ -141,6 +141,14 @@ public final class FollowerProtocol extends ReplicaProtocol {
     checkInvariants();
   }
 
+  /** The guest has run past a flush of its separate disk. The primary's outputs wait for that. */
+  public void onFlushPassed() {
+    if (current instanceof Following following) {
+      following.acknowledgeAtOnce = true;
+    }
+    checkInvariants();
+  }
+
   /** Machine and log disagree: this replica must never go live. */
   public void onDivergence(String what) {
     halt(HaltCause.DIVERGED, what);

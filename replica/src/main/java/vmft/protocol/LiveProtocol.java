@@ -291,7 +291,22 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
 
   /** The guest produced an output, whose log entry is at {@code entry}. */
   public void onOutput(Output output, LogPosition entry) {
-    shared.outputs().hold(output, entry);
+    onOutput(output, entry, 0);
+  }
+
+  /**
+   * @param awaitedCount see {@link OutputRule#hold(Output, LogPosition, long)}
+   */
+  public void onOutput(Output output, LogPosition entry, long awaitedCount) {
+    shared.outputs().hold(output, entry, awaitedCount);
+    checkInvariants();
+  }
+
+  /** The guest has requested a flush of a separate disk, which the backup should start now, too. */
+  public void onFlushRequested() {
+    if (current instanceof Primary primary) {
+      primary.backup.sendAtOnce();
+    }
     checkInvariants();
   }
 
@@ -412,7 +427,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
   /** Why clients get no answers, in one line; null if nothing keeps them waiting. */
   public String clientsWait(long now) {
     return current instanceof Primary primary && shared.outputs().heldCount() > 0
-        ? primary.backup.reasonForDelay(now)
+        ? primary.backup.reasonForDelay(shared.outputs().waitsForReplay(), now)
         : null;
   }
 

@@ -13,6 +13,9 @@ import vmft.replay.Output;
  * The output rule (paper §2.2): an output leaves only after the backup has acknowledged its log
  * entry.
  *
+ * <p>With separate disks, an output that follows a flush also waits until the backup has
+ * {@linkplain #onExecuted executed} past that flush. Its disk then has the flushed writes as well.
+ *
  * <p>The primary {@linkplain #hold holds} each output and {@linkplain #release releases} it, in
  * order, once its entry is {@linkplain #acknowledge acknowledged}. The backup produces the same
  * outputs during replay, holds them too, and {@linkplain #discardReleased discards} those that the
@@ -20,13 +23,16 @@ import vmft.replay.Output;
  * replica releases it again: outputs leave at least once, in order.
  */
 public final class OutputRule {
-  private record Held(Output output, LogPosition entry) {}
+  private record Held(Output output, LogPosition entry, long awaitedCount) {}
 
   private final Deque<Held> held = new ArrayDeque<>();
   private long heldBytes;
 
   /** The backup holds the log up to here. */
   private LogPosition acknowledgedEnd = LogPosition.START;
+
+  /** Instructions that the backup has retired. */
+  private long executed;
 
   /** Outputs with entries before this position have left. */
   private LogPosition releasedEnd = LogPosition.START;
@@ -37,12 +43,19 @@ public final class OutputRule {
    * @param entry position of the output's log entry; outputs come in log order
    */
   public void hold(Output output, LogPosition entry) {
+    hold(output, entry, 0);
+  }
+
+  /**
+   * @param awaitedCount instructions that the backup must have retired before the output leaves
+   */
+  public void hold(Output output, LogPosition entry, long awaitedCount) {
     Invariants.check(
         held.isEmpty() || held.peekLast().entry().compareTo(entry) < 0,
         "outputs in log order: entry=%s after=%s",
         entry,
         held.peekLast());
-    held.addLast(new Held(output, entry));
+    held.addLast(new Held(output, entry, awaitedCount));
     heldBytes += output.data().length;
   }
 
@@ -53,6 +66,16 @@ public final class OutputRule {
     if (end.compareTo(acknowledgedEnd) > 0) {
       acknowledgedEnd = end;
     }
+  }
+
+  /** The present backup has retired {@code count} instructions; a new one may report fewer. */
+  public void onExecuted(long count) {
+    executed = count;
+  }
+
+  /** Whether the oldest output waits for the backup's replay. */
+  public boolean waitsForReplay() {
+    return !unprotected && !held.isEmpty() && held.peekFirst().awaitedCount() > executed;
   }
 
   /** There is no backup: every output may leave at once. */
@@ -82,7 +105,8 @@ public final class OutputRule {
   }
 
   private boolean mayLeave(Held output) {
-    return unprotected || output.entry().compareTo(acknowledgedEnd) < 0;
+    return unprotected
+        || (output.entry().compareTo(acknowledgedEnd) < 0 && output.awaitedCount() <= executed);
   }
 
   /**

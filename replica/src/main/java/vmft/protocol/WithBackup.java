@@ -47,6 +47,7 @@ abstract sealed class WithBackup extends LiveState
       return;
     }
     shared.outputs().acknowledge(ack.receivedEnd());
+    shared.outputs().onExecuted(backup.executed());
     live.release();
   }
 

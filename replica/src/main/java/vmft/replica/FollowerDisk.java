@@ -53,6 +53,9 @@ final class FollowerDisk implements ReplayDisk {
   private final Map<Long, Integer> repeats = new HashMap<>();
   private long retryAt = Long.MAX_VALUE;
 
+  /** Where a flush of a separate disk completed that the guest has not run past. */
+  private long flushedAt = Long.MAX_VALUE;
+
   FollowerDisk(ReplayableMachine machine, ReplicaPorts ports) {
     this.machine = machine;
     this.ports = ports;
@@ -85,6 +88,23 @@ final class FollowerDisk implements ReplayDisk {
   /** Whether this replica could take over with a separate disk; true if it has none. */
   boolean isComplete() {
     return use != Use.SEPARATE || (begun && !unanswered.contains(FIRST.number()));
+  }
+
+  /** Whether the guest has run past the completion of a flush, since the last call. */
+  boolean takeFlushPassed() {
+    boolean passed = machine.count() > flushedAt;
+    flushedAt = passed ? Long.MAX_VALUE : flushedAt;
+    return passed;
+  }
+
+  /** Whether an outstanding request is a flush of this replica's own disk. */
+  boolean isFlush(long request) {
+    return use == Use.SEPARATE
+        && (request == FIRST.number()
+            || machine
+                .diskRequest(request)
+                .filter(it -> it.operation() == Operation.FLUSH)
+                .isPresent());
   }
 
   private void submit(DiskRequest request) {
@@ -153,6 +173,9 @@ final class FollowerDisk implements ReplayDisk {
 
   @Override
   public void onCompleted(long request) {
+    if (isFlush(request)) {
+      flushedAt = Math.min(flushedAt, machine.count());
+    }
     answers.remove(request);
     unanswered.remove(request);
     repeats.remove(request);

@@ -6,6 +6,7 @@ import java.util.function.Consumer;
 import vmft.channel.Message;
 import vmft.console.ConsoleState;
 import vmft.console.ConsoleState.Phase;
+import vmft.device.disk.DiskAnswer;
 import vmft.device.disk.RemoteDisk;
 import vmft.engine.GuestClock;
 import vmft.log.LogEntry;
@@ -131,7 +132,21 @@ public final class FollowerReplica extends Replica {
   @Override
   public void onInput(Input input) {
     if (input instanceof Input.DiskAnswered answered) {
-      disk.onAnswer(answered.answer(), turnAt);
+      onDiskAnswer(answered.answer());
+    }
+  }
+
+  /**
+   * A disk reports lost writes only once, so a repeated flush proves nothing. The backup leaves the
+   * machine to its primary. Once that is gone, the guest is better off with this disk than with
+   * none.
+   */
+  private void onDiskAnswer(DiskAnswer answer) {
+    boolean hasPrimary = state() == ReplicaState.JOINING || state() == ReplicaState.BACKUP;
+    if (!answer.ok() && hasPrimary && disk.isFlush(answer.request())) {
+      onDiskLost("its disk has failed a flush and may have lost writes; check the storage", turnAt);
+    } else {
+      disk.onAnswer(answer, turnAt);
     }
   }
 
@@ -150,10 +165,14 @@ public final class FollowerReplica extends Replica {
     acknowledge(now);
     boolean ran = protocol.mayRun() && replay(now);
     reportCurrentDisk();
+    boolean flushPassed = disk.takeFlushPassed();
+    if (flushPassed) {
+      protocol.onFlushPassed();
+    }
     protocol.afterRun(now, machine.count(), log.isReplayed(machine), machine.poweredOff());
     carryOutActions();
     regulateReading();
-    return ran || successor != null ? now : deadline();
+    return ran || flushPassed || successor != null ? now : deadline();
   }
 
   /**

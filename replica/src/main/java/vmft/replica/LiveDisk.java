@@ -22,6 +22,16 @@ abstract class LiveDisk {
   /** Submits new requests that need not wait; called after each run of the guest. */
   abstract void submitNew();
 
+  /** Whether the backup's own disk has a new flush to do, since the last call. */
+  boolean takeFlushRequested() {
+    return false;
+  }
+
+  /** Instructions that the backup must retire before an output that is produced now may leave. */
+  long awaitedCount() {
+    return 0;
+  }
+
   /** The output rule has released a request that changes the disk. */
   abstract void release(DiskRequest request);
 

@@ -490,6 +490,9 @@ public final class LiveReplica extends Replica {
     ports.stopGuestAt(Math.min(deadline, announceAt));
     RunLoop.Turn turn = loop.turn(now, Long.MAX_VALUE);
     disk.submitNew();
+    if (disk.takeFlushRequested()) {
+      protocol.onFlushRequested();
+    }
     machine.takeNotes().forEach(this::tellOperator);
     if (turn == RunLoop.Turn.POWERED_OFF) {
       recorder.recordLastDigest(machine);
@@ -602,7 +605,7 @@ public final class LiveReplica extends Replica {
     if (output.kind() == OutputKind.FRAME) {
       address.observe(output.data());
     }
-    protocol.onOutput(output, entry);
+    protocol.onOutput(output, entry, disk.awaitedCount());
   }
 
   /**

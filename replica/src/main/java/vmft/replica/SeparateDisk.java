@@ -14,8 +14,12 @@ import vmft.replay.ReplayableMachine;
 
 /**
  * One disk per replica (paper §4.1). The disk is part of the replica's state: its writes are
- * visible to no other machine, so nothing waits for the output rule. Overlapping requests run in
+ * visible to no other machine, so they do not wait for the output rule. Overlapping requests run in
  * the order in which the guest made them, so both disks always have the same content.
+ *
+ * <p>After a power failure the machine may boot from either disk. So outputs that follow a flush
+ * wait until the backup has run past its completion, which it does only once its own disk has
+ * answered.
  *
  * <p>Where a write failed on the primary, the two disks may differ until something else is written
  * there. Data read from such a place travels in the log.
@@ -38,6 +42,13 @@ final class SeparateDisk extends LiveDisk {
   private final List<DiskRequest> failedWrites = new ArrayList<>();
   private boolean everythingInDoubt;
   private boolean isProtected = true;
+
+  private boolean flushRequested;
+
+  /** The last two counts at which the guest saw a flush succeed; -1 for never. */
+  private long flushedAt = -1;
+
+  private long flushedBefore = -1;
 
   /** Requests below this number were made before the present backup protected the machine. */
   private long termStart;
@@ -69,8 +80,27 @@ final class SeparateDisk extends LiveDisk {
 
   @Override
   void submitNew() {
-    machine.diskRequestsFrom(next).forEach(order::add);
+    for (DiskRequest request : machine.diskRequestsFrom(next)) {
+      flushRequested |= request.operation() == Operation.FLUSH;
+      order.add(request);
+    }
     next = machine.diskRequestsMade();
+  }
+
+  @Override
+  boolean takeFlushRequested() {
+    boolean requested = flushRequested;
+    flushRequested = false;
+    return requested;
+  }
+
+  /**
+   * A guest that has not run since a flush cannot know of it. Waiting for that flush would last
+   * until the guest runs again, because the backup never runs ahead.
+   */
+  @Override
+  long awaitedCount() {
+    return (machine.count() > flushedAt ? flushedAt : flushedBefore) + 1;
   }
 
   @Override
@@ -99,14 +129,20 @@ final class SeparateDisk extends LiveDisk {
       ports.submit(new DiskRequest(SNAPSHOT_FLUSH, Operation.FLUSH, 0, 0));
     }
     if (entry instanceof DiskDone done) {
-      machine
-          .diskRequest(done.request())
-          .filter(request -> request.operation().changesDisk())
-          .ifPresent(change -> noteChange(change, done.ok()));
+      machine.diskRequest(done.request()).ifPresent(request -> noteDone(request, done));
     }
     return entry instanceof DiskData data && backupHas(data.request())
         ? data.withoutBytes()
         : entry;
+  }
+
+  private void noteDone(DiskRequest request, DiskDone done) {
+    if (request.operation().changesDisk()) {
+      noteChange(request, done.ok());
+    } else if (request.operation() == Operation.FLUSH && done.ok() && done.count() > flushedAt) {
+      flushedBefore = flushedAt;
+      flushedAt = done.count();
+    }
   }
 
   private void noteChange(DiskRequest change, boolean ok) {

@@ -26,6 +26,23 @@ class OutputRuleTest {
   }
 
   @Test
+  void outputAfterAFlushWaitsForTheBackupsReplayAndHoldsLaterOnesUp() {
+    hold(1);
+    rule.hold(
+        new Output(0, OutputKind.CONSOLE, ByteBuffer.allocate(8).putLong(2).array()),
+        new LogPosition(2),
+        100);
+    hold(3);
+    rule.onExecuted(99);
+    acknowledge(4);
+    assertThat(world).containsExactly(1L);
+    assertThat(rule.waitsForReplay()).isTrue();
+    rule.onExecuted(100);
+    acknowledge(4);
+    assertThat(world).containsExactly(1L, 2L, 3L);
+  }
+
+  @Test
   void outputsLeaveInOrder() {
     hold(1, 2, 5);
     acknowledge(3);

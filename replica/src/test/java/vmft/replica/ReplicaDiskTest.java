@@ -243,6 +243,43 @@ class ReplicaDiskTest {
   }
 
   @Test
+  void outputsAwaitTheLastSuccessfulFlushThatTheGuestCanKnow() {
+    useDisk(Use.SEPARATE);
+    machine.block(10, guest -> {}).block(10, guest -> {}).block(10, guest -> {});
+    complete(machine.ask(FLUSH, 0, 0));
+    assertThat(live.awaitedCount()).as("the guest has not run since").isZero();
+    machine.run(10);
+    assertThat(live.awaitedCount()).isEqualTo(1);
+    complete(machine.ask(FLUSH, 0, 0));
+    complete(machine.ask(FLUSH, 0, 0));
+    assertThat(live.awaitedCount()).isEqualTo(1);
+    machine.run(20);
+    fail(machine.ask(FLUSH, 0, 0));
+    complete(machine.ask(WRITE, 0, BLOCK));
+    machine.run(30);
+    assertThat(live.awaitedCount()).isEqualTo(11);
+  }
+
+  @Test
+  void bothReplicasHurryForAFlush() {
+    useDisk(Use.SEPARATE);
+    machine.block(10, guest -> {});
+    machine.ask(WRITE, 0, BLOCK);
+    live.submitNew();
+    assertThat(live.takeFlushRequested()).isFalse();
+    DiskRequest flush = machine.ask(FLUSH, 0, 0);
+    live.submitNew();
+    assertThat(live.takeFlushRequested()).isTrue();
+    assertThat(live.takeFlushRequested()).as("once").isFalse();
+
+    backup.onCompleted(flush.number());
+    assertThat(backup.takeFlushPassed()).as("its count proves nothing yet").isFalse();
+    machine.run(10);
+    assertThat(backup.takeFlushPassed()).isTrue();
+    assertThat(backup.takeFlushPassed()).as("once").isFalse();
+  }
+
+  @Test
   void writeThatFailedOnThePrimaryHoldsNothingUp() {
     useDisk(Use.SEPARATE);
     machine.ask(WRITE, 0, BLOCK);

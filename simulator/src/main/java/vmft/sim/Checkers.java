@@ -103,6 +103,11 @@ class Checkers {
     return heirs.contains(role.other()) && !stopped.contains(role.other());
   }
 
+  /** Whether the replica on this host has won the newest term, or protects it. */
+  boolean isInNewestTerm(Role role) {
+    return heirs.contains(role);
+  }
+
   /** Whether the replica on this host still waits to become part of the pair. */
   boolean waits(Role role) {
     return waiting.contains(role);
@@ -333,6 +338,9 @@ class Checkers {
       outputs.releasedLate(role, output);
     }
     buffers.released(role, output.data().length);
+    if (disk != null) {
+      disk.outputReleased(role, output);
+    }
   }
 
   void diskRequestSent(Role role, DiskRequest request) {

@@ -12,6 +12,7 @@ import vmft.device.disk.DiskRequest;
 import vmft.device.disk.DiskRequest.Operation;
 import vmft.device.disk.RemoteDisk.Use;
 import vmft.log.LogEntry.OutputProduced;
+import vmft.replay.Output;
 import vmft.sim.Report.Figure;
 import vmft.sim.SimStorage.BlockContent;
 
@@ -40,6 +41,9 @@ final class DiskChecker {
    */
   private final Map<Role, Long> completeFrom = new EnumMap<>(Role.class);
 
+  /** Concerns only separate disks. */
+  private final PromiseChecker promises;
+
   /** Hosts whose replica has opened its disk. */
   private final Set<Role> users = EnumSet.noneOf(Role.class);
 
@@ -48,6 +52,7 @@ final class DiskChecker {
 
   DiskChecker(SimWorld world) {
     this.world = world;
+    promises = new PromiseChecker(world);
     WriteChecker first = new WriteChecker(world, !separate());
     writes.put(Role.PRIMARY, first);
     writes.put(Role.BACKUP, separate() ? new WriteChecker(world, false) : first);
@@ -109,6 +114,9 @@ final class DiskChecker {
   void written(SimDiskConnection user, int block, BlockContent content) {
     world.log.add("disk writes", block, () -> "block " + block + ": " + content + ", by " + user);
     writes.get(user.role()).written(user, content);
+    if (separate()) {
+      promises.written(user.role(), block, content);
+    }
   }
 
   /** A request arrived after the connection has been closed or shut out. */
@@ -128,7 +136,25 @@ final class DiskChecker {
 
   // ---- the guests ------------------------------------------------------------------------------
 
+  void requested(Role role, DiskRequest request) {
+    promises.requested(role, request);
+  }
+
+  void outputReleased(Role role, Output output) {
+    if (separate()) {
+      promises.released(role, output);
+    }
+  }
+
+  void becameCurrent(Role role) {
+    if (separate()) {
+      world.log.add(role, "has a current disk", "");
+      promises.becameCurrent(role);
+    }
+  }
+
   void completed(Role role, DiskDevice.Completion completion) {
+    promises.completed(role, completion, machine(role).count());
     if (role == world.checkers.live()) {
       world.log.count(Figure.DISK_REQUESTS);
     }
@@ -184,6 +210,7 @@ final class DiskChecker {
 
   void replaced(Role role) {
     users.remove(role);
+    promises.replaced(role);
     writes.get(role).replaced(role);
     models.put(role, new DiskModel(role, storage.get(role), this));
     completeFrom.put(role, Long.MAX_VALUE);

@@ -32,6 +32,7 @@ final class DiskModel implements DiskDevice.Observer {
 
   @Override
   public void requested(DiskRequest request) {
+    checker.requested(role, request);
     long number = request.number();
     forEachBlock(
         request,

@@ -136,6 +136,13 @@ class SimPorts implements ReplicaPorts {
     return !world.hasDisk() || world.faults.reachesDisk(role);
   }
 
+  @Override
+  public void onDiskCurrent() {
+    if (world.hasDisk()) {
+      host.act(() -> world.checkers.disk().becameCurrent(role));
+    }
+  }
+
   /** The simulated switch does not fence, because correctness must not depend on the switch. */
   @Override
   public void showTerm(Term term) {}

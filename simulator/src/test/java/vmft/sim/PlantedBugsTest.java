@@ -20,6 +20,8 @@ class PlantedBugsTest {
       "no disk write is released before the backup has its log entry";
   private static final String LATE_WRITE =
       "no write lands after another replica has opened the disk";
+  private static final String BROKEN_PROMISE =
+      "what clients were told after a flush is durable on each current copy";
   private static final String UNDURABLE_FLUSH = "a completed flush makes earlier writes durable";
 
   @Test
@@ -150,6 +152,16 @@ class PlantedBugsTest {
   @Test
   void findsNewBackupThatCountsBeforeItHasCopiedTheDisk() {
     assertFinds(SeparateDiskBugs::doesNotAwaitCopyOfDisk, "the disk holds what the log implies");
+  }
+
+  @Test
+  void findsOutputReleasedBeforeTheBackupsFlush() {
+    assertFinds(SeparateDiskBugs::outputsIgnoreFlushOfBackup, BROKEN_PROMISE);
+  }
+
+  @Test
+  void findsCopyThatCountsAsCurrentTooEarly() {
+    assertFinds(SeparateDiskBugs::diskIsCurrentAtBegin, BROKEN_PROMISE);
   }
 
   @Test

@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import vmft.channel.Message;
+import vmft.channel.Message.Acknowledgement;
 import vmft.channel.Message.Begin;
 import vmft.channel.Message.Snapshot;
 import vmft.core.Term;
@@ -16,7 +17,9 @@ import vmft.device.disk.DiskRequest;
 import vmft.device.disk.DiskRequest.Operation;
 import vmft.device.disk.RemoteDisk.Use;
 import vmft.engine.StopReason;
+import vmft.protocol.ReplicaState;
 import vmft.replica.Input;
+import vmft.replica.Milestone;
 
 /** Bugs of a backup with a disk of its own. They do not affect pairs that share a disk. */
 final class SeparateDiskBugs {
@@ -204,6 +207,45 @@ final class SeparateDiskBugs {
       @Override
       public boolean diskKeeps(DiskGuarantee guarantee) {
         return completeView || guarantee != DiskGuarantee.COMPLETE_VIEW;
+      }
+    };
+  }
+
+  /** Outputs wait only until the backup has received their log, as with a shared disk. */
+  static PlantedBug outputsIgnoreFlushOfBackup() {
+    return new PlantedBug() {
+      private boolean separate;
+
+      @Override
+      public SimMachine machine(Role role, SimMachine.Parts parts) {
+        separate = parts.disk() != null && parts.disk().use() == Use.SEPARATE;
+        return new SimMachine(parts);
+      }
+
+      @Override
+      public Message received(Role to, Message message) {
+        return separate && message instanceof Acknowledgement ack
+            ? new Acknowledgement(
+                ack.receivedEnd(), Long.MAX_VALUE - 1, ack.networkConnected(), ack.obstacle())
+            : message;
+      }
+    };
+  }
+
+  /** A new backup calls its disk current as soon as it protects the machine. */
+  static PlantedBug diskIsCurrentAtBegin() {
+    return new PlantedBug() {
+      @Override
+      public SimPorts ports(SimHost host, SimRandom random) {
+        return new SimPorts(host, random) {
+          @Override
+          public void milestone(Milestone milestone) {
+            super.milestone(milestone);
+            if (milestone.facts() != null && milestone.facts().to() == ReplicaState.BACKUP) {
+              onDiskCurrent();
+            }
+          }
+        };
       }
     };
   }

@@ -19,6 +19,7 @@ import vmft.core.Term;
 import vmft.demo.TestCluster;
 import vmft.demo.bank.TransferHistory.Order;
 import vmft.demo.scenario.SwitchCapture;
+import vmft.device.disk.DiskAnswer;
 import vmft.device.disk.DiskRequest;
 import vmft.device.disk.RemoteDisk;
 import vmft.image.GuestImage;
@@ -200,6 +201,7 @@ final class LocalBank implements AutoCloseable {
     private final DiskLink link;
     private final List<DiskRequest> held = new ArrayList<>();
     private Predicate<DiskRequest> slow = request -> false;
+    private Listener listener;
 
     private SlowDisk(DiskLink link) {
       this.link = link;
@@ -223,6 +225,12 @@ final class LocalBank implements AutoCloseable {
       held.clear();
     }
 
+    /** Answers the held requests with errors. */
+    synchronized void fail() {
+      held.forEach(request -> listener.onAnswer(DiskAnswer.failed(request.number())));
+      held.clear();
+    }
+
     @Override
     public synchronized void submit(DiskRequest request) {
       if (slow.test(request)) {
@@ -233,8 +241,9 @@ final class LocalBank implements AutoCloseable {
     }
 
     @Override
-    public void listen(Listener listener) {
-      link.listen(listener);
+    public synchronized void listen(Listener to) {
+      listener = to;
+      link.listen(to);
     }
 
     @Override

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -88,6 +89,40 @@ class VolumePairTest {
     assertThat(third.running.hasCurrentDisk()).isTrue();
     third.close();
     bank.audit(imageA);
+  }
+
+  @Test
+  void clientsWaitUntilTheBackupHasFlushed() throws Exception {
+    Replica first = open(imageA, 1).boot();
+    Replica second = joining("second", imageB).join(first);
+    bank.transfer(1);
+    second.disk.hold(request -> request.operation() == Operation.FLUSH);
+    FutureTask<Void> transfer =
+        new FutureTask<>(
+            () -> {
+              bank.transfer(1);
+              return null;
+            });
+    new Thread(transfer, "client").start();
+    TestCluster.await(
+        "the status says why",
+        () -> String.valueOf(first.running.status().clientsWait()).contains("flushed its disk"));
+    assertThat(bank.history.acknowledgements().count()).isEqualTo(1);
+    second.disk.release();
+    transfer.get();
+    assertThat(bank.arbiter.winners).as("no failover").hasSize(1);
+  }
+
+  @Test
+  void backupWhoseFlushFailsLeavesTheMachineToItsPrimary() throws Exception {
+    Replica first = open(imageA, 1).boot();
+    Replica second = joining("second", imageB).join(first);
+    second.disk.hold(request -> request.operation() == Operation.FLUSH);
+    second.disk.fail();
+    assertThat(second.running.awaitEnd().reason()).contains("failed a flush");
+    assertThat(second.running.hasCurrentDisk()).isFalse();
+    bank.transfer(1);
+    assertThat(bank.arbiter.winners.get(new Term("bank", 2))).startsWith("first ");
   }
 
   @Test
