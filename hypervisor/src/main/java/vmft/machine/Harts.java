@@ -4,6 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 import vmft.device.StateWriter;
 import vmft.engine.CpuEngine;
@@ -300,7 +301,7 @@ final class Harts {
       hart.suspended = in.get() != 0;
     }
     if (harts.length > 1) {
-      current = Math.toIntExact(in.getLong());
+      current = (int) Objects.checkIndex(in.getLong(), harts.length);
       turnEnd = in.getLong();
       long stopped = in.getLong();
       for (int i = 0; i < harts.length; i++) {

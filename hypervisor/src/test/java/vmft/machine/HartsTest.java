@@ -1,7 +1,9 @@
 package vmft.machine;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
@@ -40,6 +42,12 @@ class HartsTest {
     blocks(2);
     single.run(2 * ScriptedEngine.BLOCK);
     assertThat(engine.ran).containsExactly(0, 0);
+  }
+
+  @Test
+  void stateWithTheTurnOfAMissingHartIsRefused() {
+    ByteBuffer state = ByteBuffer.allocate(3 + 3 * Long.BYTES).putLong(3, 3);
+    assertThatThrownBy(() -> harts.restore(state)).isInstanceOf(IndexOutOfBoundsException.class);
   }
 
   /** A live machine stops wherever its host has something to do, and a replay elsewhere. */
