@@ -19,6 +19,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Clients of {{ $labels.machine }} wait; ./vmft status says why"
+      - alert: VmftNoMajority
+        expr: max(vmft_arbiter_answers) == 0
+        for: 10s
+        labels: {severity: critical}
+        annotations:
+          summary: "No majority of the hosts answers, so no machine can fail over; run ./vmft host on each of them"
       - alert: VmftUnwatched
         expr: absent(vmft_protected)
         for: 5m

@@ -4,6 +4,7 @@
 # The guide's commands are indented and begin with the host: "a$ ./vmft status". The lines below a command are output that must
 # appear; … stands for anything. A command without output must end successfully. Commands without a prompt are not run.
 set -euo pipefail
+shopt -s extglob
 
 GUIDE=$1 VMFT=$2 FOLDER=$3
 PATIENCE=240 # seconds for each line of output; Linux boots slowly on a busy computer
@@ -73,7 +74,7 @@ run() {
   case $2 in
     'sudo poweroff -f') kill_host "$1" && install "$1" & ;;
     'sudo reboot') kill_host "$1" & ;;
-    *) at "${1/client/witness}" "$2" >"$output" 2>&1 </dev/null & ;;
+    *) at "${1/@(client|admin)/witness}" "$2" >"$output" 2>&1 </dev/null & ;;
   esac
   process=$!
 }
@@ -95,7 +96,7 @@ expect() {
   local deadline=$((SECONDS + PATIENCE)) ended=no
   silent=no
   until [[ $(tr -d '\0' <"$output") == *${1//…/*}* ]]; do
-    if [[ $ended == yes && ${last[1]} =~ ^(./vmft\ (status|disk info)|curl) ]]; then
+    if [[ $ended == yes && ${last[1]} =~ ^(./vmft\ (status|logs|disk info)|curl) ]]; then
       run "${last[@]}" # a query: a change may take some seconds, and a busy host may answer too late
       silent=no ended=no
     fi
@@ -111,7 +112,7 @@ done
 silent=no
 block=no # whether this is a block with prompts
 while IFS= read -r line; do
-  if [[ $line =~ ^\ {4}(a|b|c|witness|client)\$\ (.*) ]]; then
+  if [[ $line =~ ^\ {4}(a|b|c|witness|client|admin)\$\ (.*) ]]; then
     block=yes
     run "${BASH_REMATCH[1]}" "${BASH_REMATCH[2]}"
   elif [[ $line != '    '* ]]; then

@@ -11,6 +11,7 @@ import vmft.core.VmftException;
 import vmft.replica.runtime.RunningReplica;
 import vmft.run.MachineOffer;
 import vmft.run.OfferedMachine;
+import vmft.run.Ports;
 import vmft.run.PreparedMachine;
 import vmft.run.ProtectedRun;
 import vmft.run.ReplicaSetup.Surroundings;
@@ -55,7 +56,7 @@ final class BackupCommand extends PairCommand implements ProtectedRun.Role {
     }
     InetAddress live = join.toSocketAddress().getAddress();
     String host = live != null && live.isLoopbackAddress() ? listen.host() : "0.0.0.0";
-    return ProtectedRun.freePort(host);
+    return Ports.firstForReplica(host);
   }
 
   /** A new backup may use other arbiter replicas than the machine so far. */

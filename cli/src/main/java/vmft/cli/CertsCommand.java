@@ -86,7 +86,7 @@ final class CertsCommand implements Callable<Integer> {
       throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
     }
     out.printf(
-        "Keep %s in a safe place: who has it can admit further hosts.%n", folder.toAbsolutePath());
+        "Keep %s in a safe place: anyone who has it can add hosts.%n", folder.toAbsolutePath());
     out.flush();
     return ExitStatus.OK.code();
   }

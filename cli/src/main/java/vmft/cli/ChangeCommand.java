@@ -7,21 +7,32 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
+import vmft.channel.HostAndPort;
 import vmft.control.ControlSocket;
 import vmft.control.ControlSocket.Request;
 import vmft.control.ControlSocket.Request.Kind;
 import vmft.control.ReplicaReport;
+import vmft.control.ThisHost;
 import vmft.core.Failure;
+import vmft.core.MachineId;
 import vmft.core.VmftException;
 import vmft.protocol.ReplicaState;
+import vmft.run.Orders;
+import vmft.tls.Hosts;
+import vmft.up.Checkup;
 
-/** Makes the live replica of a running machine do something. It must be on this host. */
+/**
+ * Makes the live replica of a running machine do something. A machine of the list of hosts may run
+ * on any of them.
+ */
 abstract class ChangeCommand implements Callable<Integer> {
   /** Longer than the replica itself waits for the arbiter. */
   private static final Duration PATIENCE = Duration.ofSeconds(15);
@@ -34,12 +45,23 @@ abstract class ChangeCommand implements Callable<Integer> {
       description = "Name of the machine, or its beginning.")
   private String name;
 
+  @Mixin private TlsOptions tls;
   @Spec private CommandSpec spec;
 
   private final Kind kind;
 
   ChangeCommand(Kind kind) {
     this.kind = kind;
+  }
+
+  /** Machines that one computer starts may differ only in their hashes. */
+  final String nameOf(ReplicaReport replica) {
+    String plain = MachineId.displayName(replica.machine());
+    boolean listed =
+        ThisHost.list(tls.settings())
+            .filter(it -> it.machine(plain).name().equals(replica.machine()))
+            .isPresent();
+    return listed ? plain : replica.machine();
   }
 
   /** Says what has changed, in one line. */
@@ -52,13 +74,20 @@ abstract class ChangeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    ReplicaReport live = liveReplica(StatusCommand.findOne(name, spec));
+    Optional<Hosts> hosts = ThisHost.list(tls.settings());
+    Path file = file();
+    ReplicaReport live;
     ReplicaReport after;
     try {
-      String file = Objects.toString(file(), null);
-      after =
-          ControlSocket.ask(
-              live.process(), new Request(kind, file), file == null ? PATIENCE : TIME_TO_SAVE);
+      if (hosts.isPresent() && isElsewhere(hosts.get())) {
+        Checkup machine = ListedMachines.ask(tls.settings(), name).one(name);
+        live = ListedMachines.live(machine);
+        after = order(live, hosts.get().machine(machine.machine().name()), file);
+      } else {
+        live = liveReplica(StatusCommand.findOne(name, spec));
+        Request request = new Request(kind, Objects.toString(file, null));
+        after = ControlSocket.ask(live.process(), request, file == null ? PATIENCE : TIME_TO_SAVE);
+      }
     } catch (IOException e) {
       throw new VmftException(Failure.UNREACHABLE, e.getMessage(), e);
     }
@@ -68,7 +97,7 @@ abstract class ChangeCommand implements Callable<Integer> {
           Failure.FAILED,
           "%s %s: %s"
               .formatted(
-                  after.machine(),
+                  nameOf(after),
                   lostItsBackup ? "is NOT PROTECTED any more" : "is unchanged",
                   after.obstacle()));
     }
@@ -78,6 +107,36 @@ abstract class ChangeCommand implements Callable<Integer> {
       StatusCommand.howToProtect(after).forEach(out::println);
     }
     return ExitStatus.OK.code();
+  }
+
+  /** A snapshot of a machine of the list needs a copy of the guest that outlives the machine. */
+  private boolean isElsewhere(Hosts hosts) {
+    return StatusCommand.findAll(spec).stream()
+        .filter(it -> it.status().state().isLive() && it.machine().startsWith(name))
+        .noneMatch(
+            it ->
+                kind != Kind.SNAPSHOT
+                    || it.reach() == null
+                    || !hosts
+                        .machine(MachineId.displayName(it.machine()))
+                        .name()
+                        .equals(it.machine()));
+  }
+
+  private ReplicaReport order(ReplicaReport live, MachineId machine, Path file) throws IOException {
+    HostAndPort address = HostAndPort.parse(live.address());
+    if (live.reach() == null || kind == Kind.SUSPEND) {
+      throw VmftException.badInput(
+          "%s runs at %s; type this command there%s",
+          MachineId.displayName(machine.name()),
+          address.host(),
+          kind == Kind.SUSPEND ? ", or ./vmft stop here" : "");
+    }
+    if (file == null) {
+      return Orders.give(address, tls.settings(), machine, kind, PATIENCE);
+    }
+    Orders.snapshot(address, tls.settings(), machine, file, TIME_TO_SAVE);
+    return live;
   }
 
   private static ReplicaReport liveReplica(List<ReplicaReport> replicas) {
@@ -108,10 +167,10 @@ abstract class ChangeCommand implements Callable<Integer> {
     @Override
     String outcome(ReplicaReport replica) {
       return replica.status().state() == ReplicaState.HALTED
-          ? "%s now runs on its former backup at %s, NOT PROTECTED. There, ./vmft status says how to protect it."
-              .formatted(replica.machine(), replica.partner())
+          ? "%s now runs on its former backup at %s, NOT PROTECTED. ./vmft status says when it is again."
+              .formatted(nameOf(replica), replica.partner())
           : "%s still runs here: its backup has failed. It is NOT PROTECTED."
-              .formatted(replica.machine());
+              .formatted(nameOf(replica));
     }
   }
 
@@ -128,8 +187,8 @@ abstract class ChangeCommand implements Callable<Integer> {
     String outcome(ReplicaReport replica) {
       return replica.status().state() == ReplicaState.HALTED
           ? "%s has moved to its backup at %s and is NOT PROTECTED."
-              .formatted(replica.machine(), replica.partner())
-          : "%s is NOT PROTECTED any more.".formatted(replica.machine());
+              .formatted(nameOf(replica), replica.partner())
+          : "%s is NOT PROTECTED any more.".formatted(nameOf(replica));
     }
   }
 
@@ -144,7 +203,7 @@ abstract class ChangeCommand implements Callable<Integer> {
 
     @Override
     String outcome(ReplicaReport replica) {
-      return "%s may have a backup again.".formatted(replica.machine());
+      return "%s may have a backup again.".formatted(nameOf(replica));
     }
   }
 
@@ -180,7 +239,7 @@ abstract class ChangeCommand implements Callable<Integer> {
 
     @Override
     String outcome(ReplicaReport replica) {
-      return "Saved %s. To start a copy: ./vmft run --from %s".formatted(replica.machine(), file());
+      return "Saved %s. To start a copy: ./vmft run --from %s".formatted(nameOf(replica), file());
     }
   }
 
@@ -196,7 +255,7 @@ abstract class ChangeCommand implements Callable<Integer> {
     @Override
     String outcome(ReplicaReport replica) {
       return "Suspended %s. To continue it: ./vmft run --from %s"
-          .formatted(replica.machine(), file());
+          .formatted(nameOf(replica), file());
     }
   }
 }

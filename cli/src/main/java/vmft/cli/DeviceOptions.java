@@ -7,6 +7,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -19,6 +21,7 @@ import vmft.device.disk.ImageDisk;
 import vmft.device.disk.ImageDisk.Mode;
 import vmft.device.disk.RemoteDisk;
 import vmft.disk.FileDiskLink;
+import vmft.fleet.Setting;
 import vmft.image.DiskFile;
 import vmft.machine.MachineConfig;
 import vmft.machine.MachineConfig.Console;
@@ -32,6 +35,7 @@ import vmft.run.MachineOffer;
 import vmft.run.RemoteDiskArgument;
 import vmft.setup.Guests;
 import vmft.tls.TlsSettings;
+import vmft.up.Blueprints;
 
 /** Options for the machine's optional devices. */
 final class DeviceOptions {
@@ -100,13 +104,37 @@ final class DeviceOptions {
   }
 
   /** Adds the devices to a configuration. */
-  MachineConfig addTo(MachineConfig config) {
+  MachineConfig addTo(MachineConfig config, boolean withOutsideDisk) {
     try {
       MachineConfig placed = virtio == null ? config : config.withSlots(VirtioSlots.parse(virtio));
       MachineConfig withConsole = placed.withConsole(Console.of(console));
-      return disk == null
+      return disk == null || (isRemote() && !withOutsideDisk)
           ? withConsole
           : withConsole.withDisk(isRemote() ? remoteDisk() : imageDisk());
+    } catch (IllegalArgumentException e) {
+      throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
+    }
+  }
+
+  /** The server of the disk; empty if it has none. */
+  Optional<RemoteDiskArgument> server() {
+    try {
+      return Optional.ofNullable(disk).filter(NbdUri::looksLikeOne).map(RemoteDiskArgument::parse);
+    } catch (IllegalArgumentException e) {
+      throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
+    }
+  }
+
+  /** The settings for a disk on a server; empty without one. */
+  Map<Setting, String> outsideDisk() {
+    if (isRemote() && server().isEmpty()) {
+      throw VmftException.badInput(
+          "--disk with mode=rw works only without a backup; give each replica a copy: --volume PATH:SIZE --volume-from FILE");
+    }
+    try {
+      return server()
+          .map(it -> Blueprints.settings(it.uri(), use(it), it.writable()))
+          .orElse(Map.of());
     } catch (IllegalArgumentException e) {
       throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
     }

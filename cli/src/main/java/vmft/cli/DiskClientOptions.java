@@ -1,14 +1,21 @@
 package vmft.cli;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import picocli.CommandLine.Mixin;
+import vmft.channel.HostAndPort;
+import vmft.control.ThisHost;
+import vmft.core.VmftException;
+import vmft.fleet.Records;
 import vmft.nbd.NbdUri;
 import vmft.nbd.client.ClientSettings;
 import vmft.nbd.store.BlockStore;
 import vmft.nbd.store.FileStore;
 import vmft.nbd.store.RemoteStore;
 import vmft.run.Disks;
+import vmft.run.MachineOffer;
+import vmft.up.Lookout;
 
 /** How commands open disks. */
 final class DiskClientOptions {
@@ -20,7 +27,8 @@ final class DiskClientOptions {
   }
 
   /** Opens a disk to read from: an export, frozen if its server supports that, or a file. */
-  BlockStore openSource(String disk, List<String> contexts) {
+  BlockStore openSource(String named, List<String> contexts) {
+    String disk = ofMachine(named);
     return Disks.open(
         () ->
             NbdUri.looksLikeOne(disk)
@@ -36,5 +44,25 @@ final class DiskClientOptions {
                 ? RemoteStore.open(
                     NbdUri.parse(disk), false, settings().withContexts(contexts), state -> {})
                 : FileStore.open(Path.of(disk), false));
+  }
+
+  /** The address of a running machine's disk, if the word is no file but the name of one. */
+  private String ofMachine(String word) {
+    if (!Records.MACHINE_NAME.matcher(word).matches()
+        || Files.exists(Path.of(word))
+        || ThisHost.list(tls.settings()).isEmpty()) {
+      return word;
+    }
+    ListedMachines listed = ListedMachines.ask(tls.settings(), word);
+    if (listed.checkups().stream().noneMatch(it -> it.machine().name().equals(word))) {
+      return word;
+    }
+    HostAndPort live = HostAndPort.parse(ListedMachines.live(listed.one(word)).address());
+    MachineOffer offer = Disks.open(() -> MachineOffer.ask(live, tls.settings(), Lookout.PATIENCE));
+    if (offer.services().disk() == null) {
+      throw VmftException.badInput(
+          "%s has no volume; to save its memory: ./vmft snapshot %1$s FILE", word);
+    }
+    return offer.diskFor(live, "its address").toString();
   }
 }

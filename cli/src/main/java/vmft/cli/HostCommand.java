@@ -1,15 +1,19 @@
 package vmft.cli;
 
+import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 import vmft.core.UserFolders;
+import vmft.host.Drain;
 import vmft.host.ExportArgument;
 import vmft.host.HostService;
 
@@ -17,18 +21,18 @@ import vmft.host.HostService;
 @Command(
     name = "host",
     description = {
-      "Run this host's part of the arbiter, and its networks, disks and alarms.",
+      "Run this host's service: arbiter, replicas, published ports and alarms.",
       "",
-      "Every host runs this command, in any order. The hosts are those of ./vmft certs. A new one"
-          + " joins them by itself; 'vmft host remove NAME' removes one that is dead or retired."
-          + " On a computer without a list of hosts, it only watches the machines there."
+      "Every host runs this command, in any order. The hosts are those of ./vmft certs, and a new"
+          + " one joins them by itself. Replicas keep running when this command ends. On a computer"
+          + " without a list of hosts, it only watches the machines there."
     },
     mixinStandardHelpOptions = true,
     footer = {
       "",
       "Examples:",
       "  ./vmft host",
-      "  ./vmft host --switch --disk data=data.img",
+      "  ./vmft host drain",
       "  ./vmft host --on-event 'mail -s \"$$VMFT_TEXT\" root </dev/null'",
       "  ./vmft host remove old-host"
     })
@@ -44,9 +48,11 @@ final class HostCommand implements Callable<Integer> {
   @Option(
       names = "--switch",
       description =
-          "Give each machine a network here, and publish its ports on this host. Clients connect to"
-              + " this host.")
+          "Keep the switches of machines that an older release has started with --publish.")
   private boolean offersNetworks;
+
+  @Option(names = "--witness", description = "Only vote: run no replicas, and publish no ports.")
+  private boolean witness;
 
   @Option(
       names = "--disk",
@@ -69,8 +75,57 @@ final class HostCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     events.watchStdin();
-    new HostService(directory, offersNetworks, disks, diskPort, watching.alarms())
+    new HostService(
+            directory,
+            offersNetworks,
+            disks,
+            diskPort,
+            watching.alarms(),
+            witness,
+            ReplicaOfHostCommand.launcher(replicaOptions()))
         .run(tls.settings(), events.sink());
+    return ExitStatus.OK.code();
+  }
+
+  /** The options that the replicas share with this command. */
+  private List<String> replicaOptions() {
+    List<String> options = new ArrayList<>();
+    for (OptionSpec option : spec.commandLine().getParseResult().matchedOptions()) {
+      if (MachineOptions.belongsTo(TlsOptions.class, option)
+          || option.longestName().equals("--stop-with-stdin")) {
+        options.add(option.longestName() + "=" + option.getValue());
+      }
+    }
+    return options;
+  }
+
+  @Command(
+      name = "drain",
+      description = {
+        "Move all replicas to other hosts, before maintenance.",
+        "",
+        "A machine that no other host can take is saved here. The host takes replicas again after"
+            + " --cancel, or when ./vmft host starts again."
+      },
+      mixinStandardHelpOptions = true)
+  int drain(
+      @Option(names = "--cancel", description = "Take replicas again.") boolean cancel,
+      @Mixin TlsOptions options)
+      throws InterruptedException {
+    PrintWriter out = spec.commandLine().getOut();
+    String line =
+        ListedHosts.with(
+            options.settings(),
+            registry -> {
+              if (cancel) {
+                HostService.requireRunning(registry.hosts());
+                Drain.cancel(registry.hosts());
+                return registry.hosts().self() + " takes replicas again.";
+              }
+              Drain.run(registry, out::println);
+              return registry.hosts().self() + " has no replicas.";
+            });
+    out.println(line);
     return ExitStatus.OK.code();
   }
 

@@ -6,7 +6,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
@@ -16,6 +18,7 @@ import vmft.core.MachineId;
 import vmft.core.Term;
 import vmft.core.VmftException;
 import vmft.engine.CpuEngine;
+import vmft.fleet.Setting;
 import vmft.image.GuestFiles;
 import vmft.image.GuestImage;
 import vmft.log.MachineIdentity;
@@ -24,6 +27,7 @@ import vmft.machine.MachineConfig;
 import vmft.machine.MachineConfig.Cpu;
 import vmft.packet.MacAddress;
 import vmft.run.DiskAttachment;
+import vmft.run.RemoteDiskArgument;
 import vmft.setup.Engine;
 import vmft.setup.GuestFolder;
 import vmft.setup.Guests;
@@ -102,6 +106,7 @@ public final class MachineOptions {
 
   private GuestFolder folder;
   private GuestImage loaded;
+  private MachineConfig inside;
 
   /** Name or file of the guest; null if options name its files. */
   public String guest() {
@@ -118,7 +123,7 @@ public final class MachineOptions {
     return belongsTo(FileOptions.class, option);
   }
 
-  private static boolean belongsTo(Class<?> options, OptionSpec option) {
+  static boolean belongsTo(Class<?> options, OptionSpec option) {
     return option.userObject() instanceof Field field && field.getDeclaringClass() == options;
   }
 
@@ -181,6 +186,52 @@ public final class MachineOptions {
 
   public MachineConfig config() {
     devices.useDisk(folder().files().disk());
+    return config(true);
+  }
+
+  /** Does not touch a disk on a server, nor the one that a guest boots from. */
+  MachineConfig configWithoutOutsideDisk() {
+    if (inside == null) {
+      inside = config(false);
+      loaded = hasGuest() ? Guests.load(files(), inside) : null;
+    }
+    return inside;
+  }
+
+  /** The settings for a disk on a server; empty without one. */
+  Map<Setting, String> outsideDisk() {
+    return devices.outsideDisk();
+  }
+
+  /** This host's disk, if each replica has its own server. */
+  Optional<RemoteDiskArgument> separateDisk() {
+    return devices.server().filter(it -> it.mode() == RemoteDiskArgument.Mode.SEPARATE);
+  }
+
+  /** Refuses an option that a Linux guest would ignore, because it was built without it. */
+  void requireUnderstood(String argument) {
+    if (folder().files().initrd() != null
+        && !GuestFolder.understood(Guests.resolve(guest)).contains(argument)) {
+      throw VmftException.badInput(
+          "%s would ignore --%s; build it again with ./vmft image. A guest of your own that reads the kernel argument vmft.%2$s"
+              + " says so in its guest.properties: understands=%2$s",
+          guest, argument);
+    }
+  }
+
+  /** Only the image that {@code --disk} names, if any. */
+  GuestFiles diskFiles() {
+    return GuestFiles.NONE.withDisk(devices.diskPath());
+  }
+
+  /** Whether the command names a guest of vmft's, and no file. That word also names a machine. */
+  boolean namesOnlyItsGuest() {
+    return guest != null
+        && fileOptions.files().equals(GuestFiles.NONE)
+        && !Guests.resolve(guest).equals(Path.of(guest));
+  }
+
+  private MachineConfig config(boolean withOutsideDisk) {
     try {
       MachineConfig config =
           MachineConfig.DEFAULT
@@ -190,7 +241,7 @@ public final class MachineOptions {
               .withBootArguments(bootArguments())
               .withCpu(cpu == null ? engine.cpu() : Cpu.of(cpu))
               .withHarts(harts);
-      return devices.addTo(noReboot ? config.withoutRestart() : config);
+      return devices.addTo(noReboot ? config.withoutRestart() : config, withOutsideDisk);
     } catch (IllegalArgumentException e) {
       throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
     }

@@ -75,14 +75,11 @@ abstract class PairCommand extends ReplicaCommand {
   /** Runs a replica until it ends, and returns the exit code. */
   final int run(ProtectedRun.Role role) throws InterruptedException {
     watchStdin();
-    return exitCode(protectedRun().run(servers(), role));
+    return exitCode(
+        new ProtectedRun(setup(verbose), settings(), this::guardOnlyCopy).run(servers(), role));
   }
 
-  final ProtectedRun protectedRun() {
-    return new ProtectedRun(setup(verbose), settings(), this::guardOnlyCopy);
-  }
-
-  final String servers() {
+  private String servers() {
     return group == null ? arbiter() : group.toString();
   }
 
@@ -98,7 +95,11 @@ abstract class PairCommand extends ReplicaCommand {
     return isGiven("--switch") || isGiven("--bridge") ? services() : Services.NONE;
   }
 
-  private ProtocolSettings settings() {
+  final boolean isVerbose() {
+    return verbose;
+  }
+
+  final ProtocolSettings settings() {
     Ranges.require("--silence-limit", silenceLimit, 60, 60_000);
     Ranges.require("--digest-every", digestEvery, 0, Long.MAX_VALUE);
     Ranges.require("--full-digest-each", fullDigestEach, 0, Long.MAX_VALUE);

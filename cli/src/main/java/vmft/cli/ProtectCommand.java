@@ -43,7 +43,8 @@ final class ProtectCommand implements Callable<Integer> {
   private static final String DISK = "--disk";
   private static final String PUBLISH = "--publish";
   private static final String DIR = "--dir";
-  private static final Set<String> OWN = Set.of(PUBLISH, DIR);
+  private static final String TRACE = "--trace";
+  private static final Set<String> OWN = Set.of(PUBLISH, DIR, TRACE);
 
   /** They are passed on to both replicas. */
   @Mixin private MachineOptions machine;
@@ -59,6 +60,13 @@ final class ProtectCommand implements Callable<Integer> {
       paramLabel = "DIR",
       description = "Folder for logs; must be new or empty (default: runs/protect-TIME).")
   private Path directory;
+
+  @Option(
+      names = TRACE,
+      paramLabel = "FILE",
+      description =
+          "Record the log of the first replica to FILE, and those of later ones to FILE.2, FILE.3 and so on.")
+  private Path trace;
 
   @Spec private CommandSpec spec;
   private boolean reportedProtected;
@@ -102,7 +110,7 @@ final class ProtectCommand implements Callable<Integer> {
       disk.awaitReady();
       options.add(DISK + "=" + disk.uri());
     }
-    return new Pair.Settings(machine.guest(), null, false, options);
+    return new Pair.Settings(machine.guest(), null, trace != null, options).tracingTo(trace);
   }
 
   private List<String> machineOptions() {
@@ -118,9 +126,12 @@ final class ProtectCommand implements Callable<Integer> {
   private static Process startConsole(Pair pair) throws IOException {
     String replicas =
         pair.consoles().stream().map(HostAndPort::toString).collect(Collectors.joining(","));
-    return new ProcessBuilder(VmftProcess.commandLine(List.of(), List.of("console", replicas)))
-        .inheritIO()
-        .start();
+    Process console =
+        new ProcessBuilder(VmftProcess.commandLine(List.of(), List.of("console", replicas)))
+            .inheritIO()
+            .start();
+    Runtime.getRuntime().addShutdownHook(new Thread(console::destroy, "console-end"));
+    return console;
   }
 
   private void reportProtected(Pair pair) {

@@ -4,12 +4,14 @@ import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Spec;
+import vmft.channel.HostAndPort;
 import vmft.core.VmftException;
 import vmft.machine.Machine;
 import vmft.nbd.NbdUri;
@@ -34,13 +36,20 @@ abstract class ReplicaCommand implements Callable<Integer> {
    * @param verbose whether people see every step of a failover
    */
   final ReplicaSetup setup(boolean verbose) {
+    return setup(verbose, () -> null);
+  }
+
+  /**
+   * @param console where remote consoles attach unless an option says so; supplies null for nowhere
+   */
+  final ReplicaSetup setup(boolean verbose, Supplier<HostAndPort> console) {
     Audience operator = verbose ? Audience.VERBOSE_OPERATOR : Audience.OPERATOR;
     return new ReplicaSetup(
         options.tls(),
         events.sink(),
         events.json() ? Audience.PROGRAM : operator,
         trace,
-        sink -> consoleOptions.open(options.tls(), events.json(), sink),
+        sink -> consoleOptions.open(options.tls(), events.json(), sink, console),
         connectionOptions(spec.commandLine().getParseResult()));
   }
 

@@ -11,7 +11,6 @@ import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -23,12 +22,13 @@ import vmft.control.ControlSocket.Request;
 import vmft.control.MachineReport;
 import vmft.control.ReplicaReport;
 import vmft.core.Failure;
+import vmft.core.MachineId;
 import vmft.core.VmftException;
 import vmft.json.Json;
 import vmft.protocol.ReplicaState;
 import vmft.replica.ReplicaStatus;
 import vmft.replica.ReplicaStatus.Tolerance;
-import vmft.watch.OtherHosts;
+import vmft.up.Checkup;
 
 /**
  * Says whether each machine is protected; if not, why, since when, and what to type. Clients that
@@ -60,21 +60,50 @@ final class StatusCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     List<ReplicaReport> here = findAll(spec);
-    OtherHosts others = OtherHosts.ask(tls.settings(), here);
-    List<ReplicaReport> replicas =
-        select(name, Stream.concat(here.stream(), others.replicas().stream()).toList());
+    ListedMachines listed = ListedMachines.ask(tls.settings(), name);
+    List<ReplicaReport> others = here.stream().filter(it -> !listed.has(it)).toList();
+    boolean onlyListed = !listed.checkups().isEmpty() && !name.isEmpty();
+    List<ReplicaReport> local = onlyListed ? List.of() : others(others, listed);
     PrintWriter out = spec.commandLine().getOut();
     if (json) {
-      out.println(Json.pretty(replicas));
+      out.println(Json.pretty(listed.json(here, local)));
       return ExitStatus.OK.code();
     }
-    others.notes().forEach(out::println);
-    if (replicas.isEmpty()) {
+    listed
+        .failure()
+        .ifPresent(
+            why -> out.println("The machines of the hosts are UNKNOWN: " + why.text() + "."));
+    if (local.isEmpty() && listed.checkups().isEmpty() && listed.failure().isEmpty()) {
       out.println("No machine is running on this host. To start one: ./vmft up kv");
     }
     Map<Long, Long> logRates = logRates(here);
-    MachineReport.of(replicas).forEach(machine -> print(machine, logRates, out));
+    for (Checkup checkup : listed.checkups()) {
+      out.println(checkup.sentence());
+      if (checkup.holder().isPresent()) {
+        out.println("  " + listed.places(checkup));
+      }
+      checkup
+          .report()
+          .ifPresent(report -> printReplicas(ListedMachines.seenFrom(here, report), logRates, out));
+    }
+    for (MachineReport machine : MachineReport.of(local)) {
+      if (listed.failure().isPresent() && listed.isOfHosts(machine.first())) {
+        out.println(
+            MachineId.displayName(machine.name())
+                + " is NOT PROTECTED: it cannot fail over without a majority.");
+        printReplicas(machine, logRates, out);
+      } else {
+        print(machine, logRates, out);
+      }
+    }
     return ExitStatus.OK.code();
+  }
+
+  private List<ReplicaReport> others(List<ReplicaReport> here, ListedMachines listed) {
+    if (!name.isEmpty() && here.stream().noneMatch(it -> it.machine().startsWith(name))) {
+      listed.refuseUnknown(name);
+    }
+    return select(name, here);
   }
 
   /**
@@ -121,7 +150,7 @@ final class StatusCommand implements Callable<Integer> {
     return names.isEmpty() ? "none" : names;
   }
 
-  private static List<ReplicaReport> findAll(CommandSpec command) {
+  static List<ReplicaReport> findAll(CommandSpec command) {
     PrintWriter err = command.commandLine().getErr();
     try {
       return ControlSocket.findReplicas(
@@ -170,12 +199,19 @@ final class StatusCommand implements Callable<Integer> {
             });
     out.println(machine.protection());
     howToProtect(first).forEach(line -> out.println("  " + line));
+    printReplicas(machine, logRates, out);
+  }
+
+  private static void printReplicas(
+      MachineReport machine, Map<Long, Long> logRates, PrintWriter out) {
+    ReplicaReport first = machine.first();
     for (ReplicaReport replica : machine.replicas()) {
       out.println("  " + describe(replica));
     }
     if (first.status().isProtected()) {
-      long rate = logRates.getOrDefault(first.process(), 0L);
-      out.printf("  term %d, %,d kB of log per second%n", first.status().term(), rate / 1000);
+      Long rate = logRates.get(first.process());
+      String log = rate == null ? "" : ", %,d kB of log per second".formatted(rate / 1000);
+      out.printf("  term %d%s%n", first.status().term(), log);
     }
     machine.replicas().stream()
         .filter(replica -> replica.status().term() == first.status().term())

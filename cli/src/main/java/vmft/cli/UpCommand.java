@@ -1,110 +1,107 @@
 package vmft.cli;
 
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.ITypeConverter;
-import picocli.CommandLine.Option;
-import vmft.net.passt.Publication;
-import vmft.tas.raft.ArbiterGroup;
-import vmft.tls.Hosts;
-import vmft.tls.TlsSettings;
-import vmft.up.UpLoop;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.OptionSpec;
+import vmft.control.Registry;
+import vmft.control.ThisHost;
+import vmft.host.HostService;
+import vmft.run.MachineOffer.Services;
+import vmft.up.Agent;
+import vmft.up.Blueprints;
+import vmft.up.Operator;
+import vmft.up.Outcome;
 
-/**
- * Runs a machine if no host does, protects it if one does, and otherwise waits until it is needed.
- * So the same command is right on every host, at every moment.
- */
+/** Describes a machine at the arbiter, and takes this host's steps for it unless it is detached. */
 @Command(
     name = "up",
     description = {
-      "Run a machine that survives the loss of its host. Type the same command on every host.",
+      "Run a machine that survives the loss of its host.",
       "",
-      "The first host runs the machine, the second protects it, and the others wait until one of"
-          + " the two fails. Only the first one needs the guest and its options. On a computer"
-          + " without a list of hosts (./vmft certs), everything runs there."
+      "With --detach, type it once, on a host that has the guest; './vmft host' does the rest."
+          + " Without it, type it on every host that shall take part: the first runs the machine,"
+          + " the second protects it, and the others are spares. On a computer without a list of"
+          + " hosts (./vmft certs), everything runs there."
     },
     footer = {
       "",
       "Examples:",
       "  ./vmft up kv",
-      "  ./vmft up linux-redis-server --publish 6379:6379"
+      "  ./vmft up linux-redis-server --volume /data:1G --publish 6379:6379 --detach"
     },
     mixinStandardHelpOptions = true)
-final class UpCommand extends PairCommand {
-
-  private static final String NEW = "--new";
-  private static final String PUBLISH = "--publish";
-
+final class UpCommand extends AgentCommand {
   /** What {@code protect} does in any case: every start is a new one, and the console is there. */
-  private static final Set<String> IMPLIED = Set.of(NEW, "--interactive");
+  private static final Set<String> IMPLIED = Set.of(WishOptions.NEW, "--interactive");
 
-  @Option(
-      names = NEW,
-      description =
-          "Start the machine from the beginning if its last run has ended, or was lost with its"
-              + " hosts.")
-  private boolean anew;
+  /** What {@code protect} takes besides the machine. */
+  private static final Set<String> LOCAL = Set.of(WishOptions.PUBLISH, "--trace");
 
-  @Option(
-      names = PUBLISH,
-      paramLabel = "[HOST:]PORT:GUESTPORT[/udp]",
-      converter = PublicationConverter.class,
-      description =
-          "Forward a port of the host that runs './vmft host --switch' to the guest. Repeatable."
-              + " HOST is one of its addresses (default: all). A machine without this option has no"
-              + " network, unless --switch or --bridge names one.")
-  private List<Publication> ports = List.of();
+  /** What a detached machine takes besides its settings. */
+  private static final Set<String> DETACHED =
+      Set.of("--switch", "--bridge", "--certs", "--insecure");
 
-  /** Clients are on other hosts, so that a port without an address is for all of them. */
-  static final class PublicationConverter implements ITypeConverter<Publication> {
-    @Override
-    public Publication convert(String text) {
-      Publication parsed = new Main.Parser<>(Publication::parse).convert(text);
-      return text.split(":").length == 3
-          ? parsed
-          : new Publication("0.0.0.0", parsed.port(), parsed.guestPort(), parsed.protocol());
-    }
-  }
-
-  private Hosts hosts;
+  @Mixin private WishOptions wishes;
 
   @Override
   public Integer call() throws InterruptedException {
-    TlsSettings tls = options().tls();
-    Optional<Hosts> listed = tls.folder().flatMap(Hosts::read);
-    if (listed.isEmpty()) {
+    if (ThisHost.list(options().tls()).isEmpty()) {
       return onThisComputer();
     }
-    hosts = listed.get();
-    String name = options().guestName();
-    options().useMac(UpLoop.macOf(hosts.machine(name)));
+    refuse(
+        option -> option.longestName().equals("--tas"),
+        " cannot be combined with a list of hosts, who are the arbiter");
+    if (wishes.detaches()) {
+      refuse(
+          option ->
+              !isOfMachine(option)
+                  && !MachineOptions.belongsTo(WishOptions.class, option)
+                  && !DETACHED.contains(option.longestName()),
+          " is for the replica of this command, so it cannot be combined with --detach; see ./vmft host --help");
+    }
+    var unused = settings(); // refuses wrong values before anything changes
     watchStdin();
-    UpLoop.Request request =
-        new UpLoop.Request(
-            name,
-            anew,
-            ports,
-            givenNetwork(),
-            value("--disk"),
-            options()::hasGuest,
-            () -> described(null));
-    return new UpLoop(hosts, servers(), protectedRun(), request)
-        .run()
-        .map(UpCommand::exitCode)
-        .orElse(ExitStatus.OK.code());
+    return ListedHosts.with(options().tls(), this::up);
+  }
+
+  private int up(Registry registry) throws IOException, InterruptedException {
+    String name = wishes.name(options());
+    options().useMac(Blueprints.macOf(registry.hosts().machine(name)));
+    Services network = givenNetwork();
+    WishOptions.Order order = wishes.order(options(), network, this::isGiven);
+    if (wishes.detaches()) {
+      HostService.requireRunning(registry.hosts());
+    }
+    Consumer<String> notes = events().sink()::note;
+    new Operator(registry, options().tls(), name, notes)
+        .up(order.wish(), order.sources(), !wishes.detaches());
+    if (!wishes.detaches()) {
+      return runAgent(
+          registry, new Agent.Assignment(name, true, order.sources().ownDisk(), network));
+    }
+    spec()
+        .commandLine()
+        .getOut()
+        .println(new Outcome(registry, options().tls(), name, notes).protection());
+    return ExitStatus.OK.code();
+  }
+
+  private static boolean isOfMachine(OptionSpec option) {
+    return MachineOptions.isSetting(option) || MachineOptions.isFile(option);
   }
 
   /** Without other hosts, this one runs both replicas and all that they need. */
   private int onThisComputer() {
     refuse(
         option ->
-            !MachineOptions.isSetting(option)
-                && !MachineOptions.isFile(option)
+            !isOfMachine(option)
                 && !IMPLIED.contains(option.longestName())
-                && !option.longestName().equals(PUBLISH),
+                && !LOCAL.contains(option.longestName()),
         " needs a list of hosts, which './vmft certs' writes");
     List<String> given =
         new ArrayList<>(spec().root().commandLine().getParseResult().originalArgs());
@@ -112,10 +109,5 @@ final class UpCommand extends PairCommand {
     given.removeAll(IMPLIED);
     String[] arguments = given.toArray(String[]::new);
     return Main.commandLineFor(arguments).execute(arguments);
-  }
-
-  @Override
-  String arbiter() {
-    return ArbiterGroup.of(hosts).toString();
   }
 }

@@ -87,7 +87,10 @@ final class WarmUpCommand implements Callable<Integer> {
     while (!primary.isDone() && !(Files.exists(console) && Files.size(console) > 0)) {
       TimeUnit.MILLISECONDS.sleep(1);
     }
-    primary.cancel(true);
+    if (!primary.cancel(true) && primary.get() != ExitStatus.OK.code()) {
+      backup.cancel(true); // it would wait for a primary for ever
+      return primary.get();
+    }
     return backup.get();
   }
 

@@ -21,10 +21,9 @@ final class WatchOptions {
       names = "--on-event",
       paramLabel = "COMMAND",
       description =
-          "Run this in a shell when a machine loses its protection or has it back, moves, or does"
-              + " not answer, and once for each machine at the start. $$VMFT_EVENT is"
-              + " 'unprotected', 'protected', 'moved' or 'silent', $$VMFT_MACHINE the machine, and"
-              + " $$VMFT_TEXT says what happened and why.")
+          "Run this in a shell when something happens to a machine, and once for each at the start."
+              + " $$VMFT_EVENT is protected, unprotected, moved, restarted, silent, off, stopped or"
+              + " unknown, $$VMFT_MACHINE the machine, and $$VMFT_TEXT says what happened and why.")
   private String onEvent;
 
   /** A port without an address is for this host only. */

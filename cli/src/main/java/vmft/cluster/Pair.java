@@ -15,6 +15,7 @@ import vmft.event.Event;
 import vmft.protocol.ReplicaState;
 import vmft.replica.Facts;
 import vmft.replica.ReplicaStatus;
+import vmft.run.Tracing;
 
 /**
  * A protected machine: a primary and a backup process. Each keeps its name when it takes over or is
@@ -73,8 +74,19 @@ public final class Pair implements AutoCloseable {
    *     direct connections
    * @param traced whether both replicas write their log to a trace file
    * @param options further options for both replicas
+   * @param traces of the first replica; null for files in the folder of the pair
    */
-  public record Settings(String guest, Links links, boolean traced, List<String> options) {
+  public record Settings(
+      String guest, Links links, boolean traced, List<String> options, Path traces) {
+    public Settings(String guest, Links links, boolean traced, List<String> options) {
+      this(guest, links, traced, options, null);
+    }
+
+    /** Lets every replica record, also later ones; see {@link Tracing#numbered}. */
+    public Settings tracingTo(Path file) {
+      return new Settings(guest, links, traced, options, file);
+    }
+
     public Settings {
       options = List.copyOf(options);
     }
@@ -211,7 +223,11 @@ public final class Pair implements AutoCloseable {
     }
     arguments.addAll(List.of("--console", console(name).toString()));
     arguments.addAll(List.of("--console-listen", console.toString()));
-    if (traced) {
+    if (settings.traces() != null) {
+      int number =
+          replacements > 0 ? 2 + replacements : backup == null ? 2 : 1; // the backup starts first
+      arguments.addAll(List.of("--trace", Tracing.numbered(settings.traces(), number).toString()));
+    } else if (traced) {
       arguments.addAll(List.of("--trace", trace(name).toString()));
     }
     arguments.addAll(options);

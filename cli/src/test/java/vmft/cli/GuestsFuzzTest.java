@@ -89,7 +89,7 @@ final class GuestsFuzzTest implements FuzzTarget {
       WebServer.listen(
           new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
           TlsSettings.LOCAL_ONLY,
-          path -> WatchPages.at(path, List.of(), Optional.empty()));
+          path -> WatchPages.at(path, List.of(), Optional.empty(), Optional.empty()));
 
   GuestsFuzzTest() throws IOException {}
 

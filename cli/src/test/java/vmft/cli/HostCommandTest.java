@@ -10,7 +10,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import vmft.control.ArbiterRecords;
+import vmft.control.Registry;
+import vmft.fleet.MachineRecord;
+import vmft.fleet.Records;
+import vmft.tas.TestAndSet;
 import vmft.tls.Hosts;
 
 @Timeout(300)
@@ -20,11 +23,13 @@ final class HostCommandTest {
   @Test
   void removedHostEndsAndTheOthersUpdateTheirLists() throws Exception {
     try (TestHosts hosts = new TestHosts(folder, "a", "b", "c");
-        ArbiterRecords records = hosts.records()) {
+        Registry records = hosts.records()) {
       CompletableFuture<Integer> c = hosts.startHost("c");
       var unused = hosts.startHost("b");
       CompletableFuture<Integer> a = hosts.startHost("a");
-      TestHosts.await(() -> records.replace(hosts.list().machine("m"), 0, "first"));
+      Records.Write first =
+          records.records().claim(MachineRecord.unknown("m"), "first", Records.Reliance.NOTHING);
+      TestHosts.await(() -> records.attempt(first, Registry.TIMEOUT) == TestAndSet.Verdict.WON);
       String certs = hosts.certs("b").toString();
       assertThat(TestHosts.run(List.of("host", "remove", "nobody", "--certs", certs))).isEqualTo(2);
       TestHosts.await( // a host that has just joined may not know it yet, and then joins again
@@ -35,7 +40,7 @@ final class HostCommandTest {
       assertThat(c).isCompletedWithValue(0);
       TestHosts.await(() -> Hosts.read(hosts.certs("a")).orElseThrow().members().size() == 2);
       assertThat(a).isNotDone();
-      assertThat(records.of(hosts.list().machine("m")).text()).isEqualTo("first");
+      assertThat(records.read("m").machine("m").holder().replica()).isEqualTo("first");
     }
   }
 

@@ -18,7 +18,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import picocli.CommandLine;
 import vmft.cluster.Cluster;
-import vmft.control.ArbiterRecords;
+import vmft.control.Registry;
 import vmft.tls.CertificateAuthority;
 import vmft.tls.Hosts;
 import vmft.tls.Hosts.Host;
@@ -58,8 +58,8 @@ final class TestHosts implements AutoCloseable {
     return list;
   }
 
-  ArbiterRecords records() {
-    return new ArbiterRecords(list, TlsSettings.everywhere(certs(list.self())));
+  Registry records() {
+    return new Registry(list, TlsSettings.everywhere(certs(list.self())));
   }
 
   /** Starts {@code vmft host}. */

@@ -145,6 +145,12 @@ public final class DurableFile {
     return folder;
   }
 
+  /** Gives a durable file or folder another name in the same folder, durably. */
+  public static void rename(Path from, Path to) throws IOException {
+    Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+    syncName(to);
+  }
+
   /** Makes the name of a new file durable, for a file whose content is forced in another way. */
   public static void syncName(Path file) throws IOException {
     force(file.toAbsolutePath().getParent());

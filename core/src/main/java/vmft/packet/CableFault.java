@@ -11,6 +11,8 @@ public record CableFault(Kind kind, String description) {
     NO_SWITCH,
     /** The connection to the switch is open, but nothing arrives. */
     SWITCH_SILENT,
+    /** The host of a gateway does not publish the machine's ports. */
+    REFUSED,
     /** The bridge is gone, or cannot be inspected. */
     NO_BRIDGE,
     /** The machine's port is not in the bridge, or the bridge does not forward for it. */

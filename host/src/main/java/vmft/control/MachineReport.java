@@ -58,11 +58,16 @@ public record MachineReport(String name, List<ReplicaReport> replicas) {
         .map(reason -> "%s is PAUSED: clients wait, because %s.".formatted(name, reason));
   }
 
+  /** The time of day at which the machine got or lost its backup. */
+  public String since() {
+    Instant since = Instant.EPOCH.plus(first().changedMicros(), ChronoUnit.MICROS);
+    return TIME.format(since.atZone(ZoneId.systemDefault()));
+  }
+
   /** Says whether the machine is protected, since when, and if not, why. */
   public String protection() {
     ReplicaStatus status = first().status();
-    Instant since = Instant.EPOCH.plus(first().changedMicros(), ChronoUnit.MICROS);
-    String when = TIME.format(since.atZone(ZoneId.systemDefault()));
+    String when = since();
     if (status.isProtected()) {
       String weakness = status.weakness() == null ? "" : ", but " + status.weakness();
       return "%s is PROTECTED since %s%s.".formatted(name, when, weakness);

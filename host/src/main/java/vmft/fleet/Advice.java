@@ -11,7 +11,7 @@ public final class Advice {
   private Advice() {}
 
   /** One line for a host that waits. */
-  public static String of(NextStep.Reason reason, MachineView machine) {
+  public static String of(NextStep.Reason reason, MachineRecord machine) {
     String name = machine.name();
     String host = machine.holder().host();
     return switch (reason) {
@@ -39,24 +39,24 @@ public final class Advice {
         .formatted(name);
   }
 
-  static String noAnswer(MachineView machine) {
+  static String noAnswer(MachineRecord machine) {
     return "%s runs on %s, which does not answer here"
         .formatted(machine.name(), machine.holder().host());
   }
 
-  static String savedOn(MachineView machine) {
+  static String savedOn(MachineRecord machine) {
     return ("%s is saved on %s, and continues there. Start that host, or end its drain. If it is"
             + " lost, so is the machine's memory: ./vmft up %1$s --new --discard-memory")
         .formatted(machine.name(), machine.holder().host());
   }
 
-  static String lost(MachineView machine) {
+  static String lost(MachineRecord machine) {
     return ("%s ran on %s, which has been silent for long. Only that host can have its memory. To"
             + " give that up and boot it: ./vmft up %1$s --new")
         .formatted(machine.name(), machine.holder().host());
   }
 
-  static String noCurrentCopy(MachineView machine) {
+  static String noCurrentCopy(MachineRecord machine) {
     if (machine.currentCopies().isEmpty()) {
       return ("no host is known to have the newest disk of %s. On the host whose disk is to count:"
               + " ./vmft up %1$s --new --discard-disk none")
@@ -74,26 +74,26 @@ public final class Advice {
         .formatted(name);
   }
 
-  static String undescribed(MachineView machine) {
+  static String undescribed(MachineRecord machine) {
     return ("%s ran on %s, which has been silent for long. Type ./vmft up %1$s there. If that host"
             + " is lost, so is the machine's memory: ./vmft up %1$s --new")
         .formatted(machine.name(), machine.holder().host());
   }
 
-  static String savedMemory(MachineView machine) {
+  static String savedMemory(MachineRecord machine) {
     return ("--new would discard the memory of %s that is saved on %s. To continue it: ./vmft start"
             + " %1$s. To boot it instead, add --discard-memory")
         .formatted(machine.name(), machine.holder().host());
   }
 
-  static String replacedDisk(MachineView machine) {
+  static String replacedDisk(MachineRecord machine) {
     return "this would discard the disk of %s on %s. If you want that, add --discard-disk %s"
         .formatted(machine.name(), machine.hostsOfCopies(" and "), machine.hostsOfCopies(","));
   }
 
   /** Says how a command differs from a machine, and how to get either. */
   static String differences(
-      MachineView machine, Blueprint blueprint, Wish wish, List<Setting> differences) {
+      MachineRecord machine, Blueprint blueprint, Wish wish, List<Setting> differences) {
     String name = machine.name();
     String what =
         differences.stream()

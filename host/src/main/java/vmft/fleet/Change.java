@@ -42,7 +42,7 @@ public sealed interface Change {
   }
 
   /** {@code vmft start}: continues a stopped machine, and boots one that is off. */
-  static Change start(MachineView machine, boolean answers) {
+  static Change start(MachineRecord machine, boolean answers) {
     Description now = machine.described().orElseThrow();
     Blueprint blueprint = now.blueprint();
     if (machine.phase() != Phase.RUNNING && blueprint.get(Setting.PUBLISH).isPresent()) {
@@ -63,7 +63,7 @@ public sealed interface Change {
   }
 
   /** {@code vmft stop}: the live replica saves the machine. */
-  static Change stop(MachineView machine) {
+  static Change stop(MachineRecord machine) {
     Description now = machine.described().orElseThrow();
     return now.wanted() == Wanted.STOPPED
         ? new None()
@@ -75,7 +75,7 @@ public sealed interface Change {
    *
    * @param discards whether the operator accepts the loss of its disk and its saved memory
    */
-  static Change remove(MachineView machine, boolean answers, boolean discards) {
+  static Change remove(MachineRecord machine, boolean answers, boolean discards) {
     Description now = machine.described().orElseThrow();
     String name = machine.name();
     boolean running = machine.phase() == Phase.RUNNING;

@@ -59,7 +59,7 @@ public enum Duty {
   /**
    * @param machine as last read, which may be long ago
    */
-  public static Duty of(Fleet fleet, MachineView machine, Replica replica) {
+  public static Duty of(Fleet fleet, MachineRecord machine, Replica replica) {
     Optional<Description> description = machine.description();
     if (description.filter(it -> isRemoved(it, replica.life())).isPresent()) {
       return END;
@@ -84,7 +84,7 @@ public enum Duty {
         || (description.wanted() == Wanted.REMOVED && blueprint.life().equals(life));
   }
 
-  private static Duty departing(Fleet fleet, MachineView machine, Replica replica) {
+  private static Duty departing(Fleet fleet, MachineRecord machine, Replica replica) {
     boolean urgent = replica.departure() == Departure.SHUTTING_DOWN;
     Predicate<Duration> after = time -> replica.inState().compareTo(time) >= 0;
     boolean overdue = urgent && replica.departing().compareTo(SHUTDOWN) >= 0;
@@ -97,7 +97,7 @@ public enum Duty {
             machine
                 .backup()
                 .flatMap(it -> fleet.host(it.host()))
-                .filter(HostView::isDraining)
+                .filter(HostRecord::isDraining)
                 .isEmpty();
         yield backupStays ? HAND_OVER : DROP_BACKUP;
       }

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;
+import vmft.channel.HostAndPort;
 import vmft.core.Checksum;
 import vmft.net.passt.Publication;
 
@@ -17,19 +18,43 @@ import vmft.net.passt.Publication;
  * @param hosts the members of the list
  * @param machines by name; perhaps only those that were asked for
  */
-public record Fleet(List<HostView> hosts, Map<String, MachineView> machines) {
-  public MachineView machine(String name) {
-    return machines.getOrDefault(name, MachineView.unknown(name));
+public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines) {
+  public MachineRecord machine(String name) {
+    return machines.getOrDefault(name, MachineRecord.unknown(name));
   }
 
-  public Optional<HostView> host(String name) {
+  /**
+   * The machines that operators care about: not those that are removed, or off since an older
+   * release.
+   */
+  public List<String> names() {
+    return machines.values().stream()
+        .filter(
+            it ->
+                it.description().isPresent()
+                    ? it.described().isPresent()
+                    : it.phase() == Holder.Phase.RUNNING)
+        .map(MachineRecord::name)
+        .toList();
+  }
+
+  public Optional<HostRecord> host(String name) {
     return hosts.stream().filter(host -> host.name().equals(name)).findFirst();
   }
 
+  /** The gateways of all hosts that have ever had one; a dead host's may return. */
+  public Map<String, HostAndPort> gateways() {
+    Map<String, HostAndPort> gateways = new TreeMap<>();
+    for (HostRecord host : hosts) {
+      host.facts().flatMap(HostFacts::gateway).ifPresent(it -> gateways.put(host.name(), it));
+    }
+    return gateways;
+  }
+
   /** The hosts that could get a machine's next backup, the best one first. */
-  public List<String> candidates(MachineView machine) {
+  public List<String> candidates(MachineRecord machine) {
     int needed = machine.description().map(it -> it.blueprint().memoryMiB()).orElse(0);
-    ToLongFunction<HostView> free = host -> host.facts().orElseThrow().freeMiB();
+    ToLongFunction<HostRecord> free = host -> host.facts().orElseThrow().freeMiB();
     return hosts.stream()
         .filter(host -> host.takesReplicas() && !host.name().equals(machine.holder().host()))
         .filter(host -> free.applyAsLong(host) >= needed)
@@ -37,7 +62,7 @@ public record Fleet(List<HostView> hosts, Map<String, MachineView> machines) {
             Comparator.comparingLong(free)
                 .reversed()
                 .thenComparingInt(host -> spread(machine.name(), host.name())))
-        .map(HostView::name)
+        .map(HostRecord::name)
         .toList();
   }
 
@@ -49,7 +74,7 @@ public record Fleet(List<HostView> hosts, Map<String, MachineView> machines) {
   /** Another machine that publishes one of these ports, and that port. */
   public Optional<Conflict> conflict(String name, Blueprint blueprint) {
     List<Publication> wanted = blueprint.ports();
-    for (MachineView other : wanted.isEmpty() ? List.<MachineView>of() : machines.values()) {
+    for (MachineRecord other : wanted.isEmpty() ? List.<MachineRecord>of() : machines.values()) {
       if (!other.name().equals(name) && other.described().isPresent()) {
         for (Publication port : other.described().get().blueprint().ports()) {
           if (wanted.stream().anyMatch(it -> overlap(it, port))) {
@@ -78,7 +103,7 @@ public record Fleet(List<HostView> hosts, Map<String, MachineView> machines) {
    */
   public Map<String, List<Publication>> published() {
     Map<String, List<Publication>> ports = new TreeMap<>();
-    for (MachineView machine : machines.values()) {
+    for (MachineRecord machine : machines.values()) {
       machine
           .described()
           .map(Description::blueprint)

@@ -6,6 +6,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import vmft.fleet.Blueprint.Storage;
 import vmft.fleet.Description.Wanted;
@@ -86,7 +87,31 @@ public record Health(Level level, List<Gap> gaps) {
     return level == Level.PROTECTED || level == Level.STOPPED;
   }
 
-  public static Health of(MachineView machine, Evidence seen) {
+  /**
+   * The level and all gaps, in one line.
+   *
+   * @param since when the machine got its backup
+   */
+  public String sentence(String machine, String since) {
+    String state =
+        switch (level) {
+          case PROTECTED -> "is PROTECTED since " + since;
+          case NOT_PROTECTED -> "is NOT PROTECTED";
+          case PAUSED -> "is PAUSED";
+          case SILENT -> "does NOT ANSWER";
+          case OFF -> "is OFF";
+          case STOPPED -> "is STOPPED. To continue it: ./vmft start " + machine;
+        };
+    return gaps.isEmpty()
+        ? machine + " " + state + (level == Level.STOPPED ? "" : ".")
+        : "%s %s: %s"
+            .formatted(
+                machine,
+                state,
+                gaps.stream().map(Gap::text).collect(Collectors.joining(". Also, ")));
+  }
+
+  public static Health of(MachineRecord machine, Evidence seen) {
     boolean stopped = machine.described().filter(it -> it.wanted() == Wanted.STOPPED).isPresent();
     if (stopped && seen.fresh() && machine.phase() != Phase.RUNNING) {
       return new Health(Level.STOPPED, List.of());
@@ -114,7 +139,7 @@ public record Health(Level level, List<Gap> gaps) {
         gaps.isEmpty() ? Level.PROTECTED : gaps.get(0).kind().level, List.copyOf(gaps));
   }
 
-  private static Gap absence(MachineView machine, Evidence seen) {
+  private static Gap absence(MachineRecord machine, Evidence seen) {
     if (machine.phase() == Phase.OFF) {
       return new Gap(Kind.POWER, Advice.off(machine.name()));
     }
@@ -125,10 +150,10 @@ public record Health(Level level, List<Gap> gaps) {
     boolean copyIsUp =
         machine.currentCopies().stream()
             .anyMatch(
-                it -> seen.fleet().host(it.host()).filter(HostView::takesReplicas).isPresent());
+                it -> seen.fleet().host(it.host()).filter(HostRecord::takesReplicas).isPresent());
     boolean waits = machine.phase() == Phase.NEW || (seen.fresh() && machine.isLost(Duration.ZERO));
     // A host that is up but has lost its files starts nothing either.
-    boolean overdue = machine.silence().compareTo(MachineView.LOST.multipliedBy(4)) >= 0;
+    boolean overdue = machine.silence().compareTo(MachineRecord.LOST.multipliedBy(4)) >= 0;
     if (waits && storage.equals(Optional.of(Storage.COPIES)) && (!copyIsUp || overdue)) {
       return new Gap(Kind.REPLICA, Advice.noCurrentCopy(machine));
     }

@@ -12,14 +12,14 @@ import java.util.Set;
  */
 public record Here(String host, Set<String> copies, Optional<String> savedBy, boolean hasGuest) {
   /** This host's copy, if it is current. */
-  public Optional<Copy> currentCopy(MachineView machine) {
+  public Optional<Copy> currentCopy(MachineRecord machine) {
     return machine.currentCopies().stream()
         .filter(copy -> copy.host().equals(host) && copies.contains(copy.id()))
         .findFirst();
   }
 
   /** Whether the saved memory is the machine's: no other replica has won a term since. */
-  public boolean hasMemoryOf(MachineView machine) {
+  public boolean hasMemoryOf(MachineRecord machine) {
     return savedBy.filter(machine.holder().replica()::equals).isPresent();
   }
 }

@@ -17,6 +17,7 @@ import vmft.channel.HostAndPort;
  * @param address where a running replica listens
  * @param copies of the disk that are current; empty if the machine has none
  * @param version in {@link Phase#NEW}, the description to boot; else 0
+ * @param booted whether the running replica has booted the machine, rather than continued it
  */
 public record Holder(
     Phase phase,
@@ -24,7 +25,8 @@ public record Holder(
     String host,
     Optional<HostAndPort> address,
     List<Copy> copies,
-    long version) {
+    long version,
+    boolean booted) {
   public static final Holder NOBODY = off(List.of());
 
   /** What has become of the machine. */
@@ -43,21 +45,22 @@ public record Holder(
    * @param command unique id, so that only one of two equal commands wins
    */
   public static Holder booting(String command, long version, List<Copy> copies) {
-    return new Holder(Phase.NEW, command, "", Optional.empty(), copies, version);
+    return new Holder(Phase.NEW, command, "", Optional.empty(), copies, version, false);
   }
 
   /** The replica appends its address to the {@link #text}. */
-  public static Holder running(String replica, String host, Optional<Copy> copy) {
-    return new Holder(Phase.RUNNING, replica, host, Optional.empty(), copy.stream().toList(), 0);
+  public static Holder running(String replica, String host, Optional<Copy> copy, boolean booted) {
+    return new Holder(
+        Phase.RUNNING, replica, host, Optional.empty(), copy.stream().toList(), 0, booted);
   }
 
   public static Holder off(List<Copy> copies) {
-    return new Holder(Phase.OFF, "", "", Optional.empty(), copies, 0);
+    return new Holder(Phase.OFF, "", "", Optional.empty(), copies, 0, false);
   }
 
   /** The same replica after it has saved the machine. */
   public Holder saved() {
-    return new Holder(Phase.SAVED, replica, host, Optional.empty(), copies, 0);
+    return new Holder(Phase.SAVED, replica, host, Optional.empty(), copies, 0, false);
   }
 
   /** Older releases read {@code off}, and the address after the first blank. */
@@ -65,7 +68,7 @@ public record Holder(
     Fields fields =
         switch (phase) {
           case NEW -> Fields.of("new").put("version", version).put("by", replica);
-          case RUNNING -> Fields.of(replica);
+          case RUNNING -> Fields.of(replica).put("booted", booted ? true : "");
           case SAVED -> Fields.of("saved").put("replica", replica);
           case OFF -> Fields.of("off");
         };
@@ -86,7 +89,7 @@ public record Holder(
       case "new" -> booting(fields.get("by"), fields.number("version"), copies);
       case "off" -> off(copies);
       case "saved" ->
-          new Holder(Phase.SAVED, fields.get("replica"), host, Optional.empty(), copies, 0);
+          new Holder(Phase.SAVED, fields.get("replica"), host, Optional.empty(), copies, 0, false);
       default -> {
         Optional<HostAndPort> address =
             Fields.address(words[words.length - 1])
@@ -95,7 +98,8 @@ public record Holder(
           host = address.map(HostAndPort::host).map(hostAt).orElse("an unknown host");
           copies = List.of(new Copy(host, Copy.UNNAMED));
         }
-        yield new Holder(Phase.RUNNING, fields.word(), host, address, copies, 0);
+        yield new Holder(
+            Phase.RUNNING, fields.word(), host, address, copies, 0, fields.flag("booted"));
       }
     };
   }

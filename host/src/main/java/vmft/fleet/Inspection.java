@@ -18,7 +18,7 @@ import vmft.tas.Majority;
  * @param live the replica that knows most
  * @param gaps receives what is found
  */
-record Inspection(MachineView machine, Evidence seen, Sighting live, List<Gap> gaps) {
+record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap> gaps) {
   void run() {
     outputs();
     backup();
@@ -88,7 +88,7 @@ record Inspection(MachineView machine, Evidence seen, Sighting live, List<Gap> g
 
   /** A replica that loses its partner's host needs a majority without that host. */
   private void votes() {
-    List<String> members = seen.fleet().hosts().stream().map(HostView::name).toList();
+    List<String> members = seen.fleet().hosts().stream().map(HostRecord::name).toList();
     Majority majority = Majority.of(members, seen.voting());
     if (!seen.fresh() || members.stream().allMatch(host -> majority.losing(host).exists())) {
       return;
@@ -182,7 +182,7 @@ record Inspection(MachineView machine, Evidence seen, Sighting live, List<Gap> g
   private Optional<String> memberAt(String address) {
     return seen.fleet().hosts().stream()
         .filter(host -> host.address().equals(address) || host.name().equals(address))
-        .map(HostView::name)
+        .map(HostRecord::name)
         .findFirst();
   }
 }

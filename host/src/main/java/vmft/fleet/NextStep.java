@@ -67,11 +67,11 @@ public sealed interface NextStep {
   record Part(boolean invited, boolean leaving, Duration vacant) {}
 
   /**
-   * @param machine {@linkplain MachineView#watchedFor as long as this host has watched it}
+   * @param machine {@linkplain MachineRecord#watchedFor as long as this host has watched it}
    * @param holder what the replica at the holder's address says, if it runs this machine
    */
   static NextStep of(
-      Fleet fleet, MachineView machine, Here here, Part part, Optional<ReplicaStatus> holder) {
+      Fleet fleet, MachineRecord machine, Here here, Part part, Optional<ReplicaStatus> holder) {
     if (machine.description().isEmpty()) {
       return new Wait(Reason.NOT_DESCRIBED);
     }
@@ -91,7 +91,7 @@ public sealed interface NextStep {
     boolean excluded =
         fleet
             .host(here.host())
-            .flatMap(HostView::facts)
+            .flatMap(HostRecord::facts)
             .filter(it -> it.draining() || (it.witness() && !part.invited()))
             .isPresent();
     if (part.leaving() || excluded || !(part.invited() || description.detached())) {
@@ -119,7 +119,7 @@ public sealed interface NextStep {
 
   /** The machine runs elsewhere. */
   private static NextStep beside(
-      Fleet fleet, MachineView machine, Here here, Part part, ReplicaStatus live) {
+      Fleet fleet, MachineRecord machine, Here here, Part part, ReplicaStatus live) {
     if (live.protectionOff()) {
       return new Wait(Reason.PROTECTION_OFF);
     }
@@ -140,7 +140,7 @@ public sealed interface NextStep {
   }
 
   /** No replica answers. */
-  private static NextStep start(MachineView machine, Storage storage, Here here) {
+  private static NextStep start(MachineRecord machine, Storage storage, Here here) {
     boolean restart = machine.phase() == Phase.RUNNING;
     boolean resumes = machine.phase() == Phase.SAVED;
     if (resumes && !here.hasMemoryOf(machine)) {

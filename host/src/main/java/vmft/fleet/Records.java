@@ -91,12 +91,12 @@ public final class Records {
   }
 
   /** Claims the term after the one that a host has seen. */
-  public Write claim(MachineView seen, String holder, Reliance reliance) {
+  public Write claim(MachineRecord seen, String holder, Reliance reliance) {
     return claim(seen, seen.term() + 1, holder, reliance);
   }
 
   /** Claims any later term. */
-  public Write claim(MachineView seen, long term, String holder, Reliance reliance) {
+  public Write claim(MachineRecord seen, long term, String holder, Reliance reliance) {
     return new Write(new Term(key(seen.name()), term), holder, conditions(seen, reliance));
   }
 
@@ -105,7 +105,7 @@ public final class Records {
    *
    * @param seen whose term must still be the newest one, unless it relies on nothing
    */
-  public Write describe(MachineView seen, Description next, Reliance reliance) {
+  public Write describe(MachineRecord seen, Description next, Reliance reliance) {
     Fields text =
         Fields.of(next.wanted().name().toLowerCase(Locale.ROOT))
             .put("detached", next.detached())
@@ -116,12 +116,12 @@ public final class Records {
         conditions(seen, reliance));
   }
 
-  private List<Condition> conditions(MachineView seen, Reliance reliance) {
+  private List<Condition> conditions(MachineRecord seen, Reliance reliance) {
     if (reliance == Reliance.NOTHING) {
       return List.of();
     }
     Duration silence =
-        reliance == Reliance.DESCRIPTION_AND_SILENCE ? MachineView.LOST : Duration.ZERO;
+        reliance == Reliance.DESCRIPTION_AND_SILENCE ? MachineRecord.LOST : Duration.ZERO;
     return List.of(
         Condition.unchanged(key(seen.name() + WANT).name(), seen.version()),
         new Condition(key(seen.name()).name(), seen.term(), silence),
@@ -146,7 +146,7 @@ public final class Records {
   }
 
   /** Records the facts of a host, or repeats them. */
-  public Write host(HostView seen, HostFacts facts) {
+  public Write host(HostRecord seen, HostFacts facts) {
     long version = seen.version() + (seen.facts().equals(Optional.of(facts)) ? 0 : 1);
     return new Write(new Term(key(HOSTS.from + seen.name()), version), facts.text(), List.of());
   }
@@ -201,7 +201,7 @@ public final class Records {
         byKey.put(keyOf(record), record);
       }
     }
-    Map<String, MachineView> machines = new TreeMap<>();
+    Map<String, MachineRecord> machines = new TreeMap<>();
     for (String key : byKey.keySet()) {
       String name = key.endsWith(WANT) ? key.substring(0, key.length() - WANT.length()) : key;
       if (MACHINE_NAME.matcher(name).matches()) {
@@ -212,10 +212,10 @@ public final class Records {
         members.stream().map(it -> host(it, byKey.get(HOSTS.from + it.name()))).toList(), machines);
   }
 
-  private static HostView host(Host member, Winner record) {
+  private static HostRecord host(Host member, Winner record) {
     return record == null
-        ? new HostView(member.name(), member.host(), 0, Optional.empty(), Duration.ZERO)
-        : new HostView(
+        ? new HostRecord(member.name(), member.host(), 0, Optional.empty(), Duration.ZERO)
+        : new HostRecord(
             member.name(),
             member.host(),
             numberOf(record),
@@ -223,7 +223,7 @@ public final class Records {
             record.silence());
   }
 
-  private static MachineView machine(
+  private static MachineRecord machine(
       String name,
       Map<String, Winner> byKey,
       List<Host> members,
@@ -232,11 +232,12 @@ public final class Records {
         Optional.ofNullable(byKey.get(name + WANT)).flatMap(it -> description(it, blueprints));
     Winner held = byKey.get(name);
     if (held == null) {
-      return new MachineView(name, description, 0, Holder.NOBODY, Optional.empty(), Duration.ZERO);
+      return new MachineRecord(
+          name, description, 0, Holder.NOBODY, Optional.empty(), Duration.ZERO);
     }
     Optional<Winner> backup =
         Optional.ofNullable(byKey.get(name + BACKUP)).filter(it -> numberOf(it) == numberOf(held));
-    return new MachineView(
+    return new MachineRecord(
         name,
         description,
         numberOf(held),

@@ -18,7 +18,7 @@ import vmft.fleet.Records.Reliance;
 /**
  * Decides the {@link Change} of {@code vmft up}.
  *
- * @param machine {@linkplain MachineView#watchedFor as long as this command has watched it}
+ * @param machine {@linkplain MachineRecord#watchedFor as long as this command has watched it}
  * @param watched how long that is
  * @param answers whether the holder answers
  * @param inherited what the machine was like before the arbiter had its description: from the
@@ -26,7 +26,7 @@ import vmft.fleet.Records.Reliance;
  */
 public record Up(
     Fleet fleet,
-    MachineView machine,
+    MachineRecord machine,
     Duration watched,
     boolean answers,
     Optional<Blueprint> inherited,
@@ -40,7 +40,7 @@ public record Up(
       return checked(ofDescribed(machine.described().get()));
     }
     if (machine.holder().phase() == Phase.NEW && machine.holder().version() > machine.version()) {
-      boolean abandoned = machine.silence().compareTo(MachineView.LOST) >= 0;
+      boolean abandoned = machine.silence().compareTo(MachineRecord.LOST) >= 0;
       return abandoned ? checked(create()) : new Wait("another host is creating " + name());
     }
     boolean isNew =
@@ -91,7 +91,7 @@ public record Up(
     if (running && (answers || !machine.isLost(Duration.ZERO))) {
       return new Wait(Advice.noAnswer(machine));
     }
-    if (machine.term() == 0 && (!wish.anew() || watched.compareTo(MachineView.LOST) < 0)) {
+    if (machine.term() == 0 && (!wish.anew() || watched.compareTo(MachineRecord.LOST) < 0)) {
       return new Wait(Advice.forgotten(name()));
     }
     if (!wish.anew()) {

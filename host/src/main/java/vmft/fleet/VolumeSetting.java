@@ -15,7 +15,7 @@ public record VolumeSetting(String path, long bytes) {
   private static final Pattern FORM =
       Pattern.compile("(/[\\w./-]{0,200}):([1-9]\\d{0,17})([KMGT]?)", Pattern.CASE_INSENSITIVE);
   private static final String UNITS = "KMGT";
-  private static final long MIN_BYTES = 1L << 20;
+  private static final long MIN_BYTES = 8L << 20; // the smallest ext4 with a journal
   private static final long MAX_BYTES = 16L << 40;
   private static final int SECTOR_BYTES = 512;
 
@@ -34,7 +34,7 @@ public record VolumeSetting(String path, long bytes) {
       }
     }
     throw new IllegalArgumentException(
-        "expected PATH:SIZE with a size from 1M to 16T, such as /data:2G, found '" + text + "'");
+        "expected PATH:SIZE with a size from 8M to 16T, such as /data:2G, found '" + text + "'");
   }
 
   public boolean isRoot() {

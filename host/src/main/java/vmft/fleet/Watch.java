@@ -33,7 +33,7 @@ public final class Watch {
    * @param now when its answer came
    * @return the machine, silent for at most as long as it has been watched
    */
-  public MachineView onRead(MachineView machine, long began, long now) {
+  public MachineRecord onRead(MachineRecord machine, long began, long now) {
     if (machine.term() != term || now - began > MAX_READ || began - readAt > MAX_PAUSE) {
       term = machine.term();
       since = now;

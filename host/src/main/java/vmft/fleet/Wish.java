@@ -30,12 +30,28 @@ public record Wish(
     return new Wish(given, guest, detach, false, false, Set.of(), false);
   }
 
+  /** Whether this host has a guest of the machine's name that is not the machine's. */
+  public boolean hasOtherGuestThan(Blueprint blueprint) {
+    return guest
+        .filter(it -> !it.get(Setting.GUEST).equals(blueprint.get(Setting.GUEST)))
+        .isPresent();
+  }
+
   /** The given settings that a machine does not have. */
   List<Setting> differences(Blueprint blueprint) {
     return given.keySet().stream()
+        .filter(setting -> !isLocal(setting, blueprint))
         .filter(setting -> !given.get(setting).equals(blueprint.settings().get(setting)))
         .sorted()
         .toList();
+  }
+
+  /** Each {@code vmft up} may know the machine's bridge or switch under another name. */
+  private boolean isLocal(Setting setting, Blueprint blueprint) {
+    return (setting == Setting.BRIDGE || setting == Setting.SWITCH)
+        && !anew
+        && !detach
+        && blueprint.get(setting).isPresent();
   }
 
   /**

@@ -3,7 +3,7 @@ package vmft.host;
 import java.io.IOException;
 import java.util.Optional;
 import vmft.channel.HostAndPort;
-import vmft.control.ArbiterRecords;
+import vmft.control.Registry;
 import vmft.event.EventSink;
 import vmft.tls.TlsSettings;
 import vmft.watch.MachineWatch;
@@ -27,7 +27,7 @@ public record Alarms(HostAndPort http, String onEvent) {
    * @param arbiter of the list of hosts; empty without one
    * @throws IOException with one line if the address cannot be used
    */
-  public AutoCloseable start(TlsSettings tls, Optional<ArbiterRecords> arbiter, EventSink sink)
+  public AutoCloseable start(TlsSettings tls, Optional<Registry> arbiter, EventSink sink)
       throws IOException {
     if (!any()) {
       return () -> {};

@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
 import vmft.channel.HostAndPort;
-import vmft.control.ArbiterRecords;
-import vmft.control.MachineNetworks;
+import vmft.control.Registry;
 import vmft.control.ThisHost;
 import vmft.core.Failure;
 import vmft.core.VmftException;
@@ -19,18 +19,57 @@ import vmft.tas.raft.ArbiterGroup;
 import vmft.tas.raft.ArbiterServer;
 import vmft.tls.Hosts;
 import vmft.tls.TlsSettings;
+import vmft.up.FolderLock;
+import vmft.up.MachineFolder;
 
 /**
- * This host's part of the arbiter, and its networks, disks and alarms.
+ * The service of every host: its part of the arbiter, its replicas, published ports, disks and
+ * alarms.
  *
  * @param directory for this host's copy of the arbiter's state
+ * @param offersNetworks whether it has the {@link SingleSwitches} of older releases
+ * @param witness whether it only votes
  */
 public record HostService(
     Path directory,
     boolean offersNetworks,
     List<ExportArgument> disks,
     int diskPort,
-    Alarms alarms) {
+    Alarms alarms,
+    boolean witness,
+    Launcher launcher) {
+  /** Starts the process of a replica. */
+  @FunctionalInterface
+  public interface Launcher {
+    /**
+     * @param log receives what the process prints
+     */
+    Process start(String machine, Path log) throws IOException;
+  }
+
+  /** Refuses a command that needs {@code vmft host} to run here, for the same user. */
+  public static void requireRunning(Hosts hosts) throws IOException {
+    if (!FolderLock.isTaken(MachineFolder.ofHost(hosts))) {
+      throw new VmftException(
+          Failure.UNREACHABLE,
+          "./vmft host does not run here for user %s; start it, or type this command as its user"
+              .formatted(System.getProperty("user.name")));
+    }
+  }
+
+  /** Commands look at the lock for a moment, so this tries more than once. */
+  private static FolderLock lock(Hosts hosts) throws IOException, InterruptedException {
+    for (int attempt = 0; attempt < 10; attempt++) {
+      Optional<FolderLock> lock = FolderLock.take(MachineFolder.ofHost(hosts));
+      if (lock.isPresent()) {
+        Drain.cancel(hosts);
+        return lock.get();
+      }
+      TimeUnit.MILLISECONDS.sleep(100);
+    }
+    throw new IOException("./vmft host runs on this host already");
+  }
+
   /** Returns when this host has been removed from the list and has nothing else to serve. */
   public void run(TlsSettings tls, EventSink sink) throws InterruptedException {
     try {
@@ -57,7 +96,8 @@ public record HostService(
 
   private void serve(Hosts hosts, TlsSettings settings, EventSink sink) throws Exception {
     ArbiterGroup cluster = ArbiterGroup.of(hosts);
-    try (ArbiterRecords records = new ArbiterRecords(hosts, settings);
+    try (FolderLock lock = lock(hosts);
+        Registry registry = new Registry(hosts, settings);
         ArbiterServer arbiter =
             ArbiterServer.join(
                 cluster,
@@ -66,9 +106,8 @@ public record HostService(
                 directory,
                 sink::note,
                 members -> save(members, settings, sink));
-        AutoCloseable watch = alarms.start(settings, Optional.of(records), sink);
-        AutoCloseable networks =
-            offersNetworks ? offerNetworks(hosts, settings, records, sink) : () -> {};
+        AutoCloseable watch = alarms.start(settings, Optional.of(registry), sink);
+        HostLoop loop = new HostLoop(registry, settings, this, () -> votes(arbiter), sink::note);
         AutoCloseable server = disks.isEmpty() ? () -> {} : serveDisks(hosts, settings, sink)) {
       boolean ready = false;
       while (!ready && !arbiter.stopped().toCompletableFuture().isDone()) {
@@ -110,8 +149,9 @@ public record HostService(
         removed.isDone()
             ? self + " was removed from the hosts. To add it again, restart this command."
             : "the arbiter on " + self + " has stopped: " + stopped.join();
-    if (offersNetworks || !disks.isEmpty() || alarms.any()) {
-      sink.note("WARNING: " + end + " Switch, disks and alarms go on.");
+    boolean hasReplicas = !witness && !removed.isDone();
+    if (hasReplicas || offersNetworks || !disks.isEmpty() || alarms.any()) {
+      sink.note("WARNING: " + end + " Replicas, ports, disks and alarms continue.");
       Thread.currentThread().join();
     }
     if (removed.isDone()) {
@@ -121,9 +161,10 @@ public record HostService(
     throw new VmftException(Failure.FAILED, end);
   }
 
-  private MachineNetworks offerNetworks(
-      Hosts hosts, TlsSettings tls, ArbiterRecords records, EventSink sink) {
-    return new MachineNetworks(hosts, tls, records, ThisHost.address(hosts), sink::note);
+  private static boolean votes(ArbiterServer arbiter) {
+    return arbiter.isReady()
+        && !arbiter.stopped().toCompletableFuture().isDone()
+        && !arbiter.removed().toCompletableFuture().isDone();
   }
 
   private AutoCloseable serveDisks(Hosts hosts, TlsSettings tls, EventSink sink)

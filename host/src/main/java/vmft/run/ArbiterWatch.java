@@ -94,7 +94,8 @@ public final class ArbiterWatch implements Consumer<Boolean> {
         .collect(Collectors.joining(", "));
   }
 
-  private static boolean accepts(Member member) {
+  /** Whether a server accepts connections. */
+  public static boolean accepts(Member member) {
     try (Socket socket = new Socket()) {
       socket.connect(new InetSocketAddress(member.host(), member.port()), CONNECT_MILLIS);
       return true;

@@ -24,7 +24,7 @@ import vmft.core.UserFolders;
  *
  * @param freeBytes measures the free space in the folder
  */
-record GuestCache(Path folder, long maxBytes, LongSupplier freeBytes) {
+public record GuestCache(Path folder, long maxBytes, LongSupplier freeBytes) {
   /** Room for the images of a few dozen guests. */
   static final long MAX_BYTES = 8L << 30;
 
@@ -34,7 +34,7 @@ record GuestCache(Path folder, long maxBytes, LongSupplier freeBytes) {
   /** A process that still writes such a file has touched it recently. */
   private static final long ABANDONED_MILLIS = TimeUnit.HOURS.toMillis(1);
 
-  GuestCache(Path folder, long maxBytes) {
+  public GuestCache(Path folder, long maxBytes) {
     this(folder, maxBytes, folder.toFile()::getUsableSpace);
   }
 
@@ -44,7 +44,7 @@ record GuestCache(Path folder, long maxBytes, LongSupplier freeBytes) {
 
   /** Writes a file's content. */
   @FunctionalInterface
-  interface Source {
+  public interface Source {
     void writeTo(OutputStream file) throws IOException;
   }
 
@@ -54,7 +54,7 @@ record GuestCache(Path folder, long maxBytes, LongSupplier freeBytes) {
    * @throws IOException with one line if the file does not fit, or if the source fails or writes
    *     something else
    */
-  Path get(GuestFile wanted, Source source) throws IOException {
+  public Path get(GuestFile wanted, Source source) throws IOException {
     Path cached = folder.resolve(wanted.sha256());
     if (wanted.equalsContentOf(cached)) {
       Files.setLastModifiedTime(cached, FileTime.fromMillis(System.currentTimeMillis()));
@@ -89,7 +89,7 @@ record GuestCache(Path folder, long maxBytes, LongSupplier freeBytes) {
     if (free - RESERVE_BYTES < bytes) {
       throw new IOException(
           ("%s does not fit into %s: expected at least %d MiB free, found %d MiB; make room, or set"
-                  + " XDG_CACHE_HOME to a larger file system")
+                  + " XDG_CACHE_HOME and XDG_DATA_HOME to a larger file system")
               .formatted(
                   wanted.path(), folder, ((bytes + RESERVE_BYTES - 1) >> 20) + 1, free >> 20));
     }
@@ -110,7 +110,7 @@ record GuestCache(Path folder, long maxBytes, LongSupplier freeBytes) {
    * Deletes the least recently used files while the cache is too large. Running replicas keep their
    * files open, so deleting them is safe.
    */
-  void prune(Set<Path> keep) throws IOException {
+  public void prune(Set<Path> keep) throws IOException {
     if (!Files.isDirectory(folder)) {
       return;
     }

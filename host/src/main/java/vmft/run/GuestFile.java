@@ -29,13 +29,13 @@ import vmft.store.ImageIdentity;
  * @param minBytes lower bound of its size
  * @param maxBytes upper bound of its size
  */
-record GuestFile(Path path, String sha256, long minBytes, long maxBytes) {
+public record GuestFile(Path path, String sha256, long minBytes, long maxBytes) {
   /**
    * The files of a machine, whose identity contains their digests.
    *
    * @throws IllegalArgumentException with one line if a digest is missing
    */
-  static List<GuestFile> of(MachineIdentity machine, GuestFiles files) {
+  public static List<GuestFile> of(MachineIdentity machine, GuestFiles files) {
     MachineConfig config = MachineConfig.parse(machine.configuration());
     Map<String, String> digests = ImageIdentity.of(machine).parts();
     List<GuestFile> found = new ArrayList<>();
@@ -79,7 +79,7 @@ record GuestFile(Path path, String sha256, long minBytes, long maxBytes) {
   }
 
   /** Whether another file has the same content. */
-  boolean equalsContentOf(Path other) {
+  public boolean equalsContentOf(Path other) {
     try {
       return Files.isRegularFile(other)
           && Files.size(other) <= maxBytes

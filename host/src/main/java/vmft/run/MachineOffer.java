@@ -41,8 +41,13 @@ public record MachineOffer(
    * @param disk address of its shared disk; null if it has none
    * @param network address of its switch; null if it uses none
    * @param bridge of each host to which it is connected instead; null if it uses none
+   * @param published whether the hosts of its list publish its ports instead
    */
-  public record Services(String disk, String network, String bridge) {
+  public record Services(String disk, String network, String bridge, boolean published) {
+    public Services(String disk, String network, String bridge) {
+      this(disk, network, bridge, false);
+    }
+
     public static final Services NONE = new Services(null, null, null);
 
     public boolean hasNetwork() {
@@ -140,7 +145,7 @@ public record MachineOffer(
    * @param option names another address for this host
    * @throws VmftException if this host does not learn it from the offer
    */
-  NbdUri diskFor(HostAndPort live, String option) {
+  public NbdUri diskFor(HostAndPort live, String option) {
     if (services.disk == null) {
       throw new VmftException(
           Failure.UNREACHABLE,
@@ -152,16 +157,16 @@ public record MachineOffer(
     return disk;
   }
 
-  MachineConfig config() {
+  public MachineConfig config() {
     return MachineConfig.parse(machine.configuration());
   }
 
   /** Where the live replica has found the files. */
-  GuestFiles files() {
+  public GuestFiles files() {
     return GuestFiles.parse(guestFiles);
   }
 
-  List<GuestFile> contents() {
+  public List<GuestFile> contents() {
     return GuestFile.of(machine, files());
   }
 

@@ -29,7 +29,10 @@ public record Network(FrameSink cable, Runnable unplug, Supplier<List<Reach.Gate
   }
 
   Reach reach(DiskAttachment disk) {
-    return new Reach(cable != null && cable.isConnected(), gateways.get(), null);
+    return new Reach(
+        cable != null && cable.isConnected(),
+        gateways.get(),
+        disk.fault().map(DiskAttachment.Fault::text).orElse(null));
   }
 
   World world(GuestConsole console) {

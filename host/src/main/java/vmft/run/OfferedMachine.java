@@ -2,15 +2,18 @@ package vmft.run;
 
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import vmft.channel.HostAndPort;
 import vmft.channel.netty.Inquiry;
 import vmft.control.ReplicaReport;
+import vmft.core.MachineId;
 import vmft.core.Term;
 import vmft.core.VmftException;
 import vmft.device.disk.RemoteDisk;
@@ -58,25 +61,36 @@ public record OfferedMachine(
    */
   public static OfferedMachine fetch(HostAndPort live, TlsSettings tls, Duration patience)
       throws IOException {
+    return fetch(live, tls, patience, null);
+  }
+
+  /**
+   * @param folder gets a copy of every file; null to use the cache, and files where they are
+   */
+  public static OfferedMachine fetch(
+      HostAndPort live, TlsSettings tls, Duration patience, Path folder) throws IOException {
     return of(
         MachineOffer.ask(live, tls, patience),
         live,
         tls,
+        folder,
         (file, copy) ->
             Inquiry.ask(
                 live, tls, file.sha256(), patience, MachineOffer.SILENCE, file.maxBytes(), copy));
   }
 
   /**
-   * A machine that this host has run or protected before.
+   * A machine whose files are in a folder, or can be copied there from elsewhere on this host.
    *
    * @throws IOException with one line if files of its guest are gone
    */
-  public static OfferedMachine known(MachineOffer offer, TlsSettings tls) throws IOException {
+  public static OfferedMachine inFolder(MachineOffer offer, Path folder, TlsSettings tls)
+      throws IOException {
     return of(
         offer,
         new HostAndPort("localhost", 0),
         tls,
+        folder,
         (file, copy) -> {
           throw new IOException(
               "this host no longer has %s, which the machine needs".formatted(file.path()));
@@ -90,7 +104,39 @@ public record OfferedMachine(
   }
 
   private static OfferedMachine of(
-      MachineOffer offer, HostAndPort live, TlsSettings tls, Source source) throws IOException {
+      MachineOffer offer, HostAndPort live, TlsSettings tls, Path folder, Source source)
+      throws IOException {
+    Map<Path, Path> copies = folder == null ? cached(offer, source) : kept(offer, folder, source);
+    return new OfferedMachine(live, tls, offer, offer.files().map(copies::get), null);
+  }
+
+  /** Files elsewhere change when a guest is built again, and vanish with a release. */
+  private static Map<Path, Path> kept(MachineOffer offer, Path folder, Source source)
+      throws IOException {
+    GuestCache shelf = new GuestCache(folder, Long.MAX_VALUE);
+    Map<Path, Path> copies = new HashMap<>();
+    for (GuestFile file : offer.contents()) {
+      GuestCache.Source content =
+          copy -> {
+            Optional<Path> local =
+                Stream.concat(
+                        file.likelyPlaces(),
+                        Stream.of(
+                            GuestCache.ofUser(System.getenv()).folder().resolve(file.sha256())))
+                    .filter(file::equalsContentOf)
+                    .findFirst();
+            if (local.isPresent()) {
+              Files.copy(local.get(), copy);
+            } else {
+              source.write(file, copy);
+            }
+          };
+      copies.put(file.path(), shelf.get(file, content));
+    }
+    return copies;
+  }
+
+  private static Map<Path, Path> cached(MachineOffer offer, Source source) throws IOException {
     GuestCache cache = GuestCache.ofUser(System.getenv());
     Map<Path, Path> copies = new HashMap<>();
     for (GuestFile file : offer.contents()) {
@@ -102,12 +148,7 @@ public record OfferedMachine(
               : cache.get(file, copy -> source.write(file, copy)));
     }
     cache.prune(new HashSet<>(copies.values()));
-    return new OfferedMachine(live, tls, offer, offer.files().map(copies::get), null);
-  }
-
-  /** Whether each replica has a disk of its own. */
-  public boolean hasSeparateDisks() {
-    return offer.separateDisk().isPresent();
+    return copies;
   }
 
   /**
@@ -160,8 +201,16 @@ public record OfferedMachine(
    * @param given names the network to use instead of the machine's own, if any
    */
   public PreparedMachine prepare(Services given) {
-    Services services = services(given);
-    DiskAttachment disk = disk();
+    if (offer.services().published()) {
+      throw VmftException.badInput(
+          "the hosts of its list publish the ports of this machine; protect it with ./vmft up %s",
+          MachineId.displayName(offer.machine().machine().name()));
+    }
+    return prepare(services(given), disk());
+  }
+
+  /** Creates the machine for a disk that is open. */
+  public PreparedMachine prepare(Services services, DiskAttachment disk) {
     Machine machine = create();
     MachineIdentity self =
         offer
@@ -200,7 +249,7 @@ public record OfferedMachine(
     if (!(offer.config().disk().orElse(null) instanceof RemoteDisk expected)) {
       return DiskAttachment.NONE;
     }
-    boolean separate = hasSeparateDisks();
+    boolean separate = offer.separateDisk().isPresent();
     if (separate != (ownDisk != null)) {
       throw VmftException.badInput(
           separate

@@ -24,6 +24,11 @@ public record PreparedMachine(
     Services services,
     Checkpoint at) {
 
+  /** The same machine after a snapshot has been restored. */
+  public PreparedMachine at(Checkpoint restored) {
+    return new PreparedMachine(machine, self, guestFiles, disk, services, restored);
+  }
+
   public PreparedMachine in(Term term) {
     return new PreparedMachine(machine, self.in(term), guestFiles, disk, services, at);
   }

@@ -1,9 +1,7 @@
 package vmft.run;
 
 import java.io.IOException;
-import java.net.DatagramSocket;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.function.BiConsumer;
@@ -13,9 +11,12 @@ import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.event.EventSink;
 import vmft.protocol.ProtocolSettings;
+import vmft.replica.runtime.NetworkInput;
 import vmft.replica.runtime.RunningReplica;
 import vmft.replica.runtime.TermClaimer;
+import vmft.run.MachineOffer.Services;
 import vmft.run.ReplicaSetup.Surroundings;
+import vmft.tls.TlsSettings;
 
 /**
  * Runs one replica of a protected machine.
@@ -24,10 +25,6 @@ import vmft.run.ReplicaSetup.Surroundings;
  */
 public record ProtectedRun(
     ReplicaSetup setup, ProtocolSettings settings, BiConsumer<RunningReplica, EventSink> onStart) {
-  private static final int FIRST_PORT = 7200;
-
-  private static final int LAST_PORT = 7299;
-
   /** How a primary and a backup differ. */
   public interface Role {
     /** The machine that the replica starts or follows. */
@@ -35,6 +32,19 @@ public record ProtectedRun(
 
     /** Where the replica waits for another one. */
     HostAndPort listen();
+
+    /** Connects the machine's network card. */
+    default Network connect(Services services, NetworkInput input, TlsSettings tls) {
+      return Network.attach(services, input, tls);
+    }
+
+    /** Precedes the first claim of a replica that starts a machine; false ends it. */
+    default boolean winsStart(String claimant) {
+      return true;
+    }
+
+    /** Called once the replica answers questions and takes input. */
+    default void started(RunningReplica replica, Surroundings with) {}
 
     /** See {@link RunningReplica.Parts#claimant}. */
     default String claimant() {
@@ -59,8 +69,46 @@ public record ProtectedRun(
         ArbiterWatch.claimers(settings, setup.tls(), setup.events());
     // The arbiter's client takes longest to load, so it starts first.
     try (TermClaimer claimer = arbiters.apply(arbiter)) {
-      return setup.run(role.prepare(), with -> start(role, with, arbiter, claimer, arbiters));
+      claimer.beforeStart(role::winsStart);
+      return setup.run(
+          role.prepare(),
+          new ReplicaSetup.Steps() {
+            @Override
+            public RunningReplica start(Surroundings with) {
+              return ProtectedRun.this.start(role, with, arbiter, claimer, arbiters);
+            }
+
+            @Override
+            public Network connect(
+                Services services, NetworkInput input, TlsSettings tls, EventSink sink) {
+              return role.connect(services, input, tls);
+            }
+
+            @Override
+            public void started(RunningReplica replica, Surroundings with) {
+              role.started(replica, with);
+            }
+          });
     }
+  }
+
+  /**
+   * For a later replica of the same process, which must not replace the trace of an earlier one.
+   *
+   * @param number of that replica, from 1
+   */
+  public ProtectedRun forReplica(int number) {
+    Path trace = setup.trace() == null ? null : Tracing.numbered(setup.trace(), number);
+    return new ProtectedRun(
+        new ReplicaSetup(
+            setup.tls(),
+            setup.events(),
+            setup.audience(),
+            trace,
+            setup.console(),
+            setup.connectionOptions()),
+        settings,
+        onStart);
   }
 
   private RunningReplica start(
@@ -110,27 +158,5 @@ public record ProtectedRun(
     return origin == null
         ? RunningReplica.join(parts, live, patience, identity -> entry -> {}, null)
         : RunningReplica.join(parts, live, patience, origin::begin, origin::save);
-  }
-
-  /** The first free port for a replica on this host. */
-  public static HostAndPort freePort(String host) {
-    for (int port = FIRST_PORT; port <= LAST_PORT; port++) {
-      if (isFree(new HostAndPort(host, port).toListenAddress())) {
-        return new HostAndPort(host, port);
-      }
-    }
-    throw VmftException.badInput(
-        "no port from %d to %d is free; choose another one with --listen", FIRST_PORT, LAST_PORT);
-  }
-
-  private static boolean isFree(InetSocketAddress address) {
-    try (ServerSocket tcp = new ServerSocket();
-        DatagramSocket udp = new DatagramSocket(null)) {
-      tcp.bind(address);
-      udp.bind(address);
-      return true;
-    } catch (IOException e) {
-      return false;
-    }
   }
 }

@@ -8,6 +8,7 @@ import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Objects;
@@ -126,11 +127,23 @@ public final class ReplicaControl implements Responder, AutoCloseable {
       case OfferedMachine.STATUS -> text(Json.line(report(null)));
       case OfferedMachine.CHANGE -> text(Json.line(reportChange()));
       case MachineOffer.QUESTION -> text(Json.line(offer()));
-      default ->
-          Orders.isOne(subject)
-              ? text(Json.line(answer(Orders.parse(subject, machine.machine()))))
-              : shelf.read(subject);
+      default -> Orders.isOne(subject) ? obey(subject) : shelf.read(subject);
     };
+  }
+
+  private InputStream obey(String order) throws IOException {
+    Optional<String> guest = Orders.guestOfSnapshot(order, machine.machine());
+    if (guest.isEmpty()) {
+      return text(Json.line(answer(Orders.parse(order, machine.machine()))));
+    }
+    // In a file first, because the guest's memory is copied on write until all of it has been read.
+    Path file = Files.createTempFile("vmft-snapshot", null);
+    String obstacle = save(file, guest.get(), false).obstacle();
+    if (obstacle != null) {
+      Files.deleteIfExists(file);
+      throw new IOException(obstacle);
+    }
+    return Files.newInputStream(file, StandardOpenOption.DELETE_ON_CLOSE);
   }
 
   private ReplicaReport reportChange() throws IOException {
@@ -170,7 +183,7 @@ public final class ReplicaControl implements Responder, AutoCloseable {
         case FAILOVER -> change(LiveReplica::handOver);
         case UNPROTECT -> change(LiveReplica::unprotect);
         case REPROTECT -> change(LiveReplica::reprotect);
-        case SNAPSHOT -> save(Path.of(request.file()), false);
+        case SNAPSHOT -> save(Path.of(request.file()), guestFiles, false);
         case SUSPEND -> suspend(Path.of(request.file()));
         case DROP_BACKUP -> dropBackup();
         case LOOK -> {
@@ -238,7 +251,7 @@ public final class ReplicaControl implements Responder, AutoCloseable {
         return unprotected;
       }
     }
-    return save(file, true);
+    return save(file, guestFiles, true);
   }
 
   /**
@@ -246,27 +259,28 @@ public final class ReplicaControl implements Responder, AutoCloseable {
    *
    * @param end whether the replica ends afterwards; otherwise the guest runs on meanwhile
    */
-  private ReplicaReport save(Path file, boolean end) {
+  private ReplicaReport save(Path file, String guest, boolean end) {
     CompletableFuture<Optional<Objection>> written = new CompletableFuture<>();
     CompletableFuture<Optional<Objection>> begun =
         end
             ? replica.suspend(
                 (at, snapshot) -> {
-                  written.complete(write(file, at, snapshot));
+                  written.complete(write(file, guest, at, snapshot));
                   return written.join().isEmpty();
                 })
             : replica.save(
                 (at, snapshot) -> {
-                  var unused = written.completeAsync(() -> write(file, at, snapshot));
+                  var unused = written.completeAsync(() -> write(file, guest, at, snapshot));
                 });
     var unused = begun.thenAccept(obstacle -> obstacle.ifPresent(it -> written.complete(obstacle)));
     return report(written.join().map(Objection::text).orElse(null));
   }
 
   /** Returns why the file could not be written. */
-  private Optional<Objection> write(Path file, Checkpoint at, MachineSnapshot snapshot) {
+  private Optional<Objection> write(
+      Path file, String guest, Checkpoint at, MachineSnapshot snapshot) {
     try (snapshot) {
-      SnapshotFile.write(file, UUID.randomUUID().toString(), machine, guestFiles, at, snapshot);
+      SnapshotFile.write(file, UUID.randomUUID().toString(), machine, guest, at, snapshot);
       return Optional.empty();
     } catch (IOException e) {
       return Optional.of(

@@ -10,6 +10,7 @@ import vmft.replica.runtime.NetworkInput;
 import vmft.replica.runtime.RunningReplica;
 import vmft.replica.runtime.World;
 import vmft.run.MachineOffer.Services;
+import vmft.tas.raft.ArbiterGroup;
 import vmft.tls.TlsSettings;
 
 /**
@@ -93,9 +94,10 @@ public record ReplicaSetup(
         watch.protectWith(control::protectionCommand);
         steps.started(replica, with);
         ReplicaStatus end = watch.awaitEnd(replica);
-        ReplicaWatch.reportEnd(end, machine, with.events());
+        ReplicaWatch.reportEnd(
+            end, machine, ArbiterGroup.isCluster(replica.arbiter()), with.events());
         steps.ended(with);
-        return new ReplicaEnd(end, machine.exitCode());
+        return new ReplicaEnd(end, machine.exitCode(), false);
       }
     }
   }

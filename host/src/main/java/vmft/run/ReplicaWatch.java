@@ -190,8 +190,13 @@ public final class ReplicaWatch implements Consumer<Milestone>, AutoCloseable {
     wasProtected = status.isProtected();
   }
 
-  /** Explains why a replica has halted, or why its guest has died. */
-  static void reportEnd(ReplicaStatus end, Machine machine, EventSink events) {
+  /**
+   * Explains why a replica has halted, or why its guest has died.
+   *
+   * @param mayBeBootedAnew whether other hosts boot the machine again when its replicas are silent
+   */
+  static void reportEnd(
+      ReplicaStatus end, Machine machine, boolean mayBeBootedAnew, EventSink events) {
     if (end.state() != ReplicaState.HALTED) {
       reportPowerOff(machine, events);
       return;
@@ -209,8 +214,9 @@ public final class ReplicaWatch implements Consumer<Milestone>, AutoCloseable {
               "the primary is still running the machine, so this backup shut itself down. The"
                   + " machine is NOT PROTECTED.";
           case REPLACED ->
-              "the backup has taken over, so this copy shut itself down. This is expected; no data"
-                  + " is lost.";
+              mayBeBootedAnew
+                  ? "another replica runs the machine, so this copy shut itself down."
+                  : "the backup has taken over, so this copy shut itself down. This is expected; no data is lost.";
           default -> reason;
         };
     events.note("STOPPED: " + explanation);

@@ -1,9 +1,11 @@
 package vmft.run;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.UUID;
 import java.util.function.Consumer;
+import vmft.core.DurableFile;
 import vmft.core.Failure;
 import vmft.core.Version;
 import vmft.core.VmftException;
@@ -81,6 +83,29 @@ public final class Tracing implements AutoCloseable {
     if (checkpoints != null) {
       checkpoints.start(unprotected, CheckpointSaver.FIRST);
     }
+  }
+
+  /** Null without a trace. */
+  public Path path() {
+    return path;
+  }
+
+  /** The trace of the Nth replica that one command starts: FILE, FILE.2, FILE.3 and so on. */
+  public static Path numbered(Path trace, int replica) {
+    return replica == 1 ? trace : trace.resolveSibling(trace.getFileName() + "." + replica);
+  }
+
+  /** Starts the file for a machine that continues from a snapshot, which is copied beside it. */
+  public Consumer<LogEntry> beginAt(Path snapshot, MachineIdentity identity, String guestFiles)
+      throws IOException {
+    if (path == null) {
+      return entry -> {};
+    }
+    Path origin = SnapshotFile.startOf(path).toAbsolutePath();
+    var unused = DurableFile.replace(origin, out -> Files.copy(snapshot, out), DurableFile.PRIVATE);
+    String id = ImageIdentity.of(SnapshotFile.open(origin).description().identity()).snapshot();
+    String files = GuestFiles.parse(guestFiles).withSnapshot(origin).text();
+    return begin(ImageIdentity.startingFrom(id, identity), Role.UNPROTECTED, files);
   }
 
   /** A backup joins a running machine: the trace starts with the state that it gets. */

@@ -1,2 +1,2 @@
-/** Decides whether this host starts a machine, protects it or waits. */
+/** Carries out the decisions of {@link vmft.fleet} for one machine on this host. */
 package vmft.up;

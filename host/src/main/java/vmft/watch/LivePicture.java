@@ -19,9 +19,8 @@ import vmft.replica.ReplicaStatus;
 final class LivePicture {
   private LivePicture() {}
 
-  static PictureData of(List<MachineHistory> machines) {
-    boolean good = machines.stream().allMatch(MachineHistory::isProtected);
-    String title = machines.isEmpty() ? "vmft" : good ? "✓ protected" : "✕ NOT PROTECTED";
+  static PictureData of(List<MachineHistory> machines, boolean good) {
+    String title = !good ? "✕ NOT PROTECTED" : machines.isEmpty() ? "vmft" : "✓ protected";
     return new PictureData(
         System.currentTimeMillis(), title, machines.stream().map(LivePicture::machine).toList());
   }

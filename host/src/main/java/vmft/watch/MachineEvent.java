@@ -25,7 +25,15 @@ public record MachineEvent(long millis, Kind kind, String machine, String text) 
     /** Another replica runs the machine. */
     MOVED,
     /** No replica answers. */
-    SILENT;
+    SILENT,
+    /** The machine has booted again, so what it had in memory is gone. */
+    RESTARTED,
+    /** Its guest has powered off. */
+    OFF,
+    /** An operator has stopped it. */
+    STOPPED,
+    /** No majority of the hosts answers, so nothing is known. It names no machine. */
+    UNKNOWN;
 
     @Override
     public String toString() {

@@ -9,8 +9,12 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 import vmft.control.MachineReport;
 import vmft.control.ReplicaReport;
+import vmft.fleet.Health;
+import vmft.fleet.Holder;
+import vmft.fleet.MachineRecord;
 import vmft.picture.PictureData.Sample;
 import vmft.replica.ReplicaStatus;
+import vmft.up.Checkup;
 import vmft.watch.MachineEvent.Kind;
 
 /** What has happened to a machine while it was watched. Not thread-safe. */
@@ -42,6 +46,14 @@ public final class MachineHistory {
 
   /** The report at the end of the last sample. */
   private ReplicaReport sampled;
+
+  /** The judgement of a machine that the arbiter knows; null for any other. */
+  private Checkup checkup;
+
+  /** The last level that operators were told, and the last replica that held the machine. */
+  private Health.Level told;
+
+  private Holder holder;
 
   public MachineHistory(String name) {
     this.name = name;
@@ -82,6 +94,93 @@ public final class MachineHistory {
     last = now;
     silence = null;
     return keep(found);
+  }
+
+  /**
+   * The same for a machine that the arbiter knows.
+   *
+   * @param lasting whether a silence has lasted long enough to be reported
+   */
+  public List<MachineEvent> update(Checkup now, boolean lasting, long millis) {
+    List<MachineEvent> found = new ArrayList<>();
+    BiConsumer<Kind, String> add =
+        (kind, text) -> found.add(new MachineEvent(millis, kind, name, text));
+    Health.Level level = now.health().level();
+    String machine = now.machine().name();
+    boolean wasProtected = told == Health.Level.PROTECTED;
+    if (wasProtected
+        && level == Health.Level.PROTECTED
+        && now.machine().term() > checkup.machine().term()) {
+      add.accept(
+          Kind.UNPROTECTED,
+          machine + " was NOT PROTECTED: it had lost a replica."); // between two polls
+      told = Health.Level.NOT_PROTECTED;
+    }
+    checkup = now;
+    boolean changed =
+        (told == null || kindOf(told) != kindOf(level))
+            && (lasting || level != Health.Level.SILENT);
+    if (changed && level != Health.Level.PROTECTED) {
+      add.accept(kindOf(level), now.sentence());
+    }
+    follow(now.machine(), add);
+    if (changed && level == Health.Level.PROTECTED) {
+      add.accept(Kind.PROTECTED, now.sentence());
+    }
+    told = changed ? level : told;
+    silence = level == Health.Level.SILENT && lasting ? now.sentence() : null;
+    last = now.report().orElse(null);
+    if (last != null && last.first().status().state().isLive()) {
+      live = last.first();
+      sample();
+    }
+    return keep(found);
+  }
+
+  private void follow(MachineRecord machine, BiConsumer<Kind, String> add) {
+    Holder now = machine.holder();
+    if (machine.phase() != Holder.Phase.RUNNING) {
+      return;
+    }
+    if (holder != null && !holder.replica().equals(now.replica())) {
+      if (now.booted()) {
+        add.accept(
+            Kind.RESTARTED, "%s was booted again on %s.".formatted(machine.name(), now.host()));
+      } else if (!holder.host().equals(now.host())) {
+        add.accept(
+            Kind.MOVED,
+            "%s moved from %s to %s.".formatted(machine.name(), holder.host(), now.host()));
+        movedFrom = holder.host();
+      }
+    }
+    holder = now;
+  }
+
+  private static Kind kindOf(Health.Level level) {
+    return switch (level) {
+      case PROTECTED -> Kind.PROTECTED;
+      case NOT_PROTECTED, PAUSED -> Kind.UNPROTECTED;
+      case SILENT -> Kind.SILENT;
+      case OFF -> Kind.OFF;
+      case STOPPED -> Kind.STOPPED;
+    };
+  }
+
+  /** Whether an operator has stopped the machine, so that it needs no alarm. */
+  boolean isStopped() {
+    return checkup != null && checkup.health().level() == Health.Level.STOPPED;
+  }
+
+  /** Whether a replica has answered lately. */
+  boolean answers() {
+    return !isSilent() && (checkup == null || checkup.health().level() != Health.Level.OFF);
+  }
+
+  /** Whether the machine runs, but its clients get no answers. */
+  boolean clientsWait() {
+    return checkup == null
+        ? last != null && last.pause().isPresent()
+        : checkup.health().level() == Health.Level.PAUSED;
   }
 
   /**
@@ -153,11 +252,17 @@ public final class MachineHistory {
   }
 
   public boolean isProtected() {
+    if (checkup != null) {
+      return checkup.health().level() == Health.Level.PROTECTED;
+    }
     return silence == null && last != null && last.isProtected();
   }
 
   /** Says first whether clients wait, then whether the machine is protected. */
   public String sentence() {
+    if (checkup != null) {
+      return checkup.sentence();
+    }
     if (silence != null || last == null) {
       return Objects.requireNonNullElse(silence, name + " has not answered yet.");
     }

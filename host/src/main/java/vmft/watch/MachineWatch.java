@@ -21,16 +21,23 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import vmft.channel.HostAndPort;
-import vmft.control.ArbiterRecords;
 import vmft.control.ControlSocket;
-import vmft.control.MachineRecord;
 import vmft.control.MachineReport;
+import vmft.control.Registry;
 import vmft.control.ReplicaReport;
 import vmft.core.Daemon;
+import vmft.fleet.Backup;
+import vmft.fleet.Fleet;
+import vmft.fleet.Health;
+import vmft.fleet.MachineRecord;
 import vmft.protocol.ReplicaState;
 import vmft.run.OfferedMachine;
+import vmft.tls.Hosts;
 import vmft.tls.TlsSettings;
+import vmft.up.Checkup;
 import vmft.watch.WatchPages.Page;
 
 /**
@@ -43,7 +50,7 @@ public final class MachineWatch implements AutoCloseable {
   /** Each question costs another host a TLS handshake. */
   private static final long ELSEWHERE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-  private static final long RECORDS_MILLIS = 2_000;
+  private static final long RECORDS_MILLIS = 1_000;
   private static final Duration PATIENCE = Duration.ofSeconds(1);
 
   /** Replicas that wait for a machine or its state, and those that have lost it. */
@@ -60,6 +67,9 @@ public final class MachineWatch implements AutoCloseable {
   /** After a run on one computer has ended. With a list of hosts, the arbiter decides. */
   private static final long FORGET_NANOS = TimeUnit.MINUTES.toNanos(5);
 
+  /** Longer than an election of the arbiter. */
+  private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(8);
+
   /** Bounds threads. More replicas than this wait for their turn. */
   private static final int MAX_QUESTIONS = 100;
 
@@ -68,7 +78,7 @@ public final class MachineWatch implements AutoCloseable {
   /** Read once, because a renewed certificate has no effect until a restart. */
   private final Optional<Instant> certificateEnd;
 
-  private final Optional<ArbiterRecords> arbiter;
+  private final Optional<Registry> arbiter;
   private final Consumer<String> notes;
 
   private final ThreadFactory threads = Daemon.threads("machine-watch");
@@ -82,11 +92,21 @@ public final class MachineWatch implements AutoCloseable {
 
   private final Map<String, Watched> machines = new TreeMap<>();
 
+  /** Those that the arbiter knows. */
+  private final Map<String, Watched> listedMachines = new TreeMap<>();
+
   /** Why the last poll failed; empty if it succeeded. */
   private String failure = "";
 
-  /** What the arbiter knows, by machine. */
-  private volatile Map<String, MachineRecord> records = Map.of();
+  /** The arbiter's last answer; null before the first. */
+  private volatile Read read;
+
+  private final long startNanos = System.nanoTime();
+
+  /** Whether operators were told that the arbiter does not answer. */
+  private boolean blind;
+
+  private record Read(Hosts hosts, Fleet fleet, Set<String> voting, long nanos) {}
 
   /** Asks one replica. */
   @FunctionalInterface
@@ -144,7 +164,7 @@ public final class MachineWatch implements AutoCloseable {
    * @param arbiter of the list of hosts; empty without one
    * @param notes receives one line if watching fails
    */
-  public MachineWatch(TlsSettings tls, Optional<ArbiterRecords> arbiter, Consumer<String> notes) {
+  public MachineWatch(TlsSettings tls, Optional<Registry> arbiter, Consumer<String> notes) {
     this.tls = tls;
     this.certificateEnd = tls.certificateEnd();
     this.arbiter = arbiter;
@@ -167,12 +187,17 @@ public final class MachineWatch implements AutoCloseable {
         clock.scheduleAtFixedRate(() -> look(listener), 0, PERIOD_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  private void readRecords(ArbiterRecords from) {
+  private void readRecords(Registry from) {
     try {
-      records = from.machines();
-    } catch (IOException e) {
-      // no majority of the hosts answers; live replicas say so, too
+      Fleet fleet = from.read();
+      read = new Read(from.hosts(), fleet, Checkup.voting(from.hosts(), fleet), System.nanoTime());
+    } catch (IOException | RuntimeException e) {
+      // the last answer gets old, and the pages say so
     }
+  }
+
+  private boolean isFresh(long now) {
+    return read != null && now - read.nanos < FRESH_NANOS;
   }
 
   // ---- questions -------------------------------------------------------------------------------
@@ -227,18 +252,23 @@ public final class MachineWatch implements AutoCloseable {
     }
   }
 
-  /** Where the arbiter or a replica says that there is one, unless it is on this host. */
+  /**
+   * Where the arbiter says that there is a replica, or where one still answers, unless it is on
+   * this host.
+   */
   private Set<HostAndPort> elsewhere(long now) {
     Set<HostAndPort> found = new HashSet<>();
-    records.values().forEach(record -> record.address().ifPresent(found::add));
+    Read last = read;
+    for (String name : last == null ? List.<String>of() : last.fleet.names()) {
+      MachineRecord machine = last.fleet.machine(name);
+      machine.holder().address().ifPresent(found::add);
+      machine.backup().flatMap(Backup::address).ifPresent(found::add);
+    }
     sources.forEach(
         (key, source) -> {
           if (source.report != null && !source.isSilent(now)) {
             if (key instanceof HostAndPort address) {
               found.add(address);
-            }
-            if (source.report.status().isProtected() && source.report.partner() != null) {
-              parse(source.report.partner()).ifPresent(found::add);
             }
           }
         });
@@ -262,63 +292,104 @@ public final class MachineWatch implements AutoCloseable {
   // ---- answers ---------------------------------------------------------------------------------
 
   private List<MachineEvent> update(long now) {
-    records.forEach(
-        (name, record) -> {
-          if (record.address().isPresent()) {
-            machines.computeIfAbsent(name, it -> new Watched(name, now));
-          }
-        });
     List<ReplicaReport> replicas =
         sources.values().stream()
             .filter(source -> !source.isSilent(now))
             .map(source -> source.report)
             .filter(Objects::nonNull)
-            .filter(this::isOfMachine)
+            .filter(replica -> !WITHOUT_MACHINE.contains(replica.status().state()))
             .toList();
     long millis = System.currentTimeMillis();
+    List<MachineEvent> events = new ArrayList<>();
+    boolean wasBlind = blind;
+    blind = arbiter.isPresent() && !isFresh(now) && now - startNanos > FRESH_NANOS;
+    if (blind && !wasBlind) {
+      events.add(new MachineEvent(millis, MachineEvent.Kind.UNKNOWN, "", Votes.UNKNOWN));
+    }
+    Set<String> listed = new HashSet<>();
+    Read last = read;
+    if (last != null) {
+      last.fleet.machines().keySet().forEach(name -> listed.add(last.hosts.machine(name).name()));
+      events.addAll(updateListed(last, replicas, now, millis));
+    }
+    // Other machines are this user's own on this computer. Another host cannot make them up.
+    List<ReplicaReport> local =
+        replicas.stream()
+            .filter(
+                it ->
+                    it.isHere()
+                        && !listed.contains(it.machine())
+                        && (last != null || arbiter.isEmpty()))
+            .toList();
+    events.addAll(updateLocal(local, now, millis));
+    return events;
+  }
+
+  private List<MachineEvent> updateListed(
+      Read last, List<ReplicaReport> replicas, long now, long millis) {
+    List<MachineEvent> events = new ArrayList<>();
+    listedMachines.keySet().retainAll(last.fleet.names());
+    for (String name : last.fleet.names()) {
+      String id = last.hosts.machine(name).name();
+      Function<HostAndPort, Optional<ReplicaReport>> at =
+          address ->
+              replicas.stream()
+                  .filter(it -> it.machine().equals(id) && address.toString().equals(it.address()))
+                  .findFirst();
+      MachineRecord machine = last.fleet.machine(name);
+      Checkup checkup =
+          Checkup.of(
+              last.fleet,
+              isFresh(now),
+              last.voting,
+              name,
+              machine.holder().address().flatMap(at),
+              machine.backup().flatMap(Backup::address).flatMap(at));
+      Watched watched = listedMachines.computeIfAbsent(name, it -> new Watched(id, now));
+      if (checkup.health().level() != Health.Level.SILENT) {
+        watched.heardNanos = now;
+      }
+      events.addAll(
+          watched.history.update(checkup, now - watched.heardNanos > SILENCE_NANOS, millis));
+    }
+    return events;
+  }
+
+  private List<MachineEvent> updateLocal(List<ReplicaReport> replicas, long now, long millis) {
     List<MachineEvent> events = new ArrayList<>();
     for (MachineReport machine : MachineReport.of(replicas)) {
       Watched watched = machines.computeIfAbsent(machine.name(), name -> new Watched(name, now));
       watched.heardNanos = now;
       events.addAll(watched.history.update(machine, millis));
     }
-    machines.entrySet().removeIf(it -> isOver(it.getKey(), it.getValue(), now));
-    machines.forEach(
-        (name, watched) -> {
-          if (now - watched.heardNanos > SILENCE_NANOS) {
-            events.addAll(watched.history.fallSilent(silence(watched.history), millis));
-          }
-        });
+    machines.values().removeIf(it -> now - it.heardNanos > FORGET_NANOS);
+    for (Watched watched : machines.values()) {
+      if (now - watched.heardNanos > SILENCE_NANOS) {
+        MachineHistory history = watched.history;
+        String text =
+            "%s does NOT ANSWER. It ran at %s."
+                .formatted(history.name(), history.last().orElseThrow().first().place());
+        events.addAll(history.fallSilent(text, millis));
+      }
+    }
     return events;
-  }
-
-  private boolean isOver(String machine, Watched watched, long now) {
-    MachineRecord record = records.get(machine);
-    long silence = now - watched.heardNanos;
-    return record == null
-        ? watched.history.last().isEmpty() || silence > FORGET_NANOS
-        : record.address().isEmpty() && silence > 0; // its guest has switched it off
-  }
-
-  private String silence(MachineHistory machine) {
-    MachineRecord record = records.get(machine.name());
-    return record == null
-        ? "%s does NOT ANSWER. It ran at %s."
-            .formatted(machine.name(), machine.last().orElseThrow().first().place())
-        : record.silent(machine.name());
   }
 
   /** What a browser gets at a path. */
   public synchronized Page page(String path) {
-    return WatchPages.at(
-        path, machines.values().stream().map(it -> it.history).toList(), certificateEnd);
-  }
-
-  /** Accepts a remote replica only if its machine is known already. */
-  private boolean isOfMachine(ReplicaReport replica) {
-    ReplicaState state = replica.status().state();
-    return !WITHOUT_MACHINE.contains(state)
-        && (replica.isHere() || machines.containsKey(replica.machine()));
+    Read last = read;
+    Optional<Votes> votes =
+        arbiter.map(
+            it ->
+                new Votes(
+                    isFresh(System.nanoTime()),
+                    last == null ? 0 : last.voting.size(),
+                    it.hosts().members().size()));
+    List<MachineHistory> all =
+        Stream.concat(listedMachines.values().stream(), machines.values().stream())
+            .map(it -> it.history)
+            .toList();
+    return WatchPages.at(path, all, votes, certificateEnd);
   }
 
   @Override

@@ -39,11 +39,6 @@ final class Metrics {
   private static final List<Series> SERIES =
       List.of(
           new Series(
-              "vmft_clients_wait",
-              Type.GAUGE,
-              "Whether clients wait because the backup does not acknowledge.",
-              status -> status.clientsWait() == null ? 0 : 1),
-          new Series(
               "vmft_term",
               Type.GAUGE,
               "Number of the term in which the machine runs. It grows with each failure.",
@@ -72,23 +67,31 @@ final class Metrics {
   private Metrics() {}
 
   /**
-   * @param machines with different names
+   * @param known with different names
    * @param certificateEnd of this host; empty without a certificate
    */
-  static String of(Collection<MachineHistory> machines, Optional<Instant> certificateEnd) {
+  static String of(
+      Collection<MachineHistory> known, Optional<Votes> votes, Optional<Instant> certificateEnd) {
+    List<MachineHistory> machines = known.stream().filter(it -> !it.isStopped()).toList();
     MetricSnapshots.Builder all = MetricSnapshots.builder();
     all.metricSnapshot(
         gauge(
             "vmft_protected",
-            "Whether the machine survives the loss of either host.",
+            "Whether clients are served, and will be after the loss of any one host.",
             values(machines, it -> it.isProtected() ? 1 : 0)));
     all.metricSnapshot(
         gauge(
             "vmft_answers",
             "Whether a replica of the machine answers.",
-            values(machines, it -> it.isSilent() ? 0 : 1)));
+            values(machines, it -> it.answers() ? 1 : 0)));
     List<MachineHistory> answering =
         machines.stream().filter(it -> !it.isSilent() && it.last().isPresent()).toList();
+    all.metricSnapshot(
+        gauge(
+            "vmft_clients_wait",
+            "Whether the machine runs, but its clients get no answers.",
+            values(answering, it -> it.clientsWait() ? 1 : 0)));
+    votes.ifPresent(it -> add(it, all));
     for (Series series : SERIES) {
       Map<Labels, Double> values =
           values(
@@ -107,6 +110,23 @@ final class Metrics {
                     "When the certificate that this host started with expires, in seconds since 1970.",
                     Map.of(Labels.EMPTY, (double) end.getEpochSecond()))));
     return text(all.build());
+  }
+
+  private static void add(Votes votes, MetricSnapshots.Builder all) {
+    all.metricSnapshot(
+        gauge(
+            "vmft_arbiter_answers",
+            "Whether a majority of the hosts answers.",
+            Map.of(Labels.EMPTY, votes.answers() ? 1.0 : 0)));
+    all.metricSnapshot(
+        gauge("vmft_hosts", "Hosts of the list.", Map.of(Labels.EMPTY, (double) votes.listed())));
+    if (votes.answers()) {
+      all.metricSnapshot(
+          gauge(
+              "vmft_voting_hosts",
+              "Hosts whose part of the arbiter runs.",
+              Map.of(Labels.EMPTY, (double) votes.voting())));
+    }
   }
 
   private static Map<Labels, Double> values(

@@ -31,26 +31,40 @@ public final class WatchPages {
    * Creates the page at a path.
    *
    * @param machines all that are known
+   * @param votes empty without a list of hosts
    * @param certificateEnd of this host; empty without a certificate
    */
   public static Page at(
-      String path, List<MachineHistory> machines, Optional<Instant> certificateEnd) {
+      String path,
+      List<MachineHistory> machines,
+      Optional<Votes> votes,
+      Optional<Instant> certificateEnd) {
     return switch (path) {
       case "/" -> new Page(OK, "text/html", PAGE);
-      case "/data" -> new Page(OK, "application/json", Json.line(LivePicture.of(machines)));
-      case "/health" -> health(machines);
+      case "/data" ->
+          new Page(
+              OK, "application/json", Json.line(LivePicture.of(machines, isWell(machines, votes))));
+      case "/health" -> health(machines, votes);
       case "/metrics" ->
-          new Page(OK, "text/plain; version=0.0.4", Metrics.of(machines, certificateEnd));
+          new Page(OK, "text/plain; version=0.0.4", Metrics.of(machines, votes, certificateEnd));
       default ->
           Page.text(
               "404 Not Found", "There are / for people, /health, and /metrics for Prometheus.\n");
     };
   }
 
-  /** Fails if a machine is not protected, so that any monitoring can use it. */
-  private static Page health(List<MachineHistory> machines) {
-    boolean healthy = machines.stream().allMatch(MachineHistory::isProtected);
-    return Page.text(healthy ? OK : "503 Service Unavailable", sentences(machines));
+  /**
+   * Fails if a machine is not protected, or if that is unknown, so that any monitoring can use it.
+   */
+  private static Page health(List<MachineHistory> machines, Optional<Votes> votes) {
+    boolean blind = votes.filter(it -> !it.answers()).isPresent();
+    String text = blind && machines.isEmpty() ? Votes.UNKNOWN + "\n" : sentences(machines);
+    return Page.text(isWell(machines, votes) ? OK : "503 Service Unavailable", text);
+  }
+
+  private static boolean isWell(List<MachineHistory> machines, Optional<Votes> votes) {
+    return votes.map(Votes::answers).orElse(true)
+        && machines.stream().allMatch(it -> it.isProtected() || it.isStopped());
   }
 
   private static String sentences(List<MachineHistory> machines) {

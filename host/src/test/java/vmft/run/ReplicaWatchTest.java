@@ -129,7 +129,7 @@ class ReplicaWatchTest {
             null,
             ReplicaStatus.Tolerance.NONE);
     assertThat(Json.line(end)).doesNotContain("haltCause");
-    ReplicaWatch.reportEnd(end, null, events::add);
+    ReplicaWatch.reportEnd(end, null, false, events::add);
     return events.remove(0).detail();
   }
 

@@ -24,14 +24,17 @@ class WatchPagesTest {
 
   @Test
   void healthFailsWhileAMachineIsNotProtected() {
-    assertThat(WatchPages.at("/health", List.of(), Optional.empty()).status()).isEqualTo("200 OK");
+    assertThat(WatchPages.at("/health", List.of(), Optional.empty(), Optional.empty()).status())
+        .isEqualTo("200 OK");
     update(ReplicaState.PRIMARY);
     assertThat(page("/health")).startsWith("kv-1 is PROTECTED since ");
-    assertThat(WatchPages.at("/health", List.of(machine), Optional.empty()).status())
+    assertThat(
+            WatchPages.at("/health", List.of(machine), Optional.empty(), Optional.empty()).status())
         .isEqualTo("200 OK");
     update(ReplicaState.UNPROTECTED);
     assertThat(page("/health")).startsWith("kv-1 is NOT PROTECTED since ");
-    assertThat(WatchPages.at("/health", List.of(machine), Optional.empty()).status())
+    assertThat(
+            WatchPages.at("/health", List.of(machine), Optional.empty(), Optional.empty()).status())
         .startsWith("503 ");
   }
 
@@ -88,7 +91,7 @@ class WatchPagesTest {
 
   private static String metrics(MachineHistory... machines) {
     Optional<Instant> certificateEnd = Optional.of(Instant.ofEpochSecond(2_000_000_001));
-    return WatchPages.at("/metrics", List.of(machines), certificateEnd).text();
+    return WatchPages.at("/metrics", List.of(machines), Optional.empty(), certificateEnd).text();
   }
 
   private static Set<String> figures(String text) {
@@ -104,6 +107,6 @@ class WatchPagesTest {
   }
 
   private String page(String path) {
-    return WatchPages.at(path, List.of(machine), Optional.empty()).text();
+    return WatchPages.at(path, List.of(machine), Optional.empty(), Optional.empty()).text();
   }
 }

@@ -5,6 +5,7 @@ import java.io.Reader;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Properties;
 import java.util.Set;
 import vmft.core.Spelling;
@@ -35,12 +36,7 @@ public record GuestFolder(GuestFiles files, String append, Integer memoryMiB) {
 
   public static GuestFolder read(Path folder) {
     Path file = folder.resolve(PROPERTIES);
-    Properties properties = new Properties();
-    try (Reader reader = Files.newBufferedReader(file)) {
-      properties.load(reader);
-    } catch (IOException | IllegalArgumentException e) {
-      throw bad(file, "expected lines of name=value: " + e.getMessage());
-    }
+    Properties properties = load(file);
     properties.stringPropertyNames().forEach(name -> requireNoMistake(file, name));
     return new GuestFolder(
         files(file, properties), properties.getProperty("append"), memory(file, properties));
@@ -85,5 +81,21 @@ public record GuestFolder(GuestFiles files, String append, Integer memoryMiB) {
 
   private static VmftException bad(Path file, String problem) {
     return VmftException.badInput(file + ": " + problem);
+  }
+
+  /** The kernel arguments {@code vmft.NAME} that a folder's guest says it reads. */
+  public static Set<String> understood(Path folder) {
+    Properties properties = load(folder.resolve(PROPERTIES));
+    return Set.copyOf(List.of(properties.getProperty("understands", "").strip().split(",", -1)));
+  }
+
+  private static Properties load(Path file) {
+    Properties properties = new Properties();
+    try (Reader reader = Files.newBufferedReader(file)) {
+      properties.load(reader);
+    } catch (IOException | IllegalArgumentException e) {
+      throw bad(file, "expected lines of name=value: " + e.getMessage());
+    }
+    return properties;
   }
 }

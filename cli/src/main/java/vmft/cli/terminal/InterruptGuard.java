@@ -58,7 +58,7 @@ public final class InterruptGuard {
   }
 
   /** Calls sun.misc.Signal by reflection, because the compiler warns about any direct use. */
-  static void onSignal(String name, Runnable action) {
+  public static void onSignal(String name, Runnable action) {
     try {
       Class<?> signal = Class.forName("sun.misc.Signal");
       Class<?> handler = Class.forName("sun.misc.SignalHandler");

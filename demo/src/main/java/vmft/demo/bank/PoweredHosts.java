@@ -6,10 +6,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.UnaryOperator;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import vmft.channel.HostAndPort;
 import vmft.cluster.Cluster;
@@ -29,12 +26,12 @@ public final class PoweredHosts implements AutoCloseable {
   private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
   private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(15);
   private static final List<String> REPLICAS = List.of("a", "b");
-  private static final Pattern NETWORK = Pattern.compile("\\S+ has a network at (\\S+?),?(?: .*)?");
 
   private final Path folder;
   private final String guest;
   private final Path disk;
   private final HostAndPort diskAddress = Cluster.freePort();
+  private final HostAndPort network = Cluster.freePort();
   private final LocalHosts hosts;
   private final List<String> options = new ArrayList<>();
   private boolean known;
@@ -60,22 +57,20 @@ public final class PoweredHosts implements AutoCloseable {
   public HostAndPort start(String publish) throws IOException, InterruptedException {
     String served = "data=" + disk;
     String port = Integer.toString(diskAddress.port());
-    VmftProcess witness =
-        hosts.start("witness", List.of("host", "--switch", "--disk", served, "--disk-port", port));
+    hosts.start("witness", List.of("switch", "--listen", network.toString(), "--publish", publish));
+    hosts.start("witness", List.of("host", "--disk", served, "--disk-port", port));
     for (String host : REPLICAS) {
       hosts.start(host, List.of("host"));
       List<String> up = new ArrayList<>(List.of("up", guest));
       if (!known) { // later the hosts know how to run it
-        up.addAll(List.of("--disk", "nbd://" + diskAddress + "/data", "--publish", publish));
+        up.addAll(
+            List.of("--disk", "nbd://" + diskAddress + "/data", "--switch", network.toString()));
         up.addAll(options);
       }
       hosts.start(host, up);
     }
-    HostAndPort network =
-        witness
-            .await(event -> address(event.detail()).isPresent(), START_TIMEOUT)
-            .flatMap(event -> address(event.detail()))
-            .orElseThrow(() -> new ClusterException("the machine got no network"));
+    hosts.process("witness", "switch").awaitReady(START_TIMEOUT);
+    await(() -> replicas().anyMatch(PoweredHosts::isLive));
     known = true;
     return network;
   }
@@ -175,11 +170,6 @@ public final class PoweredHosts implements AutoCloseable {
 
   private static boolean isLive(VmftProcess replica) {
     return replica.status().filter(status -> status.state().isLive()).isPresent();
-  }
-
-  private static Optional<HostAndPort> address(String note) {
-    Matcher found = NETWORK.matcher(note);
-    return found.matches() ? Optional.of(HostAndPort.parse(found.group(1))) : Optional.empty();
   }
 
   /**

@@ -3,7 +3,10 @@ package vmft.console.netty;
 import io.netty.channel.EventLoopGroup;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import vmft.console.ConsoleMessage;
 import vmft.console.ConsoleMessage.Answer;
 import vmft.console.ConsoleMessage.Output;
@@ -17,7 +20,12 @@ import vmft.tls.TlsSettings;
 public final class ConsoleClient implements AutoCloseable {
   private final EventLoopGroup thread = Sockets.thread("console");
   private final ConsoleSession session = new ConsoleSession();
-  private final List<ReconnectingClient> replicas = new ArrayList<>();
+  private final List<ReconnectingClient> replicas = new CopyOnWriteArrayList<>();
+
+  /** Those of them that are connected again when they fail. */
+  private final List<ReconnectingClient> followed = new ArrayList<>();
+
+  private final TlsSettings tls;
   private final Listener listener;
   private long acceptedReported;
   private volatile String lastFailure = "no answer";
@@ -48,11 +56,8 @@ public final class ConsoleClient implements AutoCloseable {
 
   private ConsoleClient(List<InetSocketAddress> addresses, TlsSettings tls, Listener listener) {
     this.listener = listener;
-    for (InetSocketAddress address : addresses) {
-      replicas.add(
-          new ReconnectingClient(
-              thread, address, tls, ConsoleClient::codec, new Replica(replicas.size())));
-    }
+    this.tls = tls;
+    addresses.forEach(this::add);
   }
 
   static LengthPrefixCodec codec() {
@@ -69,6 +74,31 @@ public final class ConsoleClient implements AutoCloseable {
     ConsoleClient client = new ConsoleClient(replicas, tls, listener);
     client.thread.execute(() -> client.replicas.forEach(ReconnectingClient::connect));
     return client;
+  }
+
+  /** Attaches to these replicas from now on, for a machine that has got a new backup. */
+  public void follow(List<InetSocketAddress> present) {
+    thread.execute(
+        () -> {
+          Set<InetSocketAddress> missing = new LinkedHashSet<>(present);
+          for (ReconnectingClient replica : List.copyOf(followed)) {
+            if (!missing.remove(replica.server())) {
+              followed.remove(replica);
+              replica.close();
+              session.onDisconnected(replicas.indexOf(replica));
+            }
+          }
+          missing.forEach(address -> add(address).connect());
+        });
+  }
+
+  private ReconnectingClient add(InetSocketAddress address) {
+    ReconnectingClient replica =
+        new ReconnectingClient(
+            thread, address, tls, ConsoleClient::codec, new Replica(replicas.size()));
+    replicas.add(replica);
+    followed.add(replica);
+    return replica;
   }
 
   /** Why a connection failed last, in one line. */

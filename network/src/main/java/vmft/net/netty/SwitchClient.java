@@ -12,6 +12,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import vmft.core.MachineId;
 import vmft.core.Term;
 import vmft.net.TermFrame;
 import vmft.packet.CableFault;
@@ -42,6 +43,10 @@ public final class SwitchClient implements FrameSink, AutoCloseable {
   private static final int PROBES_UNTIL_CLOSED = 20;
 
   private final EventLoopGroup thread = Sockets.thread("switch-client");
+
+  /** Precedes the greeting at a {@link GatewayServer}; null at a switch. */
+  private final byte[] hello;
+
   private final ReconnectingClient connection;
   private final Link link;
   private final AtomicLong queuedBytes = new AtomicLong();
@@ -49,7 +54,9 @@ public final class SwitchClient implements FrameSink, AutoCloseable {
   /** The first frame of each connection, because the switch gives ports to hosts that send one. */
   private volatile byte[] greeting = SwitchServer.PROBE;
 
-  private SwitchClient(InetSocketAddress server, TlsSettings tls, Consumer<byte[]> frames) {
+  private SwitchClient(
+      InetSocketAddress server, byte[] hello, TlsSettings tls, Consumer<byte[]> frames) {
+    this.hello = hello;
     link = new Link(frames);
     connection = new ReconnectingClient(thread, server, tls, SwitchServer::frameCodec, link);
   }
@@ -62,7 +69,16 @@ public final class SwitchClient implements FrameSink, AutoCloseable {
    */
   public static SwitchClient connect(
       InetSocketAddress server, TlsSettings tls, Consumer<byte[]> frames) {
-    SwitchClient client = new SwitchClient(server, tls, frames);
+    return start(new SwitchClient(server, null, tls, frames));
+  }
+
+  /** The same for the switch of a machine at a {@link GatewayServer}. */
+  static SwitchClient connect(
+      InetSocketAddress server, MachineId machine, TlsSettings tls, Consumer<byte[]> frames) {
+    return start(new SwitchClient(server, GatewayServer.hello(machine), tls, frames));
+  }
+
+  private static SwitchClient start(SwitchClient client) {
     client.connection.connect();
     var unused =
         client.thread.scheduleWithFixedDelay(
@@ -84,7 +100,7 @@ public final class SwitchClient implements FrameSink, AutoCloseable {
 
   @Override
   public boolean isConnected() {
-    return connection.channel() != null && !link.cut;
+    return connection.channel() != null && !link.cut && link.refusal == null;
   }
 
   @Override
@@ -93,6 +109,10 @@ public final class SwitchClient implements FrameSink, AutoCloseable {
     if (connection.channel() == null) {
       String description = "No switch at " + address + ": " + link.unreachableBecause;
       return Optional.of(new CableFault(CableFault.Kind.NO_SWITCH, description));
+    }
+    String refusal = link.refusal;
+    if (refusal != null && !link.cut) {
+      return Optional.of(new CableFault(CableFault.Kind.REFUSED, refusal));
     }
     String description = "The switch at " + address + " does not answer";
     return link.cut
@@ -160,6 +180,10 @@ public final class SwitchClient implements FrameSink, AutoCloseable {
 
     private int unanswered;
     private volatile boolean cut;
+
+    /** Why a gateway does not serve the machine; null if it does, and at a switch. */
+    private volatile String refusal;
+
     private volatile String unreachableBecause = "not connected yet";
 
     Link(Consumer<byte[]> frames) {
@@ -175,6 +199,12 @@ public final class SwitchClient implements FrameSink, AutoCloseable {
       if (outageReported) {
         LOG.info("Connected to the switch at {}.", Sockets.format(connection.server()));
       }
+      if (hello != null) {
+        refusal = "it has not answered yet";
+        returnsProbes = true;
+        connection.send(hello);
+        connection.send(SwitchServer.PROBE);
+      }
       connection.send(greeting);
       synchronized (SwitchClient.this) {
         SwitchClient.this.notifyAll();
@@ -187,6 +217,9 @@ public final class SwitchClient implements FrameSink, AutoCloseable {
       cut = false;
       if (Arrays.equals(frame, SwitchServer.PROBE)) {
         returnsProbes = true;
+        refusal = null;
+      } else if (hello != null && GatewayServer.reasonIn(frame).isPresent()) {
+        refusal = GatewayServer.reasonIn(frame).orElseThrow();
       } else {
         frames.accept(frame);
       }

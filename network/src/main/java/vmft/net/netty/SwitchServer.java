@@ -78,12 +78,15 @@ public final class SwitchServer implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger("vmft.switch");
 
-  private final EventLoopGroup thread = Sockets.thread("switch");
+  private final EventLoopGroup thread;
   private final Newcomers newcomers = new Newcomers(Newcomers.TIMEOUT);
   private final SwitchCore core = new SwitchCore();
   private final Map<Integer, Port> ports = new ConcurrentSkipListMap<>();
   private final Optional<Path> captureDirectory;
+
+  /** Null if the switch is part of a {@link GatewayServer}, which owns the thread. */
   private final Channel listener;
+
   private final AtomicBoolean closed = new AtomicBoolean();
   private int lastNumber;
   private int capturedPorts;
@@ -101,6 +104,7 @@ public final class SwitchServer implements AutoCloseable {
   private SwitchServer(
       InetSocketAddress address, Consumer<Channel> encryption, Optional<Path> captureDirectory)
       throws IOException {
+    this.thread = Sockets.thread("switch");
     this.captureDirectory = captureDirectory;
     this.listener =
         Sockets.bind(
@@ -112,6 +116,18 @@ public final class SwitchServer implements AutoCloseable {
                   setUp(connection, new TcpPort());
                 }),
             address);
+  }
+
+  /** A switch that gets its connections from {@link #adopt}. */
+  SwitchServer(EventLoopGroup thread) {
+    this.thread = thread;
+    this.captureDirectory = Optional.empty();
+    this.listener = null;
+  }
+
+  /** Gives a port to a connection that has its codec. Call it on the switch's thread. */
+  void adopt(Channel connection) {
+    connection.pipeline().addLast(new TcpPort());
   }
 
   private static void setUp(Channel connection, TcpPort port) {
@@ -196,9 +212,13 @@ public final class SwitchServer implements AutoCloseable {
   @Override
   public void close() {
     if (closed.compareAndSet(false, true)) {
-      listener.close().awaitUninterruptibly();
+      if (listener != null) {
+        listener.close().awaitUninterruptibly();
+      }
       thread.submit(() -> List.copyOf(ports.values()).forEach(Port::close)).awaitUninterruptibly();
-      Sockets.stop(thread);
+      if (listener != null) {
+        Sockets.stop(thread);
+      }
     }
   }
 

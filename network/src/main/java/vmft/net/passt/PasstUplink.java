@@ -25,6 +25,9 @@ public final class PasstUplink implements AutoCloseable {
   private final Thread watcher = new Thread(this::watch, "passt-watcher");
   private volatile PasstProcess passt;
 
+  /** Null while passt runs. */
+  private volatile String fault;
+
   private PasstUplink(
       String program, List<Publication> publications, SwitchServer server, Consumer<String> notes)
       throws IOException, InterruptedException {
@@ -68,6 +71,7 @@ public final class PasstUplink implements AutoCloseable {
     try {
       int exitCode = passt.awaitExit();
       while (closed.getCount() > 0) {
+        fault = "passt has exited with code " + exitCode;
         notes.accept(
             "passt exited with code " + exitCode + "; its connections are lost. Restarting it.");
         if (restart()) {
@@ -88,16 +92,23 @@ public final class PasstUplink implements AutoCloseable {
         if (closed.getCount() == 0) {
           passt.close(); // close() may have seen only the previous process
         }
+        fault = null;
         notes.accept("passt is running again.");
         return true;
       } catch (IOException e) {
         if (!lastError.equals(e.getMessage())) {
           lastError = e.getMessage();
+          fault = lastError;
           notes.accept(lastError + " Retrying.");
         }
       }
     }
     return false;
+  }
+
+  /** Why passt does not run now, in one line. */
+  public Optional<String> fault() {
+    return Optional.ofNullable(fault);
   }
 
   /** The current process, or the last one. */

@@ -652,6 +652,11 @@ public final class RunningReplica implements AutoCloseable {
     return answer;
   }
 
+  /** Ends this replica as if its host had failed. */
+  public void end() {
+    agent.deposit((to, now) -> agent.end());
+  }
+
   /** Takes input from remote consoles. */
   public Keyboard keyboard() {
     return (position, bytes, answer) ->

@@ -8,6 +8,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.LoggerFactory;
 import vmft.core.Daemon;
@@ -22,6 +23,7 @@ public final class TermClaimer implements AutoCloseable {
   private final CompletableFuture<TestAndSet> arbiter;
   private final Duration timeout;
   private final Consumer<Boolean> probes;
+  private Predicate<String> start = claimant -> true;
 
   /**
    * @param service opens a client, on another thread because it loads many classes
@@ -91,8 +93,16 @@ public final class TermClaimer implements AutoCloseable {
     return false;
   }
 
+  /** Lets the owner make the first claim for a machine itself; false gives the start up. */
+  public void beforeStart(Predicate<String> winsAsClaimant) {
+    start = winsAsClaimant;
+  }
+
   /** Claims a term until a majority has answered, and returns whether it is won. */
   boolean awaitVerdict(Term term, String claimant) {
+    if (!start.test(claimant)) {
+      return false;
+    }
     while (true) {
       CompletableFuture<Verdict> answer = new CompletableFuture<>();
       claim(term, claimant, false, answer::complete);

@@ -240,6 +240,11 @@ public final class ArbiterServer implements AutoCloseable {
     }
   }
 
+  /** Whether {@link #awaitReady} would return true at once. */
+  public boolean isReady() {
+    return ready.isDone();
+  }
+
   public int port() {
     return member.port();
   }

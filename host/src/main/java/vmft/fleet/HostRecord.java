@@ -11,7 +11,7 @@ import java.util.Optional;
  * @param facts empty if it has never run {@code vmft host} of this release
  * @param silence since it last repeated them
  */
-public record HostView(
+public record HostRecord(
     String name, String address, long version, Optional<HostFacts> facts, Duration silence) {
   /** Empty if the host is dead. */
   public Optional<HostFacts> present() {

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  * @param backup of that term
  * @param silence since the holder or that backup has last repeated its claim
  */
-public record MachineView(
+public record MachineRecord(
     String name,
     Optional<Description> description,
     long term,
@@ -28,8 +28,8 @@ public record MachineView(
    */
   public static final Duration LOST = Duration.ofSeconds(15);
 
-  public static MachineView unknown(String name) {
-    return new MachineView(
+  public static MachineRecord unknown(String name) {
+    return new MachineRecord(
         name, Optional.empty(), 0, Holder.NOBODY, Optional.empty(), Duration.ZERO);
   }
 
@@ -39,8 +39,8 @@ public record MachineView(
   }
 
   /** The same machine after a claim of this process has won. */
-  public MachineView claimed(long won, Holder claim) {
-    return new MachineView(name, description, won, claim, Optional.empty(), Duration.ZERO);
+  public MachineRecord claimed(long won, Holder claim) {
+    return new MachineRecord(name, description, won, claim, Optional.empty(), Duration.ZERO);
   }
 
   /** 0 without a description. */
@@ -74,9 +74,9 @@ public record MachineView(
    * The same machine, silent for at most this long. The arbiter also counts its own outages as
    * silence, so a host believes only what it has watched without a gap.
    */
-  public MachineView watchedFor(Duration time) {
+  public MachineRecord watchedFor(Duration time) {
     return time.compareTo(silence) < 0
-        ? new MachineView(name, description, term, holder, backup, time)
+        ? new MachineRecord(name, description, term, holder, backup, time)
         : this;
   }
 }

@@ -1,0 +1,119 @@
+package vmft.cli;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import vmft.channel.HostAndPort;
+import vmft.console.netty.ConsoleClient;
+import vmft.control.Registry;
+import vmft.control.ReplicaReport;
+import vmft.control.ThisHost;
+import vmft.core.Daemon;
+import vmft.core.VmftException;
+import vmft.fleet.Holder;
+import vmft.fleet.MachineRecord;
+import vmft.tls.TlsSettings;
+import vmft.up.Checkup;
+
+/** The consoles of a machine's replicas: at fixed addresses, or wherever the hosts move them. */
+final class ConsoleTarget implements AutoCloseable {
+  private static final long POLL_MILLIS = 1_000;
+
+  private final TlsSettings tls;
+  private final List<HostAndPort> addresses;
+
+  /** Empty for fixed addresses. */
+  private final Optional<Checkup> machine;
+
+  private final ExecutorService follower =
+      Executors.newSingleThreadExecutor(Daemon.threads("console-follower"));
+
+  private ConsoleTarget(TlsSettings tls, List<HostAndPort> addresses, Optional<Checkup> machine) {
+    this.tls = tls;
+    this.addresses = addresses;
+    this.machine = machine;
+  }
+
+  /**
+   * @param words the name of a machine, or addresses
+   */
+  static ConsoleTarget find(List<String> words, TlsSettings tls) {
+    if (words.size() == 1 && !words.get(0).contains(":") && ThisHost.list(tls).isPresent()) {
+      Checkup machine = ListedMachines.ask(tls, words.get(0)).one(words.get(0));
+      if (ListedMachines.live(machine).console() == null) {
+        throw VmftException.badInput(
+            "an older release runs %s; name its --console-listen address", words.get(0));
+      }
+      return new ConsoleTarget(tls, consoles(machine), Optional.of(machine));
+    }
+    try {
+      return new ConsoleTarget(
+          tls, words.stream().map(HostAndPort::parse).toList(), Optional.empty());
+    } catch (IllegalArgumentException e) {
+      throw VmftException.badInput(
+          "%s; the name of a machine needs a list of hosts", e.getMessage());
+    }
+  }
+
+  private static List<HostAndPort> consoles(Checkup machine) {
+    return Stream.concat(machine.holder().stream(), machine.backup().stream())
+        .map(ReplicaReport::console)
+        .filter(Objects::nonNull)
+        .map(HostAndPort::parse)
+        .toList();
+  }
+
+  List<HostAndPort> addresses() {
+    return addresses;
+  }
+
+  /** The caller closes the result. */
+  ConsoleClient attach(ConsoleScreen screen) {
+    ConsoleClient client = ConsoleClient.attach(sockets(addresses), tls, screen);
+    machine.ifPresent(first -> follower.execute(() -> follow(first.machine(), client, screen)));
+    return client;
+  }
+
+  private static List<InetSocketAddress> sockets(List<HostAndPort> consoles) {
+    return consoles.stream().map(HostAndPort::toSocketAddress).toList();
+  }
+
+  /** A machine that starts again numbers its output anew, so the session ends with its run. */
+  private void follow(MachineRecord first, ConsoleClient client, ConsoleScreen screen) {
+    try (Registry registry = new Registry(ThisHost.hosts(tls), tls)) {
+      while (true) {
+        TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+        try {
+          Checkup now =
+              Checkup.of(registry.hosts(), registry.read(first.name()), first.name(), tls);
+          Holder holder = now.machine().holder();
+          if (now.machine().phase() != Holder.Phase.RUNNING
+              || (holder.booted() && !holder.replica().equals(first.holder().replica()))) {
+            screen.note(first.name() + " has stopped, or has been booted again");
+            screen.quit();
+            return;
+          }
+          if (now.holder().isPresent() && now.backup().isPresent()) {
+            client.follow(sockets(consoles(now)));
+          }
+        } catch (IOException e) {
+          // without a majority, the replicas stay where they are
+        }
+      }
+    } catch (InterruptedException | RejectedExecutionException e) {
+      // the session has ended
+    }
+  }
+
+  @Override
+  public void close() {
+    follower.shutdownNow();
+  }
+}

@@ -1,0 +1,154 @@
+package vmft.cli;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import vmft.control.MachineReport;
+import vmft.control.Registry;
+import vmft.control.ReplicaReport;
+import vmft.control.ThisHost;
+import vmft.core.Failure;
+import vmft.core.MachineId;
+import vmft.core.VmftException;
+import vmft.fleet.Fleet;
+import vmft.json.Json;
+import vmft.tls.Hosts;
+import vmft.tls.TlsSettings;
+import vmft.up.Checkup;
+import vmft.up.Operator;
+
+/**
+ * The machines of the list of hosts that a name selects, and how they are.
+ *
+ * @param hosts empty on a computer without a list
+ * @param fleet empty without a list or a majority
+ */
+record ListedMachines(
+    Optional<Hosts> hosts,
+    Optional<Fleet> fleet,
+    List<Checkup> checkups,
+    Optional<Outage> failure) {
+  /** Why the arbiter did not answer. */
+  record Outage(String text) {}
+
+  /**
+   * @param name of a machine, with or without its hash, or its beginning; empty for all
+   */
+  static ListedMachines ask(TlsSettings tls, String name) {
+    Optional<Hosts> hosts = ThisHost.list(tls);
+    if (hosts.isEmpty()) {
+      return new ListedMachines(hosts, Optional.empty(), List.of(), Optional.empty());
+    }
+    try (Registry registry = new Registry(hosts.get(), tls)) {
+      Fleet fleet = registry.read();
+      List<String> names =
+          fleet.names().contains(name)
+              ? List.of(name)
+              : fleet.names().stream()
+                  .filter(it -> hosts.get().machine(it).name().startsWith(name))
+                  .toList();
+      return new ListedMachines(
+          hosts,
+          Optional.of(fleet),
+          Checkup.ofAll(hosts.get(), fleet, names, tls),
+          Optional.empty());
+    } catch (IOException e) {
+      return new ListedMachines(
+          hosts, Optional.empty(), List.of(), Optional.of(new Outage(e.getMessage())));
+    }
+  }
+
+  /** Whether a replica on this host runs a machine of the list. */
+  boolean isOfHosts(ReplicaReport replica) {
+    return hosts
+        .filter(
+            it ->
+                it.machine(MachineId.displayName(replica.machine()))
+                    .name()
+                    .equals(replica.machine()))
+        .isPresent();
+  }
+
+  /** Whether the arbiter knows the replica's machine. */
+  boolean has(ReplicaReport replica) {
+    return isOfHosts(replica)
+        && fleet
+            .filter(it -> it.names().contains(MachineId.displayName(replica.machine())))
+            .isPresent();
+  }
+
+  String places(Checkup checkup) {
+    return checkup.places(fleet.orElseThrow());
+  }
+
+  /** Explains why no machine has a name; does nothing without a list. */
+  void refuseUnknown(String name) {
+    if (failure.isPresent()) {
+      throw new VmftException(Failure.UNREACHABLE, failure.get().text());
+    }
+    if (fleet.isPresent()) {
+      throw Operator.noSuchMachine(name, fleet.get().names());
+    }
+  }
+
+  /** The one machine that a command is for. */
+  Checkup one(String name) {
+    if (checkups.isEmpty() || name.isBlank()) {
+      refuseUnknown(name);
+    }
+    if (checkups.size() > 1) {
+      throw VmftException.badInput(
+          "several machines have names that begin with '%s'; choose one of %s",
+          name, checkups.stream().map(it -> it.machine().name()).collect(Collectors.joining(", ")));
+    }
+    return checkups.get(0);
+  }
+
+  /** The replica that runs a machine. */
+  static ReplicaReport live(Checkup checkup) {
+    return checkup
+        .report()
+        .map(MachineReport::first)
+        .filter(it -> it.status().state().isLive())
+        .orElseThrow(() -> new VmftException(Failure.UNREACHABLE, checkup.sentence()));
+  }
+
+  /** Only replicas on this host have a process here. */
+  static MachineReport seenFrom(List<ReplicaReport> here, MachineReport machine) {
+    return new MachineReport(
+        machine.name(),
+        machine.replicas().stream()
+            .map(it -> here.stream().anyMatch(it::isSameAs) ? it : it.elsewhere())
+            .toList());
+  }
+
+  /**
+   * What replicas report: those on this host, and the live ones elsewhere. Those of the list also
+   * get the {@code health} of their machine.
+   *
+   * @param local replicas of other machines
+   */
+  List<JsonNode> json(List<ReplicaReport> here, List<ReplicaReport> local) {
+    List<JsonNode> replicas = new ArrayList<>();
+    local.forEach(replica -> replicas.add(Json.MAPPER.valueToTree(replica)));
+    for (Checkup checkup : checkups) {
+      String id = hosts.orElseThrow().machine(checkup.machine().name()).name();
+      Stream<ReplicaReport> elsewhere =
+          checkup
+              .holder()
+              .filter(it -> here.stream().noneMatch(it::isSameAs))
+              .map(ReplicaReport::elsewhere)
+              .stream();
+      Stream.concat(here.stream().filter(it -> it.machine().equals(id)), elsewhere)
+          .map(replica -> Json.MAPPER.<ObjectNode>valueToTree(replica))
+          .forEach(
+              node -> replicas.add(node.set("health", Json.MAPPER.valueToTree(checkup.health()))));
+    }
+    return replicas;
+  }
+}

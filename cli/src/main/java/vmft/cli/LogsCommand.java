@@ -1,0 +1,42 @@
+package vmft.cli;
+
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import vmft.console.netty.ConsoleClient;
+
+/** Prints what a guest has written to its console. */
+@Command(
+    name = "logs",
+    description = {
+      "Print the latest console output of a running machine.",
+      "",
+      "Its replicas keep the last 256 KiB."
+    },
+    mixinStandardHelpOptions = true)
+final class LogsCommand implements Callable<Integer> {
+  private static final int PATIENCE_SECONDS = 30;
+
+  @Parameters(paramLabel = "NAME", description = "Name of the machine, or its beginning.")
+  private String name;
+
+  @Option(
+      names = {"--follow", "-f"},
+      description = "Keep printing, also after a takeover.")
+  private boolean follow;
+
+  @Mixin private TlsOptions tls;
+
+  @Override
+  public Integer call() throws InterruptedException {
+    ConsoleScreen screen = new ConsoleScreen(false, follow);
+    try (ConsoleTarget replicas = ConsoleTarget.find(List.of(name), tls.settings());
+        ConsoleClient client = replicas.attach(screen)) {
+      screen.awaitEnd(client, replicas.addresses(), PATIENCE_SECONDS);
+    }
+    return ExitStatus.OK.code();
+  }
+}

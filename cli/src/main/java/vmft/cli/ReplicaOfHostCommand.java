@@ -1,0 +1,57 @@
+package vmft.cli;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import vmft.cluster.VmftProcess;
+import vmft.host.HostService;
+import vmft.run.MachineOffer.Services;
+import vmft.up.Agent;
+
+/** The process that {@code vmft host} starts for one replica. */
+@Command(
+    name = "replica",
+    hidden = true,
+    description =
+        "Run this host's replica of a detached machine. './vmft host' does that by itself.",
+    mixinStandardHelpOptions = true)
+final class ReplicaOfHostCommand extends AgentCommand {
+  /** Guest memory lives outside the heap. */
+  private static final List<String> JVM = List.of("-Xmx256m");
+
+  @Option(
+      names = "--machine",
+      required = true,
+      paramLabel = "NAME",
+      description = "Name of the machine.")
+  private String name;
+
+  /**
+   * Starts replicas in sessions of their own, so that Ctrl-C ends only the service.
+   *
+   * @param options for each replica
+   */
+  static HostService.Launcher launcher(List<String> options) {
+    return (machine, log) -> {
+      List<String> arguments =
+          new ArrayList<>(List.of("replica", "--machine=" + machine, "--console=/dev/null"));
+      arguments.addAll(options);
+      List<String> line = new ArrayList<>(List.of("setsid"));
+      line.addAll(VmftProcess.commandLine(JVM, arguments));
+      return new ProcessBuilder(line)
+          .redirectErrorStream(true)
+          .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
+          .start();
+    };
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    watchStdin();
+    Agent.Assignment assignment =
+        new Agent.Assignment(ListedHosts.requireName(name), false, Optional.empty(), Services.NONE);
+    return ListedHosts.with(options().tls(), registry -> runAgent(registry, assignment));
+  }
+}

@@ -1,0 +1,266 @@
+package vmft.cli;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Option;
+import vmft.core.VmftException;
+import vmft.fleet.Blueprint;
+import vmft.fleet.Setting;
+import vmft.fleet.VolumeSetting;
+import vmft.fleet.Wish;
+import vmft.image.GuestFiles;
+import vmft.net.passt.Publication;
+import vmft.run.Disks;
+import vmft.run.MachineOffer.Services;
+import vmft.up.Blueprints;
+import vmft.up.MachineFolder;
+import vmft.up.Operator;
+
+/** What {@code vmft up} describes besides the machine itself, and what it may replace. */
+final class WishOptions {
+  static final String NEW = "--new";
+  static final String PUBLISH = "--publish";
+
+  private static final String IP =
+      "(?:(?:25[0-5]|2[0-4]\\d|1?\\d?\\d)\\.){3}(?:25[0-5]|2[0-4]\\d|1?\\d?\\d)";
+
+  @Option(
+      names = "--name",
+      paramLabel = "NAME",
+      description =
+          "Name the machine, so that two machines can have one guest (default: the guest's name).")
+  private String name;
+
+  @Option(
+      names = {"--detach", "-d"},
+      description =
+          "Leave the replicas to './vmft host', and return when the machine is protected.")
+  private boolean detach;
+
+  @Option(
+      names = PUBLISH,
+      paramLabel = "[HOST:]PORT:GUESTPORT[/udp]",
+      converter = PublicationConverter.class,
+      description =
+          "Forward a port of every host to the guest. Repeatable. HOST is an address that the hosts"
+              + " listen on (default: all). A machine without this option has no network, unless"
+              + " --bridge or --switch names one.")
+  private List<Publication> ports = List.of();
+
+  @Option(
+      names = "--address",
+      paramLabel = "IP/BITS|dhcp",
+      description = "With --bridge, give a Linux guest this address, such as 192.168.1.50/24.")
+  private String address;
+
+  @Option(
+      names = "--gateway",
+      paramLabel = "IP",
+      description = "With --address, the guest's router.")
+  private String gateway;
+
+  @Option(
+      names = "--dns",
+      paramLabel = "IP",
+      description = "With --address, the guest's name server.")
+  private String dns;
+
+  @Option(
+      names = "--volume",
+      paramLabel = "PATH:SIZE",
+      converter = VolumeConverter.class,
+      description =
+          "Add a disk that is a file on the host of each replica, such as /data:2G. A small Linux"
+              + " guest mounts it at PATH. A Debian guest boots from its volume; /:8G enlarges that.")
+  private VolumeSetting volume;
+
+  @Option(
+      names = "--volume-from",
+      paramLabel = "FILE",
+      description = "Fill the volume from this raw image, such as a backup of './vmft disk copy'.")
+  private Path content;
+
+  @Option(
+      names = NEW,
+      description =
+          "Boot the machine if it is off, stopped or lost. It keeps its disk, and every setting that"
+              + " no option replaces.")
+  private boolean anew;
+
+  @Option(
+      names = "--discard-memory",
+      description = "With --new, give up the memory of a saved machine.")
+  private boolean discardsMemory;
+
+  @Option(
+      names = "--discard-disk",
+      paramLabel = "HOST",
+      split = ",",
+      description =
+          "With --new, give up the newest disk on these hosts. The machine boots from this host's"
+              + " older copy, or from a new disk if there is none or this host is named.")
+  private List<String> discardedDisks = List.of();
+
+  /** Clients are on other hosts, so that a port without an address is for all of them. */
+  static final class PublicationConverter implements ITypeConverter<Publication> {
+    @Override
+    public Publication convert(String text) {
+      Publication parsed = new Main.Parser<>(Publication::parse).convert(text);
+      return text.split(":", -1).length == 3
+          ? parsed
+          : new Publication(
+              Publication.ALL_ADDRESSES, parsed.port(), parsed.guestPort(), parsed.protocol());
+    }
+  }
+
+  static final class VolumeConverter implements ITypeConverter<VolumeSetting> {
+    @Override
+    public VolumeSetting convert(String text) {
+      return new Main.Parser<>(VolumeSetting::parse).convert(text);
+    }
+  }
+
+  /** A wish, and the files that belong to it. */
+  record Order(Wish wish, Operator.Sources sources) {}
+
+  boolean detaches() {
+    return detach;
+  }
+
+  String name(MachineOptions machine) {
+    return ListedHosts.requireName(name == null ? machine.guestName() : name);
+  }
+
+  /**
+   * @param network what options name as switch or bridge
+   * @param isGiven whether the command has an option
+   */
+  Order order(MachineOptions machine, Services network, Predicate<String> isGiven) {
+    check(network, isGiven);
+    Map<Setting, String> settings =
+        Blueprints.settings(machine.configWithoutOutsideDisk(), machine.engine());
+    settings.putAll(machine.outsideDisk());
+    putIfGiven(settings, Setting.VOLUME, volume);
+    putIfGiven(settings, Setting.SWITCH, network.network());
+    putIfGiven(settings, Setting.BRIDGE, network.bridge());
+    putIfGiven(settings, Setting.ADDRESS, address);
+    putIfGiven(settings, Setting.GATEWAY, gateway);
+    putIfGiven(settings, Setting.DNS, dns);
+    if (!ports.isEmpty()) {
+      settings.put(
+          Setting.PUBLISH,
+          ports.stream().map(Object::toString).distinct().collect(Collectors.joining(" ")));
+    }
+    Map<Setting, String> given = new TreeMap<>(settings);
+    given.keySet().removeIf(setting -> !isGiven.test(setting.option()));
+    if (isGiven.test(Setting.DISK_READS.option()) && !given.containsKey(Setting.DISK_READS)) {
+      throw VmftException.badInput("--disk-reads needs a shared disk; name it with --disk");
+    }
+    if (!machine.hasGuest()) {
+      return order(given, Optional.empty(), machine.diskFiles(), content, machine);
+    }
+    GuestFiles files = machine.files();
+    Path image = content;
+    if (files.disk() != null && !settings.containsKey(Setting.DISK)) {
+      image = content == null ? files.disk() : content;
+      settings.put(Setting.VOLUME, rootVolume(image).toString());
+    } else if (volume != null && volume.isRoot()) {
+      throw VmftException.badInput(
+          "the guest does not boot from a disk; name a folder, as in --volume /data:2G");
+    }
+    if (volume != null && !volume.isRoot()) {
+      machine.requireUnderstood("volume");
+    }
+    if (address != null) {
+      machine.requireUnderstood("address");
+    }
+    settings.put(Setting.GUEST, machine.image().sha256());
+    if (name != null || !machine.namesOnlyItsGuest()) {
+      given.put(Setting.GUEST, settings.get(Setting.GUEST));
+    }
+    String names = files.withDisk(null).map(Path::toAbsolutePath).text();
+    Blueprint guest =
+        new Blueprint(MachineFolder.newId(), List.of(), names, settings, given.keySet());
+    return order(
+        given, Optional.of(guest), files.withDisk(machine.diskFiles().disk()), image, machine);
+  }
+
+  private Order order(
+      Map<Setting, String> given,
+      Optional<Blueprint> guest,
+      GuestFiles files,
+      Path image,
+      MachineOptions machine) {
+    return new Order(
+        new Wish(
+            given,
+            guest,
+            detach,
+            anew,
+            discardsMemory,
+            Set.copyOf(discardedDisks),
+            content != null),
+        new Operator.Sources(files, image, machine.separateDisk()));
+  }
+
+  private VolumeSetting rootVolume(Path image) {
+    if (volume == null) {
+      return new VolumeSetting(VolumeSetting.ROOT, Disks.open(() -> Files.size(image)));
+    }
+    if (!volume.isRoot()) {
+      throw VmftException.badInput(
+          "the guest boots from its only disk; to enlarge that: --volume /:SIZE");
+    }
+    return volume;
+  }
+
+  private static void putIfGiven(Map<Setting, String> settings, Setting setting, Object value) {
+    if (value != null) {
+      settings.put(setting, value.toString());
+    }
+  }
+
+  private void check(Services network, Predicate<String> isGiven) {
+    long networks = Stream.of(network.network(), network.bridge()).filter(Objects::nonNull).count();
+    if (networks + (ports.isEmpty() ? 0 : 1) > 1) {
+      throw VmftException.badInput(
+          "choose one of --publish, --bridge and --switch; the guest has one network card");
+    }
+    if (volume != null && isGiven.test("--disk")) {
+      throw VmftException.badInput("choose one of --volume and --disk; the guest has one disk");
+    }
+    Ranges.require("the number of published ports", ports.size(), 0, Blueprint.MAX_PORTS);
+    if (!anew && (discardsMemory || !discardedDisks.isEmpty())) {
+      throw VmftException.badInput("--discard-memory and --discard-disk need --new");
+    }
+    if (content != null && !Files.isRegularFile(content)) {
+      throw VmftException.badInput("--volume-from: %s is no file", content);
+    }
+    require(
+        "--address",
+        address,
+        "dhcp|" + IP + "/([1-9]|[12]\\d|3[0-2])",
+        "dhcp or an address such as 192.168.1.50/24");
+    require("--gateway", gateway, IP, "an address such as 192.168.1.1");
+    require("--dns", dns, IP, "an address such as 192.168.1.1");
+    if ((gateway != null || dns != null) && (address == null || address.equals("dhcp"))) {
+      throw VmftException.badInput("--gateway and --dns need a fixed --address");
+    }
+  }
+
+  private static void require(String option, String value, String form, String expected) {
+    if (value != null && !value.matches(form)) {
+      throw VmftException.badInput("%s: expected %s, found '%s'", option, expected, value);
+    }
+  }
+}

@@ -1,0 +1,98 @@
+package vmft.host;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import vmft.control.Registry;
+import vmft.core.Failure;
+import vmft.core.VmftException;
+import vmft.fleet.Fleet;
+import vmft.fleet.Holder;
+import vmft.fleet.MachineRecord;
+import vmft.tls.Hosts;
+import vmft.up.FolderLock;
+import vmft.up.MachineFolder;
+import vmft.up.Notes;
+
+/**
+ * Empties this host for maintenance. A file asks {@code vmft host} to record that at the arbiter,
+ * where replicas and other hosts see it. It lasts until the service starts again.
+ */
+public final class Drain {
+  private static final long POLL_MILLIS = 250;
+
+  private Drain() {}
+
+  private static Path file(Hosts hosts) {
+    return MachineFolder.ofHost(hosts).resolve("draining");
+  }
+
+  static boolean isOn(Hosts hosts) {
+    return Files.exists(file(hosts));
+  }
+
+  /** Lets this host take replicas again. */
+  public static void cancel(Hosts hosts) throws IOException {
+    Files.deleteIfExists(file(hosts));
+  }
+
+  /**
+   * Returns when this host has no replica left.
+   *
+   * @param progress receives a line for each machine, and while the command waits
+   * @throws IOException with one line if no majority of the hosts answers
+   */
+  public static void run(Registry registry, Consumer<String> progress)
+      throws IOException, InterruptedException {
+    Hosts hosts = registry.hosts();
+    HostService.requireRunning(hosts);
+    Fleet fleet = registry.read();
+    Files.write(file(hosts), new byte[0]);
+    Set<String> left = new TreeSet<>();
+    Notes notes = new Notes(progress);
+    do {
+      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+      for (MachineRecord machine : fleet.machines().values()) {
+        if (hasReplica(machine, hosts)) {
+          left.add(machine.name());
+        } else if (left.remove(machine.name())) {
+          progress.accept(whereabouts(machine, hosts.self()));
+        }
+      }
+      notes.onceItLasts(
+          "Waiting for %s to leave this host; ./vmft status says more."
+              .formatted(String.join(", ", left)));
+      if (left.isEmpty() && fleet.host(hosts.self()).filter(it -> !it.isDraining()).isEmpty()) {
+        return;
+      }
+      fleet = registry.read();
+    } while (isOn(hosts));
+    throw new VmftException(
+        Failure.FAILED, "the drain was cancelled, or ./vmft host has started again");
+  }
+
+  private static boolean hasReplica(MachineRecord machine, Hosts hosts) throws IOException {
+    boolean holds =
+        machine.phase() == Holder.Phase.RUNNING && machine.holder().host().equals(hosts.self());
+    boolean follows = machine.backup().filter(it -> it.host().equals(hosts.self())).isPresent();
+    if (machine.description().isEmpty() && holds && !machine.isLost(Duration.ZERO)) {
+      throw VmftException.badInput(
+          "an older release runs %s here, which cannot drain; type ./vmft failover %1$s, and stop its ./vmft up",
+          machine.name());
+    }
+    return (holds || follows) && FolderLock.isTaken(MachineFolder.of(hosts, machine.name()).path());
+  }
+
+  private static String whereabouts(MachineRecord machine, String self) {
+    if (!machine.holder().host().equals(self)) {
+      return "%s runs on %s.".formatted(machine.name(), machine.holder().host());
+    }
+    return "%s is SAVED here, because no other host could take it. It continues when this host does."
+        .formatted(machine.name());
+  }
+}

@@ -1,0 +1,112 @@
+package vmft.host;
+
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import vmft.channel.HostAndPort;
+import vmft.core.VmftException;
+import vmft.net.OwnFlows;
+import vmft.net.netty.GatewayServer;
+import vmft.net.netty.SwitchServer;
+import vmft.net.passt.PasstUplink;
+import vmft.net.passt.Publication;
+import vmft.run.Ports;
+import vmft.tls.Hosts;
+import vmft.tls.TlsSettings;
+
+/** Publishes the ports of all machines on this host. Not thread-safe. */
+final class Gateways implements AutoCloseable {
+  /** A port may be freed, or passt installed, at any time. */
+  private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+  private final Hosts hosts;
+  private final GatewayServer server;
+  private final HostAndPort address;
+  private final Consumer<String> notes;
+  private final Map<String, Open> open = new HashMap<>();
+  private final Map<String, Failed> failed = new HashMap<>();
+
+  private record Open(List<Publication> ports, SwitchServer server, PasstUplink uplink) {}
+
+  private record Failed(String reason, long nanos) {}
+
+  /**
+   * @throws IOException with one line if no port is free for replicas
+   */
+  Gateways(Hosts hosts, TlsSettings tls, Consumer<String> notes) throws IOException {
+    this.hosts = hosts;
+    this.notes = notes;
+    HostAndPort wanted = Ports.forGateway(hosts);
+    this.server = new GatewayServer(wanted.toListenAddress(), tls);
+    this.address = new HostAndPort(wanted.host(), server.port());
+  }
+
+  /** Where replicas connect. */
+  HostAndPort address() {
+    return address;
+  }
+
+  /** Closes what is not wanted before it opens anything, so that a port can change its machine. */
+  void publish(Map<String, List<Publication>> wanted) throws InterruptedException {
+    for (String machine : List.copyOf(open.keySet())) {
+      if (!open.get(machine).ports.equals(wanted.get(machine))) {
+        close(machine);
+      }
+    }
+    failed.keySet().retainAll(wanted.keySet());
+    for (String machine : wanted.keySet()) {
+      Failed last = failed.get(machine);
+      if (!open.containsKey(machine)
+          && (last == null || System.nanoTime() - last.nanos > RETRY_NANOS)) {
+        open(machine, wanted.get(machine));
+      }
+    }
+  }
+
+  private void open(String machine, List<Publication> ports) throws InterruptedException {
+    SwitchServer own = server.newSwitch();
+    try {
+      PasstUplink uplink = PasstUplink.start(PasstUplink.program(), ports, own, notes);
+      Set<Integer> datagrams =
+          ports.stream()
+              .filter(port -> port.protocol() == Publication.Protocol.UDP)
+              .map(Publication::guestPort)
+              .collect(Collectors.toSet());
+      server.open(hosts.machine(machine), own, new OwnFlows(datagrams), uplink::fault);
+      open.put(machine, new Open(ports, own, uplink));
+      failed.remove(machine);
+      notes.accept(
+          "This host publishes %s for %s."
+              .formatted(
+                  ports.stream().map(Publication::toString).collect(Collectors.joining(" ")),
+                  machine));
+    } catch (IOException | VmftException e) {
+      own.close();
+      server.refuse(hosts.machine(machine), e.getMessage());
+      Failed last = failed.put(machine, new Failed(e.getMessage(), System.nanoTime()));
+      if (last == null || !last.reason.equals(e.getMessage())) {
+        notes.accept(
+            "WARNING: this host cannot publish the ports of %s: %s"
+                .formatted(machine, e.getMessage()));
+      }
+    }
+  }
+
+  private void close(String machine) {
+    server.forget(hosts.machine(machine));
+    Open gateway = open.remove(machine);
+    gateway.uplink.close();
+    gateway.server.close();
+  }
+
+  @Override
+  public void close() {
+    List.copyOf(open.keySet()).forEach(this::close);
+    server.close();
+  }
+}

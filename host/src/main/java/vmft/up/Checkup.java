@@ -1,0 +1,167 @@
+package vmft.up;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import vmft.channel.HostAndPort;
+import vmft.control.MachineReport;
+import vmft.control.ReplicaReport;
+import vmft.core.Daemon;
+import vmft.core.MachineId;
+import vmft.fleet.Backup;
+import vmft.fleet.Blueprint;
+import vmft.fleet.Description;
+import vmft.fleet.Fleet;
+import vmft.fleet.Health;
+import vmft.fleet.HostRecord;
+import vmft.fleet.MachineRecord;
+import vmft.fleet.Reach;
+import vmft.fleet.Setting;
+import vmft.net.passt.Publication;
+import vmft.run.ArbiterWatch;
+import vmft.run.OfferedMachine;
+import vmft.tas.raft.ArbiterGroup;
+import vmft.tls.Hosts;
+import vmft.tls.TlsException;
+import vmft.tls.TlsSettings;
+
+/**
+ * The {@link Health} of a machine, from one question to each of its replicas.
+ *
+ * @param holder what the replica at the holder's address has said, if it is one of this machine
+ * @param backup the same for the backup
+ */
+public record Checkup(
+    MachineRecord machine,
+    Health health,
+    Optional<ReplicaReport> holder,
+    Optional<ReplicaReport> backup) {
+  private static final int THREADS = 32;
+
+  /**
+   * @param fleet just read
+   */
+  public static Checkup of(Hosts hosts, Fleet fleet, String name, TlsSettings tls) {
+    MachineRecord machine = fleet.machine(name);
+    MachineId id = hosts.machine(name);
+    Optional<ReplicaReport> holder = machine.holder().address().flatMap(at -> ask(at, id, tls));
+    Optional<ReplicaReport> backup =
+        machine.backup().flatMap(Backup::address).flatMap(at -> ask(at, id, tls));
+    return of(fleet, true, voting(hosts, fleet), name, holder, backup);
+  }
+
+  /**
+   * Judges answers that are there already.
+   *
+   * @param fresh whether the fleet has been read within the last seconds
+   */
+  public static Checkup of(
+      Fleet fleet,
+      boolean fresh,
+      Set<String> voting,
+      String name,
+      Optional<ReplicaReport> holder,
+      Optional<ReplicaReport> backup) {
+    MachineRecord machine = fleet.machine(name);
+    Health.Evidence evidence =
+        new Health.Evidence(
+            fleet, fresh, voting, holder.map(Checkup::sighting), backup.map(Checkup::sighting));
+    return new Checkup(machine, Health.of(machine, evidence), holder, backup);
+  }
+
+  /** Checks many machines at once, because each silent host costs seconds. */
+  public static List<Checkup> ofAll(Hosts hosts, Fleet fleet, List<String> names, TlsSettings tls) {
+    ExecutorService threads = Executors.newFixedThreadPool(THREADS, Daemon.threads("checkup"));
+    try {
+      return names.stream()
+          .map(name -> CompletableFuture.supplyAsync(() -> of(hosts, fleet, name, tls), threads))
+          .toList()
+          .stream()
+          .map(CompletableFuture::join)
+          .toList();
+    } finally {
+      threads.shutdown();
+    }
+  }
+
+  /** What its replicas have said; empty if none has answered. */
+  public Optional<MachineReport> report() {
+    return MachineReport.of(Stream.concat(holder.stream(), backup.stream()).toList()).stream()
+        .findFirst();
+  }
+
+  public String sentence() {
+    return health.sentence(machine.name(), report().map(MachineReport::since).orElse(""));
+  }
+
+  private static Optional<ReplicaReport> ask(
+      HostAndPort address, MachineId machine, TlsSettings tls) {
+    try {
+      return Optional.of(OfferedMachine.status(address, tls, Lookout.PATIENCE))
+          .filter(report -> report.machine().equals(machine.name()));
+    } catch (IOException | TlsException e) {
+      return Optional.empty(); // its process has ended, or its host cannot be reached
+    }
+  }
+
+  private static Health.Sighting sighting(ReplicaReport report) {
+    return new Health.Sighting(report.status(), Optional.ofNullable(report.reach()));
+  }
+
+  /** The hosts that vote. Those of an older release have no record, so their port has to do. */
+  public static Set<String> voting(Hosts hosts, Fleet fleet) {
+    ArbiterGroup group = ArbiterGroup.of(hosts);
+    return fleet.hosts().stream()
+        .filter(
+            host ->
+                host.facts().isPresent()
+                    ? host.votes()
+                    : group.member(host.name()).filter(ArbiterWatch::accepts).isPresent())
+        .map(HostRecord::name)
+        .collect(Collectors.toSet());
+  }
+
+  /** Where the replicas are and where clients find the machine, for people. */
+  public String places(Fleet fleet) {
+    StringBuilder text = new StringBuilder("it runs on " + machine.holder().host());
+    machine.backup().ifPresent(it -> text.append(", ").append(it.host()).append(" follows"));
+    List<String> spares = new ArrayList<>(fleet.candidates(machine));
+    machine.backup().ifPresent(it -> spares.remove(it.host()));
+    if (!spares.isEmpty() && machine.described().filter(Description::detached).isPresent()) {
+      Collections.sort(spares);
+      text.append(", ")
+          .append(String.join(" and ", spares))
+          .append(spares.size() == 1 ? " is a spare" : " are spares");
+    }
+    String clients = machine.described().map(it -> clients(it.blueprint(), fleet)).orElse("");
+    return text + "." + (clients.isEmpty() ? "" : " Clients: " + clients);
+  }
+
+  private String clients(Blueprint blueprint, Fleet fleet) {
+    List<String> serving = holder.map(ReplicaReport::reach).map(Reach::serving).orElse(List.of());
+    List<String> addresses = new ArrayList<>();
+    for (Publication port : blueprint.ports()) {
+      String protocol = port.protocol() == Publication.Protocol.UDP ? "/udp" : "";
+      for (String host : serving) {
+        String address =
+            port.host().equals(Publication.ALL_ADDRESSES)
+                ? fleet.host(host).map(HostRecord::address).orElse(host)
+                : port.host();
+        addresses.add(new HostAndPort(address, port.port()) + protocol);
+      }
+    }
+    blueprint
+        .get(Setting.ADDRESS)
+        .map(it -> it.equals("dhcp") ? "the address from DHCP" : it.replaceFirst("/.*", ""))
+        .ifPresent(addresses::add);
+    return addresses.stream().distinct().collect(Collectors.joining(", "));
+  }
+}

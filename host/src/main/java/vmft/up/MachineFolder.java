@@ -1,0 +1,274 @@
+package vmft.up;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.toSet;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import vmft.core.DurableFile;
+import vmft.core.UserFolders;
+import vmft.fleet.Blueprint;
+import vmft.fleet.Copy;
+import vmft.fleet.Description;
+import vmft.fleet.Here;
+import vmft.json.Json;
+import vmft.run.GuestCache;
+import vmft.run.GuestFile;
+import vmft.tls.Hosts;
+
+/**
+ * What this host keeps of one machine. Nothing here decides: the arbiter says which copy is current
+ * and whose saved memory counts.
+ *
+ * <pre>
+ * lock                    held by the process that runs the replica, or is about to
+ * blueprint.json          for the case that the arbiter loses its folders
+ * replica.log             of the processes that vmft host starts
+ * LIFE/guest/SHA256       the guest's files
+ * LIFE/copy-ID/disk.img   the volume; for a separate disk, the file "server" has its address
+ * LIFE/saved-REPLICA.vm   the memory of a stopped machine
+ * </pre>
+ */
+public record MachineFolder(String host, Path path) {
+  private static final String COPY = "copy-";
+  private static final String SAVED = "saved-";
+  private static final String SNAPSHOT = ".vm";
+  private static final String SERVER = "server";
+  private static final long MAX_LOG_BYTES = 1 << 20;
+
+  /** Several hosts may share a user's folder, as on one computer. */
+  public static Path ofHost(Hosts hosts) {
+    return UserFolders.data(System.getenv())
+        .resolve("hosts")
+        .resolve(hosts.machine(hosts.self()).name());
+  }
+
+  public static MachineFolder of(Hosts hosts, String machine) {
+    return new MachineFolder(hosts.self(), ofHost(hosts).resolve("machine-" + machine));
+  }
+
+  /** An id for a life, a copy or a replica. */
+  public static String newId() {
+    return HexFormat.of().toHexDigits(new SecureRandom().nextLong());
+  }
+
+  /** Empty if another process has it. */
+  public Optional<FolderLock> lock() throws IOException {
+    return FolderLock.take(path);
+  }
+
+  public Path log() {
+    return path.resolve("replica.log");
+  }
+
+  /** The log for a new process; a long one is started anew. */
+  public Path startLog() throws IOException {
+    DurableFile.createFolders(path, DurableFile.PRIVATE_FOLDER);
+    if (log().toFile().length() > MAX_LOG_BYTES) {
+      Files.delete(log());
+    }
+    return log();
+  }
+
+  /** The last line of the log; empty if there is none. */
+  public String lastWords() {
+    try {
+      List<String> lines = new String(Files.readAllBytes(log()), UTF_8).lines().toList();
+      return lines.isEmpty() ? "" : lines.get(lines.size() - 1);
+    } catch (IOException e) {
+      return "";
+    }
+  }
+
+  /**
+   * @param ownDisk address of this host's separate disk, if the operator has named it
+   */
+  public Here here(Blueprint blueprint, Optional<String> ownDisk) throws IOException {
+    Set<String> copies = new TreeSet<>();
+    List<String> all = names(blueprint, COPY, "");
+    for (String id : all) {
+      boolean usable =
+          blueprint.hasSeparateDisks()
+              ? server(blueprint, id).filter(it -> ownDisk.orElse(it).equals(it)).isPresent()
+              : Files.exists(volume(blueprint, id));
+      if (usable) {
+        copies.add(id);
+      }
+    }
+    if (blueprint.hasSeparateDisks() && all.isEmpty() && ownDisk.isPresent()) {
+      copies.add(Copy.UNNAMED);
+    }
+    boolean hasGuest =
+        Blueprints.guestFiles(blueprint).stream()
+            .allMatch(file -> Files.exists(guest(blueprint).resolve(file.sha256())));
+    return new Here(host, copies, names(blueprint, SAVED, SNAPSHOT).stream().findFirst(), hasGuest);
+  }
+
+  /** What stands between a prefix and a suffix in the names of files, the newest first. */
+  private List<String> names(Blueprint blueprint, String prefix, String suffix) throws IOException {
+    try (Stream<Path> files = Files.list(life(blueprint))) {
+      return files
+          .sorted(Comparator.comparingLong((Path it) -> it.toFile().lastModified()).reversed())
+          .map(file -> file.getFileName().toString())
+          .filter(name -> name.startsWith(prefix) && name.endsWith(suffix))
+          .map(name -> name.substring(prefix.length(), name.length() - suffix.length()))
+          .toList();
+    } catch (NoSuchFileException e) {
+      return List.of();
+    }
+  }
+
+  private Path life(Blueprint blueprint) {
+    return path.resolve(blueprint.life());
+  }
+
+  Path guest(Blueprint blueprint) {
+    return life(blueprint).resolve("guest");
+  }
+
+  // ---- copies of the disk ----------------------------------------------------------------------
+
+  private Path copy(Blueprint blueprint, String id) {
+    return life(blueprint).resolve(COPY + id);
+  }
+
+  public Path volume(Blueprint blueprint, String copy) {
+    return copy(blueprint, copy).resolve("disk.img");
+  }
+
+  Optional<String> server(Blueprint blueprint, String copy) throws IOException {
+    try {
+      return Optional.of(Files.readString(copy(blueprint, copy).resolve(SERVER)));
+    } catch (NoSuchFileException e) {
+      return Optional.empty();
+    }
+  }
+
+  /** The address of the separate disk that this host has used last. */
+  Optional<String> lastServer(Blueprint blueprint) throws IOException {
+    List<String> copies = names(blueprint, COPY, "");
+    return copies.isEmpty() ? Optional.empty() : server(blueprint, copies.get(0));
+  }
+
+  void useServer(Blueprint blueprint, String copy, String address) throws IOException {
+    DurableFile.createFolders(copy(blueprint, copy), DurableFile.PRIVATE_FOLDER);
+    DurableFile.replace(copy(blueprint, copy).resolve(SERVER), address.getBytes(UTF_8));
+  }
+
+  /** Creates the folder of a copy that nothing refers to yet. */
+  Copy newCopy(Blueprint blueprint) throws IOException {
+    Copy copy = new Copy(host, newId());
+    DurableFile.createFolders(copy(blueprint, copy.id()), DurableFile.PRIVATE_FOLDER);
+    return copy;
+  }
+
+  /**
+   * Gives the newest copy a new id, durably, so that it can be overwritten. Only the blocks that
+   * differ then have to be copied.
+   */
+  Copy recycleCopy(Blueprint blueprint) throws IOException {
+    List<String> old = names(blueprint, COPY, "");
+    if (old.isEmpty()) {
+      return newCopy(blueprint);
+    }
+    Copy copy = new Copy(host, newId());
+    DurableFile.rename(copy(blueprint, old.get(0)), copy(blueprint, copy.id()));
+    return copy;
+  }
+
+  void deleteCopy(Blueprint blueprint, Copy copy) throws IOException {
+    delete(copy(blueprint, copy.id()));
+  }
+
+  // ---- saved memory ----------------------------------------------------------------------------
+
+  Path saved(Blueprint blueprint, String replica) {
+    return life(blueprint).resolve(SAVED + replica + SNAPSHOT);
+  }
+
+  /** Where the memory is until the disk is durable, too. */
+  Path unfinished(Blueprint blueprint) {
+    return life(blueprint).resolve("saving" + SNAPSHOT);
+  }
+
+  // ---- cleaning up -----------------------------------------------------------------------------
+
+  /** A replica runs here, so saved memory, other copies and other guests are out of date. */
+  void keepOnly(Blueprint blueprint, Optional<Copy> used, List<GuestFile> guest)
+      throws IOException {
+    for (String replica : names(blueprint, SAVED, SNAPSHOT)) {
+      Files.delete(saved(blueprint, replica));
+    }
+    for (String id : names(blueprint, COPY, "")) {
+      if (!used.equals(Optional.of(new Copy(host, id)))) {
+        delete(copy(blueprint, id));
+      }
+    }
+    new GuestCache(guest(blueprint), 0)
+        .prune(guest.stream().map(it -> guest(blueprint).resolve(it.sha256())).collect(toSet()));
+  }
+
+  /** Deletes the files of machines that an operator has removed, and of no other. */
+  public void deleteRemoved(Description description) throws IOException {
+    Blueprint blueprint = description.blueprint();
+    List<String> lives = new ArrayList<>(blueprint.formerLives());
+    if (description.wanted() == Description.Wanted.REMOVED) {
+      lives.add(blueprint.life());
+    }
+    for (String life : lives) {
+      delete(path.resolve(life));
+    }
+    if (remembered().filter(it -> lives.contains(it.life())).isPresent()) {
+      Files.delete(blueprintFile());
+    }
+  }
+
+  void deleteLife(Blueprint blueprint) throws IOException {
+    delete(life(blueprint));
+  }
+
+  private static void delete(Path folder) throws IOException {
+    try (Stream<Path> files = Files.walk(folder)) {
+      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+        Files.deleteIfExists(file);
+      }
+    } catch (NoSuchFileException e) {
+      // there is nothing, or another process is deleting it
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    }
+  }
+
+  // ---- the blueprint ---------------------------------------------------------------------------
+
+  private Path blueprintFile() {
+    return path.resolve("blueprint.json");
+  }
+
+  Optional<Blueprint> remembered() throws IOException {
+    try {
+      return Blueprint.parse(Files.readString(blueprintFile()));
+    } catch (NoSuchFileException e) {
+      return Optional.empty();
+    }
+  }
+
+  void remember(Blueprint blueprint) throws IOException {
+    if (!remembered().equals(Optional.of(blueprint))) {
+      DurableFile.replace(
+          blueprintFile(), Json.pretty(blueprint).getBytes(UTF_8), DurableFile.PRIVATE);
+    }
+  }
+}

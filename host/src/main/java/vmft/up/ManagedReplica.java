@@ -1,0 +1,277 @@
+package vmft.up;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import vmft.channel.HostAndPort;
+import vmft.control.Registry;
+import vmft.control.ThisHost;
+import vmft.core.DurableFile;
+import vmft.core.Failure;
+import vmft.core.MachineId;
+import vmft.core.Term;
+import vmft.core.VmftException;
+import vmft.fleet.Advice;
+import vmft.fleet.Blueprint;
+import vmft.fleet.Copy;
+import vmft.fleet.Holder;
+import vmft.fleet.MachineRecord;
+import vmft.fleet.NextStep;
+import vmft.fleet.NextStep.Join;
+import vmft.fleet.NextStep.Start;
+import vmft.fleet.Reach;
+import vmft.fleet.Records.Reliance;
+import vmft.fleet.Records.Write;
+import vmft.log.LogEntry;
+import vmft.net.netty.GatewayClient;
+import vmft.packet.CableFault;
+import vmft.protocol.ReplicaState;
+import vmft.replica.runtime.NetworkInput;
+import vmft.replica.runtime.RunningReplica;
+import vmft.run.MachineOffer;
+import vmft.run.MachineOffer.Services;
+import vmft.run.Network;
+import vmft.run.OfferedMachine;
+import vmft.run.Ports;
+import vmft.run.PreparedMachine;
+import vmft.run.ProtectedRun;
+import vmft.run.ReplicaEnd;
+import vmft.run.ReplicaSetup.Surroundings;
+import vmft.run.Tracing;
+import vmft.store.SnapshotFile;
+import vmft.tas.TestAndSet.Verdict;
+import vmft.tas.raft.ArbiterGroup;
+import vmft.tls.Hosts;
+import vmft.tls.TlsSettings;
+import vmft.trace.TraceHeader;
+import vmft.up.Lookout.Sight;
+
+/** One replica of a machine that has a description, from its first claim to its last. */
+final class ManagedReplica implements ProtectedRun.Role {
+  /** A host that shuts down must not wait for a majority; its next start records the rest. */
+  private static final Duration LAST_CLAIM = Duration.ofSeconds(5);
+
+  private final Registry registry;
+  private final MachineFolder folder;
+  private final Sight sight;
+  private final NextStep step;
+  private final Agent.Assignment assignment;
+  private final boolean rehearsed;
+  private final BooleanSupplier shuttingDown;
+  private final Blueprint blueprint;
+  private final String id = MachineFolder.newId();
+  private TlsSettings tls;
+  private Optional<Copy> copy = Optional.empty();
+  private Optional<SnapshotFile> resumed = Optional.empty();
+  private Optional<GatewayClient> cable = Optional.empty();
+
+  /** Null until the replica runs. */
+  private Steward steward;
+
+  /**
+   * @param step a start or a join
+   * @param rehearsed whether this JVM has compiled the engine
+   */
+  ManagedReplica(
+      Registry registry,
+      MachineFolder folder,
+      Sight sight,
+      NextStep step,
+      Agent.Assignment assignment,
+      boolean rehearsed,
+      BooleanSupplier shuttingDown) {
+    this.registry = registry;
+    this.folder = folder;
+    this.sight = sight;
+    this.step = step;
+    this.assignment = assignment;
+    this.rehearsed = rehearsed;
+    this.shuttingDown = shuttingDown;
+    this.blueprint = sight.machine().description().orElseThrow().blueprint();
+  }
+
+  /** Runs the replica until it ends, and tells the arbiter if the machine has ended with it. */
+  ReplicaEnd runWith(ProtectedRun run) throws IOException, InterruptedException {
+    tls = run.setup().tls();
+    folder.remember(blueprint);
+    ReplicaEnd end;
+    try {
+      end = run.run(ArbiterGroup.of(registry.hosts()).toString(), this);
+    } finally {
+      if (steward != null) {
+        steward.close();
+      }
+    }
+    MachineRecord last = sight.machine().claimed(end.status().term(), holder());
+    if (steward.hasSaved()) { // the disk is closed, so it is durable
+      DurableFile.rename(folder.unfinished(blueprint), folder.saved(blueprint, id));
+      run.setup()
+          .events()
+          .note("SAVED: %s continues on this host with its next start.".formatted(name()));
+      claim(last, holder().saved(), LAST_CLAIM);
+      return end.asPause();
+    }
+    if (end.status().state() == ReplicaState.POWERED_OFF && (copy.isEmpty() || steward.wasLive())) {
+      claim(last, Holder.off(copy.stream().toList()), Registry.TIMEOUT);
+    }
+    return steward.hasEnded() ? end.asPause() : end;
+  }
+
+  private void claim(MachineRecord last, Holder next, Duration timeout) {
+    var unused =
+        registry.attempt(registry.records().claim(last, next.text(), Reliance.NOTHING), timeout);
+  }
+
+  private String name() {
+    return sight.machine().name();
+  }
+
+  private Holder holder() {
+    return Holder.running(id, folder.host(), copy, step instanceof Start start && !start.resumes());
+  }
+
+  @Override
+  public String claimant() {
+    return holder().text();
+  }
+
+  @Override
+  public HostAndPort listen() {
+    return Ports.forReplica(ThisHost.address(registry.hosts()));
+  }
+
+  @Override
+  public PreparedMachine prepare() {
+    Hosts hosts = registry.hosts();
+    MachineId machine = hosts.machine(name());
+    MachineAssembly assembly =
+        new MachineAssembly(
+            folder, blueprint, machine, ThisHost.address(hosts), assignment.ownDisk(), tls);
+    try {
+      return step instanceof Join join
+          ? joining(assembly, join.live())
+          : starting(assembly, (Start) step).in(new Term(machine, sight.machine().term() + 1));
+    } catch (IOException e) {
+      throw new VmftException(Failure.UNREACHABLE, e.getMessage(), e);
+    }
+  }
+
+  private PreparedMachine joining(MachineAssembly assembly, HostAndPort live) throws IOException {
+    OfferedMachine offered =
+        OfferedMachine.fetch(live, tls, Lookout.PATIENCE, folder.guest(blueprint));
+    if (!rehearsed && MachineOffer.isOfOtherBoard(live, tls, Lookout.PATIENCE)) {
+      offered.rehearse(); // a newer release takes over without having replayed anything
+    }
+    if (blueprint.hasSeparateDisks()) {
+      var unused = assembly.ownServer(); // refuses before the copy loses its id
+    }
+    if (blueprint.storage() == Blueprint.Storage.COPIES) {
+      copy = Optional.of(folder.recycleCopy(blueprint));
+    }
+    return assembly.joining(offered, copy);
+  }
+
+  private PreparedMachine starting(MachineAssembly assembly, Start start) throws IOException {
+    copy = start.copy();
+    if (!start.resumes()) {
+      return assembly.booting(copy);
+    }
+    resumed = Optional.of(SnapshotFile.open(savedFile()));
+    return assembly.resuming(copy, resumed.get());
+  }
+
+  private Path savedFile() {
+    return folder.saved(blueprint, sight.machine().holder().replica());
+  }
+
+  @Override
+  public Network connect(Services services, NetworkInput input, TlsSettings settings) {
+    if (!services.published()) {
+      return Network.attach(
+          assignment.network().hasNetwork() ? assignment.network() : services, input, settings);
+    }
+    GatewayClient gateways = new GatewayClient(registry.hosts().machine(name()), settings, input);
+    cable = Optional.of(gateways);
+    Steward.connect(gateways, sight.fleet());
+    return new Network(
+        gateways,
+        gateways::close,
+        () ->
+            gateways.faults().entrySet().stream()
+                .map(
+                    it ->
+                        new Reach.Gateway(
+                            it.getKey(), it.getValue().map(CableFault::description).orElse(null)))
+                .toList());
+  }
+
+  /** The arbiter checks what the decision to start has relied on. */
+  @Override
+  public boolean winsStart(String claimant) {
+    Write claim = registry.records().claim(sight.machine(), claimant, ((Start) step).reliance());
+    Verdict verdict;
+    do {
+      verdict = registry.attempt(claim, Registry.TIMEOUT);
+    } while (verdict == Verdict.UNKNOWN && !Thread.currentThread().isInterrupted());
+    return verdict == Verdict.WON;
+  }
+
+  @Override
+  public RunningReplica start(RunningReplica.Parts parts, Surroundings with) throws IOException {
+    PreparedMachine machine = with.prepared();
+    long process = ProcessHandle.current().pid();
+    RunningReplica replica;
+    String ready;
+    if (step instanceof Join join) {
+      Tracing.Origin origin = with.tracing().fromRunningMachine(machine.guestFiles());
+      replica = ProtectedRun.join(parts, join.live(), Lookout.PATIENCE, origin);
+      ready =
+          "%s runs at %s. This host copies it to protect it (process %d)."
+              .formatted(name(), join.live(), process);
+    } else {
+      machine.disk().beginOncePaired();
+      replica =
+          elected(parts, with)
+              .orElseThrow(() -> new IOException("another host has just started " + name()));
+      ready =
+          "%s %s on this host (process %d)."
+              .formatted(name(), resumed.isPresent() ? "continues" : "starts", process);
+      if (!sight.machine().description().orElseThrow().detached()) {
+        ready += " To protect it, type on another one: ./vmft up " + name();
+      }
+      ready += " Its settings: " + Advice.settings(blueprint);
+    }
+    if (with.tracing().path() != null) {
+      with.events().note("It records to " + with.tracing().path());
+    }
+    with.events().ready(ready, replica.address().port());
+    return replica;
+  }
+
+  private Optional<RunningReplica> elected(RunningReplica.Parts parts, Surroundings with)
+      throws IOException {
+    String files = with.prepared().guestFiles();
+    if (resumed.isEmpty()) {
+      return RunningReplica.elected(
+          parts, with.tracing().begin(parts.own(), TraceHeader.Role.UNPROTECTED, files));
+    }
+    Consumer<LogEntry> trace = with.tracing().beginAt(savedFile(), parts.own(), files);
+    return RunningReplica.elected(parts, resumed.get().at(), trace);
+  }
+
+  @Override
+  public void started(RunningReplica replica, Surroundings with) {
+    steward =
+        new Steward(
+            registry,
+            folder,
+            sight,
+            new Steward.Charge(id, copy, replica, with, cable),
+            tls,
+            shuttingDown);
+    steward.start();
+  }
+}

@@ -1,0 +1,104 @@
+package vmft.up;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import vmft.control.Registry;
+import vmft.core.Failure;
+import vmft.core.VmftException;
+import vmft.fleet.Description;
+import vmft.fleet.Fleet;
+import vmft.fleet.Health;
+import vmft.fleet.Holder;
+import vmft.fleet.MachineRecord;
+import vmft.protocol.ReplicaState;
+import vmft.tls.TlsSettings;
+
+/** Waits until the hosts have done what a command has asked for, and says how that went. */
+public record Outcome(Registry registry, TlsSettings tls, String name, Consumer<String> progress) {
+  private static final long POLL_MILLIS = 300;
+
+  /** A busy host needs this long to start a replica, and the next one in turn to try instead. */
+  private static final Duration REPLICA = Duration.ofMinutes(2);
+
+  /** Other gaps close within a few repetitions of a host's record, or need an operator. */
+  private static final Duration SERVICES = Duration.ofSeconds(20);
+
+  /**
+   * @return one line that says where the machine runs
+   * @throws VmftException if it does not become protected
+   */
+  public String protection() throws IOException, InterruptedException {
+    Notes notes = new Notes(progress);
+    Health.Kind before = null;
+    long since = System.nanoTime();
+    while (true) {
+      Fleet fleet = registry.read();
+      Checkup now = Checkup.of(registry.hosts(), fleet, name, tls);
+      Health health = now.health();
+      if (health.level() == Health.Level.PROTECTED) {
+        return "%s is PROTECTED: %s".formatted(name, now.places(fleet));
+      }
+      if (health.gaps().isEmpty() || now.machine().described().isEmpty()) {
+        throw new VmftException(Failure.FAILED, "another command has stopped " + name);
+      }
+      Health.Gap gap = health.gaps().get(0);
+      boolean copies =
+          now.holder().filter(it -> it.status().state() == ReplicaState.ADDING_BACKUP).isPresent();
+      since = gap.kind() == before && !copies ? since : System.nanoTime();
+      before = gap.kind();
+      if (System.nanoTime() - since >= patience(gap, now, fleet).toNanos()) {
+        throw new VmftException(Failure.FAILED, failure(now, gap));
+      }
+      notes.onceItLasts("WAITING: " + gap.text());
+      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+    }
+  }
+
+  private static Duration patience(Health.Gap gap, Checkup now, Fleet fleet) {
+    return switch (gap.kind()) {
+      case POWER -> Duration.ZERO;
+      case REPLICA, OUTPUT -> REPLICA;
+      case BACKUP -> fleet.candidates(now.machine()).isEmpty() ? SERVICES : REPLICA;
+      default -> SERVICES;
+    };
+  }
+
+  private String failure(Checkup now, Health.Gap gap) {
+    String lastWords =
+        gap.kind() == Health.Kind.REPLICA
+            ? MachineFolder.of(registry.hosts(), name).lastWords()
+            : "";
+    return now.sentence()
+        + (lastWords.isEmpty() ? "" : " Its last replica here said: " + lastWords)
+        + (gap.kind() == Health.Kind.POWER ? "" : " The hosts keep trying.");
+  }
+
+  /**
+   * @return one line that says where the machine is saved
+   * @throws VmftException if its replicas are silent, or another command has started it
+   */
+  public String stop() throws IOException, InterruptedException {
+    Notes notes = new Notes(progress);
+    while (true) {
+      MachineRecord machine = registry.read(name).machine(name);
+      if (machine.phase() == Holder.Phase.SAVED) {
+        return "%s is stopped, and saved on %s. To continue it: ./vmft start %1$s"
+            .formatted(name, machine.holder().host());
+      }
+      if (machine.phase() != Holder.Phase.RUNNING) {
+        return "%s is stopped. To boot it: ./vmft start %1$s".formatted(name);
+      }
+      if (machine.described().filter(it -> it.wanted() == Description.Wanted.STOPPED).isEmpty()) {
+        throw new VmftException(Failure.FAILED, "another command has started " + name + " again");
+      }
+      if (machine.isLost(Duration.ZERO)) {
+        return "%s is stopped, but not saved: it ran on %s, which is silent."
+            .formatted(name, machine.holder().host());
+      }
+      notes.onceItLasts("WAITING: %s saves %s".formatted(machine.holder().host(), name));
+      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+    }
+  }
+}

@@ -1,0 +1,152 @@
+package vmft.up;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import vmft.core.DurableFile;
+import vmft.core.Failure;
+import vmft.core.VmftException;
+import vmft.device.disk.RemoteDisk;
+import vmft.fleet.Blueprint;
+import vmft.fleet.Change;
+import vmft.fleet.Copy;
+import vmft.fleet.Here;
+import vmft.fleet.Setting;
+import vmft.fleet.VolumeSetting;
+import vmft.machine.MachineConfig;
+import vmft.nbd.store.BlockStore;
+import vmft.nbd.store.DiskCopy;
+import vmft.nbd.store.FileStore;
+import vmft.run.DiskConnection;
+import vmft.run.Disks;
+import vmft.run.GuestCache;
+import vmft.run.GuestFile;
+import vmft.run.RemoteDiskArgument;
+import vmft.tls.TlsSettings;
+import vmft.trace.TraceException;
+import vmft.up.Operator.Sources;
+
+/** Puts on this host what a boot needs: the guest's files and the first copy of the disk. */
+record Seeding(MachineFolder folder, TlsSettings tls, Blueprint blueprint, Sources sources) {
+  /**
+   * @return the copy that becomes current; empty if the current ones stay
+   * @throws VmftException if the machine could not start
+   */
+  Optional<Copy> prepare(Change.Seed seed, Here here) {
+    try {
+      checkSettings();
+      DurableFile.createFolders(folder.path(), DurableFile.PRIVATE_FOLDER);
+      stockGuest();
+      return switch (seed) {
+        case NONE -> Optional.empty();
+        case OWN_COPY -> Optional.of(new Copy(here.host(), here.copies().iterator().next()));
+        case FRESH -> Optional.of(fresh());
+      };
+    } catch (IOException e) {
+      throw new VmftException(
+          Failure.FAILED,
+          "cannot store the machine in %s: %s".formatted(folder.path(), TraceException.reason(e)),
+          e);
+    }
+  }
+
+  private void checkSettings() {
+    if (sources.volumeContent() != null && blueprint.storage() != Blueprint.Storage.COPIES) {
+      throw VmftException.badInput("--volume-from needs a --volume");
+    }
+    boolean ownNetwork =
+        blueprint.get(Setting.BRIDGE).or(() -> blueprint.get(Setting.SWITCH)).isPresent();
+    if (blueprint.get(Setting.ADDRESS).isPresent() && !ownNetwork) {
+      throw VmftException.badInput(
+          "--address needs --bridge, which connects the machine to the network of the hosts");
+    }
+    try {
+      MachineConfig config = Blueprints.config(blueprint);
+      if (blueprint.volume().isPresent()) {
+        var unused =
+            config.withDisk(
+                new RemoteDisk(
+                    RemoteDisk.Use.SEPARATE, blueprint.volume().get().bytes(), true, "volume"));
+      }
+    } catch (IllegalArgumentException e) {
+      throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
+    }
+    blueprint
+        .sharedDisk()
+        .ifPresent(
+            disk -> DiskConnection.toShared(RemoteDiskArgument.parse(disk).uri(), tls).close());
+  }
+
+  /** Copies, because the originals change when a guest is built again. */
+  private void stockGuest() throws IOException {
+    List<Path> originals = new ArrayList<>();
+    var unused =
+        sources
+            .guest()
+            .map(
+                path -> {
+                  originals.add(path);
+                  return path;
+                });
+    GuestCache shelf = new GuestCache(folder.guest(blueprint), Long.MAX_VALUE);
+    for (GuestFile file : Blueprints.guestFiles(blueprint)) {
+      Optional<Path> original = originals.stream().filter(file::equalsContentOf).findFirst();
+      if (original.isPresent()) {
+        shelf.get(file, copy -> Files.copy(original.get(), copy));
+      }
+    }
+  }
+
+  private Copy fresh() throws IOException {
+    if (blueprint.hasSeparateDisks() && sources.ownDisk().isEmpty()) {
+      throw VmftException.badInput(
+          "the machine has a separate disk on each host; name this one's with --disk");
+    }
+    Copy copy = folder.newCopy(blueprint);
+    try {
+      if (blueprint.hasSeparateDisks()) {
+        useServer(copy, sources.ownDisk().get());
+      } else {
+        createVolume(folder.volume(blueprint, copy.id()), blueprint.volume().orElseThrow());
+      }
+      return copy;
+    } catch (IOException | VmftException e) {
+      folder.deleteCopy(blueprint, copy);
+      throw e;
+    }
+  }
+
+  private void useServer(Copy copy, RemoteDiskArgument own) throws IOException {
+    if (own.levelWith().isPresent()) {
+      try (DiskConnection disk = DiskConnection.toSeparate(own.uri(), tls)) {
+        var unused = disk.levelWith(own.levelWith().get(), DiskCopy.Progress.NONE);
+      }
+    }
+    folder.useServer(blueprint, copy.id(), own.uri().toString());
+  }
+
+  /** It gets its full size when the machine starts. */
+  private void createVolume(Path image, VolumeSetting volume) throws IOException {
+    if (sources.volumeContent() == null) {
+      if (volume.isRoot()) {
+        throw VmftException.badInput(
+            "the guest boots from its volume, and this host has no image for it; name one with --volume-from");
+      }
+      FileStore.create(image, volume.bytes()).close();
+      return;
+    }
+    try (BlockStore content = Disks.open(() -> FileStore.open(sources.volumeContent(), true))) {
+      if (content.bytes() > volume.bytes()) {
+        throw VmftException.badInput(
+            "%s has %d bytes, more than the volume %s; give --volume a larger size",
+            sources.volumeContent(), content.bytes(), volume);
+      }
+      try (BlockStore copy = FileStore.create(image, content.bytes())) {
+        DiskCopy.copy(content, copy, DiskCopy.Progress.NONE);
+      }
+    }
+  }
+}

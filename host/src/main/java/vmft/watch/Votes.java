@@ -1,0 +1,12 @@
+package vmft.watch;
+
+/**
+ * What a watch knows of the arbiter.
+ *
+ * @param answers whether a majority has answered within the last seconds
+ * @param voting how many of the {@code listed} hosts voted then
+ */
+public record Votes(boolean answers, int voting, int listed) {
+  static final String UNKNOWN =
+      "The machines are UNKNOWN: no majority of the hosts answers; run ./vmft host on each of them.";
+}
