@@ -1,3 +1,4 @@
+# shellcheck shell=bash disable=SC2016  # busybox sh has read -t; the servers expand their own variables
 # The guest's servers for `vmft soak connections`, run through ssh. Each sends numbered lines; see NumberedLines.
 export PATH=$PATH:/usr/lib/busybox
 
