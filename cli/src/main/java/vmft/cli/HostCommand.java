@@ -67,6 +67,7 @@ final class HostCommand implements Callable<Integer> {
       description = "Port of the disk server (default ${DEFAULT-VALUE}).")
   private int diskPort;
 
+  @Mixin private ProtocolOptions protocol;
   @Mixin private WatchOptions watching;
   @Mixin private EventOptions events;
   @Mixin private TlsOptions tls;
@@ -74,6 +75,7 @@ final class HostCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
+    var unused = protocol.settings(); // refuses wrong values before a replica does
     events.watchStdin();
     new HostService(
             directory,
@@ -91,7 +93,8 @@ final class HostCommand implements Callable<Integer> {
   private List<String> replicaOptions() {
     List<String> options = new ArrayList<>();
     for (OptionSpec option : spec.commandLine().getParseResult().matchedOptions()) {
-      if (MachineOptions.belongsTo(TlsOptions.class, option)
+      if (MachineOptions.belongsTo(ProtocolOptions.class, option)
+          || MachineOptions.belongsTo(TlsOptions.class, option)
           || option.longestName().equals("--stop-with-stdin")) {
         options.add(option.longestName() + "=" + option.getValue());
       }

@@ -1,10 +1,9 @@
 package vmft.cli;
 
-import java.time.Duration;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import vmft.cli.terminal.InterruptGuard;
-import vmft.core.VmftException;
 import vmft.event.EventSink;
 import vmft.protocol.ProtocolSettings;
 import vmft.replica.runtime.RunningReplica;
@@ -14,8 +13,6 @@ import vmft.tas.raft.ArbiterGroup;
 
 /** Runs one replica of a protected machine. Primary and backup differ in how they start. */
 abstract class PairCommand extends ReplicaCommand {
-  /** Scripts for the first releases may ask for less. */
-  private static final int MIN_SILENCE_MILLIS = 100;
 
   private static final String TAS = "--tas";
   private static final String TAS_SYNTAX = "ID=HOST:PORT,…";
@@ -28,40 +25,7 @@ abstract class PairCommand extends ReplicaCommand {
               + " uses the same as that, unless you name others.")
   private ArbiterGroup group;
 
-  @Option(
-      names = "--silence-limit",
-      paramLabel = "MS",
-      defaultValue = "" + ProtocolSettings.DEFAULT_SILENCE_MILLIS,
-      description =
-          "Suspect the other replica after this many milliseconds without a message, 100 to 60000"
-              + " (default ${DEFAULT-VALUE}). Busy hosts get more time by themselves.")
-  private int silenceLimit;
-
-  @Option(
-      names = "--max-silence",
-      paramLabel = "MS",
-      description =
-          "Never tolerate a silent host for longer than this, however busy it is. Both replicas and"
-              + " all later backups obey it (default: no cap; busy hosts get up to 10000).")
-  private Integer maxSilence;
-
-  @Option(
-      names = "--digest-every",
-      paramLabel = "N",
-      defaultValue = "" + ProtocolSettings.DEFAULT_DIGEST_EVERY,
-      description =
-          "How often to check that both replicas are identical: about every N instructions, less"
-              + " often in long runs (default ${DEFAULT-VALUE}). 0 turns the check off.")
-  private long digestEvery;
-
-  @Option(
-      names = "--full-digest-each",
-      paramLabel = "N",
-      defaultValue = "0",
-      description =
-          "Include guest memory in every Nth check, which pauses the guest for some milliseconds."
-              + " 0 includes it only at power-off (default ${DEFAULT-VALUE}).")
-  private int fullDigestEach;
+  @Mixin private ProtocolOptions protocol;
 
   @Option(names = "--verbose", description = "Print every step of a failover.")
   private boolean verbose;
@@ -100,20 +64,6 @@ abstract class PairCommand extends ReplicaCommand {
   }
 
   final ProtocolSettings settings() {
-    Ranges.require("--silence-limit", silenceLimit, 60, 60_000);
-    Ranges.require("--digest-every", digestEvery, 0, Long.MAX_VALUE);
-    Ranges.require("--full-digest-each", fullDigestEach, 0, Long.MAX_VALUE);
-    int limit = Math.max(MIN_SILENCE_MILLIS, silenceLimit);
-    if (maxSilence != null) {
-      Ranges.require("--max-silence", maxSilence, MIN_SILENCE_MILLIS, 60_000);
-      if (maxSilence < limit) {
-        throw VmftException.badInput(
-            "--max-silence %d is below --silence-limit %d; raise it, or lower --silence-limit",
-            maxSilence, limit);
-      }
-    }
-    return ProtocolSettings.withSilenceLimit(limit)
-        .withSilenceCap(Duration.ofMillis(maxSilence == null ? 0 : maxSilence))
-        .withDigests(digestEvery, fullDigestEach);
+    return protocol.settings();
   }
 }

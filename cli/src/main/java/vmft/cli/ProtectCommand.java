@@ -40,6 +40,7 @@ import vmft.replica.ReplicaStatus;
     mixinStandardHelpOptions = true)
 final class ProtectCommand implements Callable<Integer> {
   private static final long POLL_MILLIS = 200;
+  private static final long CONSOLE_END_SECONDS = 5;
   private static final String DISK = "--disk";
   private static final String PUBLISH = "--publish";
   private static final String DIR = "--dir";
@@ -130,8 +131,16 @@ final class ProtectCommand implements Callable<Integer> {
         new ProcessBuilder(VmftProcess.commandLine(List.of(), List.of("console", replicas)))
             .inheritIO()
             .start();
-    Runtime.getRuntime().addShutdownHook(new Thread(console::destroy, "console-end"));
+    Runtime.getRuntime().addShutdownHook(new Thread(() -> end(console), "console-end"));
     return console;
+  }
+
+  /** Waits, because the console has to give the terminal its settings back. */
+  private static void end(Process console) {
+    console.destroy();
+    var unused =
+        console.onExit().completeOnTimeout(console, CONSOLE_END_SECONDS, TimeUnit.SECONDS).join();
+    console.destroyForcibly();
   }
 
   private void reportProtected(Pair pair) {

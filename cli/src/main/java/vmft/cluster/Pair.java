@@ -231,7 +231,11 @@ public final class Pair implements AutoCloseable {
       arguments.addAll(List.of("--trace", trace(name).toString()));
     }
     arguments.addAll(options);
-    return cluster.startOn(console.host(), name, folder, JVM, arguments);
+    VmftProcess replica = cluster.startOn(console.host(), name, folder, JVM, arguments);
+    if (settings.traces() != null) {
+      replica.endInOrder();
+    }
+    return replica;
   }
 
   public VmftProcess primary() {

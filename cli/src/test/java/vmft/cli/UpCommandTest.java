@@ -16,9 +16,11 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.channel.HostAndPort;
 import vmft.control.ControlSocket;
+import vmft.control.Registry;
 import vmft.control.ReplicaReport;
 import vmft.run.OfferedMachine;
 import vmft.setup.TestGuests;
+import vmft.store.SnapshotFile;
 import vmft.tls.TlsSettings;
 
 /** The same command on all hosts, whatever happens to them. */
@@ -55,6 +57,56 @@ final class UpCommandTest {
         for (CompletableFuture<Integer> command : new ArrayList<>(running.values())) {
           hosts.stop(command);
         }
+      }
+    }
+  }
+
+  @Test
+  void everyHostRecordsAndAStoppedMachineContinuesWithItsMemory() throws Exception {
+    try (TestHosts hosts = new TestHosts(folder, "a", "b")) {
+      List<CompletableFuture<Integer>> commands = new ArrayList<>();
+      for (String host : List.of("a", "b")) {
+        var unused = hosts.startHost(host);
+        List<String> up =
+            new ArrayList<>(command(TestGuests.path("idle"), folder.resolve("console")));
+        up.addAll(
+            List.of("--name", "traced", "--trace", folder.resolve(host + ".trace").toString()));
+        commands.add(hosts.start(host, up));
+      }
+      awaitProtection("traced");
+      String certs = "--certs=" + hosts.certs("b");
+      assertThat(TestHosts.run(List.of("up", "traced", "--memory", "8", certs))).isEqualTo(2);
+      assertThat(TestHosts.run(List.of("remove", "traced", certs))).isEqualTo(2);
+      Path snapshot = folder.resolve("traced.vm");
+      assertThat(TestHosts.run(List.of("snapshot", "traced", snapshot.toString(), certs))).isZero();
+      long count = SnapshotFile.open(snapshot).at().count();
+
+      assertThat(TestHosts.run(List.of("stop", "traced", certs))).isZero();
+      assertThat(TestHosts.run(List.of("up", "traced", "--new", certs)))
+          .as("it would lose the memory")
+          .isEqualTo(2);
+      assertThat(TestHosts.run(List.of("start", "traced", certs))).isZero();
+      awaitProtection("traced");
+      try (Registry registry = hosts.records()) {
+        assertThat(registry.read("traced").machine("traced").holder().booted()).isFalse();
+      }
+      assertThat(replicasOf("traced")).allMatch(it -> it.status().count() >= count);
+
+      assertThat(TestHosts.run(List.of("stop", "traced", certs))).isZero();
+      assertThat(TestHosts.run(List.of("remove", "traced", "--discard", certs))).isZero();
+      for (CompletableFuture<Integer> command : commands) {
+        assertThat(command.get()).isZero();
+      }
+      for (String trace : List.of("a.trace", "b.trace", "a.trace.2", "b.trace.2")) {
+        assertThat(
+                TestHosts.run(
+                    List.of(
+                        "replay",
+                        folder.resolve(trace).toString(),
+                        "--image",
+                        TestGuests.path("idle").toString())))
+            .as(trace)
+            .isZero();
       }
     }
   }

@@ -11,6 +11,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.cli.Main;
 import vmft.demo.picture.WatchedPage;
 
 class ProtectTest {
@@ -61,6 +62,22 @@ class ProtectTest {
       protect.signal("TERM");
       protect.await();
       TestCluster.await("all are gone", () -> children.stream().noneMatch(ProcessHandle::isAlive));
+    }
+  }
+
+  @Test
+  void upRecordsBothReplicasOnOneComputerAndLeavesNoProcessBehind() throws Exception {
+    Map<String, String> withoutList = Map.of("VMFT_CERTS", folder.resolve("none").toString());
+    String trace = folder.resolve("kv.trace").toString();
+    try (UserCommand up = UserCommand.start(folder, withoutList, "up", "kv", "--trace", trace)) {
+      TestCluster.await("the guest runs", () -> up.out().contains("ready"));
+      List<ProcessHandle> children = up.handle().descendants().toList();
+      up.signal("TERM");
+      up.await();
+      assertThat(children).map(ProtectTest::commandLine).noneMatch(it -> it.contains(" console "));
+    }
+    for (String file : List.of(trace, trace + ".2")) {
+      assertThat(Main.commandLine().execute("replay", file)).as(file).isZero();
     }
   }
 

@@ -1,0 +1,80 @@
+package vmft.net.netty;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import vmft.core.MachineId;
+import vmft.net.OwnFlows;
+import vmft.packet.CableFault;
+import vmft.packet.EthernetFrame;
+import vmft.packet.MacAddress;
+import vmft.tls.TlsSettings;
+
+@Timeout(120)
+class GatewayServerTest {
+  private static final byte[] FRAME =
+      new EthernetFrame(
+              MacAddress.BROADCAST,
+              MacAddress.parse("02:00:00:00:00:01"),
+              EthernetFrame.ARP,
+              new byte[46])
+          .encode();
+
+  private final MachineId alpha = MachineId.create("alpha");
+  private final MachineId zulu = MachineId.create("zulu");
+
+  @Test
+  void replicaLearnsWhyItIsNotServedAndReachesOnlyItsOwnMachinesSwitch() throws Exception {
+    InetAddress loopback = InetAddress.getLoopbackAddress();
+    BlockingQueue<byte[]> atAlpha = new LinkedBlockingQueue<>();
+    BlockingQueue<byte[]> atZulu = new LinkedBlockingQueue<>();
+    try (GatewayServer host =
+            new GatewayServer(new InetSocketAddress(loopback, 0), TlsSettings.LOCAL_ONLY);
+        SwitchServer ofAlpha = host.newSwitch();
+        SwitchServer ofZulu = host.newSwitch();
+        SwitchServer.LocalPort alphasClients = ofAlpha.attach("alpha", atAlpha::add);
+        SwitchServer.LocalPort zulusClients = ofZulu.attach("zulu", atZulu::add);
+        GatewayClient replica = new GatewayClient(zulu, TlsSettings.LOCAL_ONLY, frame -> {});
+        GatewayClient stranger =
+            new GatewayClient(MachineId.of(alpha.name()), TlsSettings.LOCAL_ONLY, frame -> {})) {
+      host.open(alpha, ofAlpha, new OwnFlows(Set.of()), Optional::empty);
+      host.refuse(zulu, "port 80 is taken");
+      Map<String, InetSocketAddress> hosts =
+          Map.of("a", new InetSocketAddress(loopback, host.port()));
+      replica.use(hosts);
+      stranger.use(hosts);
+      await(
+          () ->
+              replica
+                  .faults()
+                  .get("a")
+                  .equals(
+                      Optional.of(new CableFault(CableFault.Kind.REFUSED, "port 80 is taken"))));
+      assertThat(replica.isConnected()).isFalse();
+
+      host.open(zulu, ofZulu, new OwnFlows(Set.of()), Optional::empty);
+      await(replica::isConnected);
+      stranger.send(FRAME);
+      replica.send(FRAME);
+      assertThat(atZulu.take()).isEqualTo(FRAME);
+      assertThat(stranger.isConnected()).as("without the key").isFalse();
+      assertThat(atAlpha).isEmpty();
+    }
+  }
+
+  private static void await(BooleanSupplier condition) throws InterruptedException {
+    while (!condition.getAsBoolean()) {
+      TimeUnit.MILLISECONDS.sleep(10);
+    }
+  }
+}
