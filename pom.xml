@@ -56,6 +56,7 @@
     <junit.version>5.14.4</junit.version>
     <assertj.version>3.27.7</assertj.version>
     <archunit.version>1.5.0</archunit.version>
+    <japicmp.version>0.27.0</japicmp.version>
     <jmh.version>1.37</jmh.version>
 
     <!-- Tools of the build. Error Prone 2.42.0 is the last that runs on a Java 17 compiler. -->
@@ -69,6 +70,8 @@
     <compiler.plugin.version>3.16.0</compiler.plugin.version>
     <surefire.plugin.version>3.6.1</surefire.plugin.version>
     <jar.plugin.version>3.5.1</jar.plugin.version>
+    <source.plugin.version>3.3.1</source.plugin.version>
+    <javadoc.plugin.version>3.12.0</javadoc.plugin.version>
     <dependency.plugin.version>3.11.0</dependency.plugin.version>
     <exec.plugin.version>3.6.4</exec.plugin.version>
     <!-- May be older than the library. -->
