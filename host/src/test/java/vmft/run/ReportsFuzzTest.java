@@ -117,7 +117,9 @@ final class ReportsFuzzTest implements FuzzTarget {
     history.update(report, 0);
     for (String path : List.of("/data", "/health", "/metrics")) {
       check(
-          !WatchPages.at(path, List.of(history), Optional.empty()).text().isEmpty(),
+          !WatchPages.at(path, List.of(history), Optional.empty(), Optional.empty())
+              .text()
+              .isEmpty(),
           "%s is empty",
           path);
     }
