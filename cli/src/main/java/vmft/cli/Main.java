@@ -24,7 +24,7 @@ import vmft.channel.HostAndPort;
 import vmft.host.ExportArgument;
 import vmft.inspect.SlicedReplay.Slice;
 import vmft.log.EntryType;
-import vmft.net.passt.Publication;
+import vmft.net.Publication;
 import vmft.playback.Moment;
 import vmft.tas.raft.ArbiterGroup;
 

@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import picocli.CommandLine.Option;
+import vmft.net.Publication;
 import vmft.net.netty.SwitchServer;
 import vmft.net.passt.PasstUplink;
-import vmft.net.passt.Publication;
 import vmft.net.tap.TapUplink;
 import vmft.tls.TlsSettings;
 

@@ -19,7 +19,7 @@ import vmft.fleet.Setting;
 import vmft.fleet.VolumeSetting;
 import vmft.fleet.Wish;
 import vmft.image.GuestFiles;
-import vmft.net.passt.Publication;
+import vmft.net.Publication;
 import vmft.run.Disks;
 import vmft.run.MachineOffer.Services;
 import vmft.up.Blueprints;

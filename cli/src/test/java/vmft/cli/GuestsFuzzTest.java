@@ -33,7 +33,7 @@ import vmft.log.MachineIdentity;
 import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
 import vmft.machine.VirtioSlots;
-import vmft.net.passt.Publication;
+import vmft.net.Publication;
 import vmft.packet.MacAddress;
 import vmft.playback.Moment;
 import vmft.run.MachineOffer;
@@ -112,7 +112,7 @@ final class GuestsFuzzTest implements FuzzTarget {
         "vmft.machine.VirtioSlots",
         "vmft.run.RemoteDiskArgument",
         "vmft.nbd.NbdUri",
-        "vmft.net.passt.Publication",
+        "vmft.net.Publication",
         "vmft.tls.Hosts",
         "vmft.run.MachineOffer",
         "vmft.watch.netty.");

@@ -15,6 +15,7 @@ import vmft.demo.harness.Await;
 import vmft.demo.scenario.LocalHosts;
 import vmft.event.Event;
 import vmft.protocol.ReplicaState;
+import vmft.replica.Facts;
 import vmft.replica.Milestone;
 
 /** Three hosts run {@code vmft up}, and the live replica is killed again and again. */
@@ -92,7 +93,7 @@ final class TakeoverBenchmark {
         && HOSTS.stream()
             .filter(host -> !host.equals(primary.get()) && !host.equals(backup.get()))
             .flatMap(host -> hosts.process(host, "up").events().stream())
-            .anyMatch(event -> event.detail().startsWith("SPARE"));
+            .anyMatch(event -> event.facts().topic() == Facts.Topic.SPARE);
   }
 
   private static Optional<String> hostIn(ReplicaState state, LocalHosts hosts) {

@@ -21,9 +21,9 @@ import vmft.fleet.Holder;
 import vmft.fleet.MachineRecord;
 import vmft.fleet.Records;
 import vmft.fleet.Setting;
+import vmft.net.Publication;
 import vmft.net.netty.SwitchServer;
 import vmft.net.passt.PasstUplink;
-import vmft.net.passt.Publication;
 import vmft.tas.TestAndSet.Winner;
 import vmft.tls.TlsSettings;
 

@@ -77,7 +77,11 @@ public record Event(
   }
 
   public static Event named(String name, String detail) {
-    return new Event(nowMicros(), name, detail, 0, null, 0, 0, Facts.NONE);
+    return named(name, detail, Facts.NONE);
+  }
+
+  public static Event named(String name, String detail, Facts facts) {
+    return new Event(nowMicros(), name, detail, 0, null, 0, 0, facts);
   }
 
   public static Event of(Milestone milestone) {

@@ -10,7 +10,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import vmft.json.Json;
 import vmft.nbd.NbdUri;
-import vmft.net.passt.Publication;
+import vmft.net.Publication;
 
 /**
  * What a machine is made of.

@@ -10,7 +10,7 @@ import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 import vmft.channel.HostAndPort;
 import vmft.core.Checksum;
-import vmft.net.passt.Publication;
+import vmft.net.Publication;
 
 /**
  * What the arbiter knew at one moment.

@@ -29,6 +29,7 @@ import vmft.nbd.store.FileStore;
 import vmft.nbd.store.OwnerFile;
 import vmft.nbd.store.RemoteStore;
 import vmft.nbd.wire.ChunkPayload.Extent;
+import vmft.replica.Facts;
 import vmft.run.Disks;
 import vmft.tls.TlsSettings;
 
@@ -61,8 +62,7 @@ public record DiskService(NbdServer server, Exports exports) implements AutoClos
       ServerSettings settings,
       EventSink sink)
       throws IOException {
-    Consumer<ServerEvent> listener =
-        event -> sink.accept(Event.named(event.kind().name(), event.detail()));
+    Consumer<ServerEvent> listener = event -> sink.accept(toEvent(event));
     Exports exports = openAll(disks, tls, listener);
     DiskService running;
     try {
@@ -168,5 +168,10 @@ public record DiskService(NbdServer server, Exports exports) implements AutoClos
     } else if (state.kind() == ClientState.Kind.CONNECTED) {
       System.err.println("vmft: connected to " + upstream);
     }
+  }
+
+  private static Event toEvent(ServerEvent event) {
+    Facts facts = event.ofMachine() ? Facts.exportOfMachine(event.lateRequests()) : Facts.NONE;
+    return Event.named(event.kind().name(), event.detail(), facts);
   }
 }

@@ -10,6 +10,7 @@ import vmft.control.Registry;
 import vmft.core.Failure;
 import vmft.core.MachineId;
 import vmft.core.VmftException;
+import vmft.event.Event;
 import vmft.fleet.Advice;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Description;
@@ -24,6 +25,7 @@ import vmft.fleet.NextStep.Start;
 import vmft.fleet.NextStep.Wait;
 import vmft.fleet.Records.Reliance;
 import vmft.protocol.HaltCause;
+import vmft.replica.Facts;
 import vmft.run.MachineOffer.Services;
 import vmft.run.OfferedMachine;
 import vmft.run.ProtectedRun;
@@ -220,7 +222,12 @@ public final class Agent {
       return false;
     }
     if (pollMillis == POLL_MILLIS) {
-      notes.onceItLasts(wait.reason() == Reason.SPARE ? why : "WAITING: " + why);
+      if (wait.reason() == Reason.SPARE) {
+        notes.onceItLasts(
+            why, line -> run.setup().events().accept(Event.note(Facts.Topic.SPARE, line)));
+      } else {
+        notes.onceItLasts("WAITING: " + why);
+      }
     }
     if (sight.holder().filter(it -> it.status().isProtected()).isPresent()) {
       waitAsSpare(sight, here);

@@ -25,7 +25,7 @@ import vmft.fleet.HostRecord;
 import vmft.fleet.MachineRecord;
 import vmft.fleet.Reach;
 import vmft.fleet.Setting;
-import vmft.net.passt.Publication;
+import vmft.net.Publication;
 import vmft.run.ArbiterWatch;
 import vmft.run.OfferedMachine;
 import vmft.tas.raft.ArbiterGroup;

@@ -21,13 +21,18 @@ public final class Notes {
 
   /** Prints a reason once, if it lasts. */
   public void onceItLasts(String now) {
+    onceItLasts(now, operator);
+  }
+
+  /** The same for a reason that is told in another way. */
+  void onceItLasts(String now, Consumer<String> tell) {
     if (!now.equals(reason)) {
       reason = now;
       since = System.nanoTime();
       told = false;
     } else if (!told && System.nanoTime() - since >= PATIENCE_NANOS) {
       told = true;
-      operator.accept(now);
+      tell.accept(now);
     }
   }
 

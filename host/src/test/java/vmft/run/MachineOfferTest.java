@@ -36,8 +36,11 @@ class MachineOfferTest {
   @TempDir private Path folder;
 
   private static MachineIdentity identity(Path image) throws Exception {
-    String digest = GuestImage.load(image, CONFIG.imageRange()).sha256();
-    return new MachineIdentity(new Term("test", 1), digest, CONFIG.canonicalText(), "jit 6", 0);
+    GuestImage guest = GuestImage.load(image, CONFIG.imageRange());
+    try (Machine machine = new Machine(CONFIG, guest, TestGuests.ENGINE)) {
+      return new MachineIdentity(
+          new Term("test", 1), guest.sha256(), CONFIG.canonicalText(), machine.engineIdentity(), 0);
+    }
   }
 
   @Test

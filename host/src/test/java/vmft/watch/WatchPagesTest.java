@@ -91,7 +91,9 @@ class WatchPagesTest {
 
   private static String metrics(MachineHistory... machines) {
     Optional<Instant> certificateEnd = Optional.of(Instant.ofEpochSecond(2_000_000_001));
-    return WatchPages.at("/metrics", List.of(machines), Optional.empty(), certificateEnd).text();
+    return WatchPages.at(
+            "/metrics", List.of(machines), Optional.of(new Votes(true, 3, 3)), certificateEnd)
+        .text();
   }
 
   private static Set<String> figures(String text) {

@@ -8,17 +8,21 @@ import vmft.protocol.ReplicaState;
  *
  * @param from the state that a replica has left
  * @param to the state that it has entered
- * @param requests number of disk requests that were reissued
+ * @param requests number of disk requests that were reissued, or that a disk server refused as late
  * @param topic what a note is about
  */
 public record Facts(ReplicaState from, ReplicaState to, Integer requests, Topic topic) {
   public static final Facts NONE = new Facts(null, null, null, null);
 
-  /** Notes that programs wait for. */
+  /** Events that programs wait for. */
   public enum Topic {
     DISK_STALLED,
     DISK_CONNECTED,
-    DISK_SHUT_OUT
+    DISK_SHUT_OUT,
+    /** A machine has opened or closed an export of a disk server. */
+    EXPORT_OF_MACHINE,
+    /** This host waits to become the next backup. */
+    SPARE
   }
 
   public static Facts transition(ReplicaState from, ReplicaState to) {
@@ -31,5 +35,10 @@ public record Facts(ReplicaState from, ReplicaState to, Integer requests, Topic 
 
   public static Facts about(Topic topic) {
     return new Facts(null, null, null, topic);
+  }
+
+  public static Facts exportOfMachine(long lateRequests) {
+    return new Facts(
+        null, null, (int) Math.min(lateRequests, Integer.MAX_VALUE), Topic.EXPORT_OF_MACHINE);
   }
 }

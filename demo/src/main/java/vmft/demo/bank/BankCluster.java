@@ -11,6 +11,7 @@ import vmft.cluster.DiskServer;
 import vmft.cluster.Pair;
 import vmft.demo.harness.Await;
 import vmft.nbd.server.ServerEvent.Kind;
+import vmft.replica.Facts;
 
 /** A cluster with one bank's disk, which one pair after another uses. Confined to one thread. */
 final class BankCluster implements AutoCloseable {
@@ -63,7 +64,8 @@ final class BankCluster implements AutoCloseable {
 
   private long count(Kind kind) {
     return disk.process().events().stream()
-        .filter(event -> event.name().equals(kind.name()) && event.detail().contains("machine "))
+        .filter(event -> event.name().equals(kind.name()))
+        .filter(event -> event.facts().topic() == Facts.Topic.EXPORT_OF_MACHINE)
         .count();
   }
 

@@ -8,8 +8,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import vmft.cluster.Cluster;
 import vmft.cluster.Pair;
 import vmft.cluster.VmftProcess;
@@ -26,6 +24,7 @@ import vmft.demo.scenario.Screen;
 import vmft.demo.scenario.Workload;
 import vmft.event.Event;
 import vmft.nbd.server.ServerEvent.Kind;
+import vmft.replica.Facts;
 import vmft.replica.Milestone;
 
 /**
@@ -45,8 +44,6 @@ final class DiskFailover implements Workload {
           Kind.SHUT_OUT.name(), "closed to the old primary",
           Kind.LATE.name(), "refused a late request of the old primary",
           Kind.REFUSED.name(), "refused to open for the old primary again");
-
-  private static final Pattern LATE_REQUESTS = Pattern.compile("late requests refused: (\\d+)");
 
   private final BankCluster bank;
   private final DiskAudit audit;
@@ -165,9 +162,9 @@ final class DiskFailover implements Workload {
     Optional<Event> late = firstDiskEvent(Kind.LATE);
     int refused =
         diskEvents().stream()
-            .map(event -> LATE_REQUESTS.matcher(event.detail()))
-            .filter(Matcher::find)
-            .mapToInt(found -> Integer.parseInt(found.group(1)))
+            .map(Event::facts)
+            .filter(facts -> facts.topic() == Facts.Topic.EXPORT_OF_MACHINE)
+            .mapToInt(Facts::requests)
             .sum();
     boolean inOrder =
         takenOver.isPresent()

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import vmft.net.GatewayPort;
+import vmft.net.Publication;
 import vmft.net.netty.SwitchServer;
 
 /**
@@ -75,7 +76,7 @@ final class PasstProcess implements AutoCloseable {
     // No --no-map-gw: with it, passt in Debian 12 loses UDP answers to 127.0.0.1.
     for (Publication publication : publications) {
       boolean udp = publication.protocol() == Publication.Protocol.UDP;
-      command.addAll(List.of(udp ? "--udp-ports" : "--tcp-ports", publication.spec()));
+      command.addAll(List.of(udp ? "--udp-ports" : "--tcp-ports", spec(publication)));
     }
     return command;
   }
@@ -166,5 +167,10 @@ final class PasstProcess implements AutoCloseable {
   @Override
   public void close() {
     process.destroyForcibly();
+  }
+
+  /** The form of passt's options {@code --tcp-ports} and {@code --udp-ports}. */
+  private static String spec(Publication publication) {
+    return publication.host() + "/" + publication.port() + ":" + publication.guestPort();
   }
 }

@@ -11,6 +11,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import vmft.core.Failure;
 import vmft.core.VmftException;
+import vmft.net.Publication;
 import vmft.net.netty.SwitchServer;
 
 /** Connects the switch to this host's network through passt, and restarts passt if it dies. */

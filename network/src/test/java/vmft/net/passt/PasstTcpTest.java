@@ -24,6 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import vmft.net.GatewayPort;
+import vmft.net.Publication;
 import vmft.net.Segment;
 import vmft.net.Segment.Header;
 import vmft.net.netty.SwitchClient;

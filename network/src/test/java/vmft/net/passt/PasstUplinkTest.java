@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.core.Term;
 import vmft.net.GatewayPort;
+import vmft.net.Publication;
 import vmft.net.host.HostStack;
 import vmft.net.host.UdpSocket;
 import vmft.net.netty.SwitchClient;

@@ -8,7 +8,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import vmft.net.passt.Publication.Protocol;
+import vmft.net.Publication;
+import vmft.net.Publication.Protocol;
 import vmft.testing.HostileInput;
 
 class PublicationTest {

@@ -240,7 +240,7 @@ public final class Export implements Closeable {
       sessions.add(session);
     }
     String access = session.mayWrite() ? "" : isView(session) ? ", frozen view" : ", read-only";
-    tell(ServerEvent.Kind.OPENED, "by " + session + access);
+    tell(ServerEvent.Kind.OPENED, "by " + session + access, session);
     return session;
   }
 
@@ -304,7 +304,7 @@ public final class Export implements Closeable {
 
   void onClosed(Session session) {
     String late = session.isShutOut() ? "; late requests refused: " + session.refused() : "";
-    tell(ServerEvent.Kind.CLOSED, session + late);
+    tell(ServerEvent.Kind.CLOSED, session + late, session);
   }
 
   /** Forgets a session that is closed and has no running requests. */
@@ -335,7 +335,15 @@ public final class Export implements Closeable {
   }
 
   private void tell(ServerEvent.Kind kind, String detail) {
-    events.accept(new ServerEvent(kind, "export '" + name + "': " + detail));
+    events.accept(new ServerEvent(kind, line(detail)));
+  }
+
+  private void tell(ServerEvent.Kind kind, String detail, Session about) {
+    events.accept(new ServerEvent(kind, line(detail), about.holder().isPresent(), about.refused()));
+  }
+
+  private String line(String detail) {
+    return "export '" + name + "': " + detail;
   }
 
   /** Closes the storage. All sessions must be closed before. */

@@ -4,8 +4,14 @@ package vmft.nbd.server;
  * Something an operator should know.
  *
  * @param detail one line
+ * @param ofMachine whether the connection that was opened or closed belongs to a machine
+ * @param lateRequests how many requests were refused on the connection that was closed
  */
-public record ServerEvent(Kind kind, String detail) {
+public record ServerEvent(Kind kind, String detail, boolean ofMachine, long lateRequests) {
+  public ServerEvent(Kind kind, String detail) {
+    this(kind, detail, false, 0);
+  }
+
   /** What happened. */
   public enum Kind {
     OPENED,

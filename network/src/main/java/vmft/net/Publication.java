@@ -1,11 +1,11 @@
-package vmft.net.passt;
+package vmft.net;
 
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A port of this host that passt forwards to the guest.
+ * A port of this host that is forwarded to the guest.
  *
  * @param host the local address to listen on
  */
@@ -46,11 +46,6 @@ public record Publication(String host, int port, int guestPort, Protocol protoco
   private static boolean isPort(String digits) {
     int port = Integer.parseInt(digits);
     return port >= 1 && port <= 65_535;
-  }
-
-  /** The form of passt's options {@code --tcp-ports} and {@code --udp-ports}. */
-  String spec() {
-    return host + "/" + port + ":" + guestPort;
   }
 
   /** The form that {@link #parse} accepts. */
