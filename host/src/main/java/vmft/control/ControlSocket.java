@@ -118,7 +118,7 @@ public final class ControlSocket implements AutoCloseable {
     }
   }
 
-  /** Returns when nobody can connect. */
+  /** Returns when no client can connect any more. */
   private void serve() {
     try {
       Path folder = createFolder();

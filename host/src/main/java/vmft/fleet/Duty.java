@@ -32,7 +32,7 @@ public enum Duty {
   /** Lets every candidate have its turn at becoming the backup. */
   private static final Duration SUCCESSOR = Duration.ofSeconds(30);
 
-  /** A waiting {@code vmft up} joins at once, so without it nobody will. */
+  /** A waiting {@code vmft up} joins at once, so a longer wait would bring no backup. */
   private static final Duration INVITED_SUCCESSOR = Duration.ofSeconds(3);
 
   /** Longer than an election of the arbiter. */
