@@ -23,7 +23,9 @@ final class QuestionCodec {
   private static final int QUESTION = 1;
   private static final int ANSWER = 2;
   private static final int HEADER_BYTES = 3;
-  private static final int MAX_SUBJECT_BYTES = 100;
+
+  /** An order to take a snapshot names the guest's files. Releases up to de3c8ab0 accept 100. */
+  private static final int MAX_SUBJECT_BYTES = 32_000;
 
   private QuestionCodec() {}
 

@@ -209,8 +209,8 @@ class FramesTest {
 
   @Test
   void rejectsLongQuestion() {
-    byte[] frame = encoder.encode(new Question("x".repeat(101)));
-    assertRefused(frame, "question: expected at most 100 bytes, found 101");
+    byte[] frame = encoder.encode(new Question("x".repeat(32_001)));
+    assertRefused(frame, "question: expected at most 32000 bytes, found 32001");
   }
 
   @Test
