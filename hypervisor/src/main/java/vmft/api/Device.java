@@ -9,7 +9,10 @@ package vmft.api;
  * because a replay computes them again.
  *
  * <p>The machine calls a device on the thread that runs the guest. If a method throws, the machine
- * stops permanently with a {@link MachineException}.
+ * stops permanently with a {@link MachineException}. A device must not call its machine: that
+ * throws {@link IllegalStateException}.
+ *
+ * <p>One object serves one machine. A second machine refuses it, even after the first is closed.
  *
  * @see MachineBuilder#device
  */
@@ -45,7 +48,7 @@ public interface Device {
    * Accesses RAM. The machine calls this where the guest can stop next, usually within a few
    * instructions. The guest may access more registers until then.
    *
-   * @param memory valid only during this call
+   * @param memory valid only during this call, and on its thread
    */
   default void work(Memory.Writable memory) {}
 
@@ -69,7 +72,8 @@ public interface Device {
   /**
    * Returns to a state. At a reset, that is the state in which the machine got the device.
    *
-   * @param state from {@link #save}, perhaps through a damaged file; throw if it is not valid
+   * @param state from {@link #save}, perhaps through a damaged file; throw if it is not valid, and
+   *     the file is refused as {@link MachineException.Reason#BAD_INPUT}
    */
   void restore(byte[] state);
 }

@@ -70,7 +70,7 @@ public interface MachineBuilder {
    *
    * @param compatible its name in the device tree, snapshots and traces, such as {@code
    *     acme,counter}: up to 64 letters, digits and {@code ,._+-}
-   * @param device in its power-on state; it must belong to no other machine
+   * @param device in its power-on state; no machine may have got this object before
    * @return this builder
    */
   MachineBuilder device(String compatible, Device device);
@@ -95,7 +95,8 @@ public interface MachineBuilder {
    * Creates the machine and switches it on.
    *
    * @return a machine at instruction count 0; the caller closes it
-   * @throws MachineException if a setting or a file is wrong, or this host cannot run machines
+   * @throws MachineException if a setting or a file is wrong, a machine has got one of the devices
+   *     before, or this host cannot run machines
    */
   VirtualMachine start();
 }

@@ -51,7 +51,7 @@ public interface MachineLoader {
    * Adds the next device. The machine needs the devices that it had, in the same order.
    *
    * @param compatible as for {@link MachineBuilder#device}
-   * @param device in its power-on state; it must belong to no other machine
+   * @param device in its power-on state; no machine may have got this object before
    * @return this loader
    */
   MachineLoader device(String compatible, Device device);

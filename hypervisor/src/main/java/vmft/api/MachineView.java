@@ -55,7 +55,8 @@ public interface MachineView {
   /**
    * Tells whether the machine is off, and how the guest has ended.
    *
-   * @return the guest's exit code, 1 after a crash; empty while the machine is on
+   * @return the guest's exit code, 1 after a crash, 0 after {@link VirtualMachine#powerOff}; empty
+   *     while the machine is on
    */
   OptionalInt exitCode();
 

@@ -57,7 +57,7 @@ public interface VirtualMachine extends MachineView, AutoCloseable {
    *
    * @param limit longest time to run
    * @return the guest's exit code
-   * @throws MachineException if the guest crashes or stays on
+   * @throws MachineException if the guest crashes, stays on, or was stopped by {@link #powerOff}
    */
   int runUntilOff(Duration limit);
 
@@ -118,8 +118,9 @@ public interface VirtualMachine extends MachineView, AutoCloseable {
    * Saves the machine for {@link MachineLoader#restore} and {@code vmft run --from}. The machine
    * can run on. Input that the guest has not taken yet is not saved.
    *
-   * @param file replaced if it exists
-   * @throws MachineException if the file cannot be written
+   * @param file replaced if it is a snapshot or empty
+   * @throws MachineException if the file cannot be written, has other content, or belongs to the
+   *     guest or to a recording that goes on
    * @throws IllegalStateException if the machine is off
    */
   void snapshot(Path file);
@@ -128,20 +129,25 @@ public interface VirtualMachine extends MachineView, AutoCloseable {
    * Records a trace from now on, for {@link MachineLoader#replay} and {@code vmft replay}. Unless
    * the machine is at power-on, this also writes a snapshot: the trace's name with {@code .vm}.
    *
-   * @param trace replaced if it exists
-   * @throws MachineException if a file cannot be written
+   * @param trace replaced if it is a trace or empty. The snapshot replaces only that trace's own
+   * @throws MachineException if a file cannot be written, has other content, or belongs to the
+   *     guest or to a recording that goes on
    * @throws IllegalStateException if the machine is off or records already
    */
   void record(Path trace);
 
   /**
-   * Completes the trace, if the machine records one.
+   * Completes the trace, if the machine records one. After a {@link Device} has failed, the trace
+   * ends before the failure, and is not {@linkplain Replay#isComplete complete}.
    *
    * @throws MachineException if the trace could not be written
    */
   void stopRecording();
 
-  /** Switches the machine off, if it is on. Its registers and memory stay readable. */
+  /**
+   * Switches the machine off, if it is on. Its registers and memory stay readable. The exit code is
+   * then 0, which says nothing about the guest.
+   */
   void powerOff();
 
   /**

@@ -5,7 +5,9 @@
  * it. All other packages are internal. Programs implement only {@link vmft.api.Device}: the other
  * interfaces may get more methods, and the enums more constants.
  *
- * <p>No argument may be null, and no method returns null. Nothing here is thread-safe, but
- * different machines can run on different threads.
+ * <p>No argument may be null, and no method returns null. A machine takes one call at a time:
+ * during that call, others from a device or another thread throw {@link IllegalStateException}. To
+ * stop a run, interrupt its thread. Different machines can run on different threads. Builders and
+ * loaders are not thread-safe.
  */
 package vmft.api;

@@ -4,6 +4,7 @@ import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
@@ -68,6 +69,13 @@ public record GuestFiles(
     return Stream.of(kernel, initrd, biosFile(), deviceTree)
         .filter(Objects::nonNull)
         .allMatch(Files::isRegularFile);
+  }
+
+  /** The files that the guest consists of. A snapshot is not one of them. */
+  public List<Path> parts() {
+    return Stream.of(kernel, initrd, biosFile(), deviceTree, disk)
+        .filter(Objects::nonNull)
+        .toList();
   }
 
   public GuestFiles withDisk(Path path) {

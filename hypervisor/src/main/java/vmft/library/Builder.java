@@ -121,7 +121,7 @@ public final class Builder implements MachineBuilder {
       MachineConfig config = config(folder, disk);
       requireUsable(files, config);
       GuestImage image = Guests.load(files, config);
-      Machine machine = new Machine(config, image, disk, setup.plugs(), engines);
+      Machine machine = new Machine(config, image, disk, setup.takeDevices(), engines);
       MachineIdentity identity =
           new MachineIdentity(
               new Term(MachineId.create("library"), 1),
@@ -131,7 +131,7 @@ public final class Builder implements MachineBuilder {
               ChronoUnit.NANOS.between(
                   Instant.EPOCH, setup.realTime ? Instant.now() : VIRTUAL_POWER_ON));
       machine.powerOn(identity.powerOnEpochNanos());
-      return setup.live(machine, new Origin(identity, files), 0, disk);
+      return setup.live(machine, new Origin(identity, files), 0, disk).forProgram();
     } catch (RuntimeException e) {
       Failures.closeAll(disk);
       throw e;

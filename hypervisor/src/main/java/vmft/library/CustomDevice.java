@@ -39,7 +39,9 @@ final class CustomDevice implements vmft.device.Device {
   private byte[] powerOnState;
 
   private boolean high;
-  private boolean working;
+
+  /** The thread that is in {@link Device#work}, or null. No other may access memory. */
+  private volatile Thread worker;
 
   /** Only accesses set this. The machine also stops where the guest has no say. */
   private boolean hasWork;
@@ -55,8 +57,9 @@ final class CustomDevice implements vmft.device.Device {
   }
 
   private GuestMemory memoryWhileWorking() {
-    if (!working) {
-      throw new IllegalStateException("a device may access memory only in its method work");
+    if (!Thread.currentThread().equals(worker)) {
+      throw new IllegalStateException(
+          "a device may access memory only in its method work, on that thread");
     }
     return memory;
   }
@@ -71,7 +74,7 @@ final class CustomDevice implements vmft.device.Device {
         }
         return method.get();
       }
-    } catch (RuntimeException | AssertionError e) {
+    } catch (Throwable e) { // nothing may unwind through the engine
       failure = new MachineException(Reason.DEVICE_FAILED, "device " + name + " failed: " + e, e);
     }
     return otherwise;
@@ -135,9 +138,9 @@ final class CustomDevice implements vmft.device.Device {
   @Override
   public void service() {
     hasWork = false;
-    working = true;
+    worker = Thread.currentThread();
     call(() -> device.work(ram));
-    working = false;
+    worker = null;
     call(this::updateInterrupt);
     requireNoFailure();
   }

@@ -58,6 +58,12 @@ public final class LiveMachine extends View implements VirtualMachine {
   private long consoleTaken;
   private long matchEnd;
   private boolean hasEvents;
+  private boolean switchedOff;
+
+  /** Commands replace whatever file their user names; programs do not. */
+  private boolean protectsFiles;
+
+  private final Reservation traceFiles;
 
   /** Null unless the machine records. */
   private TraceFile trace;
@@ -81,8 +87,15 @@ public final class LiveMachine extends View implements VirtualMachine {
     this.clock = clock;
     this.digests = digests;
     this.disk = disk;
+    traceFiles = new Reservation(origin.files());
     machine.answerLive(clock);
     useRecorder(DigestSchedule.OFF);
+  }
+
+  /** This machine as a program gets it: guarded against calls that would do harm. */
+  VirtualMachine forProgram() {
+    protectsFiles = true;
+    return OneCall.into(VirtualMachine.class, this);
   }
 
   private void useRecorder(DigestSchedule schedule) {
@@ -246,7 +259,7 @@ public final class LiveMachine extends View implements VirtualMachine {
   @Override
   public int runUntilOff(Duration limit) {
     Stop stop = runTo(Long.MAX_VALUE, limit);
-    if (stop != Stop.POWERED_OFF) {
+    if (stop != Stop.POWERED_OFF || switchedOff) {
       throw notReached("power off", stop, limit);
     }
     return exitCode().orElseThrow();
@@ -256,7 +269,10 @@ public final class LiveMachine extends View implements VirtualMachine {
     String found =
         switch (stop) {
           case IDLE -> "waits for input and has set no timer";
-          case POWERED_OFF -> "has powered off with exit code " + exitCode().orElseThrow();
+          case POWERED_OFF ->
+              switchedOff
+                  ? "was stopped by powerOff"
+                  : "has powered off with exit code " + exitCode().orElseThrow();
           case CRASHED -> "has crashed: " + crash().orElseThrow();
           case TIME_PASSED, COUNT_REACHED -> "has not within " + limit.toMillis() + " ms";
         };
@@ -270,6 +286,7 @@ public final class LiveMachine extends View implements VirtualMachine {
   public void powerOff() {
     if (!machine().poweredOff()) {
       command(Command.POWER_OFF, count());
+      switchedOff = true;
     }
   }
 
@@ -317,7 +334,16 @@ public final class LiveMachine extends View implements VirtualMachine {
   @Override
   public void snapshot(Path file) {
     requireOn();
-    save(Objects.requireNonNull(file, "file"));
+    Objects.requireNonNull(file, "file");
+    Reservation reserved = new Reservation(origin.files());
+    try {
+      if (protectsFiles) {
+        reserved.addSnapshot(file);
+      }
+      save(file);
+    } finally {
+      reserved.release();
+    }
   }
 
   private Origin save(Path file) {
@@ -345,8 +371,17 @@ public final class LiveMachine extends View implements VirtualMachine {
       throw new IllegalStateException("the machine records already; call stopRecording first");
     }
     boolean atPowerOn = count() == 0 && !hasEvents && origin.files().snapshot() == null;
-    Origin start = atPowerOn ? origin : save(SnapshotFile.startOf(file));
-    trace = Failures.translating(() -> new TraceFile(file, start));
+    try {
+      if (protectsFiles) {
+        traceFiles.addTrace(file, !atPowerOn);
+      }
+      Origin start = atPowerOn ? origin : save(SnapshotFile.startOf(file));
+      trace = Failures.translating(() -> new TraceFile(file, start));
+    } finally {
+      if (trace == null) {
+        traceFiles.release();
+      }
+    }
     useRecorder(digests);
   }
 
@@ -357,6 +392,7 @@ public final class LiveMachine extends View implements VirtualMachine {
       return;
     }
     TraceFile ending = trace;
+    boolean whole = false;
     try {
       // A replay ends at the last digest or event. After a failure, the state is not valid.
       if (failure == null && !machine.dead()) {
@@ -365,10 +401,15 @@ public final class LiveMachine extends View implements VirtualMachine {
       if (failure == null && machine.poweredOff()) {
         log(new LogEntry.PoweredOff(count()));
       }
+      whole = failure == null;
     } finally {
       trace = null;
       useRecorder(DigestSchedule.OFF);
-      ending.close();
+      try {
+        ending.close(whole);
+      } finally {
+        traceFiles.release();
+      }
     }
   }
 

@@ -105,7 +105,7 @@ public final class Loader implements MachineLoader {
             throw Failures.badInput(
                 "%s: expected a machine with a disk image, found a disk on a server", source);
           }
-          return live;
+          return live.forProgram();
         });
   }
 
@@ -114,6 +114,9 @@ public final class Loader implements MachineLoader {
     if (setup.realTime || setup.seed != null) {
       throw Failures.badInput(
           "a replay takes times and random numbers from its trace; leave out seed and realTime");
+    }
+    if (SnapshotFile.isSnapshot(source)) {
+      throw Failures.badInput("%s: expected a trace, found a snapshot; call restore", source);
     }
     return Failures.translating(
         () -> {
@@ -127,7 +130,8 @@ public final class Loader implements MachineLoader {
               Failures.closeAll(machine, traced.disk());
               throw new OtherRelease(source, trace.header());
             }
-            return new TraceReplay(machine, trace, traced.disk());
+            return OneCall.into(
+                Replay.class, new TraceReplay(machine, trace, traced.disk(), setup.deviceNames()));
           } catch (RuntimeException e) {
             Failures.closeAll(trace);
             throw e;
@@ -156,7 +160,7 @@ public final class Loader implements MachineLoader {
 
   private Machine create(TracedMachine traced) {
     try {
-      return traced.create(engines, setup.plugs());
+      return traced.create(engines, setup.takeDevices());
     } catch (RuntimeException e) {
       Failures.closeAll(traced.disk());
       throw e;

@@ -31,8 +31,8 @@ class Ram implements Memory {
   public byte[] read(long address, int length) {
     if (!contains(address, length)) { // before a guest's number sizes an array
       throw new IndexOutOfBoundsException(
-          "expected %d bytes within RAM at 0x%x..0x%x, found them at 0x%x"
-              .formatted(length, base(), base() + size(), address));
+          "cannot read %d bytes at 0x%x: RAM is at 0x%x..0x%x"
+              .formatted(length, address, base(), base() + size()));
     }
     byte[] bytes = new byte[length];
     memory.get().read(address, bytes, 0, length);

@@ -9,6 +9,8 @@ import vmft.machine.Machine;
 import vmft.machine.PlatformBus;
 import vmft.replay.DigestSchedule;
 import vmft.setup.GuestFolder;
+import vmft.store.SnapshotFile;
+import vmft.trace.TraceReader;
 
 /** What a new machine and a loaded one both get from the program. */
 final class Setup {
@@ -30,7 +32,9 @@ final class Setup {
     return devices.stream().map(CustomDevice.Added::name).toList();
   }
 
-  List<PlatformBus.Plug> plugs() {
+  /** For the one machine that gets them. */
+  List<PlatformBus.Plug> takeDevices() {
+    UsedDevices.take(devices);
     return List.copyOf(devices);
   }
 
@@ -43,6 +47,15 @@ final class Setup {
       throw Failures.badInput(
           "guest %s: expected a kernel file or a folder with a guest.properties, found %s",
           guest.toAbsolutePath(), Files.exists(guest) ? "a folder without one" : "nothing");
+    } else if (guest != null && (SnapshotFile.isSnapshot(guest) || TraceReader.isTrace(guest))) {
+      throw Failures.badInput(
+          "guest %s: expected a kernel, found a %s; open it with VirtualMachine.from",
+          guest, TraceReader.isTrace(guest) ? "trace" : "snapshot");
+    }
+    if (initrd != null && !Files.isRegularFile(initrd)) {
+      throw Failures.badInput(
+          "initrd %s: expected a file, found %s",
+          initrd.toAbsolutePath(), Files.exists(initrd) ? "a folder or a device" : "nothing");
     }
     GuestFiles named = new GuestFiles(null, initrd, null, null, disk, null);
     return new GuestFolder(

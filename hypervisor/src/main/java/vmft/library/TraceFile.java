@@ -20,7 +20,9 @@ final class TraceFile {
 
   TraceFile(Path path, Origin origin) throws IOException {
     this.path = path;
-    TraceCheckpoints.delete(path);
+    if (TraceCheckpoints.exist(path)) {
+      TraceCheckpoints.delete(path);
+    }
     writer = TraceWriter.create(path, origin.traceHeader(), line -> problem = line);
   }
 
@@ -34,8 +36,15 @@ final class TraceFile {
     writer.append(entry);
   }
 
-  void close() {
-    writer.close();
+  /**
+   * @param whole false if the machine has failed behind the last entry
+   */
+  void close(boolean whole) {
+    if (whole) {
+      writer.close();
+    } else {
+      writer.closeUnfinished();
+    }
     if (problem != null) {
       throw Failures.badInput("%s is incomplete: %s", path, problem);
     }

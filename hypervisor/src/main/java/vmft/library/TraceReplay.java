@@ -1,11 +1,16 @@
 package vmft.library;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.List;
 import vmft.api.MachineException;
 import vmft.api.Replay;
 import vmft.log.LogEntry.OutputKind;
 import vmft.machine.Machine;
 import vmft.playback.OfflineReplay;
+import vmft.replay.DivergenceException;
 import vmft.replay.Output;
+import vmft.trace.TraceEnding;
 import vmft.trace.TraceReader;
 
 /** A replay for a Java program. */
@@ -15,6 +20,7 @@ final class TraceReplay extends View implements Replay {
 
   private final TraceReader trace;
   private final AutoCloseable disk;
+  private final List<String> devices;
   private final OfflineReplay replay;
   private final Console console = new Console();
   private boolean ended;
@@ -22,11 +28,12 @@ final class TraceReplay extends View implements Replay {
   /** What has ended the replay, or null. */
   private MachineException failure;
 
-  /** All arguments are closed with this. The disk may be null. */
-  TraceReplay(Machine machine, TraceReader trace, AutoCloseable disk) {
+  /** Machine, trace and disk are closed with this. The disk may be null. */
+  TraceReplay(Machine machine, TraceReader trace, AutoCloseable disk, List<String> devices) {
     super(machine);
     this.trace = trace;
     this.disk = disk;
+    this.devices = devices;
     replay = new OfflineReplay(machine, trace).onOutput(this::take);
   }
 
@@ -46,11 +53,36 @@ final class TraceReplay extends View implements Replay {
       try {
         ended = !Failures.translating(() -> replay.turn(Math.min(count, count() + STRETCH)));
       } catch (MachineException e) {
-        failure = e;
-        throw e;
+        failure = e.getCause() instanceof DivergenceException found ? explained(found) : e;
+        throw failure;
       }
     }
+    if (count() < count && !isComplete()) {
+      throw Failures.badInput(
+          "trace %s breaks off at count %d: it is cut off or still being recorded, or its machine"
+              + " has failed behind that count. %s",
+          trace.path(), count(), console.lastLines());
+    }
     return count() >= count;
+  }
+
+  private MachineException explained(DivergenceException found) {
+    Console shown = new Console();
+    shown.add(console.text().getBytes(UTF_8));
+    found
+        .output()
+        .filter(output -> output.kind() == OutputKind.CONSOLE)
+        .ifPresent(output -> shown.add(output.data()));
+    String advice =
+        devices.isEmpty() ? "" : "; check that the devices " + devices + " act as they did then";
+    String message = found.getMessage() + advice + ". " + shown.lastLines();
+    return new MachineException(MachineException.Reason.DIVERGED, message, found);
+  }
+
+  @Override
+  public boolean isComplete() {
+    machine();
+    return trace.ending().kind() == TraceEnding.Kind.COMPLETE;
   }
 
   @Override

@@ -133,7 +133,8 @@ public record MachineConfig(
     if (devices.size() > PlatformBus.MAX_DEVICES
         || !devices.stream().allMatch(name -> name.matches("[\\w,.+-]{1,64}"))) {
       throw new IllegalArgumentException(
-          "devices: expected at most %d names such as acme,counter, found %s"
+          ("devices: expected at most %d names such as acme,counter, each of 1 to 64 letters,"
+                  + " digits or ',._+-', found %s")
               .formatted(PlatformBus.MAX_DEVICES, devices));
     }
     requireSlot(VirtioSlots.Kind.DISK, disk.isPresent(), slots);

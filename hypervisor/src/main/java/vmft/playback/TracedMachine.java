@@ -1,6 +1,7 @@
 package vmft.playback;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
@@ -60,7 +61,8 @@ public final class TracedMachine {
     this.files = recorded.overriddenBy(named);
     boolean imageNamed = !named.withDisk(null).withSnapshot(null).equals(GuestFiles.NONE);
     this.image = imageNamed ? Guests.load(files, config) : findImage(recorded);
-    requireSame("guest image", ImageIdentity.of(header.identity()).image(), image.sha256());
+    requireSame(
+        "guest image", image.name(), ImageIdentity.of(header.identity()).image(), image.sha256());
     // The log contains all data from a remote disk, so only a disk image is needed.
     this.disk =
         config.disk().orElse(null) instanceof ImageDisk expected
@@ -84,6 +86,13 @@ public final class TracedMachine {
   }
 
   private SnapshotFile openSnapshot(Path path) {
+    if (path == null || Files.notExists(path)) {
+      throw failure(
+          Failure.BAD_INPUT,
+          "it starts from a snapshot, but there is no such file%s; name it with %s",
+          path == null ? "" : " at " + path,
+          caller.option.apply("snapshot"));
+    }
     SnapshotFile found = SnapshotFile.open(path);
     if (!found.description().identity().imageDigest().equals(header.identity().imageDigest())) {
       throw failure(
@@ -248,18 +257,19 @@ public final class TracedMachine {
           caller.option.apply("disk"));
     }
     DiskFile found = Guests.reopenDisk(path);
-    requireSame("disk", recorded.sha256(), found.sha256());
+    requireSame("disk", path.toString(), recorded.sha256(), found.sha256());
     return found;
   }
 
-  private void requireSame(String what, String expected, String found) {
+  private void requireSame(String what, String name, String expected, String found) {
     if (!expected.equals(found)) {
       throw failure(
           Failure.BAD_INPUT,
-          "expected the %s with sha256 %s, found one with %s",
+          "expected the %s with sha256 %s, found one with %s in %s",
           what,
           expected,
-          found);
+          found,
+          name);
     }
   }
 

@@ -274,7 +274,8 @@ public final class Replayer implements EventSource {
       if (!produced.entry().equals(expected.entry())) {
         throw new DivergenceException(
             produced.count(),
-            "log has " + expected.entry() + ", machine produced " + produced.entry());
+            "log has " + expected.entry() + ", machine produced " + produced.entry(),
+            produced);
       }
       outputs.onOutput(produced, expected.position());
     }

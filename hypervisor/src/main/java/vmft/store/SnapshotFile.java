@@ -58,6 +58,7 @@ public final class SnapshotFile {
       String guestFiles,
       Checkpoint at) {
 
+    /** Checks only the fields of version 1, because old files lack those added since. */
     boolean isComplete() {
       return id != null
           && vmft != null
@@ -146,6 +147,15 @@ public final class SnapshotFile {
           }
         },
         DurableFile.PRIVATE);
+  }
+
+  /** Whether a file begins like a snapshot. */
+  public static boolean isSnapshot(Path path) {
+    try (DataInputStream in = new DataInputStream(Files.newInputStream(path))) {
+      return in.readLong() == MAGIC;
+    } catch (IOException e) {
+      return false;
+    }
   }
 
   /**

@@ -7,6 +7,7 @@ import java.io.DataInput;
 import java.io.DataOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
@@ -60,6 +61,15 @@ public final class TraceCheckpoints {
 
   public static Path beside(Path trace) {
     return trace.resolveSibling(trace.getFileName() + ".checkpoints");
+  }
+
+  /** Whether the file {@link #beside} a trace begins like checkpoints. */
+  public static boolean exist(Path trace) {
+    try (InputStream in = Files.newInputStream(beside(trace))) {
+      return Arrays.equals(in.readNBytes(MAGIC.length), MAGIC);
+    } catch (IOException e) {
+      return false;
+    }
   }
 
   /** Removes the checkpoints of an earlier trace with this name. */

@@ -10,7 +10,7 @@ public record TraceEnding(Kind kind, long atByte, String detail) {
   public enum Kind {
     /** The writer closed the file; nothing is missing. */
     COMPLETE,
-    /** The file has no end mark: its writer was killed, ran out of disk space, or still writes. */
+    /** The file has no end mark: its writer was killed, has failed, or still writes. */
     UNFINISHED,
     /** The file was modified after it was written. */
     DAMAGED

@@ -66,6 +66,9 @@ public final class TraceReader implements AutoCloseable {
       } catch (IOException alsoFailed) {
         e.addSuppressed(alsoFailed);
       }
+      if (e instanceof EOFException) {
+        throw new TraceException(path, "cannot be read: the file is cut off");
+      }
       throw new TraceException(
           path,
           e instanceof IOException failure

@@ -48,6 +48,7 @@ public final class TraceWriter implements AutoCloseable {
   private long startedNanos;
   private boolean closed;
   private boolean failed;
+  private boolean unfinished;
 
   // The file is used by the writer thread only, once that has started.
   private final WritableByteChannel file;
@@ -164,6 +165,14 @@ public final class TraceWriter implements AutoCloseable {
     }
   }
 
+  /** As {@link #close}, but without the end mark, so that readers know that the log broke off. */
+  public void closeUnfinished() {
+    synchronized (this) {
+      unfinished = true;
+    }
+    close();
+  }
+
   private void run() {
     try (file) {
       for (Block block = nextBlock(); block != null; block = nextBlock()) {
@@ -207,7 +216,7 @@ public final class TraceWriter implements AutoCloseable {
   }
 
   private synchronized boolean isComplete() {
-    return !failed;
+    return !failed && !unfinished;
   }
 
   private void writeIndex() throws IOException {

@@ -2,6 +2,7 @@ package vmft.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static vmft.api.Machines.SECOND;
 import static vmft.api.Machines.assertFails;
 import static vmft.api.Machines.guest;
@@ -14,6 +15,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.api.MachineException.Reason;
@@ -107,7 +109,7 @@ class DeviceTest {
       same.runToEnd();
       assertThat(same.console()).contains("xxxxx, interrupts 2");
       assertFails(Reason.DIVERGED, other::runToEnd);
-      assertFails(Reason.DIVERGED, other::runToEnd);
+      assertFails(Reason.DIVERGED, other::runToEnd).hasMessageContaining("devices [test,fill]");
     }
     assertFails(Reason.UNAVAILABLE, VirtualMachine.from(trace)::replay)
         .hasMessageContaining("devices [test,fill], but got none");
@@ -132,6 +134,111 @@ class DeviceTest {
           .hasCause(bug);
       assertFails(Reason.DEVICE_FAILED, () -> vm.runFor(SECOND));
     }
+    try (Replay replay =
+        VirtualMachine.from(folder.resolve("trace")).device(NAME, new Fill('x')).replay()) {
+      assertThat(replay.isComplete()).isFalse();
+      assertFails(Reason.BAD_INPUT, replay::runToEnd).hasMessageContaining("has failed");
+      assertThat(replay.count()).isPositive();
+    }
+  }
+
+  /** Does something else whenever the guest reads from it. */
+  private static final class Calling extends Fill {
+    private Runnable onRead = () -> {};
+
+    Calling() {
+      super('x');
+    }
+
+    @Override
+    public int read(int offset, int size) {
+      onRead.run();
+      return super.read(offset, size);
+    }
+  }
+
+  @Test
+  void runningMachineRefusesItsDeviceAndOtherThreads() {
+    Calling device = new Calling();
+    List<Throwable> refusals = new ArrayList<>();
+    try (VirtualMachine vm = start(device)) {
+      Memory memory = vm.memory();
+      List<Runnable> calls =
+          List.of(
+              vm::close,
+              vm::powerOff,
+              vm::digest,
+              () -> vm.runFor(SECOND),
+              () -> vm.snapshot(folder.resolve("saved")),
+              () -> memory.readInt(0x8000_0000L));
+      device.onRead =
+          () -> {
+            for (Runnable call : calls) {
+              refusals.add(catchThrowable(call::run));
+              refusals.add(CompletableFuture.supplyAsync(() -> catchThrowable(call::run)).join());
+            }
+          };
+      assertThat(vm.runUntilOff(SECOND)).isZero();
+      assertThat(vm.console()).contains("xxxxx, interrupts 2, bytes 10");
+    }
+    assertThat(refusals)
+        .isNotEmpty()
+        .allSatisfy(
+            refusal ->
+                assertThat(refusal)
+                    .isInstanceOf(IllegalStateException.class)
+                    .hasMessageContaining("the machine is running"));
+  }
+
+  @Test
+  void deviceCannotCloseItsReplay() {
+    Path trace = folder.resolve("trace");
+    try (VirtualMachine vm = start(new Fill('x'))) {
+      vm.record(trace);
+      vm.runUntilOff(SECOND);
+    }
+    Calling device = new Calling();
+    try (Replay replay = VirtualMachine.from(trace).device(NAME, device).replay()) {
+      device.onRead = replay::close;
+      assertFails(Reason.DEVICE_FAILED, replay::runToEnd)
+          .hasCauseInstanceOf(IllegalStateException.class);
+    }
+  }
+
+  @Test
+  void divergenceShowsWhatTheGuestHasPrinted() {
+    Path trace = folder.resolve("trace");
+    try (VirtualMachine vm = start(new Fill('x'))) {
+      vm.record(trace);
+      vm.runUntilOff(SECOND);
+    }
+    Device changing =
+        new Fill('x') {
+          @Override
+          public int read(int offset, int size) {
+            return super.read(offset, size) == 10 ? 11 : super.read(offset, size);
+          }
+        };
+    try (Replay replay = VirtualMachine.from(trace).device(NAME, changing).replay()) {
+      assertFails(Reason.DIVERGED, replay::runToEnd)
+          .hasMessageContainingAll("diverged at count", "device: xxxxx, interrupts 1");
+    }
+  }
+
+  @Test
+  void deviceServesOneMachine() {
+    Path saved = folder.resolve("saved");
+    Device device = new Fill('x');
+    assertFails(Reason.BAD_INPUT, guest("hello").device(NAME, device).device("b", device)::start);
+    assertFails(Reason.BAD_INPUT, guest("hello").device(NAME, device).harts(9)::start);
+    MachineBuilder builder = guest("custom-device").device(NAME, device);
+    try (VirtualMachine vm = builder.start()) {
+      vm.snapshot(saved);
+      assertFails(Reason.BAD_INPUT, builder::start).hasMessageContainingAll(NAME, "got before");
+    }
+    assertFails(Reason.BAD_INPUT, builder::start).hasMessageContaining("got before");
+    assertFails(Reason.BAD_INPUT, VirtualMachine.from(saved).device(NAME, device)::restore)
+        .hasMessageContaining("got before");
   }
 
   @Test
@@ -181,6 +288,6 @@ class DeviceTest {
   @Test
   void badNamesAreRefused() {
     assertFails(Reason.BAD_INPUT, guest("hello").device("two words", new Fill('x'))::start)
-        .hasMessageContaining("names such as acme,counter");
+        .hasMessageContaining("acme,counter, each of 1 to 64 letters");
   }
 }

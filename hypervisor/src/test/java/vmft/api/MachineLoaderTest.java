@@ -68,6 +68,49 @@ class MachineLoaderTest {
   }
 
   @Test
+  void traceThatBreaksOffDoesNotPass() throws IOException {
+    Path trace = folder.resolve("trace");
+    try (VirtualMachine vm = guest("hello").start()) {
+      vm.record(trace);
+      vm.runUntilOff(SECOND);
+      assertBreaksOff(trace);
+    }
+    try (Replay replay = VirtualMachine.from(trace).replay()) {
+      assertThat(replay.isComplete()).isTrue();
+      replay.runToEnd();
+      long end = replay.count();
+      assertThat(replay.runTo(5)).isTrue();
+      assertThat(replay.count()).isEqualTo(end);
+    }
+    byte[] whole = Files.readAllBytes(trace);
+    for (int missing : new int[] {1, 200}) {
+      assertBreaksOff(Files.write(trace, Arrays.copyOf(whole, whole.length - missing)));
+    }
+    Files.write(trace, Arrays.copyOf(whole, 40));
+    assertFails(Reason.BAD_INPUT, VirtualMachine.from(trace)::replay)
+        .hasMessageEndingWith("cut off");
+  }
+
+  private static void assertBreaksOff(Path trace) {
+    try (Replay replay = VirtualMachine.from(trace).replay()) {
+      assertThat(replay.isComplete()).isFalse();
+      assertFails(Reason.BAD_INPUT, replay::runToEnd).hasMessageContaining("breaks off");
+    }
+  }
+
+  @Test
+  void missingStartOfATraceIsExplained() throws IOException {
+    Path trace = folder.resolve("trace");
+    try (VirtualMachine vm = guest("hello").start()) {
+      vm.runUntil("tick 1", SECOND);
+      vm.record(trace);
+    }
+    Files.delete(folder.resolve("trace.vm"));
+    assertFails(Reason.BAD_INPUT, VirtualMachine.from(trace)::replay)
+        .hasMessageContainingAll("starts from a snapshot", "trace.vm", "MachineLoader.snapshot");
+  }
+
+  @Test
   void movedGuestMustBeNamed() throws IOException {
     Path kernel = Files.copy(TestGuests.path("hello"), folder.resolve("first"));
     Path saved = folder.resolve("saved");
@@ -97,7 +140,16 @@ class MachineLoaderTest {
     assertFails(Reason.BAD_INPUT, VirtualMachine.from(trace)::restore)
         .hasMessageContaining("call replay");
     assertFails(Reason.BAD_INPUT, VirtualMachine.from(saved)::replay)
-        .hasMessageContaining("not a vmft trace");
+        .hasMessageContaining("call restore");
+    for (Path file : new Path[] {saved, trace}) {
+      assertFails(Reason.BAD_INPUT, VirtualMachine.of(file)::start)
+          .hasMessageEndingWith("open it with VirtualMachine.from");
+    }
+    assertFails(Reason.BAD_INPUT, guest("hello").initrd(nowhere)::start)
+        .hasMessageStartingWith("initrd " + nowhere);
+    Path echo = TestGuests.path("echo");
+    assertFails(Reason.BAD_INPUT, VirtualMachine.from(saved).guest(echo)::restore)
+        .hasMessageEndingWith("echo.elf");
     assertFails(Reason.BAD_INPUT, VirtualMachine.from(trace).seed(1)::replay);
     assertFails(Reason.BAD_INPUT, VirtualMachine.from(nowhere)::restore);
     byte[] whole = Files.readAllBytes(saved);

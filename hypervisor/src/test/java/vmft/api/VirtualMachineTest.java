@@ -58,6 +58,15 @@ class VirtualMachineTest {
   }
 
   @Test
+  void powerOffIsNoSuccessOfTheGuest() {
+    try (VirtualMachine vm = guest("hello").start()) {
+      vm.powerOff();
+      assertFails(Reason.NOT_REACHED, () -> vm.runUntilOff(SECOND))
+          .hasMessageContaining("stopped by powerOff");
+    }
+  }
+
+  @Test
   void busyGuestStopsAtCountTimeOrInterrupt() {
     try (VirtualMachine vm = guest("conformance/hang").start()) {
       assertThat(vm.runTo(5000, SECOND)).isEqualTo(Stop.COUNT_REACHED);
@@ -146,7 +155,8 @@ class VirtualMachineTest {
       assertThat(vm.translate(second, second.pc())).hasValue(second.pc());
       assertThat(vm.translate(second, 0x1000)).isEmpty();
       assertThatThrownBy(() -> vm.memory().read(0, Integer.MAX_VALUE))
-          .isInstanceOf(IndexOutOfBoundsException.class);
+          .isInstanceOf(IndexOutOfBoundsException.class)
+          .hasMessageContaining("bytes at 0x0: RAM is at 0x80000000");
     }
     assertThatThrownBy(() -> memory.readLong(0x8000_0000L)).hasMessage("the machine is closed");
   }
