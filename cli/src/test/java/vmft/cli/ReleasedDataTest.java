@@ -2,72 +2,89 @@ package vmft.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.InputStreamReader;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import vmft.cluster.VmftProcess;
+import vmft.json.Json;
 
-/**
- * What earlier releases have written stays usable. The files lie beside the clone, because the
- * repository has no binaries: {@code ../shared/compat/COMMIT}.
- */
-@Timeout(value = 15, unit = TimeUnit.MINUTES) // the first trace builds the old release
+/** What earlier releases have written stays usable. {@link Release} has the files. */
+@Timeout(value = 15, unit = TimeUnit.MINUTES) // the first trace of a release builds it
 class ReleasedDataTest {
-  private static final Path FILES =
-      Path.of("../../shared/compat/a8f80d7").toAbsolutePath().normalize();
-
-  @BeforeEach
-  void requireFiles() {
-    assumeTrue(Files.isDirectory(FILES), "needs the files of an earlier release in " + FILES);
-  }
+  @TempDir private static Path scratch;
 
   @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "clock",
-        "torture-short",
-        "privileged-atomics",
-        "privileged-float",
-        "privileged-traps"
-      })
-  void tracesReplayOnTheReleaseThatRecordedThem(String guest) throws Exception {
-    String trace = FILES.resolve(guest + ".trace").toString();
-    String image = FILES.resolve(guest + ".elf").toString();
-    Process replay = vmft("replay", trace, "--image", image, "--json");
-    try (InputStream output = replay.getInputStream()) {
-      assertThat(new String(output.readAllBytes(), UTF_8)).contains("\"same\":true");
-    }
-    assertThat(replay.waitFor()).isZero();
+  @CsvSource({
+    "A8F80D7, clock",
+    "A8F80D7, torture-short",
+    "A8F80D7, privileged-atomics",
+    "A8F80D7, privileged-float",
+    "A8F80D7, privileged-traps",
+    "DE3C8AB0, clock"
+  })
+  void tracesReplayOnTheReleaseThatRecordedThem(Release release, String guest) throws Exception {
+    assertThat(replay(release.trace(scratch, guest)).get("count").asLong()).isPositive();
   }
 
   @Test
-  void snapshotsContinue() throws Exception {
-    String image = FILES.resolve("torture.elf").toString();
-    Process run = vmft("run", "--from", FILES.resolve("torture.vm").toString(), "--kernel", image);
-    try (BufferedReader console =
-        new BufferedReader(new InputStreamReader(run.getInputStream(), UTF_8))) {
-      // The guest hashes all that it computes from power-on; this is its result on any machine.
-      assertThat(console.readLine()).isEqualTo("torture: round 4400 steady c1d1172c07213f05");
+  void traceOfFourHartsReplays() throws Exception {
+    Path trace = Release.DE3C8AB0.trace(scratch, "harts-short", "--smp", "4");
+    assertThat(replay(trace).get("endedInOrder").asBoolean()).isTrue();
+  }
+
+  @Test
+  void traceReplaysFromItsCheckpoint() throws Exception {
+    Path trace = Release.DE3C8AB0.trace(scratch, "torture");
+    assertThat(replay(trace, "--slice", "2/2").get("startCount").asLong()).isPositive();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void snapshotsContinue(Release release) throws Exception {
+    Release.Snapshot snapshot = release.snapshot(scratch);
+    Process run =
+        vmft(
+            List.of(
+                "run",
+                "--from",
+                snapshot.file().toString(),
+                "--kernel",
+                snapshot.image().toString()));
+    try (BufferedReader console = run.inputReader(UTF_8)) {
+      String round = snapshot.report().replaceFirst("steady .*", "");
+      assertThat(Release.lineFrom(console, round)).isEqualTo(snapshot.report());
     } finally {
       run.destroyForcibly();
     }
   }
 
-  private static Process vmft(String... arguments) throws IOException {
-    return new ProcessBuilder(VmftProcess.commandLine(List.of(), List.of(arguments)))
-        .redirectError(ProcessBuilder.Redirect.INHERIT)
-        .start();
+  /** Returns the result of a replay that has matched its recording. */
+  private static JsonNode replay(Path trace, String... options) throws Exception {
+    List<String> arguments = new ArrayList<>(List.of("replay", trace.toString(), "--json"));
+    arguments.addAll(List.of("--image", Release.imageOf(trace).toString()));
+    arguments.addAll(List.of(options));
+    Process replay = vmft(arguments);
+    String output = new String(replay.getInputStream().readAllBytes(), UTF_8);
+    assertThat(replay.waitFor()).as(output).isZero();
+    JsonNode result = Json.read(output, JsonNode.class).orElseThrow();
+    assertThat(result.get("same").asBoolean()).as(output).isTrue();
+    return result;
+  }
+
+  private static Process vmft(List<String> arguments) throws IOException {
+    ProcessBuilder builder = new ProcessBuilder(VmftProcess.commandLine(List.of(), arguments));
+    builder.environment().put("VMFT_HOME", Release.CLONE.toString());
+    return builder.redirectError(ProcessBuilder.Redirect.INHERIT).start();
   }
 }

@@ -30,7 +30,7 @@ class ReleaseToolTest {
     assertThat(machine.bash("rm vmft && " + COMMIT + "new").exit()).isZero();
 
     Result first = release(commit);
-    Result second = release(commit);
+    Result second = release(commit.substring(0, 7));
 
     assertThat(first.err()).contains("building vmft " + commit.substring(0, 7)).contains("built");
     assertThat(second.err()).isEmpty();
