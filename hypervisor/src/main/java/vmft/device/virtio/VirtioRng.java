@@ -40,7 +40,7 @@ public final class VirtioRng extends VirtioDevice {
             request.get().write(memory, 0, bytes);
             queue(0).take();
             long room = request.get().writableBytes();
-            queue(0).putUsed(request.get(), (int) Math.min(room, bytes.length));
+            queue(0).putUsed(request.get(), Math.min(room, bytes.length));
             serve(queue(0));
           }
         });
