@@ -21,7 +21,7 @@ Builds a guest from Debian's riscv64 packages. Needs no root.
 
   --package NAME   Add a Debian package and its dependencies. Repeat for more packages.
   --name NAME      Name of the guest (default: debian, or linux, or linux-PACKAGE for the first package).
-  --memory MIB     Guest memory, 96 to 16384 (default: debian 512; linux 256, more for large packages).
+  --memory MIB     Guest memory, 96 to 4096 (default: debian 512; linux 256, more for large packages).
   --refresh        Look for newer packages.
 
 Only for linux:
@@ -218,8 +218,8 @@ check_image_options() {
     fail 2 "'$IMAGE_NAME' is not a valid guest name (lower-case letters, digits, + - . _)"
   [[ ! -e $IMAGE_FOLDER || -e $IMAGE_FOLDER/guest.properties ]] ||
     fail 2 "the name $IMAGE_NAME is taken: $IMAGE_FOLDER is not a Linux guest; choose another with --name"
-  [[ -z $IMAGE_MEMORY ]] || { [[ $IMAGE_MEMORY =~ ^[1-9][0-9]{0,4}$ ]] && ((96 <= IMAGE_MEMORY && IMAGE_MEMORY <= 16384)); } ||
-    fail 2 "--memory must be between 96 and 16384 MiB, not '$IMAGE_MEMORY'"
+  [[ -z $IMAGE_MEMORY ]] || { [[ $IMAGE_MEMORY =~ ^[1-9][0-9]{0,4}$ ]] && ((96 <= IMAGE_MEMORY && IMAGE_MEMORY <= 4096)); } ||
+    fail 2 "--memory must be between 96 and 4096 MiB, not '$IMAGE_MEMORY'"
   [[ -z $IMAGE_SIZE || $IMAGE_SIZE =~ ^[1-9][0-9]{0,2}G$ ]] || fail 2 "--size must be between 1G and 999G, not '$IMAGE_SIZE'"
   known=$(cd "$LINUX/services" && echo none *)
   [[ " $known " == *" $IMAGE_SERVICE "* && $IMAGE_SERVICE != *[[:space:]]* ]] ||

@@ -24,7 +24,7 @@ final class ProtocolOptions {
       paramLabel = "MS",
       description =
           "Never tolerate a silent host for longer than this, however busy it is. Both replicas and"
-              + " all later backups obey it (default: no cap; busy hosts get up to 10000).")
+              + " all later backups obey it (default: no cap; busy hosts get up to 10000). For detached machines, give it to vmft host.")
   private Integer maxSilence;
 
   @Option(

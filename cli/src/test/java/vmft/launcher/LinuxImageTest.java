@@ -475,7 +475,7 @@ class LinuxImageTest {
     "linux redis, unknown option 'redis'",
     "linux --package Redis;x, is not a Debian package name",
     "linux --name ../up, is not a valid guest name",
-    "linux --memory 12, --memory must be between 96 and 16384 MiB",
+    "linux --memory 12, --memory must be between 96 and 4096 MiB",
     "linux --service ftp, unknown service 'ftp'; available: none counter httpd",
     "linux --service redis, service redis needs --package redis-server",
     "linux --size 8G, unknown option '--size' of 'image linux'",
