@@ -39,11 +39,6 @@ import vmft.tls.TlsSettings;
  * commands, and other replicas ask about its Raft group or change the members.
  */
 final class GroupClient implements AutoCloseable {
-  /**
-   * A connection that is new to both ends can take longer than a request on a busy host, so it gets
-   * several chances. After these, its other end has probably vanished.
-   */
-  private static final int MAX_TIMEOUTS = 3;
 
   private final ArbiterGroup group;
   private final ClientId clientId = ClientId.randomId();
@@ -52,8 +47,8 @@ final class GroupClient implements AutoCloseable {
   /** The Raft group of each replica of a cluster that has told it. */
   private final Map<RaftPeerId, RaftGroupId> raftGroups = new ConcurrentHashMap<>();
 
-  /** How often each replica has not answered in time. */
-  private final Map<RaftPeerId, Integer> timeouts = new ConcurrentHashMap<>();
+  private final Map<RaftPeerId, Connection> connections = new ConcurrentHashMap<>();
+  private final Duration timeout;
 
   /**
    * What a replica knows.
@@ -82,6 +77,7 @@ final class GroupClient implements AutoCloseable {
    */
   GroupClient(ArbiterGroup group, TlsSettings tls, Duration timeout) {
     this.group = group;
+    this.timeout = timeout;
     rpc =
         new GrpcFactory(RaftSettings.encryption(group, tls))
             .newRaftClientRpc(clientId, RaftSettings.forClient(timeout));
@@ -96,10 +92,12 @@ final class GroupClient implements AutoCloseable {
    * Sends a command and waits for the reply.
    *
    * @throws RaftException if the replica answered that it cannot serve the request
-   * @throws IOException if the replica did not answer; the next call opens a new connection
+   * @throws IOException if the replica did not answer; a later call may open a new connection
    */
   ByteBuffer execute(Member member, byte[] command) throws IOException {
     RaftPeerId replica = RaftPeerId.valueOf(member.id());
+    Connection connection = connections.computeIfAbsent(replica, it -> new Connection(timeout));
+    long began = System.nanoTime();
     try {
       RaftClientReply reply =
           rpc.sendRequest(
@@ -111,15 +109,18 @@ final class GroupClient implements AutoCloseable {
                   .setMessage(Message.valueOf(ByteString.copyFrom(command)))
                   .setType(RaftClientRequest.writeRequestType())
                   .build());
+      connection.onAnswer();
       return succeeded(reply).getMessage().getContent().asReadOnlyByteBuffer();
     } catch (GroupMismatchException e) {
       raftGroups.remove(replica);
       throw e;
     } catch (RaftException e) {
+      connection.onAnswer();
       throw e;
     } catch (IOException e) {
-      if (!isTimeout(e) || timeouts.merge(replica, 1, Integer::sum) % MAX_TIMEOUTS == 0) {
+      if (isTimeout(e) ? connection.onTimeout(began, System.nanoTime()) : connection.onBreak()) {
         rpc.handleException(replica, e, true);
+        connections.remove(replica);
       }
       throw e;
     }
