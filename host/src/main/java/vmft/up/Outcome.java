@@ -34,7 +34,7 @@ public record Outcome(Registry registry, TlsSettings tls, String name, Consumer<
     Health.Kind before = null;
     long since = System.nanoTime();
     while (true) {
-      Fleet fleet = registry.read();
+      Fleet fleet = read(notes);
       Checkup now = Checkup.of(registry.hosts(), fleet, name, tls);
       Health health = now.health();
       if (health.level() == Health.Level.PROTECTED) {
@@ -51,8 +51,25 @@ public record Outcome(Registry registry, TlsSettings tls, String name, Consumer<
       if (System.nanoTime() - since >= patience(gap, now, fleet).toNanos()) {
         throw new VmftException(Failure.FAILED, failure(now, gap));
       }
-      notes.onceItLasts("WAITING: " + gap.text());
+      notes.onceItLasts("WAITING for %s: %s".formatted(name, gap.text()));
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+    }
+  }
+
+  /** Busy hosts elect a new leader now and then, which does not undo the command. */
+  private Fleet read(Notes notes) throws IOException, InterruptedException {
+    long since = System.nanoTime();
+    while (true) {
+      try {
+        return registry.read();
+      } catch (IOException e) {
+        if (System.nanoTime() - since >= REPLICA.toNanos()) {
+          throw new IOException(
+              "%s. The hosts have the command, and carry it out then".formatted(e.getMessage()), e);
+        }
+        notes.onceItLasts("WAITING: " + e.getMessage());
+        TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+      }
     }
   }
 
@@ -82,7 +99,7 @@ public record Outcome(Registry registry, TlsSettings tls, String name, Consumer<
   public String stop() throws IOException, InterruptedException {
     Notes notes = new Notes(progress);
     while (true) {
-      MachineRecord machine = registry.read(name).machine(name);
+      MachineRecord machine = read(notes).machine(name);
       if (machine.phase() == Holder.Phase.SAVED) {
         return "%s is stopped, and saved on %s. To continue it: ./vmft start %1$s"
             .formatted(name, machine.holder().host());
