@@ -50,6 +50,9 @@ final class ProtectCommand implements Callable<Integer> {
   /** They are passed on to both replicas. */
   @Mixin private MachineOptions machine;
 
+  /** So are these. */
+  @Mixin private ProtocolOptions protocol;
+
   @Option(
       names = PUBLISH,
       paramLabel = "[HOST:]PORT:GUESTPORT[/udp]",
@@ -75,6 +78,7 @@ final class ProtectCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     var unused = machine.files(); // refuses a missing guest before anything starts
+    var unusedSettings = protocol.settings();
     Path folder = RunFolder.create(spec, directory);
     print("Starting the processes. Logs go to " + folder);
     try (Cluster cluster = new Cluster(folder)) {

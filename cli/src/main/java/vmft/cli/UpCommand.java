@@ -40,7 +40,14 @@ final class UpCommand extends AgentCommand {
   private static final Set<String> IMPLIED = Set.of(WishOptions.NEW, "--interactive");
 
   /** What {@code protect} takes besides the machine. */
-  private static final Set<String> LOCAL = Set.of(WishOptions.PUBLISH, "--trace");
+  private static final Set<String> LOCAL =
+      Set.of(
+          WishOptions.PUBLISH,
+          "--trace",
+          "--silence-limit",
+          "--max-silence",
+          "--digest-every",
+          "--full-digest-each");
 
   /** What a detached machine takes besides its settings. */
   private static final Set<String> DETACHED =

@@ -38,7 +38,7 @@ final class WishOptions {
       names = "--name",
       paramLabel = "NAME",
       description =
-          "Name the machine, so that two machines can have one guest (default: the guest's name).")
+          "Name the machine, so that two machines can have one guest (default: the guest's name). Needs a list of hosts.")
   private String name;
 
   @Option(

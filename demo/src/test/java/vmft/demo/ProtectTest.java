@@ -69,9 +69,16 @@ class ProtectTest {
   void upRecordsBothReplicasOnOneComputerAndLeavesNoProcessBehind() throws Exception {
     Map<String, String> withoutList = Map.of("VMFT_CERTS", folder.resolve("none").toString());
     String trace = folder.resolve("kv.trace").toString();
-    try (UserCommand up = UserCommand.start(folder, withoutList, "up", "kv", "--trace", trace)) {
+    try (UserCommand up =
+        UserCommand.start(
+            folder, withoutList, "up", "kv", "--trace", trace, "--max-silence", "9000")) {
       TestCluster.await("the guest runs", () -> up.out().contains("ready"));
       List<ProcessHandle> children = up.handle().descendants().toList();
+      assertThat(children)
+          .map(ProtectTest::commandLine)
+          .filteredOn(it -> it.matches(".* (primary|backup) kv .*"))
+          .hasSize(2)
+          .allMatch(it -> it.contains("--max-silence=9000"));
       up.signal("TERM");
       up.await();
       assertThat(children).map(ProtectTest::commandLine).noneMatch(it -> it.contains(" console "));
