@@ -18,6 +18,10 @@
     </dependency>
     <dependency>
       <groupId>vmft</groupId>
+      <artifactId>vmft-host</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>vmft</groupId>
       <artifactId>vmft-shared-disk</artifactId>
     </dependency>
     <dependency>

@@ -4,6 +4,7 @@ import java.math.BigInteger;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.Arrays;
+import java.util.regex.Pattern;
 
 /**
  * The unique name of a machine and, in its replicas, the key that proves the right to use it.
@@ -24,6 +25,7 @@ public final class MachineId {
   private static final int HASH_BITS = 80;
 
   private static final String HASH = "-[0-9a-v]{16}";
+  private static final Pattern HASH_AT_END = Pattern.compile(HASH + "$");
   private static final byte[] NO_KEY = new byte[KEY_BYTES];
 
   private final String name;
@@ -61,7 +63,7 @@ public final class MachineId {
 
   /** The name without the hash of its key. */
   public static String displayName(String name) {
-    return name.replaceFirst(HASH + "$", "");
+    return HASH_AT_END.matcher(name).replaceFirst("");
   }
 
   /** A machine that this process can only talk about. */

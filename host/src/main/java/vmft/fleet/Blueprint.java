@@ -82,7 +82,7 @@ public record Blueprint(
   }
 
   public Storage storage() {
-    if (volume().isPresent() || hasSeparateDisks()) {
+    if (settings.containsKey(Setting.VOLUME) || hasSeparateDisks()) {
       return Storage.COPIES;
     }
     return sharedDisk().filter(disk -> !disk.endsWith(",mode=ro")).isPresent()

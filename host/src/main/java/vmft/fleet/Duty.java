@@ -91,7 +91,9 @@ public enum Duty {
     return switch (replica.state()) {
       case PRIMARY -> {
         if (urgent && after.test(PRIMARY_PATIENCE)) {
-          yield END; // the backup takes over, as after a failure
+          // A backup cannot save, so it must not be left alone while it cannot take over. If it
+          // can, the primary refuses to save, and the backup takes over as after a failure.
+          yield after.test(PRIMARY_PATIENCE.plus(BACKUP_PATIENCE)) ? END : SAVE;
         }
         boolean backupStays =
             machine

@@ -4,17 +4,21 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import vmft.channel.HostAndPort;
 
 /** A record's text at the arbiter: a word, then {@code ;name=value} for each field. */
 record Fields(String word, Map<String, String> values) {
+  private static final Pattern CONTROL = Pattern.compile("\\p{Cntrl}");
+  private static final Pattern NUMBER = Pattern.compile("\\d{1,18}");
+
   static Fields of(String word) {
     return new Fields(word, new LinkedHashMap<>());
   }
 
   /** Takes any text, because any host can write it. */
   static Fields parse(String text) {
-    List<String> parts = List.of(text.replaceAll("\\p{Cntrl}", "?").split(";", -1));
+    List<String> parts = List.of(CONTROL.matcher(text).replaceAll("?").split(";", -1));
     Fields fields = of(parts.get(0));
     for (String part : parts.subList(1, parts.size())) {
       String[] pair = part.split("=", 2);
@@ -37,7 +41,7 @@ record Fields(String word, Map<String, String> values) {
 
   /** 0 if the field is no number. */
   long number(String name) {
-    return get(name).matches("\\d{1,18}") ? Long.parseLong(get(name)) : 0;
+    return NUMBER.matcher(get(name)).matches() ? Long.parseLong(get(name)) : 0;
   }
 
   boolean flag(String name) {

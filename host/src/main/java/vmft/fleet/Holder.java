@@ -93,7 +93,9 @@ public record Holder(
       default -> {
         Optional<HostAndPort> address =
             Fields.address(words[words.length - 1])
-                .filter(it -> words.length == 2 && !it.host().matches("(?s).*\\p{Cntrl}.*"));
+                .filter(
+                    it ->
+                        words.length == 2 && it.host().chars().noneMatch(Character::isISOControl));
         if (host.isEmpty()) {
           host = address.map(HostAndPort::host).map(hostAt).orElse("an unknown host");
           copies = List.of(new Copy(host, Copy.UNNAMED));

@@ -88,11 +88,14 @@ public sealed interface NextStep {
     if (description.wanted() == Wanted.STOPPED) {
       return new Wait(Reason.STOPPED);
     }
+    // What an operator has given to a witness must not be stranded there.
+    boolean keeps =
+        holder.isEmpty() && (here.hasMemoryOf(machine) || here.currentCopy(machine).isPresent());
     boolean excluded =
         fleet
             .host(here.host())
             .flatMap(HostRecord::facts)
-            .filter(it -> it.draining() || (it.witness() && !part.invited()))
+            .filter(it -> it.draining() || (it.witness() && !part.invited() && !keeps))
             .isPresent();
     if (part.leaving() || excluded || !(part.invited() || description.detached())) {
       return new Wait(Reason.NOT_THIS_HOST);
@@ -100,7 +103,7 @@ public sealed interface NextStep {
     if (machine.phase() == Phase.RUNNING && holder.isPresent()) {
       return beside(fleet, machine, here, part, holder.get());
     }
-    return start(machine, description.blueprint().storage(), here);
+    return start(machine, description.blueprint().storage(), here, part.invited());
   }
 
   /**
@@ -140,19 +143,22 @@ public sealed interface NextStep {
   }
 
   /** No replica answers. */
-  private static NextStep start(MachineRecord machine, Storage storage, Here here) {
+  private static NextStep start(
+      MachineRecord machine, Storage storage, Here here, boolean invited) {
     boolean restart = machine.phase() == Phase.RUNNING;
     boolean resumes = machine.phase() == Phase.SAVED;
     if (resumes && !here.hasMemoryOf(machine)) {
       return new Wait(Reason.SAVED_ELSEWHERE);
     }
-    if (restart && !machine.isLost(Duration.ZERO)) {
+    Optional<Copy> copy = here.currentCopy(machine).filter(it -> storage == Storage.COPIES);
+    // Otherwise vmft host would start one process after another that only waits out the silence.
+    boolean waits = invited || storage == Storage.SHARED || copy.isPresent();
+    if (restart && waits && !machine.isLost(Duration.ZERO)) {
       return new Wait(Reason.NO_ANSWER);
     }
     if (restart && storage == Storage.MEMORY) {
       return new Wait(Reason.LOST);
     }
-    Optional<Copy> copy = here.currentCopy(machine).filter(it -> storage == Storage.COPIES);
     if (storage == Storage.COPIES && copy.isEmpty()) {
       return new Wait(Reason.NO_CURRENT_COPY);
     }

@@ -197,8 +197,9 @@ public final class Records {
   public Fleet fleet(List<Winner> records, List<Host> members, Map<String, Blueprint> blueprints) {
     Map<String, Winner> byKey = new HashMap<>();
     for (Winner record : records) {
-      if (key(keyOf(record)).equals(record.claim().term().machine())) {
-        byKey.put(keyOf(record), record);
+      String name = keyOf(record);
+      if (key(name).equals(record.claim().term().machine())) {
+        byKey.put(name, record);
       }
     }
     Map<String, MachineRecord> machines = new TreeMap<>();

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import vmft.fleet.Blueprint.Storage;
 import vmft.fleet.Change.Boot;
 import vmft.fleet.Change.Describe;
@@ -163,6 +164,13 @@ public record Up(
     if (!kept.isEmpty() && (!sameDisk || wish.restores())) {
       return new Refuse(Advice.replacedDisk(machine));
     }
+    boolean newGuest = !next.get(Setting.GUEST).equals(old.get(Setting.GUEST));
+    if (newGuest && !kept.isEmpty() && here.currentCopy(machine).filter(kept::contains).isEmpty()) {
+      return new Refuse(
+          "this host has another guest than %s, and not its disk; type this command on %s"
+              .formatted(
+                  name(), kept.stream().map(Copy::host).collect(Collectors.joining(" or "))));
+    }
     Seed seed = Seed.NONE;
     if (next.storage() == Storage.COPIES && kept.isEmpty()) {
       boolean own =
@@ -202,6 +210,13 @@ public record Up(
       return new Refuse(
           "--detach cannot be combined with mode=separate, because each host names its own disk;"
               + " use --volume instead");
+    }
+    boolean witness =
+        fleet.host(here.host()).flatMap(HostRecord::facts).filter(HostFacts::witness).isPresent();
+    if (change instanceof Boot && next.detached() && witness) {
+      return new Refuse(
+          "%s is a witness, which runs no machine; type this command on another host"
+              .formatted(here.host()));
     }
     return fleet
         .conflict(name(), next.blueprint())

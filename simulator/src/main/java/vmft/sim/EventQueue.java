@@ -6,10 +6,10 @@ import java.util.PriorityQueue;
  * Virtual time. Runs scheduled actions in order of time; actions due at the same time run in the
  * order in which they were scheduled, which makes runs deterministic.
  */
-final class EventQueue {
-  static final long MICROSECOND = 1_000;
-  static final long MILLISECOND = 1_000 * MICROSECOND;
-  static final long SECOND = 1_000 * MILLISECOND;
+public final class EventQueue {
+  public static final long MICROSECOND = 1_000;
+  public static final long MILLISECOND = 1_000 * MICROSECOND;
+  public static final long SECOND = 1_000 * MILLISECOND;
 
   private record Scheduled(long at, long order, Runnable action) implements Comparable<Scheduled> {
     @Override
@@ -23,21 +23,21 @@ final class EventQueue {
   private long order;
 
   /** Nanoseconds since the start of the run. */
-  long now() {
+  public long now() {
     return now;
   }
 
   /** Schedules an action; a time in the past means now. */
-  void at(long time, Runnable action) {
+  public void at(long time, Runnable action) {
     queue.add(new Scheduled(Math.max(time, now), order++, action));
   }
 
-  void after(long delay, Runnable action) {
+  public void after(long delay, Runnable action) {
     at(now + delay, action);
   }
 
   /** Runs the next action. Returns false if there is none before or at {@code end}. */
-  boolean step(long end) {
+  public boolean step(long end) {
     if (queue.isEmpty() || queue.peek().at() > end) {
       return false;
     }

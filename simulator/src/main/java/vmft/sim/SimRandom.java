@@ -1,22 +1,22 @@
 package vmft.sim;
 
 /** Pseudo-random numbers that depend only on the seed (SplitMix64). Not thread-safe. */
-final class SimRandom {
+public final class SimRandom {
   private long state;
 
-  SimRandom(long seed) {
+  public SimRandom(long seed) {
     state = seed;
   }
 
   /** Hashes a number: similar inputs give unrelated results. */
-  static long mix(long value) {
+  public static long mix(long value) {
     long z = value;
     z = (z ^ (z >>> 30)) * 0xbf58476d1ce4e5b9L;
     z = (z ^ (z >>> 27)) * 0x94d049bb133111ebL;
     return z ^ (z >>> 31);
   }
 
-  long nextLong() {
+  public long nextLong() {
     state += 0x9e3779b97f4a7c15L;
     return mix(state);
   }
@@ -27,16 +27,16 @@ final class SimRandom {
   }
 
   /** Returns a number from 0 to {@code bound} - 1. */
-  int below(int bound) {
+  public int below(int bound) {
     return (int) Long.remainderUnsigned(nextLong(), bound);
   }
 
   /** Returns a number from {@code least} to {@code most}, inclusive. */
-  long between(long least, long most) {
+  public long between(long least, long most) {
     return least + Long.remainderUnsigned(nextLong(), most - least + 1);
   }
 
-  boolean chance(int percent) {
+  public boolean chance(int percent) {
     return below(100) < percent;
   }
 

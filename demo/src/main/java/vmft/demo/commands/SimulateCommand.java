@@ -2,12 +2,14 @@ package vmft.demo.commands;
 
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 import vmft.cli.ExitStatus;
@@ -16,6 +18,8 @@ import vmft.sim.Report;
 import vmft.sim.Rule;
 import vmft.sim.Simulation;
 import vmft.sim.Story;
+import vmft.sim.fleet.ArbiterLoad;
+import vmft.sim.fleet.FleetSimulation;
 
 @Command(
     name = "simulate",
@@ -28,6 +32,11 @@ import vmft.sim.Story;
     mixinStandardHelpOptions = true)
 final class SimulateCommand implements Callable<Integer> {
   private static final long DEFAULT_COUNT = 1_000;
+  private static final int LOAD_MACHINES = 1_000;
+  private static final int LOAD_HOSTS = 100;
+
+  /** The end of a run of either simulator. */
+  private record Outcome(boolean passed, Object text) {}
 
   private static final class RuleConverter implements ITypeConverter<Rule> {
     @Override
@@ -58,6 +67,11 @@ final class SimulateCommand implements Callable<Integer> {
             "Switch off one rule of the protocol, and print the shortest story in which a client is"
                 + " lied to. Rules: ${COMPLETION-CANDIDATES}.")
     private Rule rule;
+
+    @Option(
+        names = "--load",
+        description = "With --fleet: print the arbiter's load for 1000 machines on 100 hosts.")
+    private boolean load;
   }
 
   @ArgGroup private Which which;
@@ -67,19 +81,30 @@ final class SimulateCommand implements Callable<Integer> {
       description = "Print every event of the run; requires --seed.")
   private boolean verbose;
 
+  @Option(
+      names = "--fleet",
+      description = "Simulate hosts, machines and operators instead of one pair of replicas.")
+  private boolean fleet;
+
   @Spec private CommandSpec spec;
 
   @Override
   public Integer call() {
+    if (which != null && (fleet ? which.rule != null : which.load)) {
+      throw new ParameterException(
+          spec.commandLine(),
+          fleet ? "--without cannot be combined with --fleet" : "--load needs --fleet");
+    }
+    if (which != null && which.load) {
+      spec.commandLine().getOut().println(ArbiterLoad.of(LOAD_MACHINES, LOAD_HOSTS));
+      return ExitStatus.OK.code();
+    }
     if (which != null && which.rule != null) {
       spec.commandLine().getOut().println(Story.shortest(which.rule).orElseThrow());
       return ExitStatus.OK.code();
     }
     if (which != null && which.seed != null) {
-      return print(
-          verbose
-              ? Simulation.run(which.seed, spec.commandLine().getOut()::println)
-              : Simulation.run(which.seed));
+      return print(run(which.seed, verbose));
     }
     if (which != null && which.seeds != null) {
       return runAll(which.seeds);
@@ -87,12 +112,23 @@ final class SimulateCommand implements Callable<Integer> {
     return runAll(Seeds.random(which == null ? DEFAULT_COUNT : Math.max(1, which.count)));
   }
 
+  private Outcome run(long seed, boolean tells) {
+    Consumer<String> story = spec.commandLine().getOut()::println;
+    if (fleet) {
+      FleetSimulation.Result result =
+          tells ? FleetSimulation.run(seed, story) : FleetSimulation.run(seed);
+      return new Outcome(result.passed(), result);
+    }
+    Report report = tells ? Simulation.run(seed, story) : Simulation.run(seed);
+    return new Outcome(report.passed(), report);
+  }
+
   private int runAll(Seeds seeds) {
     Seeds.Progress progress = new Seeds.Progress(seeds);
-    Optional<Report> failure =
+    Optional<Outcome> failure =
         LongStream.rangeClosed(seeds.first(), seeds.last())
             .parallel()
-            .mapToObj(Simulation::run)
+            .mapToObj(seed -> run(seed, false))
             .peek(report -> progress.seedDone())
             .filter(report -> !report.passed())
             .findAny();
@@ -106,8 +142,8 @@ final class SimulateCommand implements Callable<Integer> {
     return ExitStatus.OK.code();
   }
 
-  private int print(Report report) {
-    spec.commandLine().getOut().println(report);
+  private int print(Outcome report) {
+    spec.commandLine().getOut().println(report.text());
     return (report.passed() ? ExitStatus.OK : ExitStatus.FAILED).code();
   }
 }

@@ -1,0 +1,80 @@
+package vmft.fleet;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import vmft.protocol.ReplicaState;
+
+class HealthTest {
+  private static final Set<String> ALL = Set.of("a", "b", "c", "w");
+
+  private static Health of(Situation at, boolean fresh, Set<String> voting, String... gateways) {
+    Reach reach =
+        new Reach(true, Stream.of(gateways).map(it -> new Reach.Gateway(it, null)).toList(), null);
+    Function<ReplicaState, Optional<Health.Sighting>> seen =
+        state -> Optional.of(new Health.Sighting(at.status(state), Optional.of(reach)));
+    return Health.of(
+        at.machine(),
+        new Health.Evidence(
+            at.fleet(),
+            fresh,
+            voting,
+            seen.apply(ReplicaState.PRIMARY),
+            seen.apply(ReplicaState.BACKUP)));
+  }
+
+  private static void assertGap(Health health, Health.Level level, String text) {
+    assertThat(health.level()).isEqualTo(level);
+    assertThat(health.isWell()).isFalse();
+    assertThat(health.sentence(Situation.NAME, "noon")).contains(text);
+  }
+
+  @Test
+  void pairWithSpareVotesAndTwoGatewaysIsProtected() {
+    assertThat(of(Situation.protectedWith(Situation.PORT), true, ALL, "a", "b").level())
+        .isEqualTo(Health.Level.PROTECTED);
+  }
+
+  @Test
+  void threeOfFourVotesAreNoProtection() {
+    Health health = of(Situation.protectedWith(Map.of()), true, Set.of("a", "b", "w"));
+
+    assertGap(health, Health.Level.NOT_PROTECTED, "c does not vote");
+  }
+
+  @Test
+  void notKnowingIsNotHealthy() {
+    assertGap(
+        of(Situation.protectedWith(Map.of()), false, ALL),
+        Health.Level.NOT_PROTECTED,
+        "no majority");
+  }
+
+  @Test
+  void backupOnTheSameHostIsNoProtection() {
+    Situation same = Situation.protectedWith(Map.of()).runsOn("a").followedBy("a");
+
+    assertGap(of(same, true, ALL), Health.Level.NOT_PROTECTED, "same host");
+  }
+
+  @Test
+  void networkOrDiskOnOneHostIsNoProtection() {
+    Situation ports = Situation.protectedWith(Situation.PORT);
+    Situation disk = Situation.protectedWith(Map.of(Setting.DISK, "nbd://w.example/data"));
+
+    assertGap(of(ports, true, ALL), Health.Level.PAUSED, "no host publishes");
+    assertGap(of(ports, true, ALL, "c"), Health.Level.NOT_PROTECTED, "only c publishes");
+    assertGap(of(disk, true, ALL), Health.Level.NOT_PROTECTED, "its disk is only on w");
+  }
+
+  @Test
+  void machineThatIsOffDoesNotLookHealthy() {
+    assertGap(
+        of(Situation.protectedWith(Map.of()).claimed("off"), true, ALL), Health.Level.OFF, "--new");
+  }
+}

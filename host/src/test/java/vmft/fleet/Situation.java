@@ -1,0 +1,171 @@
+package vmft.fleet;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import vmft.channel.HostAndPort;
+import vmft.fleet.Description.Wanted;
+import vmft.fleet.Records.Reliance;
+import vmft.fleet.Records.Write;
+import vmft.protocol.ReplicaState;
+import vmft.replica.ReplicaStatus;
+import vmft.tas.TestAndSet.Verdict;
+import vmft.tas.TestAndSet.Winner;
+import vmft.tas.raft.TermTable;
+import vmft.tls.Hosts;
+
+/**
+ * The records of one machine on the hosts a, b, c and w, a witness; written with the real codec.
+ */
+final class Situation {
+  static final String NAME = "bank";
+  static final Map<Setting, String> VOLUME = Map.of(Setting.VOLUME, "/data:1G");
+  static final Map<Setting, String> SHARED = Map.of(Setting.DISK, "nbd://nas/one");
+  static final Map<Setting, String> PORT = Map.of(Setting.PUBLISH, "0.0.0.0:80:80/tcp");
+
+  private final List<Hosts.Host> members =
+      Stream.of("a", "b", "c", "w").map(it -> new Hosts.Host(it, it + ".example")).toList();
+  final Records records = new Records(Hosts.create("a", members));
+  private long seconds;
+  private final TermTable table = new TermTable(() -> TimeUnit.SECONDS.toNanos(seconds));
+  private final Map<String, Blueprint> blueprints = new HashMap<>();
+
+  Situation() {
+    passes(0);
+  }
+
+  /** It runs on a, and b follows. */
+  static Situation protectedWith(Map<Setting, String> settings) {
+    return new Situation().described(NAME, settings).runsOn("a").followedBy("b");
+  }
+
+  static Blueprint blueprint(Map<Setting, String> chosen) {
+    Map<Setting, String> settings = new TreeMap<>(chosen);
+    settings.putIfAbsent(Setting.GUEST, "one");
+    return new Blueprint("life", List.of(), "kernel", settings, chosen.keySet());
+  }
+
+  boolean wins(Write write) {
+    return table.admits(write.term(), write.conditions())
+        && table.claim(write.term(), write.text()) == Verdict.WON;
+  }
+
+  Situation write(Write write) {
+    assertThat(wins(write)).isTrue();
+    return this;
+  }
+
+  Situation described(String name, Map<Setting, String> settings) {
+    MachineRecord seen = fleet().machine(name);
+    Description next =
+        new Description(seen.version() + 1, Wanted.RUNNING, true, blueprint(settings));
+    records.parts(next.blueprint()).forEach(this::write);
+    write(records.describe(seen, next, Reliance.NOTHING));
+    for (String digest : Records.digests(read(Records.EVERYTHING))) {
+      blueprints.put(
+          digest, Records.blueprint(digest, read(Records.partsOf(digest))).orElseThrow());
+    }
+    return this;
+  }
+
+  Situation wanted(Wanted state) {
+    Description next = machine().description().orElseThrow().changed(state);
+    return write(records.describe(machine(), next, Reliance.NOTHING));
+  }
+
+  Situation claimed(String text) {
+    return write(records.claim(machine(), text, Reliance.NOTHING));
+  }
+
+  Situation runsOn(String host) {
+    return claimed(Holder.running("r" + host, host, copyOn(host), false).text() + " " + at(host));
+  }
+
+  Situation followedBy(String host) {
+    Backup backup = new Backup(host, Optional.of(at(host)), copyOn(host));
+    return write(records.backup(NAME, machine().term(), backup));
+  }
+
+  static HostAndPort at(String host) {
+    return new HostAndPort(host + ".example", 7200);
+  }
+
+  private static Optional<Copy> copyOn(String host) {
+    return Optional.of(new Copy(host, "disk"));
+  }
+
+  /** The hosts repeat their records meanwhile, and the replicas do not. */
+  Situation passes(long time) {
+    seconds += time;
+    for (HostRecord host : fleet().hosts()) {
+      boolean witness = host.name().equals("w");
+      write(records.host(host, new HostFacts(true, witness, false, 1024, Optional.empty())));
+    }
+    return this;
+  }
+
+  private List<Winner> read(Records.Range keys) {
+    return table.winners(keys.from(), keys.end());
+  }
+
+  Fleet fleet() {
+    return records.fleet(read(Records.EVERYTHING), members, blueprints);
+  }
+
+  MachineRecord machine() {
+    return fleet().machine(NAME);
+  }
+
+  /** A host that has once been a replica. */
+  static Here here(String host) {
+    return new Here(host, Set.of("disk"), Optional.empty(), true);
+  }
+
+  /** What {@code vmft up} does while the holder is silent. */
+  NextStep step(Here here) {
+    return step(here, true, Optional.empty());
+  }
+
+  NextStep step(Here here, boolean invited, Optional<ReplicaStatus> holder) {
+    return NextStep.of(
+        fleet(), machine(), here, new NextStep.Part(invited, false, Duration.ZERO), holder);
+  }
+
+  ReplicaStatus status(ReplicaState state) {
+    boolean paired = state == ReplicaState.PRIMARY || state == ReplicaState.BACKUP;
+    return new ReplicaStatus(
+        state,
+        "why",
+        null,
+        paired,
+        0,
+        null,
+        null,
+        null,
+        NAME,
+        machine().term(),
+        false,
+        null,
+        null,
+        ReplicaStatus.Tolerance.NONE);
+  }
+
+  static Wish wish(Map<Setting, String> given, boolean anew, String... discarded) {
+    return new Wish(
+        given, Optional.of(blueprint(given)), false, anew, false, Set.of(discarded), false);
+  }
+
+  Change up(String host, boolean answers, Wish wish) {
+    MachineRecord machine = machine();
+    return new Up(fleet(), machine, machine.silence(), answers, Optional.empty(), here(host), wish)
+        .change();
+  }
+}

@@ -1,0 +1,104 @@
+package vmft.fleet;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import vmft.fleet.Description.Wanted;
+
+class UpTest {
+  private static final Wish NEW = Situation.wish(Map.of(), true);
+  private static final Map<Setting, String> MEMORY = Map.of(Setting.MEMORY, "128");
+
+  private static String refusal(Change change) {
+    return ((Change.Refuse) change).why();
+  }
+
+  @Test
+  void newOnTheHostWithTheOlderDiskKeepsTheNewerOne() {
+    Situation lost = Situation.protectedWith(Situation.VOLUME).runsOn("b").passes(60);
+    Change.Boot boot = (Change.Boot) lost.up("a", false, Situation.wish(MEMORY, true));
+
+    assertThat(lost.up("a", false, NEW)).isEqualTo(new Change.None());
+    assertThat(boot.copies()).containsExactly(new Copy("b", "disk"));
+    assertThat(boot.seed()).isEqualTo(Change.Seed.NONE);
+  }
+
+  @Test
+  void diskIsGivenUpOnlyByName() {
+    Situation lost = Situation.protectedWith(Situation.VOLUME).runsOn("b").passes(60);
+    Change.Boot boot = (Change.Boot) lost.up("a", false, Situation.wish(Map.of(), true, "b"));
+
+    assertThat(boot.seed()).isEqualTo(Change.Seed.OWN_COPY);
+    assertThat(refusal(lost.up("a", false, Situation.wish(Situation.SHARED, true))))
+        .contains("--discard-disk b");
+    assertThat(refusal(Change.remove(lost.machine(), false, false))).contains("its volume on b");
+  }
+
+  @Test
+  void newKeepsTheSettingsThatNoOptionReplaces() {
+    Map<Setting, String> settings = new TreeMap<>(Situation.PORT);
+    settings.putAll(Situation.SHARED);
+    Situation off = Situation.protectedWith(settings).claimed("off");
+    Change.Boot boot = (Change.Boot) off.up("c", false, Situation.wish(MEMORY, true));
+
+    assertThat(boot.next().blueprint().settings())
+        .containsAllEntriesOf(settings)
+        .containsAllEntriesOf(MEMORY);
+  }
+
+  @Test
+  void otherOptionsOrAnotherGuestAreRefusedWithWhatToType() {
+    Situation runs = Situation.protectedWith(Map.of(Setting.MEMORY, "64"));
+
+    assertThat(refusal(runs.up("c", true, Situation.wish(MEMORY, false))))
+        .contains("--memory 64, not 128", "./vmft stop bank", "--new");
+    assertThat(refusal(runs.up("c", true, Situation.wish(Map.of(Setting.GUEST, "two"), false))))
+        .contains("another guest", "--name");
+  }
+
+  @Test
+  void newLeavesRunningMachineAloneAndLapses() {
+    Situation runs = Situation.protectedWith(Map.of());
+
+    assertThat(runs.up("c", true, NEW)).isEqualTo(new Change.None());
+    assertThat(runs.up("c", false, NEW)).isInstanceOf(Change.Wait.class);
+    assertThat(runs.passes(60).up("c", false, NEW)).isInstanceOf(Change.Boot.class);
+    assertThat(runs.up("c", false, NEW.lapsed())).isEqualTo(new Change.None());
+  }
+
+  @Test
+  void savedMemoryIsGivenUpOnlyByName() {
+    Situation stopped = Situation.protectedWith(Map.of()).wanted(Wanted.STOPPED);
+    stopped.claimed(stopped.machine().holder().saved().text());
+
+    assertThat(refusal(stopped.up("b", false, NEW))).contains("saved on a", "--discard-memory");
+  }
+
+  @Test
+  void portOfAnotherMachineIsRefusedAndOneThatTwoHaveIsNotPublished() {
+    Situation other = new Situation().described("zulu", Situation.PORT);
+
+    assertThat(refusal(other.up("a", false, Situation.wish(Situation.PORT, false))))
+        .contains("port 80 belongs to zulu");
+    assertThat(other.fleet().published()).containsOnlyKeys("zulu");
+    assertThat(other.described(Situation.NAME, Situation.PORT).fleet().published()).isEmpty();
+  }
+
+  @Test
+  void witnessBootsNoDetachedMachineBecauseItsFilesWouldStayThere() {
+    Situation off = Situation.protectedWith(Map.of()).claimed("off");
+
+    assertThat(refusal(off.up("w", false, NEW))).contains("w is a witness");
+  }
+
+  @Test
+  void anotherGuestIsTakenOnlyOnHostWithCurrentCopy() {
+    Situation off = Situation.protectedWith(Situation.VOLUME).passes(60);
+    Wish other = Situation.wish(Map.of(Setting.GUEST, "two"), true);
+
+    assertThat(refusal(off.up("c", false, other))).contains("on a or b");
+    assertThat(off.up("b", false, other)).isInstanceOf(Change.Boot.class);
+  }
+}

@@ -1,0 +1,145 @@
+package vmft.sim.fleet;
+
+import static vmft.sim.EventQueue.SECOND;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.LongSupplier;
+import vmft.fleet.Blueprint;
+import vmft.fleet.Copy;
+import vmft.fleet.Description;
+import vmft.fleet.Fleet;
+import vmft.fleet.Holder;
+import vmft.fleet.MachineRecord;
+import vmft.fleet.Records;
+import vmft.fleet.Records.Reliance;
+import vmft.fleet.Records.Write;
+import vmft.fleet.Setting;
+import vmft.protocol.ReplicaState;
+import vmft.sim.SimRandom;
+import vmft.sim.fleet.Folder.Disk;
+import vmft.tas.TestAndSet.Winner;
+
+/**
+ * What a quiet fleet of protected machines asks of its arbiter, counted in the simulator. Reads go
+ * through the log, too.
+ *
+ * @param entries of the log, per second
+ * @param claims how many of them are claims
+ * @param bytesRead in answers to reads, per second, without the frames of Raft and TLS
+ */
+public record ArbiterLoad(int machines, int hosts, long entries, long claims, long bytesRead) {
+  private static final int SECONDS = 15;
+  private static final int RECORDS_PER_READ = 1000;
+
+  /** Silence, length, version, kind, term, and the lengths of name and text. */
+  private static final int BYTES_PER_RECORD = 4 + 2 + 2 + 8 + 2;
+
+  /** The cost of one kind of read. */
+  private record Cost(long entries, long bytes) {}
+
+  public static ArbiterLoad of(int machines, int hosts) {
+    List<Node> nodes = new ArrayList<>();
+    for (int i = 0; i < hosts; i++) {
+      nodes.add(new Node("host" + i, false));
+    }
+    World world = new World(new SimRandom(1), nodes, Decisions.REAL, null);
+    new Faults(world).startAll();
+    world.runFor(3 * SECOND);
+    List<Replica> replicas = new ArrayList<>();
+    for (int i = 0; i < machines; i++) {
+      replicas.addAll(pair(world, i, nodes.get(i % hosts), nodes.get((i + 1) % hosts)));
+    }
+    world.runFor(5 * SECOND);
+
+    LongSupplier fullReads = () -> nodes.stream().mapToLong(it -> it.service.reads).sum();
+    LongSupplier ownReads = () -> replicas.stream().mapToLong(it -> it.steward.reads).sum();
+    long full = -fullReads.getAsLong();
+    long own = -ownReads.getAsLong();
+    long claims = -world.arbiter.claims;
+    world.runFor(SECONDS * SECOND);
+    full += fullReads.getAsLong();
+    own += ownReads.getAsLong();
+    claims += world.arbiter.claims;
+
+    Cost all = cost(world, Records.EVERYTHING, RECORDS_PER_READ);
+    Cost members = cost(world, Records.HOSTS, hosts + 2);
+    Cost one = cost(world, Records.of("machine0"), 5);
+    return new ArbiterLoad(
+        machines,
+        hosts,
+        (claims + full * all.entries + own * (members.entries + one.entries)) / SECONDS,
+        claims / SECONDS,
+        (full * all.bytes + own * (members.bytes + one.bytes)) / SECONDS);
+  }
+
+  /** Sets up a machine that is protected already. */
+  private static List<Replica> pair(World world, int number, Node first, Node second) {
+    String name = "machine" + number;
+    Map<Setting, String> settings = Map.of(Setting.GUEST, "g1", Setting.VOLUME, "/data:1G");
+    Blueprint blueprint = new Blueprint("l" + number, List.of(), "kernel", settings, Set.of());
+    Description description = new Description(1, Description.Wanted.RUNNING, true, blueprint);
+    MachineRecord machine =
+        new MachineRecord(
+            name, Optional.of(description), 0, Holder.NOBODY, Optional.empty(), Duration.ZERO);
+    Fleet fleet = new Fleet(List.of(), Map.of(name, machine));
+    Sight sight = new Sight(fleet, machine, Optional.empty(), Duration.ZERO, Duration.ZERO);
+    List<Replica> pair = new ArrayList<>();
+    for (Node node : List.of(first, second)) {
+      Agent agent = new Agent(world, node, name, false);
+      agent.folder.owner = agent;
+      Copy copy = new Copy(node.name, "%016x".formatted(number));
+      pair.add(new Replica(agent, sight, Optional.of(copy), new Disk(), false));
+    }
+    Replica primary = pair.get(0);
+    Replica backup = pair.get(1);
+    primary.term = 1;
+    backup.pairWith(primary);
+    Records records = world.arbiter.records;
+    world.arbiter.store(blueprint);
+    for (Write write :
+        List.of(
+            records.describe(machine, description, Reliance.NOTHING),
+            records.claim(machine, primary.claimant, Reliance.NOTHING),
+            backup.steward.backupRecord())) {
+      var unused = world.arbiter.commit(write, () -> {});
+    }
+    backup.agent.replica = backup;
+    primary.run(ReplicaState.PRIMARY);
+    backup.run(ReplicaState.BACKUP);
+    return pair;
+  }
+
+  /** The arbiter answers with full pages, which reach beyond the end of the range. */
+  private static Cost cost(World world, Records.Range keys, int page) {
+    int wanted = world.arbiter.table.winners(keys.from(), keys.end()).size();
+    List<Winner> rest = world.arbiter.table.winners(keys.from(), "~~~");
+    long entries = 0;
+    long bytes = 0;
+    for (int from = 0; entries == 0 || from < wanted; from += page - 1) {
+      entries++;
+      for (Winner it : rest.subList(from, Math.min(from + page, rest.size()))) {
+        bytes += BYTES_PER_RECORD + it.claim().claimant().length();
+        bytes += it.claim().term().machine().name().length();
+      }
+    }
+    return new Cost(entries, bytes);
+  }
+
+  @Override
+  public String toString() {
+    return String.format(
+        Locale.ROOT,
+        "%,d machines on %d hosts: %,d log entries a second, of which %,d are claims; %.1f MB read a second",
+        machines,
+        hosts,
+        entries,
+        claims,
+        bytesRead / 1e6);
+  }
+}

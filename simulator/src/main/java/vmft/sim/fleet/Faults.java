@@ -1,0 +1,232 @@
+package vmft.sim.fleet;
+
+import static vmft.sim.EventQueue.SECOND;
+
+import java.util.List;
+import java.util.function.Consumer;
+import vmft.sim.SimRandom;
+import vmft.tas.Majority;
+
+/** What befalls the hosts. */
+final class Faults {
+  /** Then systemd kills what is left. */
+  private static final long SHUTDOWN = 120 * SECOND;
+
+  private static final int FEWEST_HOSTS = 3;
+
+  private final World world;
+  private final SimRandom random;
+  private boolean healed;
+
+  Faults(World world) {
+    this.world = world;
+    this.random = world.random;
+  }
+
+  private long aWhile() {
+    return random.between(SECOND / 2, random.chance(50) ? 8 * SECOND : 45 * SECOND);
+  }
+
+  private void begin(Object who, Object... what) {
+    world.disturbedAt = world.now();
+    world.tell(who, what);
+  }
+
+  void strike() {
+    Node node = world.nodes.get(random.below(world.nodes.size()));
+    switch (random.below(16)) {
+      case 0, 1 -> cutPower(node);
+      case 2 -> everyHost(3 * SECOND, this::cutPower);
+      case 3 -> shutDown(node);
+      case 4 -> everyHost(random.chance(50) ? SECOND : 60 * SECOND, this::shutDown);
+      case 5 -> partition(node, 100);
+      case 6 -> partition(node, 50);
+      case 7 -> everyHost(1, it -> partition(it, 100));
+      case 8 -> freeze(node);
+      case 9, 10, 11 -> strikeProcess(node);
+      case 12 -> drain(node);
+      case 13 -> reinstall(node);
+      case 14 -> remove(node);
+      default -> {
+        begin(node, "gets another build of the guest");
+        node.guest = "g2";
+      }
+    }
+  }
+
+  private void everyHost(long within, Consumer<Node> fault) {
+    for (Node node : world.nodes) {
+      world.queue.after(
+          random.between(0, within),
+          () -> {
+            if (!healed && world.nodes.contains(node)) {
+              fault.accept(node);
+            }
+          });
+    }
+  }
+
+  private void cutPower(Node node) {
+    if (node.powered) {
+      begin(node, "loses power");
+      node.cutPower();
+      world.queue.after(aWhile() * (random.chance(25) ? 3 : 1), () -> start(node));
+    }
+  }
+
+  /** Powers a host on, and starts its service. */
+  private void start(Node node) {
+    if (world.nodes.contains(node)
+        && !node.shuttingDown
+        && (node.service == null || !node.service.alive)) {
+      world.tell(node, "starts vmft host");
+      node.powered = true;
+      var unused = new Service(world, node);
+    }
+  }
+
+  void startAll() {
+    world.nodes.forEach(this::start);
+  }
+
+  private void shutDown(Node node) {
+    if (!node.powered || node.shuttingDown) {
+      return;
+    }
+    begin(node, "shuts down");
+    node.shuttingDown = true;
+    node.draining = true;
+    boolean serviceLasts = random.chance(70);
+    for (Task task : List.copyOf(node.tasks)) {
+      if (task != node.service || !serviceLasts) {
+        task.terminate();
+      }
+    }
+    awaitShutdown(node, node.service, world.now() + SHUTDOWN);
+  }
+
+  private void awaitShutdown(Node node, Service service, long deadline) {
+    if (!node.shuttingDown || node.service != service) {
+      return;
+    }
+    if (world.now() < deadline && node.tasks.stream().anyMatch(Agent.class::isInstance)) {
+      world.queue.after(SECOND, () -> awaitShutdown(node, service, deadline));
+      return;
+    }
+    for (Task task : node.tasks) {
+      if (task instanceof Agent agent && agent.replica != null) {
+        agent.truth.onOrderlyEnd(agent.replica);
+      }
+    }
+    cutPower(node);
+  }
+
+  private void partition(Node node, int percent) {
+    List<Node> others =
+        world.nodes.stream().filter(it -> it != node && random.chance(percent)).toList();
+    begin(node, "is cut off from", others);
+    for (Node other : others) {
+      node.cutFrom.add(other);
+      other.cutFrom.add(node);
+    }
+    world.queue.after(
+        aWhile(),
+        () -> {
+          begin(node, "reaches", others);
+          for (Node other : others) {
+            node.cutFrom.remove(other);
+            other.cutFrom.remove(node);
+          }
+        });
+  }
+
+  private void freeze(Node node) {
+    if (node.powered && !node.shuttingDown) {
+      node.frozenUntil = world.now() + aWhile();
+      begin(node, "is frozen until", node.frozenUntil / SECOND);
+    }
+  }
+
+  private void strikeProcess(Node node) {
+    if (node.tasks.isEmpty() || node.shuttingDown) {
+      return;
+    }
+    Task task = node.tasks.get(random.below(node.tasks.size()));
+    String who = task instanceof Agent ? task.toString() : task.getClass().getSimpleName();
+    switch (random.below(7)) {
+      case 0, 1 -> {
+        task.frozenUntil = world.now() + aWhile();
+        begin(node, "freezes", who, "until", task.frozenUntil / SECOND);
+      }
+      case 2, 3 -> {
+        begin(node, "kills", who);
+        task.kill();
+      }
+      case 4, 5 -> {
+        begin(node, "sends SIGTERM to", who);
+        task.terminate();
+      }
+      default -> {
+        if (task instanceof Agent agent && agent.runs() && agent.replica != null) {
+          begin(who, "has a guest that powers off");
+          agent.replica.powerOff();
+        }
+      }
+    }
+    world.queue.after(aWhile(), () -> start(node));
+  }
+
+  private void drain(Node node) {
+    begin(node, "drains");
+    node.draining = true;
+    world.queue.after(aWhile(), () -> node.draining = node.shuttingDown);
+  }
+
+  private void reinstall(Node node) {
+    cutPower(node);
+    begin(node, "loses its files");
+    node.folders.clear();
+    world.machines.values().forEach(Truth::afterWipe);
+  }
+
+  /** {@code vmft host remove}, after which the host is switched off for good. */
+  private void remove(Node node) {
+    List<String> members = world.nodes.stream().map(it -> it.name).toList();
+    List<String> up =
+        world.nodes.stream()
+            .filter(it -> it.votes() && world.arbiter.answers(it))
+            .map(it -> it.name)
+            .toList();
+    if (members.size() > FEWEST_HOSTS && Majority.of(members, up).removing(node.name).exists()) {
+      begin(node, "is removed");
+      node.cutPower();
+      world.nodes.remove(node);
+      world.arbiter.remove(node);
+      world.machines.values().forEach(Truth::afterWipe);
+    }
+  }
+
+  /** No further fault begins, and the present ones end. */
+  void heal() {
+    healed = true;
+    begin("world", "heals");
+    world.arbiter.lostAnswers = 0;
+    for (Node node : world.nodes) {
+      node.cutFrom.clear();
+      node.draining = node.shuttingDown;
+      start(node);
+      List.copyOf(node.tasks).stream().filter(Command.class::isInstance).forEach(Task::kill);
+    }
+  }
+
+  /** Whether every host runs, and nothing is frozen or about to end. */
+  boolean areOver() {
+    return world.nodes.stream()
+        .allMatch(
+            node ->
+                node.votes()
+                    && !node.shuttingDown
+                    && node.tasks.stream()
+                        .allMatch(it -> it.runs() && !(it instanceof Agent a && a.shuttingDown)));
+  }
+}

@@ -1,0 +1,209 @@
+package vmft.sim.fleet;
+
+import static vmft.sim.EventQueue.SECOND;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import vmft.channel.HostAndPort;
+import vmft.fleet.Backup;
+import vmft.fleet.Blueprint;
+import vmft.fleet.Blueprint.Storage;
+import vmft.fleet.Description;
+import vmft.fleet.Fleet;
+import vmft.fleet.Health;
+import vmft.fleet.Here;
+import vmft.fleet.Holder.Phase;
+import vmft.fleet.HostFacts;
+import vmft.fleet.HostRecord;
+import vmft.fleet.MachineRecord;
+import vmft.fleet.Reach;
+import vmft.net.Publication;
+import vmft.sim.Violation;
+import vmft.tas.Majority;
+
+/** Checks the promises about the whole fleet: ports, PROTECTED, and the return of protection. */
+final class Inspector {
+  static final String PORTS = "no client reaches another machine";
+  static final String PROMISE = "PROTECTED is true";
+  static final String RECOVERY = "protection returns once faults end";
+
+  /** The documented age of an answer, plus the simulated arbiter's own. */
+  private static final long STALENESS = HostFacts.DEAD.toNanos() + 3 * SECOND;
+
+  private final World world;
+  private final Set<String> flawed = new HashSet<>();
+  private final List<Long> versions = new ArrayList<>();
+  private long ticks;
+
+  Inspector(World world) {
+    this.world = world;
+  }
+
+  /** Repeats itself. */
+  void watch() {
+    for (Node node : world.nodes) {
+      boolean well = node.votes() && world.arbiter.answers(node);
+      for (Task task : node.tasks) {
+        well &= task.runs();
+      }
+      node.wellSince = well ? node.wellSince : world.now();
+    }
+    checkPorts();
+    Node observer = world.nodes.get(world.random.below(world.nodes.size()));
+    boolean asks = ticks++ % 8 == 0 && world.arbiter.answers(observer);
+    for (Truth truth : world.machines.values()) {
+      if (asks && truth.exists()) {
+        checkPromise(truth, observer);
+      }
+    }
+    world.queue.after(SECOND / 2, this::watch);
+  }
+
+  private void checkPorts() {
+    List<Long> now = new ArrayList<>();
+    world.machines.values().forEach(it -> now.add(it.exists() ? it.description.version() : 0));
+    if (now.equals(versions)) {
+      return;
+    }
+    versions.clear();
+    versions.addAll(now);
+    Map<String, List<Publication>> published = world.decisions.published(world.arbiter.fleet());
+    for (String machine : published.keySet()) {
+      for (Publication port : published.get(machine)) {
+        List<String> owners = ownersOf(port);
+        Violation.unless(
+            owners.equals(List.of(machine)),
+            PORTS,
+            () -> "port %d leads to %s, and belongs to %s".formatted(port.port(), machine, owners));
+      }
+    }
+  }
+
+  private List<String> ownersOf(Publication port) {
+    return world.machines.values().stream()
+        .filter(it -> it.exists() && it.description.blueprint().ports().contains(port))
+        .map(it -> it.name)
+        .toList();
+  }
+
+  // ---- PROTECTED -------------------------------------------------------------------------------
+
+  /** Gathers the evidence as {@link vmft.up.Checkup} does. */
+  private Health health(String name, Node observer) {
+    Fleet fleet = world.arbiter.fleet();
+    MachineRecord machine = fleet.machine(name);
+    Function<HostAndPort, Optional<Health.Sighting>> ask =
+        address -> world.replicaAt(observer, address, name).map(this::sighting);
+    Set<String> voting = new HashSet<>();
+    fleet.hosts().stream().filter(HostRecord::votes).forEach(it -> voting.add(it.name()));
+    return world.decisions.health(
+        machine,
+        new Health.Evidence(
+            fleet,
+            true,
+            voting,
+            machine.holder().address().flatMap(ask),
+            machine.backup().flatMap(Backup::address).flatMap(ask)));
+  }
+
+  private Health.Sighting sighting(Replica replica) {
+    List<Reach.Gateway> gateways =
+        world.nodes.stream()
+            .filter(node -> !node.witness)
+            .map(node -> new Reach.Gateway(node.name, serves(node, replica) ? null : "no answer"))
+            .toList();
+    return new Health.Sighting(replica.status(), Optional.of(new Reach(true, gateways, null)));
+  }
+
+  private static boolean serves(Node gateway, Replica replica) {
+    return !gateway.witness
+        && gateway.votes()
+        && gateway.service.published != null
+        && gateway.reaches(replica.node);
+  }
+
+  private void checkPromise(Truth truth, Node observer) {
+    Optional<String> flaw = flaw(truth);
+    if (flaw.isEmpty() || world.now() - world.disturbedAt < STALENESS) {
+      flawed.remove(truth.name);
+      return;
+    }
+    // A replica needs a moment to notice that its partner has ended.
+    if (!flawed.add(truth.name) && health(truth.name, observer).level() == Health.Level.PROTECTED) {
+      throw new Violation(PROMISE, "%s is called so, but %s".formatted(truth.name, flaw.get()));
+    }
+  }
+
+  /** Why the loss of one host could end the service. */
+  private Optional<String> flaw(Truth truth) {
+    List<Replica> pair = truth.survivors();
+    if (pair.size() < 2 || !pair.get(0).node.reaches(pair.get(1).node)) {
+      return Optional.of("it has no two replicas");
+    }
+    List<String> members = world.nodes.stream().map(it -> it.name).toList();
+    List<String> voters = world.nodes.stream().filter(Node::votes).map(it -> it.name).toList();
+    Majority majority = Majority.of(members, voters);
+    Replica live = pair.get(pair.get(0).state.isLive() ? 0 : 1);
+    for (Node lost : world.nodes) {
+      if (!majority.losing(lost.name).exists()) {
+        return Optional.of("no majority remains without " + lost);
+      }
+      Replica serving = live.node == lost ? pair.get(1 - pair.indexOf(live)) : live;
+      if (serving.blueprint.usesGateways()
+          && world.nodes.stream().noneMatch(it -> it != lost && serves(it, serving))) {
+        return Optional.of("no host publishes its ports without " + lost);
+      }
+    }
+    return Optional.empty();
+  }
+
+  // ---- recovery --------------------------------------------------------------------------------
+
+  /** What is still wrong that no operator should have to mend; all hosts are well. */
+  Optional<String> unrecovered() {
+    for (Truth truth : world.machines.values()) {
+      boolean wanted = truth.exists() && truth.description.wanted() == Description.Wanted.RUNNING;
+      if (!wanted && !world.replicas(truth.name).isEmpty()) {
+        return Optional.of(truth.name + " still has a replica");
+      }
+      if (wanted && !needsOperator(truth)) {
+        Health health = health(truth.name, world.nodes.get(0));
+        if (health.level() != Health.Level.PROTECTED || flaw(truth).isPresent()) {
+          return Optional.of(health.sentence(truth.name, "now"));
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  private boolean needsOperator(Truth truth) {
+    MachineRecord machine = world.arbiter.fleet().machine(truth.name);
+    Blueprint blueprint = truth.description.blueprint();
+    if (machine.phase() == Phase.OFF
+        || blueprint.ports().stream().anyMatch(port -> ownersOf(port).size() > 1)) {
+      return true;
+    }
+    if (!truth.survivors().isEmpty() || truth.isSaved()) {
+      return false;
+    }
+    boolean needsMemory =
+        machine.phase() == Phase.SAVED
+            || (machine.phase() == Phase.RUNNING && blueprint.storage() == Storage.MEMORY);
+    return needsMemory
+        || (truth.mishaps > 0
+            && world.nodes.stream().noneMatch(node -> canBoot(node, machine, blueprint)));
+  }
+
+  private static boolean canBoot(Node node, MachineRecord machine, Blueprint blueprint) {
+    Here here = node.folders.getOrDefault(machine.name(), new Folder(node)).here(blueprint);
+    return here.hasGuest()
+        && (blueprint.storage() == Storage.COPIES
+            ? here.currentCopy(machine).isPresent()
+            : !node.witness);
+  }
+}

@@ -1,0 +1,166 @@
+package vmft.sim.fleet;
+
+import static vmft.sim.EventQueue.SECOND;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import vmft.fleet.Blueprint;
+import vmft.fleet.Setting;
+import vmft.fleet.Wish;
+import vmft.sim.SimRandom;
+
+/** Types any command on any host. */
+final class Operators {
+  private static final List<String> DISKS = List.of("nbd://nas/one", "nbd://nas/two");
+
+  /** Whether the operators have gone home. */
+  boolean done;
+
+  private final World world;
+  private final SimRandom random;
+  private final List<String> names;
+
+  Operators(World world, List<String> names) {
+    this.world = world;
+    this.random = world.random;
+    this.names = names;
+  }
+
+  private <T> T oneOf(List<T> values) {
+    return values.get(random.below(values.size()));
+  }
+
+  /** Creates each machine, as the guide says. */
+  void createAll() {
+    for (String name : names) {
+      Map<Setting, String> given = new TreeMap<>();
+      addDisk(given);
+      if (random.chance(60)) {
+        given.put(Setting.PUBLISH, port(names.indexOf(name)));
+      }
+      boolean detach = random.chance(65);
+      Node first = oneOf(world.nodes.stream().filter(it -> !it.witness).toList());
+      Command.up(world, first, name, wish(first, given, detach, false, false, Set.of()));
+      for (Node node : world.nodes) {
+        if (!detach && node != first && !node.witness && random.chance(80)) {
+          world.queue.after(random.between(0, 3 * SECOND), () -> plainUp(node, name));
+        }
+      }
+    }
+  }
+
+  void plainUp(Node node, String name) {
+    if (node.powered && !node.shuttingDown) {
+      Command.up(world, node, name, wish(node, Map.of(), false, false, false, Set.of()));
+    }
+  }
+
+  private void addDisk(Map<Setting, String> given) {
+    switch (random.below(4)) {
+      case 0 -> {}
+      case 1 -> given.put(Setting.DISK, oneOf(DISKS));
+      default -> given.put(Setting.VOLUME, random.chance(70) ? "/data:1G" : "/data:2G");
+    }
+  }
+
+  private static String port(int index) {
+    return "0.0.0.0:" + (8000 + index) + ":80/tcp";
+  }
+
+  private Wish wish(
+      Node node,
+      Map<Setting, String> given,
+      boolean detach,
+      boolean anew,
+      boolean discardsMemory,
+      Set<String> disks) {
+    Map<Setting, String> settings = new TreeMap<>(given);
+    settings.put(Setting.GUEST, node.guest);
+    settings.putIfAbsent(Setting.MEMORY, "64");
+    Blueprint guest =
+        new Blueprint("l" + world.nextNumber(), List.of(), "kernel", settings, given.keySet());
+    boolean restores = !disks.isEmpty() && random.chance(15);
+    return new Wish(given, Optional.of(guest), detach, anew, discardsMemory, disks, restores);
+  }
+
+  /** One command, or two at once, or a sequence from the guide. */
+  void type() {
+    String name = oneOf(names);
+    int kind = random.below(100);
+    if (kind < 12) {
+      on(node -> Command.stop(world, node, name));
+      later(() -> anyUp(name, true, Map.of()));
+    } else if (kind < 20) {
+      on(node -> Command.stop(world, node, name));
+      later(
+          () -> {
+            on(node -> Command.remove(world, node, name, true));
+            later(() -> anyUp(name, false, Map.of()));
+          });
+    } else if (kind < 26) {
+      Map<Setting, String> same = Map.of(Setting.PUBLISH, port(names.size()));
+      anyUp(name, true, same);
+      anyUp(oneOf(List.of("extra", "other")), true, same);
+      anyUp("extra", true, same);
+    } else {
+      any(name);
+      if (random.chance(30)) {
+        any(name);
+      }
+    }
+  }
+
+  private void later(Runnable command) {
+    world.queue.after(random.between(SECOND, 12 * SECOND), command);
+  }
+
+  private void on(Consumer<Node> command) {
+    Node node = oneOf(world.nodes);
+    if (done || !node.powered || node.shuttingDown) {
+      return;
+    }
+    command.accept(node);
+    Task typed = node.tasks.get(node.tasks.size() - 1);
+    if (random.chance(15)) {
+      world.queue.after(random.between(0, SECOND), typed::kill);
+    } else if (random.chance(10)) {
+      long thaw = world.now() + random.between(2 * SECOND, 25 * SECOND);
+      world.queue.after(random.between(0, SECOND), () -> typed.frozenUntil = thaw);
+    }
+  }
+
+  private void any(String name) {
+    switch (random.below(10)) {
+      case 0 -> on(node -> Command.stop(world, node, name));
+      case 1, 2 -> on(node -> Command.start(world, node, name));
+      case 3 -> on(node -> Command.remove(world, node, name, random.chance(50)));
+      case 4, 5 -> on(node -> plainUp(node, name));
+      default -> anyUp(name, random.chance(80), Map.of());
+    }
+  }
+
+  private void anyUp(String name, boolean anew, Map<Setting, String> fixed) {
+    Map<Setting, String> given = new TreeMap<>(fixed);
+    if (random.chance(30)) {
+      addDisk(given);
+    }
+    if (random.chance(25)) {
+      given.put(Setting.MEMORY, "128");
+    }
+    if (random.chance(15)) {
+      given.putIfAbsent(Setting.PUBLISH, port(random.below(names.size() + 1)));
+    }
+    Set<String> disks = new TreeSet<>();
+    if (anew && random.chance(35)) {
+      world.nodes.stream().filter(it -> random.chance(70)).forEach(it -> disks.add(it.name));
+    }
+    boolean detach = random.chance(50);
+    boolean memory = anew && random.chance(50);
+    on(node -> Command.up(world, node, name, wish(node, given, detach, anew, memory, disks)));
+  }
+}

@@ -1,0 +1,180 @@
+package vmft.sim.fleet;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.BiFunction;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import vmft.fleet.Blueprint.Storage;
+import vmft.fleet.Change;
+import vmft.fleet.Copy;
+import vmft.fleet.Duty;
+import vmft.fleet.Fleet;
+import vmft.fleet.Health;
+import vmft.fleet.Here;
+import vmft.fleet.HostRecord;
+import vmft.fleet.MachineRecord;
+import vmft.fleet.NextStep;
+import vmft.fleet.NextStep.Reason;
+import vmft.fleet.Records.Reliance;
+import vmft.fleet.Up;
+import vmft.net.Publication;
+
+/** The real decisions pass, and every checker finds a bug that is planted in them. */
+class FleetSimulationTest {
+  private static final int SEEDS = 300;
+
+  @Test
+  void fleetsKeepTheirPromises() {
+    assertThat(LongStream.rangeClosed(1, SEEDS).mapToObj(FleetSimulation::run))
+        .allMatch(FleetSimulation.Result::passed);
+  }
+
+  @Test
+  void seedDeterminesTheStory() {
+    List<String> first = new ArrayList<>();
+    List<String> second = new ArrayList<>();
+    FleetSimulation.run(7, first::add);
+    FleetSimulation.run(7, second::add);
+
+    assertThat(first).hasSizeGreaterThan(20).isEqualTo(second);
+  }
+
+  @Test
+  void loadCountsTheRenewalsOfReplicasAndHosts() {
+    ArbiterLoad load = ArbiterLoad.of(20, 4);
+
+    assertThat(load.claims()).isBetween(8L, 10L); // 40 every five seconds, and 4 every two
+    assertThat(load.entries()).isGreaterThan(load.claims());
+  }
+
+  private static void assertFinds(String invariant, Decisions bug) {
+    assertThat(
+            LongStream.rangeClosed(1, 10 * SEEDS)
+                .mapToObj(seed -> FleetSimulation.run(seed, bug, null).violation().orElse(""))
+                .anyMatch(found -> found.startsWith(invariant)))
+        .as(invariant)
+        .isTrue();
+  }
+
+  /** Replaces one reason to wait. */
+  private static Decisions insteadOf(Reason reason, BiFunction<Sight, Here, NextStep> wrong) {
+    return new Decisions() {
+      @Override
+      public NextStep nextStep(Sight sight, Here here, boolean invited, boolean leaving) {
+        NextStep step = REAL.nextStep(sight, here, invited, leaving);
+        NextStep planted = step.equals(new NextStep.Wait(reason)) ? wrong.apply(sight, here) : null;
+        return planted == null ? step : planted;
+      }
+    };
+  }
+
+  @Test
+  void findsStartFromAnyCopy() {
+    assertFinds(
+        Truth.OLD_COPY,
+        insteadOf(
+            Reason.NO_CURRENT_COPY,
+            (sight, here) ->
+                here.copies().stream()
+                    .map(id -> Optional.of(new Copy(here.host(), id)))
+                    .map(copy -> new NextStep.Start(copy, false, Reliance.DESCRIPTION_AND_SILENCE))
+                    .findFirst()
+                    .orElse(null)));
+  }
+
+  @Test
+  void findsNewThatStartsWithAnEmptyVolume() {
+    assertFinds(
+        Truth.OVERWRITTEN,
+        new Decisions() {
+          @Override
+          public Change up(Up up) {
+            return up.change() instanceof Change.Boot boot && !boot.copies().isEmpty()
+                ? new Change.Boot(boot.next(), List.of(), Change.Seed.FRESH, boot.reliance())
+                : up.change();
+          }
+        });
+  }
+
+  @Test
+  void findsRestartThatDoesNotWaitForSilence() {
+    assertFinds(
+        Truth.RESTART,
+        insteadOf(
+            Reason.NO_ANSWER,
+            (sight, here) ->
+                sight.blueprint().storage() == Storage.SHARED
+                    ? new NextStep.Start(Optional.empty(), false, Reliance.DESCRIPTION)
+                    : null));
+  }
+
+  @Test
+  void findsLastReplicaThatEndsWithoutSaving() {
+    assertFinds(
+        Truth.ORDERLY,
+        new Decisions() {
+          @Override
+          public Duty duty(Fleet fleet, MachineRecord machine, Duty.Replica replica) {
+            Duty duty = Duty.of(fleet, machine, replica);
+            return duty == Duty.SAVE ? Duty.END : duty;
+          }
+        });
+  }
+
+  @Test
+  void findsPortThatIsPublishedForTwoMachines() {
+    assertFinds(
+        Inspector.PORTS,
+        new Decisions() {
+          @Override
+          public Map<String, List<Publication>> published(Fleet fleet) {
+            Map<String, List<Publication>> ports = new TreeMap<>();
+            for (MachineRecord machine : fleet.machines().values()) {
+              machine
+                  .described()
+                  .ifPresent(it -> ports.put(machine.name(), it.blueprint().ports()));
+            }
+            return ports;
+          }
+        });
+  }
+
+  @Test
+  void findsHealthThatIgnoresTheVotes() {
+    assertFinds(
+        Inspector.PROMISE,
+        new Decisions() {
+          @Override
+          public Health health(MachineRecord machine, Health.Evidence seen) {
+            Set<String> all =
+                seen.fleet().hosts().stream().map(HostRecord::name).collect(Collectors.toSet());
+            return Health.of(
+                machine,
+                new Health.Evidence(seen.fleet(), true, all, seen.holder(), seen.backup()));
+          }
+        });
+  }
+
+  @Test
+  void findsSpareThatNeverJoins() {
+    assertFinds(
+        Inspector.RECOVERY,
+        new Decisions() {
+          @Override
+          public NextStep nextStep(Sight sight, Here here, boolean invited, boolean leaving) {
+            NextStep step = REAL.nextStep(sight, here, invited, leaving);
+            return step instanceof NextStep.Join && sight.machine().term() > 2
+                ? new NextStep.Wait(Reason.SPARE)
+                : step;
+          }
+        });
+  }
+}
