@@ -244,7 +244,9 @@ public final class Operator {
     long term = forgotten ? Instant.now().getEpochSecond() : machine.term() + 1;
     Records records = registry.records();
     if (!persist(records.claim(machine, term, holder.text(), boot.reliance()))) {
-      if (boot.seed() == Change.Seed.FRESH) {
+      // The claim may have won unnoticed, and a later one may have kept its copy.
+      if (boot.seed() == Change.Seed.FRESH
+          && !registry.read(name).machine(name).currentCopies().contains(seed.orElseThrow())) {
         folder.deleteCopy(blueprint, seed.orElseThrow());
       }
       if (machine.described().isEmpty() && folder.remembered().isEmpty()) {

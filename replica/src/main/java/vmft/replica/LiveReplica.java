@@ -511,7 +511,9 @@ public final class LiveReplica extends Replica {
   /** Whether the machine is on, and no backup follows it that is ready to continue it. */
   public boolean mayShutDown() {
     return !machine.poweredOff()
-        && (state().isUnprotected() || state() == ReplicaState.CLAIMING_TO_STAY_LIVE);
+        && (state().isUnprotected()
+            || state() == ReplicaState.CLAIMING_TO_STAY_LIVE
+            || protocol.weakness() != null);
   }
 
   /**

@@ -576,8 +576,8 @@ public final class RunningReplica implements AutoCloseable {
    * It may {@linkplain #elected(Parts, Checkpoint, Consumer) continue} the machine only if the disk
    * has not changed since, and no other replica has won a later term.
    *
-   * @param receiver as in {@link #suspend}; not called on a backup, on a protected primary, during
-   *     a hand-over, or once the machine is off
+   * @param receiver as in {@link #suspend}; not called on a backup, on a primary whose backup could
+   *     take over, during a hand-over, or once the machine is off
    * @return whether the replica has ended, for whatever reason
    */
   public CompletableFuture<Boolean> shutDown(BiPredicate<Checkpoint, MachineSnapshot> receiver) {
