@@ -38,6 +38,7 @@ import vmft.tls.Hosts;
  * replica.log             of the processes that vmft host starts
  * LIFE/guest/SHA256       the guest's files
  * LIFE/copy-ID/disk.img   the volume; for a separate disk, the file "server" has its address
+ * LIFE/copy-ID/incomplete while a new backup overwrites the copy
  * LIFE/saved-REPLICA.vm   the memory of a stopped machine
  * </pre>
  */
@@ -46,6 +47,7 @@ public record MachineFolder(String host, Path path) {
   private static final String SAVED = "saved-";
   private static final String SNAPSHOT = ".vm";
   private static final String SERVER = "server";
+  private static final String INCOMPLETE = "incomplete";
   private static final long MAX_LOG_BYTES = 1 << 20;
 
   /** Several hosts may share a user's folder, as on one computer. */
@@ -180,12 +182,20 @@ public record MachineFolder(String host, Path path) {
    */
   Copy recycleCopy(Blueprint blueprint) throws IOException {
     List<String> old = names(blueprint, COPY, "");
-    if (old.isEmpty()) {
-      return newCopy(blueprint);
-    }
+    String id = old.isEmpty() ? newCopy(blueprint).id() : old.get(0);
     Copy copy = new Copy(host, newId());
-    DurableFile.rename(copy(blueprint, old.get(0)), copy(blueprint, copy.id()));
+    DurableFile.rename(copy(blueprint, id), copy(blueprint, copy.id()));
+    DurableFile.replace(copy(blueprint, copy.id()).resolve(INCOMPLETE), new byte[0]);
     return copy;
+  }
+
+  /** Whether a copy may be a mixture of two states of the disk. */
+  boolean isIncomplete(Blueprint blueprint, Copy copy) {
+    return Files.exists(copy(blueprint, copy.id()).resolve(INCOMPLETE));
+  }
+
+  void markComplete(Blueprint blueprint, Copy copy) throws IOException {
+    Files.deleteIfExists(copy(blueprint, copy.id()).resolve(INCOMPLETE));
   }
 
   void deleteCopy(Blueprint blueprint, Copy copy) throws IOException {

@@ -42,7 +42,7 @@ record Seeding(MachineFolder folder, TlsSettings tls, Blueprint blueprint, Sourc
       stockGuest();
       return switch (seed) {
         case NONE -> Optional.empty();
-        case OWN_COPY -> Optional.of(new Copy(here.host(), here.copies().iterator().next()));
+        case OWN_COPY -> Optional.of(own(here));
         case FRESH -> Optional.of(fresh());
       };
     } catch (IOException e) {
@@ -148,5 +148,15 @@ record Seeding(MachineFolder folder, TlsSettings tls, Blueprint blueprint, Sourc
         DiskCopy.copy(content, copy, DiskCopy.Progress.NONE);
       }
     }
+  }
+
+  private Copy own(Here here) {
+    Copy copy = new Copy(here.host(), here.copies().iterator().next());
+    if (folder.isIncomplete(blueprint, copy)) {
+      throw VmftException.badInput(
+          "this host was still copying the disk, so its copy may be damaged; use another host, or restore the disk from a backup. The copy is in %s",
+          folder.volume(blueprint, copy.id()).getParent());
+    }
+    return copy;
   }
 }

@@ -170,13 +170,17 @@ final class Steward implements AutoCloseable {
     long readAt = System.nanoTime();
     long renewedAt = readAt - RENEWAL_NANOS;
     boolean tidy = false;
+    boolean complete = charge.copy().isEmpty();
     while (true) {
       long now = System.nanoTime();
       try {
         ReplicaStatus status = replica.status();
-        if (status.state() == ReplicaState.BACKUP
-            && replica.hasCurrentDisk()
-            && now - renewedAt >= RENEWAL_NANOS) {
+        boolean currentBackup = status.state() == ReplicaState.BACKUP && replica.hasCurrentDisk();
+        if (!complete && (currentBackup || status.state().isLive())) {
+          folder.markComplete(blueprint, charge.copy().orElseThrow());
+          complete = true;
+        }
+        if (currentBackup && now - renewedAt >= RENEWAL_NANOS) {
           Backup backup = new Backup(folder.host(), Optional.of(replica.address()), charge.copy());
           if (registry.attempt(registry.records().backup(name, status.term(), backup), ANSWER)
               != Verdict.UNKNOWN) {

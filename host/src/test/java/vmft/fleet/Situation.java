@@ -25,7 +25,7 @@ import vmft.tls.Hosts;
 /**
  * The records of one machine on the hosts a, b, c and w, a witness; written with the real codec.
  */
-final class Situation {
+public final class Situation {
   static final String NAME = "bank";
   static final Map<Setting, String> VOLUME = Map.of(Setting.VOLUME, "/data:1G");
   static final Map<Setting, String> SHARED = Map.of(Setting.DISK, "nbd://nas/one");
@@ -47,7 +47,7 @@ final class Situation {
     return new Situation().described(NAME, settings).runsOn("a").followedBy("b");
   }
 
-  static Blueprint blueprint(Map<Setting, String> chosen) {
+  public static Blueprint blueprint(Map<Setting, String> chosen) {
     Map<Setting, String> settings = new TreeMap<>(chosen);
     settings.putIfAbsent(Setting.GUEST, "one");
     return new Blueprint("life", List.of(), "kernel", settings, chosen.keySet());
