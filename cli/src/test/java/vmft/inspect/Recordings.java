@@ -83,7 +83,9 @@ public final class Recordings {
                   saver.andThen(writer::append),
                   DigestSchedule.every(1_000_000),
                   milestone -> {})) {
-        saver.start(replica, Duration.ofMillis(20));
+        if (checkpoints > 0) {
+          saver.start(replica, Duration.ofMillis(20));
+        }
         while (!replica.awaitEnd(Duration.ofMillis(10))) {
           try (TraceReader reader = TraceReader.open(trace)) {
             if (TraceCheckpoints.of(reader).all().size() >= checkpoints) {
