@@ -28,6 +28,9 @@ final class BackupLink {
   /** Clients hardly notice a takeover that is this much longer. */
   private static final long MAX_LAG_TO_BEGIN = TimeUnit.MILLISECONDS.toNanos(100);
 
+  /** Above the lag at which {@link Throttle} begins, so that it acts first. */
+  private static final long MAX_LAG_FOR_CLIENTS = TimeUnit.MILLISECONDS.toNanos(500);
+
   /** Longer than a flush takes on a healthy disk. */
   private static final long MAX_FLUSH_LAG = TimeUnit.SECONDS.toNanos(1);
 
@@ -452,6 +455,14 @@ final class BackupLink {
   /** Whether the guest is paused in this turn, because the backup is behind. */
   boolean restsGuest() {
     return throttle.rests();
+  }
+
+  /**
+   * Whether the backup replays, but is too far behind for clients that wait for its flushes. A
+   * smaller share of the CPU does not slow down a guest that is bound by its disk.
+   */
+  boolean isTooSlow(long now) {
+    return lag(now) > MAX_LAG_FOR_CLIENTS && standstill < MAX_FLUSH_LAG;
   }
 
   /** Whether the unacknowledged log exceeds its limit. */

@@ -137,7 +137,8 @@ final class Primary extends WithBackup {
 
   @Override
   boolean mayRun() {
-    return !guestRests && !backup.restsGuest() && hasRoom();
+    boolean outrunsBackupsDisk = shared.outputs().waitsForReplay() && backup.isTooSlow(live.now());
+    return !guestRests && !backup.restsGuest() && !outrunsBackupsDisk && hasRoom();
   }
 
   @Override

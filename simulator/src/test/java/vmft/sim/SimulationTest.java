@@ -37,6 +37,12 @@ class SimulationTest {
     runAll(first, DAILY_SEEDS);
   }
 
+  /** In these seeds, the backup's separate disk is too slow for the guest, permanently. */
+  @Test
+  void clientsAreServedDespiteASlowDiskOfTheBackup() {
+    assertThat(LongStream.of(685, 1290).mapToObj(Simulation::run)).allMatch(Report::passed);
+  }
+
   /** A failed report names its seed and the command that reproduces it. */
   private static List<Report> runAll(long first, int count) {
     List<Report> reports =
