@@ -12,7 +12,7 @@ class LinuxTest {
     String arguments = "console=ttyS0 quiet cryptomgr.notests=1 rdinit=/bin/sh";
     try (VirtualMachine vm = VirtualMachine.of(linux).bootArguments(arguments).start()) {
       vm.runUntil("# ", Duration.ofMinutes(1));
-      vm.type("echo $((6 * 7)) on $(uname -sm)\n");
+      vm.type("echo $((6 * 7)) on $(busybox uname -sm)\n");
       vm.runUntil("42 on Linux riscv64", Duration.ofSeconds(5));
     }
   }
