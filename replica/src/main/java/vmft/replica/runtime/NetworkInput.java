@@ -1,32 +1,37 @@
 package vmft.replica.runtime;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import vmft.replay.InputQueue;
 import vmft.replica.Input;
 
 /**
- * Receives frames from the switch and deposits them with the replica. Frames that arrive before the
- * replica starts, or while too many wait, are dropped, like frames at a busy network card.
+ * Receives frames from the switch and deposits them with the replica. The cable is plugged in
+ * before the replica starts, so the first frames wait here. While too many wait, frames are
+ * dropped, as at a busy network card.
  */
 public final class NetworkInput implements Consumer<byte[]> {
   /** Bytes, at most as many as the replica's own input queue keeps. */
   private final AtomicInteger waiting = new AtomicInteger();
 
-  private volatile ReplicaAgent agent;
+  private final List<ReplicaAgent.Deposit> early = new ArrayList<>();
+  private Consumer<ReplicaAgent.Deposit> replica = early::add;
 
-  void connect(ReplicaAgent replica) {
-    agent = replica;
+  synchronized void connect(Consumer<ReplicaAgent.Deposit> deposits) {
+    replica = deposits;
+    early.forEach(deposits);
+    early.clear();
   }
 
   @Override
-  public void accept(byte[] frame) {
-    ReplicaAgent replica = agent;
-    if (replica == null || waiting.get() >= InputQueue.MAX_FRAME_BYTES) {
+  public synchronized void accept(byte[] frame) {
+    if (waiting.get() >= InputQueue.MAX_FRAME_BYTES) {
       return;
     }
     waiting.addAndGet(InputQueue.roomFor(frame));
-    replica.deposit(
+    replica.accept(
         (to, now) -> {
           waiting.addAndGet(-InputQueue.roomFor(frame));
           to.onInput(new Input.Frame(frame));

@@ -124,7 +124,7 @@ public final class RunningReplica implements AutoCloseable {
             this::ask,
             milestones,
             () -> agent.deposit(ReplicaAgent.NOTHING));
-    network.connect(agent);
+    network.connect(agent::deposit);
     world.disk().ifPresent(disk -> disk.listen(new DiskInput(agent)));
   }
 
