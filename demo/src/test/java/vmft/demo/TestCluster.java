@@ -64,6 +64,7 @@ public final class TestCluster implements AutoCloseable {
   }
 
   KvWorkload attachClients(int count, long seed) throws IOException, InterruptedException {
+    cluster.networkSwitch().awaitReady(Duration.ofMinutes(1));
     KvWorkload clients =
         KvWorkload.attach(
             cluster.switchAddress().toSocketAddress(), TlsSettings.LOCAL_ONLY, count, seed);
