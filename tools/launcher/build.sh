@@ -196,7 +196,8 @@ test_one() {
   if (cd "$VMFT_HOME" && xargs grep -q 'see ./vmft image linux' <<<"$files"); then ensure_test_guest; fi
   prepare_tests
   export_test_command "$modules"
-  maven --no-transfer-progress -Dvmft.quick -pl "$modules" -am -Dsurefire.failIfNoSpecifiedTests=false test -Dtest="$1" "${@:2}" \
+  maven --no-transfer-progress -Dvmft.quick -pl "$modules" -am -Dsurefire.failIfNoSpecifiedTests=false -Dtest.without=none \
+    test -Dtest="$1" "${@:2}" \
     9<&- || return
   # Maven cannot insist on a match, because the modules before this one have none.
   [[ -n $(test_reports | xargs -0r grep -l '<testcase ') ]] || fail 2 "no test matches '$1'; check the name of the method"
@@ -212,7 +213,8 @@ test_all() {
   for part in guests shim java; do begin_stamp "$part"; done
   # Error Prone looks only at what is compiled, so nothing may remain from a quick build.
   (($# > 0)) || rm -rf "$VMFT_HOME"/*/target/classes
-  maven --no-transfer-progress -T 2 -DskipTests package "$@" 9<&- || return
+  # It runs for minutes, mostly on one core, so C2 pays.
+  MAVEN_OPTS="-XX:TieredStopAtLevel=4 ${MAVEN_OPTS-}" maven --no-transfer-progress -T 2 -DskipTests package "$@" 9<&- || return
   # With arguments Maven may have built only some modules.
   if (($# == 0)); then
     archive_classes

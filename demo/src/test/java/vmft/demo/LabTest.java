@@ -9,11 +9,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.cluster.VmftProcess;
 
 /** Primary and backup on hosts of their own, with links as slow as those between two cities. */
+@Tag("slow")
 class LabTest {
   static final String LAB = Path.of("../tools/lab").toAbsolutePath().toString();
 

@@ -12,11 +12,13 @@ import java.util.HexFormat;
 import java.util.Properties;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.setup.Guests;
 
 /** Debian's kernel with test programs in user mode. */
+@Tag("slow")
 class LinuxGuestTest {
   private static final Path GUEST = Guests.resolve("linux-redis-server");
 

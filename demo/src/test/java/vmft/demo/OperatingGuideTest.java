@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -15,6 +16,7 @@ import vmft.cluster.VmftProcess;
 import vmft.setup.Guests;
 
 /** Follows guides word for word in tools/lab. */
+@Tag("slow")
 class OperatingGuideTest {
   @TempDir private Path folder;
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -19,6 +20,7 @@ import vmft.sim.Report.Figure;
  * Repeats one run without faults and kills a host at the next step each time: between any two
  * actions of its replica, and between any two stages of a disk request.
  */
+@Tag("slow")
 class KillEverywhereTest {
   // Short runs in which no fault occurs.
   private static final long SHARED_DISK = 770;

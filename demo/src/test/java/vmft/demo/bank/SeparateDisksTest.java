@@ -12,6 +12,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,6 +28,7 @@ import vmft.replica.Milestone;
 
 /** Each replica has its own disk (paper §4.1), and the survivor's has every byte. */
 @TestMethodOrder(OrderAnnotation.class)
+@Tag("slow")
 class SeparateDisksTest {
   /** Knows the transfers of earlier tests, which stay on the disks. */
   private static final Audit AUDIT = new Audit();

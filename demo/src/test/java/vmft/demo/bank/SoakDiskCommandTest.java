@@ -3,6 +3,7 @@ package vmft.demo.bank;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.cli.ExitStatus;
@@ -12,6 +13,7 @@ import vmft.cli.Main;
  * A short {@code vmft soak disk}. Run {@code ./vmft soak disk --kills 200 --kill both} for a long
  * one.
  */
+@Tag("slow")
 class SoakDiskCommandTest {
   private static final String KILLS = System.getProperty("vmft.kills", "2");
   private static final String SEED = System.getProperty("vmft.seed", "4");

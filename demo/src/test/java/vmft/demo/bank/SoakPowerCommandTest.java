@@ -3,11 +3,13 @@ package vmft.demo.bank;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.cli.Main;
 
 /** A short {@code vmft soak power}. */
+@Tag("slow")
 class SoakPowerCommandTest {
   @TempDir private Path folder;
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.nio.file.Path;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.cli.Main;
@@ -12,6 +13,7 @@ import vmft.setup.GuestFolder;
 import vmft.setup.Guests;
 
 /** A short {@code vmft demo linux-disk}: first its disk server is killed, then the primary. */
+@Tag("slow")
 class DemoLinuxDiskTest {
   private static final String SEED = System.getProperty("vmft.seed", "30400");
 
