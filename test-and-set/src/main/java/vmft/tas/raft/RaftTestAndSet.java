@@ -112,12 +112,14 @@ public final class RaftTestAndSet implements TestAndSet {
     try {
       ArbiterGroup present = old.group().resolve(tls);
       if (!present.equals(old.group())) {
-        threads.setMaximumPoolSize(poolSize(present));
+        // Pending requests still ask those that have left.
+        threads.setMaximumPoolSize(Math.max(threads.getMaximumPoolSize(), poolSize(present)));
         replicas = new GroupClient(present, tls, REQUEST_TIMEOUT);
         old.close();
         if (threads.isShutdown()) {
           replicas.close();
         }
+        pending.forEach(Request::askNewMembers);
       }
     } catch (TlsException e) {
       LOG.info("{} keeps its members: {}", old.group(), e.getMessage());
@@ -275,7 +277,6 @@ public final class RaftTestAndSet implements TestAndSet {
         request.reply.whenComplete(
             (reply, failure) -> {
               pending.remove(request);
-              refresh();
               if (reply.isEmpty()) {
                 LOG.info(
                     "{}: no majority answered within {} ms: {}",
@@ -284,13 +285,7 @@ public final class RaftTestAndSet implements TestAndSet {
                     request.failures);
               }
             });
-    try {
-      for (Member member : replicas.group().members()) {
-        threads.execute(() -> request.askUntilAnswered(member));
-      }
-    } catch (RejectedExecutionException e) {
-      request.giveUp();
-    }
+    request.askNewMembers();
     return request.reply.completeOnTimeout(
         Optional.empty(), timeout.toMillis(), TimeUnit.MILLISECONDS);
   }
@@ -316,6 +311,8 @@ public final class RaftTestAndSet implements TestAndSet {
     private final boolean toAll;
     private final CompletableFuture<Optional<Answer>> reply = new CompletableFuture<>();
 
+    private final Set<Member> asked = ConcurrentHashMap.newKeySet();
+
     /** Why each replica did not answer, for the log. */
     private final Map<String, String> failures = new ConcurrentSkipListMap<>();
 
@@ -329,13 +326,27 @@ public final class RaftTestAndSet implements TestAndSet {
       reply.complete(Optional.empty());
     }
 
+    /** A host that joins while this request waits may become the leader. */
+    void askNewMembers() {
+      try {
+        for (Member member : replicas.group().members()) {
+          if (asked.add(member)) {
+            threads.execute(() -> askUntilAnswered(member));
+          }
+        }
+      } catch (RejectedExecutionException e) {
+        giveUp();
+      }
+    }
+
     /** Asks one replica until any replica has answered. Blocks. */
-    void askUntilAnswered(Member member) {
+    private void askUntilAnswered(Member member) {
       Member likelyLeader = leader;
       if (!toAll && likelyLeader != null && !likelyLeader.equals(member)) {
         pause(HEAD_START_MILLIS);
       }
       for (boolean first = true; !reply.isDone() || (first && toAll); first = false) {
+        refresh();
         try {
           Answer answer = decode(execute(member));
           leader = member;

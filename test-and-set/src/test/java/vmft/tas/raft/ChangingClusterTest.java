@@ -211,6 +211,21 @@ class ChangingClusterTest {
     checkClaims();
   }
 
+  @Test
+  void waitingClaimAsksHostsThatJoinMeanwhile() throws Exception {
+    Hosts cluster = certify(null, "a", "b");
+    start("a", "b");
+    awaitReady("a", "b");
+    Path certs = Files.createDirectories(certs("client"));
+    cluster.with("gone", List.of(host("gone"))).write(certs);
+    client = new RaftTestAndSet(cluster("client"), TlsSettings.betweenHosts(certs));
+
+    var verdict = client.testAndSet(new Term("m", 1), "first", LONG);
+    cluster.write(certs);
+
+    assertThat(verdict.toCompletableFuture().join()).isEqualTo(WON);
+  }
+
   /** Two of three hosts have lost their data, and the operator lets all begin anew. */
   @Test
   void newStartNeedsAllHostsAndIgnoresOldData() throws Exception {
