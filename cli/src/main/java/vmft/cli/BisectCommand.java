@@ -88,7 +88,7 @@ final class BisectCommand implements Callable<Integer> {
       }
       debugger.goTo(isFalse);
       PrintWriter out = spec.commandLine().getOut();
-      out.printf("It became true behind %s%n", debugger.when());
+      out.printf("It became true after %s%n", debugger.when());
       Backtrace.of(debugger.view(), recording.functions())
           .lines()
           .forEach(line -> out.println("  " + line));

@@ -125,7 +125,7 @@ class InspectCommandsTest {
             .findFirst()
             .orElseThrow()
             .count();
-    assertThat(out.toString()).contains("It became true behind count " + (first - 1) + ",");
+    assertThat(out.toString()).contains("It became true after count " + (first - 1) + ",");
 
     assertThat(vmft("bisect", trace.toString(), "--test", "true")).isEqualTo(2);
     assertThat(vmft("bisect", trace.toString(), "--test", "false")).isEqualTo(2);
@@ -139,7 +139,7 @@ class InspectCommandsTest {
     Recordings.record(TestGuests.path("hello"), DigestSchedule.OFF, trace);
     String gdb = "gdb-multiarch -nx -batch -ex \"target remote $VMFT_GDB\" -ex 'quit $mtvec == 0'";
     assertThat(vmft("bisect", trace.toString(), "--test", gdb)).as(err.toString()).isZero();
-    assertThat(out.toString()).contains("It became true behind count ");
+    assertThat(out.toString()).contains("It became true after count ");
   }
 
   @Test

@@ -60,7 +60,7 @@ final class TraceReplay extends View implements Replay {
     if (count() < count && !isComplete()) {
       throw Failures.badInput(
           "trace %s breaks off at count %d: it is cut off or still being recorded, or its machine"
-              + " has failed behind that count. %s",
+              + " has failed after that count. %s",
           trace.path(), count(), console.lastLines());
     }
     return count() >= count;
