@@ -70,7 +70,7 @@ public final class RaftTestAndSet implements TestAndSet {
   /** Connections to the present replicas. */
   private volatile GroupClient replicas;
 
-  /** The replica that answered last, probably the leader; null before the first answer. */
+  /** The replica that has answered the last request, probably the leader; null if none has. */
   private volatile Member leader;
 
   /**
@@ -278,6 +278,7 @@ public final class RaftTestAndSet implements TestAndSet {
             (reply, failure) -> {
               pending.remove(request);
               if (reply.isEmpty()) {
+                leader = null;
                 LOG.info(
                     "{}: no majority answered within {} ms: {}",
                     command,
@@ -300,13 +301,22 @@ public final class RaftTestAndSet implements TestAndSet {
      */
     private static final long RETRY_MILLIS = 20;
 
+    /**
+     * The same while the group starts, or after more than an election's time. Its hosts are then
+     * probably short of CPU, and quick retries would take what they need to elect a leader.
+     */
+    private static final long SLOW_RETRY_MILLIS = 250;
+
+    private static final long ELECTION_NANOS = TimeUnit.MILLISECONDS.toNanos(1500);
+
     /** Pause before asking an unreachable replica, which takes a new connection. */
     private static final long RECONNECT_MILLIS = 100;
 
     /** How long the last known leader is asked alone. Covers a normal answer of a busy host. */
     private static final long HEAD_START_MILLIS = 25;
 
-    private final byte[] command;
+    private final long began = System.nanoTime();
+private final byte[] command;
     private final List<Condition> conditions;
     private final boolean toAll;
     private final CompletableFuture<Optional<Answer>> reply = new CompletableFuture<>();
@@ -353,12 +363,16 @@ public final class RaftTestAndSet implements TestAndSet {
           reply.complete(Optional.of(answer));
         } catch (RaftException e) {
           failures.put(member.toString(), RaftSettings.describe(e));
-          pause(RETRY_MILLIS);
+          pause(expectsLeaderSoon() ? RETRY_MILLIS : SLOW_RETRY_MILLIS);
         } catch (IOException | RuntimeException e) {
           failures.put(member.toString(), RaftSettings.describe(e));
-          pause(RECONNECT_MILLIS);
+          pause(expectsLeaderSoon() ? RECONNECT_MILLIS : SLOW_RETRY_MILLIS);
         }
       }
+    }
+
+    private boolean expectsLeaderSoon() {
+      return leader != null && System.nanoTime() - began < ELECTION_NANOS;
     }
 
     private ByteBuffer execute(Member member) throws IOException {
