@@ -140,6 +140,11 @@ public final class Cluster implements AutoCloseable {
    */
   public void startServices(boolean capture) throws IOException {
     startArbiter();
+    startSwitch(capture);
+  }
+
+  /** The same for the switch alone. */
+  public void startSwitch(boolean capture) throws IOException {
     List<String> arguments = new ArrayList<>(List.of("switch", "--listen"));
     arguments.add(switchAddress.toString());
     if (capture) {

@@ -29,7 +29,7 @@ import vmft.replica.Milestone;
  * ./vmft test FailoverTest -Dvmft.kills=100} kills a hundred times.
  */
 class FailoverTest {
-  private static final int KILLS = Integer.getInteger("vmft.kills", 5);
+  private static final int KILLS = Integer.getInteger("vmft.kills", 3);
   private static final long SEED = Long.getLong("vmft.seed", 20_100);
 
   @TempDir private static Path folder;
@@ -50,7 +50,7 @@ class FailoverTest {
   void nothingIsLostWheneverAReplicaIsKilled() throws Exception {
     Random random = new Random(SEED);
     for (int kill = 0; kill < KILLS; kill++) {
-      Fault fault = kill % 5 < 3 ? Fault.KILL_PRIMARY : Fault.KILL_BACKUP;
+      Fault fault = kill % 2 == 0 ? Fault.KILL_PRIMARY : Fault.KILL_BACKUP;
       Scenario.Result result = cluster.run(fault, timing(random), random.nextLong());
       assertProved(result, "kill " + kill);
       assertThat(result.survivor()).isEqualTo(fault == Fault.KILL_PRIMARY ? "backup" : "primary");

@@ -42,7 +42,7 @@ class StrangersTest {
 
   @BeforeAll
   static void startCluster() throws Exception {
-    test = new TestCluster(folder);
+    test = TestCluster.withArbiterProcesses(folder);
   }
 
   @AfterAll

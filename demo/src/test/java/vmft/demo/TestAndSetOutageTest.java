@@ -25,7 +25,7 @@ class TestAndSetOutageTest {
 
   @BeforeAll
   static void startCluster() throws Exception {
-    test = new TestCluster(folder);
+    test = TestCluster.withArbiterProcesses(folder);
   }
 
   @AfterAll

@@ -1,5 +1,7 @@
 package vmft.demo;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,6 +16,8 @@ import vmft.demo.kv.KvWorkload;
 import vmft.demo.scenario.Fault;
 import vmft.demo.scenario.Scenario;
 import vmft.demo.scenario.Screen;
+import vmft.tas.raft.ArbiterGroup;
+import vmft.tas.raft.ArbiterServer;
 import vmft.tls.TlsSettings;
 
 /** A cluster whose services serve many pairs, one after the other. */
@@ -22,13 +26,35 @@ public final class TestCluster implements AutoCloseable {
   private static final List<String> PATIENT = List.of("--silence-limit", "2000");
 
   private final Cluster cluster;
+  private final List<ArbiterServer> arbiter = new ArrayList<>();
 
   private int pairs;
 
+  /** The arbiter runs in this process, where earlier tests have compiled it. */
   TestCluster(Path folder) throws IOException, InterruptedException {
-    cluster = new Cluster(folder.resolve("services"));
+    this(new Cluster(folder.resolve("services")));
+    cluster.startSwitch(true);
+    ArbiterGroup group = ArbiterGroup.parse(cluster.arbiterGroup());
+    for (ArbiterGroup.Member member : group.members()) {
+      Path claims = cluster.folder().resolve("tas-" + member.id());
+      arbiter.add(ArbiterServer.start(group, TlsSettings.LOCAL_ONLY, member.id(), claims));
+    }
+    for (ArbiterServer server : arbiter) {
+      assertThat(server.awaitReady(Duration.ofMinutes(1))).isTrue();
+    }
+    cluster.networkSwitch().awaitReady(Duration.ofMinutes(1));
+  }
+
+  private TestCluster(Cluster cluster) {
+    this.cluster = cluster;
+  }
+
+  /** For tests that attack the arbiter. */
+  static TestCluster withArbiterProcesses(Path folder) throws IOException, InterruptedException {
+    Cluster cluster = new Cluster(folder.resolve("services"));
     cluster.startServices(true);
     cluster.awaitServices(progress -> {});
+    return new TestCluster(cluster);
   }
 
   Cluster cluster() {
@@ -93,5 +119,6 @@ public final class TestCluster implements AutoCloseable {
   @Override
   public void close() {
     cluster.close();
+    arbiter.parallelStream().forEach(ArbiterServer::close);
   }
 }

@@ -316,7 +316,7 @@ public final class RaftTestAndSet implements TestAndSet {
     private static final long HEAD_START_MILLIS = 25;
 
     private final long began = System.nanoTime();
-private final byte[] command;
+    private final byte[] command;
     private final List<Condition> conditions;
     private final boolean toAll;
     private final CompletableFuture<Optional<Answer>> reply = new CompletableFuture<>();
