@@ -2,6 +2,7 @@ package vmft.fleet;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -76,5 +77,52 @@ class HealthTest {
   void machineThatIsOffDoesNotLookHealthy() {
     assertGap(
         of(Situation.protectedWith(Map.of()).claimed("off"), true, ALL), Health.Level.OFF, "--new");
+  }
+
+  private static Health ofOnly(Situation at, ReplicaState state, Reach reach) {
+    Optional<Health.Sighting> seen =
+        Optional.of(new Health.Sighting(at.status(state), Optional.of(reach)));
+    return Health.of(
+        at.machine(), new Health.Evidence(at.fleet(), true, ALL, seen, Optional.empty()));
+  }
+
+  @Test
+  void clientsWaitForAClaimForTheDiskAndForTheNetwork() {
+    Situation pair = Situation.protectedWith(Map.of(Setting.BRIDGE, "br0"));
+    ReplicaState primary = ReplicaState.PRIMARY;
+
+    assertGap(
+        ofOnly(pair, ReplicaState.CLAIMING_TO_TAKE_OVER, new Reach(true, List.of(), null)),
+        Health.Level.PAUSED,
+        "asks the arbiter");
+    assertGap(
+        ofOnly(pair, primary, new Reach(true, List.of(), "stalled")),
+        Health.Level.PAUSED,
+        "its disk does not answer: stalled");
+    assertGap(
+        ofOnly(pair, primary, new Reach(false, List.of(), null)),
+        Health.Level.PAUSED,
+        "does not reach the network behind br0");
+  }
+
+  @Test
+  void backupThatDoesNotAnswerAtItsRecordedAddressIsNoProtection() {
+    Situation pair = Situation.protectedWith(Map.of());
+
+    assertThat(pair.machine().backup().flatMap(Backup::address)).contains(Situation.at("b"));
+    assertGap(
+        ofOnly(pair, ReplicaState.PRIMARY, new Reach(true, List.of(), null)),
+        Health.Level.NOT_PROTECTED,
+        "its backup has not confirmed");
+  }
+
+  @Test
+  void hostThatCannotOpenAPortSaysWhy() {
+    Reach taken = new Reach(false, List.of(new Reach.Gateway("c", "port 80 is in use")), null);
+
+    assertGap(
+        ofOnly(Situation.protectedWith(Situation.PORT), ReplicaState.PRIMARY, taken),
+        Health.Level.PAUSED,
+        "c: port 80 is in use");
   }
 }

@@ -2,7 +2,9 @@ package vmft.fleet;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import vmft.fleet.Description.Wanted;
@@ -100,5 +102,37 @@ class UpTest {
 
     assertThat(refusal(off.up("c", false, other))).contains("on a or b");
     assertThat(off.up("b", false, other)).isInstanceOf(Change.Boot.class);
+  }
+
+  private static Change undescribed(Situation at, Duration watched, Wish wish) {
+    Blueprint separate = Situation.blueprint(Map.of(Setting.DISK, Setting.SEPARATE_DISKS));
+    return new Up(
+            at.fleet(),
+            at.machine(),
+            watched,
+            false,
+            Optional.of(separate),
+            Situation.here("a"),
+            wish)
+        .change();
+  }
+
+  @Test
+  void separateDiskOfAnOlderReleaseBootsOnlyWhenAnOperatorChoosesIt() {
+    Situation off = new Situation().claimed("off");
+
+    assertThat(refusal(undescribed(off, Duration.ZERO, NEW))).contains("--discard-disk none");
+    Change chosen = undescribed(off, Duration.ZERO, Situation.wish(Map.of(), true, "none"));
+    assertThat(((Change.Boot) chosen).seed()).isEqualTo(Change.Seed.OWN_COPY);
+  }
+
+  @Test
+  void machineThatTheArbiterHasForgottenBootsOnlyWithNewAndAfterItsReplicasHadTimeToSpeak() {
+    Situation empty = new Situation();
+
+    assertThat(undescribed(empty, MachineRecord.LOST, NEW.lapsed()))
+        .isInstanceOf(Change.Wait.class);
+    assertThat(undescribed(empty, Duration.ZERO, NEW)).isInstanceOf(Change.Wait.class);
+    assertThat(undescribed(empty, MachineRecord.LOST, NEW)).isInstanceOf(Change.Boot.class);
   }
 }

@@ -149,7 +149,8 @@ public final class DiskCopy {
     if (to.readOnly()) {
       throw new IOException(
           "the disk to copy to is read-only; if it belongs to a machine, only that machine may"
-              + " write to it");
+              + " write to it. To restore it, stop the machine and the disk server, and copy to the"
+              + " image file; a volume takes ./vmft up --volume-from");
     }
   }
 

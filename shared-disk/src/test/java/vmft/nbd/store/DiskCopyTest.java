@@ -88,6 +88,14 @@ final class DiskCopyTest {
   }
 
   @Test
+  void readOnlyTargetIsRefusedWithTheWayToRestoreIt() throws Exception {
+    try (BlockStore disk = FileStore.open(original(), true)) {
+      assertThatThrownBy(() -> DiskCopy.copy(disk, disk, Progress.NONE))
+          .hasMessageContaining("To restore it");
+    }
+  }
+
+  @Test
   void levellingCopiesOnlyBlocksThatDiffer() throws Exception {
     Path original = original();
     Path served = folder.resolve("served");

@@ -1,0 +1,47 @@
+package vmft.up;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import vmft.fleet.Blueprint;
+import vmft.fleet.Change;
+import vmft.fleet.Here;
+import vmft.fleet.Setting;
+import vmft.image.GuestFiles;
+import vmft.machine.MachineConfig;
+import vmft.setup.Engine;
+import vmft.setup.TestGuests;
+import vmft.tls.TlsSettings;
+
+class SeedingTest {
+  @TempDir private Path path;
+
+  @Test
+  void hostKeepsTheGuestWhenItsFileIsBuiltAgain() throws Exception {
+    Path original = Files.copy(TestGuests.path("kv"), path.resolve("kv.elf"));
+    GuestFiles files = GuestFiles.of(original);
+    MachineConfig config = MachineConfig.DEFAULT;
+    Map<Setting, String> settings = Blueprints.settings(config, Engine.JIT);
+    settings.put(Setting.GUEST, files.load(config.imageRange()).sha256());
+    Blueprint blueprint = new Blueprint("life", List.of(), files.text(), settings, Set.of());
+    MachineFolder folder = new MachineFolder("a", path.resolve("machine"));
+    Here before = folder.here(blueprint, Optional.empty());
+    assertThat(before.hasGuest()).isFalse();
+
+    Operator.Sources sources = new Operator.Sources(files, null, Optional.empty());
+    new Seeding(folder, TlsSettings.LOCAL_ONLY, blueprint, sources)
+        .prepare(Change.Seed.NONE, before);
+    Files.writeString(original, "another guest");
+
+    assertThat(folder.here(blueprint, Optional.empty()).hasGuest()).isTrue();
+    assertThat(folder.guest(blueprint).resolve(Blueprints.guestFiles(blueprint).get(0).sha256()))
+        .hasSameBinaryContentAs(TestGuests.path("kv"));
+  }
+}

@@ -1,0 +1,80 @@
+package vmft.watch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import vmft.fleet.Health;
+import vmft.fleet.Health.Level;
+import vmft.fleet.Holder;
+import vmft.fleet.MachineRecord;
+import vmft.protocol.ReplicaState;
+import vmft.up.Checkup;
+import vmft.watch.MachineEvent.Kind;
+import vmft.watch.WatchPages.Page;
+
+/** What monitoring learns about a machine that the arbiter knows. */
+class ListedMachineTest {
+  private static final Votes ALL = new Votes(true, 3, 3);
+  private static final Votes NO_MAJORITY = new Votes(false, 0, 3);
+  private static final Holder ON_A = Holder.running("one", "a", Optional.empty(), true);
+
+  private final MachineHistory history = new MachineHistory("kv-1");
+
+  @Test
+  void healthFailsWithoutAMajorityAlsoIfNoMachineIsKnown() {
+    Page page = WatchPages.at("/health", List.of(), Optional.of(NO_MAJORITY), Optional.empty());
+
+    assertThat(page.status()).startsWith("503 ");
+    assertThat(page.text()).contains("UNKNOWN", "no majority");
+    update(Level.PROTECTED, ON_A);
+    assertThat(page("/health", ALL).status()).startsWith("200 ");
+    assertThat(page("/health", NO_MAJORITY).status()).startsWith("503 ");
+  }
+
+  @Test
+  void machineThatPowersOffRaisesAnAlarmAndOneThatIsStoppedEndsIt() {
+    update(Level.PROTECTED, ON_A);
+
+    assertThat(update(Level.OFF, Holder.NOBODY)).containsExactly(Kind.OFF);
+    assertThat(page("/health", ALL).status()).startsWith("503 ");
+    assertThat(update(Level.STOPPED, Holder.NOBODY)).containsExactly(Kind.STOPPED);
+    assertThat(page("/health", ALL).status()).startsWith("200 ");
+  }
+
+  @Test
+  void restartIsToldFromATakeover() {
+    update(Level.NOT_PROTECTED, ON_A);
+
+    assertThat(update(Level.NOT_PROTECTED, Holder.running("two", "b", Optional.empty(), false)))
+        .containsExactly(Kind.MOVED);
+    assertThat(update(Level.NOT_PROTECTED, Holder.running("three", "c", Optional.empty(), true)))
+        .containsExactly(Kind.RESTARTED);
+  }
+
+  @Test
+  void metricsShowClientsThatWaitAndHostsThatDoNotVote() {
+    update(Level.PAUSED, ON_A);
+
+    assertThat(page("/metrics", new Votes(true, 2, 3)).text().lines())
+        .contains(
+            "vmft_clients_wait{machine=\"kv-1\"} 1.0", "vmft_voting_hosts 2.0", "vmft_hosts 3.0");
+  }
+
+  private List<Kind> update(Level level, Holder holder) {
+    Checkup checkup =
+        new Checkup(
+            new MachineRecord("kv", Optional.empty(), 1, holder, Optional.empty(), Duration.ZERO),
+            new Health(level, List.of()),
+            Optional.of(Reports.replica("a:7200", ReplicaState.PRIMARY, 1))
+                .filter(it -> holder.phase() == Holder.Phase.RUNNING),
+            Optional.empty());
+    return history.update(checkup, true, 0).stream().map(MachineEvent::kind).toList();
+  }
+
+  private Page page(String path, Votes votes) {
+    return WatchPages.at(path, List.of(history), Optional.of(votes), Optional.empty());
+  }
+}
