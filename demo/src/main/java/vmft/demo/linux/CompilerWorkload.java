@@ -35,7 +35,7 @@ final class CompilerWorkload implements Workload {
   private static final int ECHOES_PER_SECOND = 10;
 
   /** Three compilers share one processor, and the host may be busy. */
-  private static final Duration TIMEOUT = Duration.ofMinutes(10);
+  private static final Duration TIMEOUT = Duration.ofMinutes(40);
 
   private enum Language {
     JAVA("java -Xmx256m " + FOLDER + JAVA_SOURCE),
