@@ -22,7 +22,8 @@ import vmft.replica.Milestone;
  * backup joins the running machine.
  */
 public final class RepeatedFailover {
-  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  /** Only ends a run that hangs: a large guest on a busy host takes minutes. */
+  private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
   /** Answers that clients get between two failures, so that each one hits a working machine. */
   private static final int ANSWERS_BETWEEN = 100;
