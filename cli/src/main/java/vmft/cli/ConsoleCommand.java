@@ -48,6 +48,10 @@ final class ConsoleCommand implements Callable<Integer> {
               + " (default: wait until the machine is switched off).")
   private Integer lingerSeconds;
 
+  /** The process of the command that has started this one, and may be killed. */
+  @Option(names = "--stop-with", hidden = true)
+  private Long parent;
+
   @Mixin private TlsOptions tls;
 
   @Override
@@ -58,12 +62,22 @@ final class ConsoleCommand implements Callable<Integer> {
       if (terminal.isTerminal()) {
         session.note("Ctrl-] quits");
       }
+      if (parent != null) {
+        ProcessHandle.of(parent)
+            .ifPresentOrElse(
+                it -> Daemon.start("parent-watcher", () -> quitAfter(it, session)), session::quit);
+      }
       try (ConsoleClient client = replicas.attach(session)) {
         Daemon.start("console-input", () -> forwardInput(client, session, terminal.isTerminal()));
         session.awaitEnd(client, replicas.addresses(), patienceSeconds);
       }
     }
     return ExitStatus.OK.code();
+  }
+
+  private static void quitAfter(ProcessHandle process, ConsoleScreen session) {
+    var unused = process.onExit().join();
+    session.quit();
   }
 
   private void forwardInput(ConsoleClient client, ConsoleScreen session, boolean terminal) {

@@ -81,6 +81,9 @@ final class ProtectCommand implements Callable<Integer> {
     var unusedSettings = protocol.settings();
     Path folder = RunFolder.create(spec, directory);
     print("Starting the processes. Logs go to " + folder);
+    if (trace != null) {
+      print("Each replica records to a file of its own: %s, %1$s.2 and so on".formatted(trace));
+    }
     try (Cluster cluster = new Cluster(folder)) {
       publications.forEach(cluster::publish);
       cluster.startServices(false);
@@ -101,7 +104,10 @@ final class ProtectCommand implements Callable<Integer> {
       }
       reportProtection(pair);
       return console.exitValue();
-    } catch (IOException | ClusterException e) {
+    } catch (ClusterException e) {
+      throw new VmftException(
+          e.isBadInput() ? Failure.BAD_INPUT : Failure.FAILED, e.getMessage(), e);
+    } catch (IOException e) {
       throw new VmftException(Failure.FAILED, e.getMessage(), e);
     }
   }
@@ -131,10 +137,10 @@ final class ProtectCommand implements Callable<Integer> {
   private static Process startConsole(Pair pair) throws IOException {
     String replicas =
         pair.consoles().stream().map(HostAndPort::toString).collect(Collectors.joining(","));
+    List<String> arguments =
+        List.of("console", replicas, "--stop-with=" + ProcessHandle.current().pid());
     Process console =
-        new ProcessBuilder(VmftProcess.commandLine(List.of(), List.of("console", replicas)))
-            .inheritIO()
-            .start();
+        new ProcessBuilder(VmftProcess.commandLine(List.of(), arguments)).inheritIO().start();
     Runtime.getRuntime().addShutdownHook(new Thread(() -> end(console), "console-end"));
     return console;
   }

@@ -22,6 +22,8 @@ import vmft.replica.ReplicaStatus;
  * exits when the pipe closes, so it never outlives its parent. Thread-safe.
  */
 public final class VmftProcess extends ChildProcess {
+  private static final int BAD_INPUT_CODE = 2;
+
   /** The launcher passes its own, which are similar; see tools/launcher/java.sh. */
   private static final String DEFAULT_JVM_OPTIONS =
       "-XX:+UseSerialGC -XX:-UsePerfData -XX:CompileThresholdScaling=2"
@@ -141,7 +143,7 @@ public final class VmftProcess extends ChildProcess {
       throw new ClusterException(
           "%s was not ready within %d s; see %s".formatted(name(), timeout.toSeconds(), log()));
     }
-    throw new ClusterException(exitReason());
+    throw new ClusterException(exitReason(), exitCode().orElseThrow() == BAD_INPUT_CODE);
   }
 
   public boolean isFrozen() {

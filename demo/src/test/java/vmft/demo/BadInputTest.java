@@ -6,6 +6,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -75,6 +76,17 @@ class BadInputTest {
     Map<String, String> none = Map.of("VMFT_CERTS", folder.resolve("none").toString());
     assertFails(2, none, List.of("up", "kv", "--bridge", "br0"), "--bridge needs a list of hosts");
     assertFails(2, none, List.of("up", "--memory", "64M"), "no guest given");
+  }
+
+  @Test
+  void whatAReplicaRefusesIsAUsageErrorOfItsCommand() throws Exception {
+    Path disk = Files.write(folder.resolve("d.qcow2"), new byte[] {'Q', 'F', 'I', (byte) 0xfb});
+    Files.write(disk, new byte[65_532], StandardOpenOption.APPEND);
+    String run = folder.resolve("run").toString();
+    try (UserCommand command =
+        UserCommand.start(folder, "protect", "hello", "--disk", disk.toString(), "--dir", run)) {
+      assertThat(command.await()).as(command.err()).isEqualTo(2);
+    }
   }
 
   @Test

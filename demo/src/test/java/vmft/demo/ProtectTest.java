@@ -12,6 +12,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.cli.Main;
+import vmft.cluster.Cluster;
 import vmft.demo.picture.WatchedPage;
 
 class ProtectTest {
@@ -73,6 +74,7 @@ class ProtectTest {
         UserCommand.start(
             folder, withoutList, "up", "kv", "--trace", trace, "--max-silence", "9000")) {
       TestCluster.await("the guest runs", () -> up.out().contains("ready"));
+      assertThat(up.err()).contains(trace + ".2");
       List<ProcessHandle> children = up.handle().descendants().toList();
       assertThat(children)
           .map(ProtectTest::commandLine)
@@ -85,6 +87,18 @@ class ProtectTest {
     }
     for (String file : List.of(trace, trace + ".2")) {
       assertThat(Main.commandLine().execute("replay", file)).as(file).isZero();
+    }
+  }
+
+  @Test
+  void consoleEndsWithTheKilledCommandThatHasStartedIt() throws Exception {
+    Process parent = new ProcessBuilder("cat").start();
+    String nowhere = Cluster.freePort().toString();
+    try (UserCommand console =
+        UserCommand.start(
+            folder, "console", nowhere, "--patience=3600", "--stop-with=" + parent.pid())) {
+      parent.destroyForcibly();
+      assertThat(console.await()).as(console.err()).isZero();
     }
   }
 
