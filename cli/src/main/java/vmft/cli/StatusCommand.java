@@ -121,7 +121,7 @@ final class StatusCommand implements Callable<Integer> {
         exact.isEmpty() ? all.stream().filter(it -> it.machine().startsWith(name)).toList() : exact;
     if (found.isEmpty() && !name.isEmpty()) {
       throw VmftException.badInput(
-          "no machine named '%s' is running on this host. Running: %s", name, names(all));
+          "no machine named '%s' answers on this host. Running: %s", name, names(all));
     }
     return found;
   }

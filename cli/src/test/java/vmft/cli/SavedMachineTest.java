@@ -118,6 +118,16 @@ class SavedMachineTest {
     assertThat(Files.readString(console)).startsWith("hello: a guest").endsWith("hello: done\n");
     assertThat(vmft("replay", trace)).as(err.toString()).isZero();
 
+    assertThat(vmft("run", "--from", trace, "--at", "1999")).isEqualTo(ExitStatus.USAGE.code());
+    assertThat(err.toString()).contains("it begins at count 2000").hasLineCount(1);
+    err.getBuffer().setLength(0);
+
+    Path elsewhere = Files.createDirectory(folder.resolve("elsewhere"));
+    for (String name : List.of("trace", "trace.vm")) {
+      Files.move(folder.resolve(name), elsewhere.resolve(name));
+    }
+    assertThat(vmft("replay", "" + elsewhere.resolve("trace"))).as(err.toString()).isZero();
+
     assertThat(vmft("run", "--from", recording)).isEqualTo(ExitStatus.USAGE.code());
     assertThat(err.toString()).contains("the machine is off at count").hasLineCount(1);
     assertThat(vmft("run", "--from", "" + file, "--at", "1s")).isEqualTo(ExitStatus.USAGE.code());

@@ -56,6 +56,10 @@ public record Moment(long count, long ticks) {
     return Long.MAX_VALUE;
   }
 
+  boolean isBefore(long otherCount, long otherTicks) {
+    return count >= 0 ? count < otherCount : ticks < otherTicks;
+  }
+
   /** Says where a machine stands. */
   public static String text(long count, long ticks) {
     return String.format(

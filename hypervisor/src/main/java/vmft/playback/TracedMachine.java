@@ -57,7 +57,7 @@ public final class TracedMachine {
     this.caller = caller;
     this.config = config();
     requireDevices();
-    GuestFiles recorded = recordedFiles();
+    GuestFiles recorded = withMovedStart(recordedFiles());
     this.files = recorded.overriddenBy(named);
     boolean imageNamed = !named.withDisk(null).withSnapshot(null).equals(GuestFiles.NONE);
     this.image = imageNamed ? Guests.load(files, config) : findImage(recorded);
@@ -189,6 +189,12 @@ public final class TracedMachine {
 
   /** Saves the machine as it was at a moment of its trace. */
   public void save(TraceReader trace, Moment moment, Path file) throws IOException {
+    if (snapshot != null && moment.isBefore(snapshot.at().count(), snapshot.at().guestTicks())) {
+      throw failure(
+          Failure.BAD_INPUT,
+          "it begins at %s; choose a later moment with --at",
+          Moment.text(snapshot.at().count(), snapshot.at().guestTicks()));
+    }
     TraceStarts starts = starts(trace);
     long count = moment.in(Recording.of(trace));
     int start = starts.counts().size() - 1;
@@ -227,6 +233,15 @@ public final class TracedMachine {
     } catch (InvalidPathException e) {
       return GuestFiles.NONE; // recorded on another operating system
     }
+  }
+
+  /** A trace may have moved together with the state from which it starts. */
+  private GuestFiles withMovedStart(GuestFiles recorded) {
+    if (recorded.snapshot() == null || Files.exists(recorded.snapshot())) {
+      return recorded;
+    }
+    Path beside = SnapshotFile.startOf(source);
+    return Files.exists(beside) ? recorded.withSnapshot(beside) : recorded;
   }
 
   private GuestImage findImage(GuestFiles recorded) {
