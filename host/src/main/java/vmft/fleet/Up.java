@@ -69,6 +69,11 @@ public record Up(
               removed.formerLives().stream().limit(MAX_FORMER_LIVES - 1).forEach(lives::add);
             });
     Blueprint guest = wish.guest().get();
+    // The hosts would delete its files as those of the removed one.
+    if (lives.contains(guest.life())) {
+      return new Refuse(
+          "another command has removed %s meanwhile; repeat this one".formatted(name()));
+    }
     Blueprint first =
         new Blueprint(guest.life(), lives, guest.files(), guest.settings(), guest.chosen());
     Seed seed = first.storage() == Storage.COPIES ? Seed.FRESH : Seed.NONE;

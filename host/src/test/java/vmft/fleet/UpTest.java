@@ -135,4 +135,12 @@ class UpTest {
     assertThat(undescribed(empty, Duration.ZERO, NEW)).isInstanceOf(Change.Wait.class);
     assertThat(undescribed(empty, MachineRecord.LOST, NEW)).isInstanceOf(Change.Boot.class);
   }
+
+  @Test
+  void commandDoesNotCreateAgainWhatItHasCreatedAndAnotherHasRemoved() {
+    Situation removed = Situation.protectedWith(Map.of()).wanted(Description.Wanted.REMOVED);
+
+    assertThat(refusal(removed.up("a", false, Situation.wish(Map.of(), false))))
+        .contains("has removed bank meanwhile");
+  }
 }
