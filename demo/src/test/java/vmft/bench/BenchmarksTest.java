@@ -11,10 +11,12 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import vmft.cluster.ClusterException;
 
 /** Runs the benchmarks briefly to keep them working. Does not judge the figures. */
+@Tag("slow")
 class BenchmarksTest {
   private static final Path IMAGES = Path.of(System.getenv("VMFT_GUESTS"));
 
