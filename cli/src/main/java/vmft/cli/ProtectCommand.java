@@ -1,7 +1,6 @@
 package vmft.cli;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +23,6 @@ import vmft.cluster.VmftProcess;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.replica.ReplicaStatus;
-import vmft.run.Tracing;
 
 /** {@code vmft protect}: any guest on a primary and a backup, with its console in this terminal. */
 @Command(
@@ -85,12 +83,6 @@ final class ProtectCommand implements Callable<Integer> {
     print("Starting the processes. Logs go to " + folder);
     if (trace != null) {
       print("Each replica records to a file of its own: %s, %1$s.2 and so on".formatted(trace));
-      Path later = Tracing.numbered(trace, 3);
-      if (Files.exists(later)) {
-        print(
-            later
-                + " and the files after it are from an earlier run, until new backups replace them");
-      }
     }
     try (Cluster cluster = new Cluster(folder)) {
       publications.forEach(cluster::publish);

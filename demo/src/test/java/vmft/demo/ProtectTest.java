@@ -70,12 +70,11 @@ class ProtectTest {
   void upRecordsBothReplicasOnOneComputerAndLeavesNoProcessBehind() throws Exception {
     Map<String, String> withoutList = Map.of("VMFT_CERTS", folder.resolve("none").toString());
     String trace = folder.resolve("kv.trace").toString();
-    Files.createFile(Path.of(trace + ".3"));
     try (UserCommand up =
         UserCommand.start(
             folder, withoutList, "up", "kv", "--trace", trace, "--max-silence", "9000")) {
       TestCluster.await("the guest runs", () -> up.out().contains("ready"));
-      assertThat(up.err()).contains(trace + ".2", trace + ".3 and the files after it");
+      assertThat(up.err()).contains(trace + ".2");
       List<ProcessHandle> children = up.handle().descendants().toList();
       assertThat(children)
           .map(ProtectTest::commandLine)

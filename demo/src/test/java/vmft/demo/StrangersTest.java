@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.channel.HostAndPort;
@@ -104,7 +103,6 @@ class StrangersTest {
   }
 
   @Test
-  @Tag("slow")
   void newBackupJoinsDuringAFloodOnEveryPort() throws Exception {
     try (Pair pair = test.startPair("kv");
         KvWorkload clients = test.attachClients(4, 4)) {
