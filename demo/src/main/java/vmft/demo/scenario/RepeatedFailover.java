@@ -22,7 +22,7 @@ import vmft.replica.Milestone;
  * backup joins the running machine.
  */
 public final class RepeatedFailover {
-  /** Only ends a run that hangs: a large guest on a busy host takes minutes. */
+  /** Generous, because a large guest on a busy host needs minutes to join or answer. */
   private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
   /** Answers that clients get between two failures, so that each one hits a working machine. */
