@@ -25,9 +25,9 @@ pack_initramfs() (
 )
 
 # choose_memory INITRAMFS: while the guest boots, memory holds the initramfs and its unpacked copy, which may fill only half
-# of the rest. With too little memory files would be missing in the guest.
+# of what the kernel leaves. With too little memory files would be missing in the guest.
 choose_memory() {
-  local least=$((($(stat -c %s "$1") >> 20) * 3 + 64))
+  local least=$((($(stat -c %s "$1") >> 20) * 3 + 96))
   if [[ -z $IMAGE_MEMORY ]]; then
     IMAGE_MEMORY=$((least <= 256 ? 256 : (least + 63) / 64 * 64))
   elif ((IMAGE_MEMORY < least)); then

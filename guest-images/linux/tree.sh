@@ -58,7 +58,7 @@ unpack() {
   if [[ $name == "$KERNEL_PACKAGE" ]]; then
     mkdir -p "$tree/kernel"
     set -- -C "$tree/kernel"
-  elif ! cut -d ' ' -f 1 "$PLAN.asked" | grep -xF "$name"; then
+  elif is_unused "$name" || ! cut -d ' ' -f 1 "$PLAN.asked" | grep -xF "$name"; then
     mkdir -p "$tree/volume"
     set -- -C "$tree/volume"
   elif [[ $IMAGE_KIND == linux && " ${IMAGE_PACKAGES[*]-} " == *" $name "* ]]; then
@@ -67,6 +67,17 @@ unpack() {
     set -- -C "$tree" --keep-directory-symlink "${LEFT_OUT[@]/#/--exclude=./}"
   fi
   dpkg-deb --fsys-tarfile "$deb" | tar -x --no-same-owner --same-permissions "$@"
+}
+
+# is_unused PACKAGE: whether the service lists it in its file 'without'. Another named package might need it.
+is_unused() {
+  local pattern list=$LINUX/services/$IMAGE_SERVICE/without
+  [[ -e $list && ${#IMAGE_PACKAGES[@]} == 1 ]] || return 1
+  while read -r pattern; do
+    # shellcheck disable=SC2053  # a pattern
+    [[ $1 != $pattern ]] || return 0
+  done <"$list"
+  return 1
 }
 
 # A file that is not among these packages came with the dependencies of a named one.
