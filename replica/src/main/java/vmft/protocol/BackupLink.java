@@ -431,6 +431,10 @@ final class BackupLink {
         : null;
   }
 
+  Heartbeat heartbeat() {
+    return partner.heartbeat();
+  }
+
   Optional<Heartbeat> heartbeatIfDue(long now) {
     return partner.heartbeatIfDue(now);
   }

@@ -28,6 +28,7 @@ final class ClaimingToStayLive extends WithBackup implements ReplicaProtocol.Cla
 
   @Override
   public void onLost() {
+    live.act(new Action.SendHeartbeat(backup.heartbeat()));
     live.enterHalted(HaltCause.REPLACED, LiveProtocol.LOST);
   }
 

@@ -28,6 +28,7 @@ final class ClaimingToTakeOver extends WithPrimary implements ReplicaProtocol.Cl
 
   @Override
   public void onLost() {
+    follower.act(new Action.SendHeartbeat(primary.heartbeat()));
     follower.enterHalted(HaltCause.PRIMARY_STAYS_LIVE, "lost the claim: the primary is still live");
   }
 }

@@ -106,7 +106,9 @@ final class FailureDetector {
       long limit = limit(signal, now);
       long silence = now - missingSince(signal, limit);
       if (silence > limit) {
-        patience.onSilence(silence / signal.factor, now);
+        if (signal != Signal.HEARTBEAT) { // its heartbeats show that the partner is alive
+          patience.onSilence(silence / signal.factor, now);
+        }
         return Optional.of(new Suspicion(signal, silence, limit));
       }
     }

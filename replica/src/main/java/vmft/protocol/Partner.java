@@ -13,6 +13,7 @@ final class Partner {
   private final Heartbeat.Sender self;
   private final Heartbeat.Sender other;
   private final FailureDetector detector;
+  private final Patience patience;
   private final long heartbeatInterval;
   private long nextHeartbeatAt = Long.MIN_VALUE;
   private long heartbeatsSent;
@@ -28,6 +29,7 @@ final class Partner {
     this.identity = identity;
     this.self = self;
     this.other = other;
+    this.patience = patience;
     this.heartbeatInterval = limits.heartbeatInterval().toNanos();
     this.detector = new FailureDetector(limits, patience, now, Signal.HEARTBEAT, traffic);
   }
@@ -85,7 +87,11 @@ final class Partner {
 
   /** Why the partner may be dead; empty while it seems alive. */
   Optional<Suspicion> suspicion(long now) {
-    return detector.suspicion(now);
+    Optional<Suspicion> suspicion = detector.suspicion(now);
+    suspicion
+        .filter(it -> it.signal() == Signal.HEARTBEAT)
+        .ifPresent(it -> patience.onSuspicion(identity.term(), now - it.silence()));
+    return suspicion;
   }
 
   Optional<Heartbeat> heartbeatIfDue(long now) {
@@ -93,7 +99,11 @@ final class Partner {
       return Optional.empty();
     }
     nextHeartbeatAt = now + heartbeatInterval;
-    return Optional.of(new Heartbeat(identity.term(), self, heartbeatsSent++));
+    return Optional.of(heartbeat());
+  }
+
+  Heartbeat heartbeat() {
+    return new Heartbeat(identity.term(), self, heartbeatsSent++);
   }
 
   /** When to listen or send a heartbeat next, in monotonic nanoseconds. */

@@ -1,15 +1,15 @@
 package vmft.protocol;
 
 import java.util.concurrent.TimeUnit;
+import vmft.core.Term;
 import vmft.protocol.ProtocolSettings.Silence;
 
 /**
  * How long a replica waits for signs of life before it suspects its partner. The limit is several
  * times the longest silence that this replica has observed, and at most the operator's cap.
  *
- * <p>A replica cannot tell a false alarm from a real one, so the silence that raised a suspicion
- * counts too. The next partner gets more time, and a host that stalls repeatedly does not cause a
- * takeover each time.
+ * <p>A silence that has raised a suspicion counts once it ends. So a host that stalls repeatedly
+ * does not cause a takeover each time, and a real failure does not delay the next takeover.
  *
  * <p>Times are monotonic nanoseconds.
  */
@@ -35,6 +35,11 @@ final class Patience {
 
   private long cap = NO_CAP;
   private long longestSilence;
+
+  /** The term of a suspected partner that has not been heard since; null if there is none. */
+  private Term suspected;
+
+  private long suspectedSince;
 
   /** When {@link #longestSilence} was last set or halved; unset before its first use. */
   private long halvedAt = Long.MIN_VALUE;
@@ -63,11 +68,27 @@ final class Patience {
     return Math.min(minimum, cap);
   }
 
-  /** Records a silence of the partner, whether or not it has failed. */
+  /** Records a silence of a partner that is alive. */
   void onSilence(long nanos, long now) {
     if (nanos > longestSilence(now)) {
       longestSilence = nanos;
       halvedAt = now;
+    }
+  }
+
+  /** The partner of this term has been silent for too long. */
+  void onSuspicion(Term term, long silentSince) {
+    suspected = term;
+    suspectedSince = silentSince;
+  }
+
+  /** Any heartbeat of another replica. No limit would cover a very long silence. */
+  void onHeartbeat(Term term, long now) {
+    if (term.equals(suspected)) {
+      suspected = null;
+      if (now - suspectedSince <= MAXIMUM) {
+        onSilence(now - suspectedSince, now);
+      }
     }
   }
 

@@ -83,6 +83,7 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
 
     void onWon();
 
+    /** Sends a last heartbeat, from which the winner learns how long the silence was. */
     void onLost();
   }
 
@@ -124,6 +125,7 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
 
   public final void onHeartbeat(Heartbeat heartbeat, long now) {
     advance(now);
+    shared.patience().onHeartbeat(heartbeat.term(), now);
     handler().onHeartbeat(heartbeat, now);
     checkInvariants();
   }

@@ -2,7 +2,7 @@ package vmft.protocol;
 
 import vmft.channel.Heartbeat;
 
-/** Hears the primary's heartbeats. After a suspicion they show how long the silence was. */
+/** Hears the primary's heartbeats. */
 abstract sealed class WithPrimary extends FollowerState
     permits Following, ClaimingToTakeOver, CatchingUp {
   final Partner primary;

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
+import vmft.core.Term;
+import vmft.log.MachineIdentity;
 import vmft.protocol.FailureDetector.Signal;
 import vmft.protocol.ProtocolSettings.Silence;
 
@@ -182,14 +184,31 @@ class FailureDetectorTest {
     int alarms = 0;
     for (int stall = 1; stall <= 20; stall++) {
       long start = stall * (HOUR / 4);
-      FailureDetector next = new FailureDetector(NO_GRACE, patience, start, Signal.HEARTBEAT);
-      long now = start;
-      while (now < start + 1_500 * MS && next.suspicion(now).isEmpty()) {
-        now += 25 * MS;
-      }
-      alarms += now < start + 1_500 * MS ? 1 : 0;
-      next.onSignal(Signal.HEARTBEAT, now);
+      alarms += suspects(stall, start, start + 1_500 * MS) ? 1 : 0;
+      patience.onHeartbeat(new Term("kv", stall), start + 1_500 * MS);
     }
     assertThat(alarms).isEqualTo(1);
+  }
+
+  @Test
+  void failuresDoNotDelayLaterTakeovers() {
+    for (int term = 1; term <= 5; term++) {
+      long start = term * 20_000 * MS;
+      assertThat(suspects(term, start, start + 1_100 * MS)).isTrue();
+      patience.onHeartbeat(new Term("kv", term + 1), start + 3_000 * MS); // the next partner
+      patience.onHeartbeat(new Term("kv", term), start + 11_000 * MS); // too late for any limit
+    }
+  }
+
+  /** Whether a partner that is silent between these times is suspected. */
+  private boolean suspects(int term, long from, long to) {
+    MachineIdentity identity = new MachineIdentity(new Term("kv", term), "image", "", "jit", 0);
+    Partner partner = Partner.primary(identity, NO_GRACE, patience, from);
+    for (long now = from; now < to; now += 25 * MS) {
+      if (partner.suspicion(now).isPresent()) {
+        return true;
+      }
+    }
+    return false;
   }
 }
