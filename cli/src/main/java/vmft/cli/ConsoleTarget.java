@@ -91,8 +91,7 @@ final class ConsoleTarget implements AutoCloseable {
       while (true) {
         TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
         try {
-          Checkup now =
-              Checkup.of(registry.hosts(), registry.read(first.name()), first.name(), tls);
+          Checkup now = Checkup.of(registry, registry.read(first.name()), first.name(), tls);
           Holder holder = now.machine().holder();
           if (now.machine().phase() != Holder.Phase.RUNNING
               || (holder.booted() && !holder.replica().equals(first.holder().replica()))) {

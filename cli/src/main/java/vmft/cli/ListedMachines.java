@@ -53,10 +53,7 @@ record ListedMachines(
                   .filter(it -> hosts.get().machine(it).name().startsWith(name))
                   .toList();
       return new ListedMachines(
-          hosts,
-          Optional.of(fleet),
-          Checkup.ofAll(hosts.get(), fleet, names, tls),
-          Optional.empty());
+          hosts, Optional.of(fleet), Checkup.ofAll(registry, fleet, names, tls), Optional.empty());
     } catch (IOException e) {
       return new ListedMachines(
           hosts, Optional.empty(), List.of(), Optional.of(new Outage(e.getMessage())));

@@ -6,11 +6,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
+import java.util.stream.Collectors;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Fleet;
+import vmft.fleet.HostRecord;
 import vmft.fleet.Records;
 import vmft.fleet.Records.Write;
 import vmft.tas.TestAndSet.Verdict;
@@ -25,6 +28,9 @@ import vmft.tls.TlsSettings;
 public final class Registry implements AutoCloseable {
   /** A new process on a busy host needs seconds to connect. */
   public static final Duration TIMEOUT = Duration.ofSeconds(20);
+
+  /** A host answers in milliseconds, unless it is very busy. */
+  private static final Duration VOTE = Duration.ofSeconds(3);
 
   private static final int KEYS_OF_MACHINE = 3;
   private static final int PARTS_OF_BLUEPRINT = 10;
@@ -68,6 +74,19 @@ public final class Registry implements AutoCloseable {
     List<Winner> found = new ArrayList<>(read(Records.HOSTS, hosts.members().size()));
     found.addAll(read(Records.of(machine), KEYS_OF_MACHINE));
     return fleet(found);
+  }
+
+  /**
+   * The hosts whose part of the arbiter runs. Each has to answer itself, because a new leader takes
+   * every record for fresh. Hosts of an older release have no record.
+   */
+  public Set<String> voting(Fleet fleet) {
+    return arbiter.answering(
+        fleet.hosts().stream()
+            .filter(host -> host.facts().isEmpty() || host.votes())
+            .map(HostRecord::name)
+            .collect(Collectors.toSet()),
+        VOTE);
   }
 
   /** Reads records without interpreting them; otherwise like {@link #read()}. */

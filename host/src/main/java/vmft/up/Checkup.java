@@ -9,10 +9,12 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import vmft.channel.HostAndPort;
 import vmft.control.MachineReport;
+import vmft.control.Registry;
 import vmft.control.ReplicaReport;
 import vmft.core.Daemon;
 import vmft.core.MachineId;
@@ -26,9 +28,7 @@ import vmft.fleet.MachineRecord;
 import vmft.fleet.Reach;
 import vmft.fleet.Setting;
 import vmft.net.Publication;
-import vmft.run.ArbiterWatch;
 import vmft.run.OfferedMachine;
-import vmft.tas.raft.ArbiterGroup;
 import vmft.tls.Hosts;
 import vmft.tls.TlsException;
 import vmft.tls.TlsSettings;
@@ -49,13 +49,18 @@ public record Checkup(
   /**
    * @param fleet just read
    */
-  public static Checkup of(Hosts hosts, Fleet fleet, String name, TlsSettings tls) {
+  public static Checkup of(Registry registry, Fleet fleet, String name, TlsSettings tls) {
+    return ofAll(registry, fleet, List.of(name), tls).get(0);
+  }
+
+  private static Checkup of(
+      Hosts hosts, Fleet fleet, Supplier<Set<String>> voting, String name, TlsSettings tls) {
     MachineRecord machine = fleet.machine(name);
     MachineId id = hosts.machine(name);
     Optional<ReplicaReport> holder = machine.holder().address().flatMap(at -> ask(at, id, tls));
     Optional<ReplicaReport> backup =
         machine.backup().flatMap(Backup::address).flatMap(at -> ask(at, id, tls));
-    return of(fleet, true, voting(hosts, fleet), name, holder, backup);
+    return of(fleet, true, voting.get(), name, holder, backup);
   }
 
   /**
@@ -78,11 +83,18 @@ public record Checkup(
   }
 
   /** Checks many machines at once, because each silent host costs seconds. */
-  public static List<Checkup> ofAll(Hosts hosts, Fleet fleet, List<String> names, TlsSettings tls) {
+  public static List<Checkup> ofAll(
+      Registry registry, Fleet fleet, List<String> names, TlsSettings tls) {
     ExecutorService threads = Executors.newFixedThreadPool(THREADS, Daemon.threads("checkup"));
     try {
+      CompletableFuture<Set<String>> voting =
+          CompletableFuture.supplyAsync(
+              () -> names.isEmpty() ? Set.of() : registry.voting(fleet), threads);
       return names.stream()
-          .map(name -> CompletableFuture.supplyAsync(() -> of(hosts, fleet, name, tls), threads))
+          .map(
+              name ->
+                  CompletableFuture.supplyAsync(
+                      () -> of(registry.hosts(), fleet, voting::join, name, tls), threads))
           .toList()
           .stream()
           .map(CompletableFuture::join)
@@ -114,19 +126,6 @@ public record Checkup(
 
   private static Health.Sighting sighting(ReplicaReport report) {
     return new Health.Sighting(report.status(), Optional.ofNullable(report.reach()));
-  }
-
-  /** The hosts that vote. Those of an older release have no record, so their port has to do. */
-  public static Set<String> voting(Hosts hosts, Fleet fleet) {
-    ArbiterGroup group = ArbiterGroup.of(hosts);
-    return fleet.hosts().stream()
-        .filter(
-            host ->
-                host.facts().isPresent()
-                    ? host.votes()
-                    : group.member(host.name()).filter(ArbiterWatch::accepts).isPresent())
-        .map(HostRecord::name)
-        .collect(Collectors.toSet());
   }
 
   /** Where the replicas are and where clients find the machine, for people. */

@@ -35,7 +35,7 @@ public record Outcome(Registry registry, TlsSettings tls, String name, Consumer<
     long since = System.nanoTime();
     while (true) {
       Fleet fleet = read(notes);
-      Checkup now = Checkup.of(registry.hosts(), fleet, name, tls);
+      Checkup now = Checkup.of(registry, fleet, name, tls);
       Health health = now.health();
       if (health.level() == Health.Level.PROTECTED) {
         return "%s is PROTECTED: %s".formatted(name, now.places(fleet));

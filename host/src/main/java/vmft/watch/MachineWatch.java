@@ -190,7 +190,7 @@ public final class MachineWatch implements AutoCloseable {
   private void readRecords(Registry from) {
     try {
       Fleet fleet = from.read();
-      read = new Read(from.hosts(), fleet, Checkup.voting(from.hosts(), fleet), System.nanoTime());
+      read = new Read(from.hosts(), fleet, from.voting(fleet), System.nanoTime());
     } catch (IOException | RuntimeException e) {
       // the last answer gets old, and the pages say so
     }

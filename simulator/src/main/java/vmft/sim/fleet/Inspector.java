@@ -19,7 +19,6 @@ import vmft.fleet.Health;
 import vmft.fleet.Here;
 import vmft.fleet.Holder.Phase;
 import vmft.fleet.HostFacts;
-import vmft.fleet.HostRecord;
 import vmft.fleet.MachineRecord;
 import vmft.fleet.Reach;
 import vmft.net.Publication;
@@ -100,7 +99,11 @@ final class Inspector {
     Function<HostAndPort, Optional<Health.Sighting>> ask =
         address -> world.replicaAt(observer, address, name).map(this::sighting);
     Set<String> voting = new HashSet<>();
-    fleet.hosts().stream().filter(HostRecord::votes).forEach(it -> voting.add(it.name()));
+    for (Node node : world.nodes) {
+      if (node.votes() && observer.reaches(node) && fleet.host(node.name).orElseThrow().votes()) {
+        voting.add(node.name);
+      }
+    }
     return world.decisions.health(
         machine,
         new Health.Evidence(

@@ -133,7 +133,7 @@ final class GroupClient implements AutoCloseable {
     return reply;
   }
 
-  private static boolean isTimeout(IOException e) {
+  static boolean isTimeout(IOException e) {
     return Status.fromThrowable(e).getCode() == Status.Code.DEADLINE_EXCEEDED
         || RaftSettings.rootCause(e) instanceof TimeoutException;
   }

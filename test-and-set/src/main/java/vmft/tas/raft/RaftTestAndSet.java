@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -246,6 +247,42 @@ public final class RaftTestAndSet implements TestAndSet {
                     }
                   });
     }
+  }
+
+  /**
+   * Asks each of these replicas itself. One that answers runs, whether or not it leads.
+   *
+   * @return the ids of those that have answered in time
+   */
+  public Set<String> answering(Set<String> ids, Duration timeout) {
+    long end = System.nanoTime() + timeout.toNanos();
+    Map<String, CompletableFuture<Boolean>> answers = new HashMap<>();
+    for (Member member : replicas.group().members()) {
+      if (ids.contains(member.id())) {
+        answers.put(
+            member.id(),
+            CompletableFuture.supplyAsync(
+                    () -> answers(member, end), task -> Daemon.start("test-and-set-question", task))
+                .completeOnTimeout(false, timeout.toMillis(), TimeUnit.MILLISECONDS));
+      }
+    }
+    answers.values().removeIf(answer -> !answer.join());
+    return answers.keySet();
+  }
+
+  /** The first failure may be that of an old connection; the second one is the replica's. */
+  private boolean answers(Member member, long endNanos) {
+    for (int failures = 0; failures < 2 && System.nanoTime() < endNanos; ) {
+      try {
+        var unused = replicas.execute(member, probe.encodeRequest());
+        return true;
+      } catch (RaftException e) {
+        return true;
+      } catch (IOException | RuntimeException e) {
+        failures += e instanceof IOException io && GroupClient.isTimeout(io) ? 0 : 1;
+      }
+    }
+    return false;
   }
 
   /** Answers pending requests with {@code UNKNOWN} or {@code false}. */
