@@ -18,9 +18,6 @@ import vmft.up.Agent;
         "Run this host's replica of a detached machine. './vmft host' does that by itself.",
     mixinStandardHelpOptions = true)
 final class ReplicaOfHostCommand extends AgentCommand {
-  /** Guest memory lives outside the heap. */
-  private static final List<String> JVM = List.of("-Xmx256m");
-
   @Option(
       names = "--machine",
       required = true,
@@ -39,7 +36,7 @@ final class ReplicaOfHostCommand extends AgentCommand {
           new ArrayList<>(List.of("replica", "--machine=" + machine, "--console=/dev/null"));
       arguments.addAll(options);
       List<String> line = new ArrayList<>(List.of("setsid"));
-      line.addAll(VmftProcess.commandLine(JVM, arguments));
+      line.addAll(VmftProcess.commandLine(VmftProcess.REPLICA_JVM, arguments));
       return new ProcessBuilder(line)
           .redirectErrorStream(true)
           .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))

@@ -25,9 +25,6 @@ public final class Pair implements AutoCloseable {
   /** A replica that has lost the claim ends much sooner, unless its process is frozen. */
   private static final long TIME_TO_END = TimeUnit.SECONDS.toNanos(5);
 
-  /** Guest memory lives outside the heap. */
-  private static final List<String> JVM = List.of("-Xmx256m");
-
   private final Cluster cluster;
   private final Path folder;
   private final Settings settings;
@@ -231,7 +228,8 @@ public final class Pair implements AutoCloseable {
       arguments.addAll(List.of("--trace", trace(name).toString()));
     }
     arguments.addAll(options);
-    VmftProcess replica = cluster.startOn(console.host(), name, folder, JVM, arguments);
+    VmftProcess replica =
+        cluster.startOn(console.host(), name, folder, VmftProcess.REPLICA_JVM, arguments);
     if (settings.traces() != null) {
       replica.endInOrder();
     }

@@ -29,6 +29,12 @@ public final class VmftProcess extends ChildProcess {
       "-XX:+UseSerialGC -XX:-UsePerfData -XX:CompileThresholdScaling=2"
           + " -Djna.platform.library.path=/usr/lib";
 
+  /**
+   * For replicas. The heap has no limit, because it holds the guest's kernel and initial file
+   * system. Little else lives for long, so a small young generation saves memory.
+   */
+  public static final List<String> REPLICA_JVM = List.of("-Xms96m", "-Xmn32m");
+
   private volatile boolean frozen;
 
   /** Every event except status samples, of which only the latest matters. */

@@ -94,7 +94,7 @@ public final class PoweredHosts implements AutoCloseable {
    * @param later how much later it pretends to be: its machine has a version that is so much higher
    */
   public static UnaryOperator<List<String>> laterRelease(int later) {
-    List<String> options = List.of("-Xmx256m", "-Dvmft.later=" + later);
+    List<String> options = List.of("-Dvmft.later=" + later);
     return arguments -> VmftProcess.commandLine(options, arguments);
   }
 

@@ -18,7 +18,7 @@ public final class LocalHosts implements AutoCloseable {
   private final Path folder;
   private final Map<String, VmftProcess> processes = new LinkedHashMap<>();
   private UnaryOperator<List<String>> release =
-      arguments -> VmftProcess.commandLine(List.of("-Xmx256m"), arguments);
+      arguments -> VmftProcess.commandLine(VmftProcess.REPLICA_JVM, arguments);
 
   /**
    * @param folder for the files of all hosts
