@@ -128,6 +128,15 @@ public final class ArbiterServer implements AutoCloseable {
               : arrivals.limit(builder).intercept(new MembersOnly(group));
         });
     try {
+      if (group.cluster().isPresent()) { // a host without data never votes, so this is safe
+        storage
+            .setAsideIfDamaged()
+            .ifPresent(
+                aside ->
+                    notes.accept(
+                        "WARNING: the arbiter's data on %s is damaged, and was moved to %s. The other hosts send theirs."
+                            .formatted(id, aside)));
+      }
       TornEntry.cut(storage.raft());
       RaftServer.Builder builder =
           RaftServer.newBuilder()

@@ -268,6 +268,11 @@ final class Membership {
       if (!own.getInfo().isAlive()) {
         leave(own, false);
         add(RaftGroup.valueOf(leader.group()));
+      } else if (own.getInfo().getLeaderId() == null) {
+        note(
+            "%%s is up, but %s does not reach it at %s. Check the firewall; after a change of address, wait a few minutes"
+                .formatted(leader.replica(), self.address()),
+            List.of());
       }
       return;
     }

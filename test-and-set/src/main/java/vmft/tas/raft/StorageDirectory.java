@@ -3,13 +3,18 @@ package vmft.tas.raft;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.stream.Stream;
+import org.apache.ratis.statemachine.impl.SimpleStateMachineStorage;
 import vmft.core.DurableFile;
 
 /**
@@ -19,6 +24,7 @@ import vmft.core.DurableFile;
  * replica.txt   which replica of which group the directory belongs to
  * lock          locked by the running process
  * raft/         log, votes and snapshots, managed by Ratis
+ * damaged-TIME/ a former raft/
  * </pre>
  *
  * A replica that used another replica's log could vote twice or forget a winner, so the owner is
@@ -57,6 +63,36 @@ final class StorageDirectory implements AutoCloseable {
 
   Path raft() {
     return directory.resolve("raft");
+  }
+
+  /**
+   * Starts without data if the newest snapshot is damaged. A power failure can do that to one that
+   * the leader has just sent.
+   *
+   * @return where the old data is now; empty if it is intact
+   */
+  Optional<Path> setAsideIfDamaged() throws IOException {
+    Optional<Path> newest;
+    try (Stream<Path> files = Files.find(raft(), 3, (file, is) -> indexOf(file) >= 0)) {
+      newest = files.max(Comparator.comparingLong(StorageDirectory::indexOf));
+    }
+    try {
+      if (newest.isPresent()) {
+        var unused = TermTable.decode(ByteBuffer.wrap(Files.readAllBytes(newest.get())));
+      }
+      return Optional.empty();
+    } catch (Command.MalformedCommandException e) {
+      Path aside = directory.resolve("damaged-" + System.currentTimeMillis());
+      DurableFile.rename(raft(), aside);
+      DurableFile.createFolders(raft());
+      return Optional.of(aside);
+    }
+  }
+
+  /** Of the last entry in a snapshot; -1 for other files. */
+  private static long indexOf(Path file) {
+    Matcher name = SimpleStateMachineStorage.SNAPSHOT_REGEX.matcher(file.getFileName().toString());
+    return name.matches() ? Long.parseLong(name.group(2)) : -1;
   }
 
   @Override

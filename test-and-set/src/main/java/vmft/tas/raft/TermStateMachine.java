@@ -24,6 +24,7 @@ import org.apache.ratis.statemachine.impl.SingleFileSnapshotInfo;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.util.LifeCycle;
 import org.apache.ratis.util.MD5FileUtil;
+import vmft.core.DurableFile;
 import vmft.tas.raft.Command.MalformedCommandException;
 import vmft.tas.raft.Command.Reply;
 
@@ -145,6 +146,10 @@ final class TermStateMachine extends BaseStateMachine {
   /** Loads a snapshot the leader has sent because this replica lagged too far behind. */
   @Override
   public void reinitialize() throws IOException {
+    SingleFileSnapshotInfo received = storage.loadLatestSnapshot();
+    if (received != null) { // Ratis does not force it, and deletes the log before it
+      DurableFile.adopt(received.getFile().getPath());
+    }
     getLifeCycle().startAndTransition(this::loadLatestSnapshot, IOException.class);
   }
 

@@ -206,9 +206,19 @@ class ChangingClusterTest {
 
     kill("b");
     kill("c");
+    tearSnapshot("c");
     start("c", "a", "b");
     awaitReady("a", "b", "c");
     checkClaims();
+    assertThat(folder.resolve("data-c")).isDirectoryContaining("glob:**/damaged-*");
+  }
+
+  /** What a power cut leaves of a snapshot that has just arrived. */
+  private void tearSnapshot(String host) throws IOException {
+    try (Stream<Path> files = Files.walk(folder.resolve("data-" + host))) {
+      Path snapshots = files.filter(it -> it.endsWith("sm")).findFirst().orElseThrow();
+      Files.write(snapshots.resolve("snapshot.99_99999"), new byte[0]);
+    }
   }
 
   @Test

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -80,6 +81,7 @@ class ReplicaFailuresTest {
       assertThat(claim(client, fresh, "a")).isEqualTo(WON);
       assertThat(claim(client, fresh, "b")).isEqualTo(LOST);
       assertThat(reachable(client, PATIENT)).isTrue();
+      assertThat(client.answering(Set.of("t1", "t2", "t3"), PATIENT)).hasSize(2).doesNotContain(id);
       replicas.startAll();
     }
   }
@@ -91,6 +93,7 @@ class ReplicaFailuresTest {
       replicas.replica(id).freeze();
 
       assertThat(claim(client, fresh, "a")).isEqualTo(WON);
+      assertThat(client.answering(Set.of(id), HALF_A_SECOND)).isEmpty();
       replicas.replica(id).thaw();
       assertThat(claim(client, fresh, "b")).isEqualTo(LOST);
     }
