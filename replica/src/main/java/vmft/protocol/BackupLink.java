@@ -175,6 +175,7 @@ final class BackupLink {
   private void pair(long now) {
     partner = Partner.backup(identity, settings.silence(), patience, now);
     partner.setJoining(true);
+    throttle.setJoining(true);
     long limit = settings.networkLimit().toNanos();
     network = new BackupAdvantage(limit, now + NETWORK_STAY * limit, now);
     disk = new BackupAdvantage(DISK_LIMIT, now, now);
@@ -204,6 +205,7 @@ final class BackupLink {
 
   void beginProtection() {
     partner.setJoining(false);
+    throttle.setJoining(false);
     protectedFrom = end;
   }
 

@@ -18,6 +18,12 @@ final class Throttle {
   /** A new share must show its effect before the next adjustment. */
   private static final long ADJUSTMENT_INTERVAL = TimeUnit.MILLISECONDS.toNanos(100);
 
+  /**
+   * A joining backup is far behind at first, and gets faster as its code is compiled. No takeover
+   * depends on its lag yet, so clients should not pay for that at once.
+   */
+  private static final long JOINING_INTERVAL = TimeUnit.MILLISECONDS.toNanos(700);
+
   // The guest's speed while the backup catches up, as a part of the backup's.
   private static final double MIN_PACE = 0.6;
   private static final double MAX_PACE = 0.8;
@@ -29,6 +35,7 @@ final class Throttle {
   /** Bounds the latency that a pause adds to a request. */
   private static final long MAX_REST = TimeUnit.MILLISECONDS.toNanos(100);
 
+  private long interval = ADJUSTMENT_INTERVAL;
   private double share = 1;
   private long adjustedAt;
   private long lastLogged;
@@ -45,7 +52,7 @@ final class Throttle {
    * @param replayed those that it has
    */
   void onTurn(long now, long lag, long logged, long replayed) {
-    if (now - adjustedAt >= ADJUSTMENT_INTERVAL) {
+    if (now - adjustedAt >= (lag > HIGH_LAG ? interval : ADJUSTMENT_INTERVAL)) {
       adjust(lag, logged - lastLogged, replayed - lastReplayed);
       adjustedAt = now;
       lastLogged = logged;
@@ -65,6 +72,10 @@ final class Throttle {
     } else if (lag < LOW_LAG || logged < MIN_PACE * replayed) {
       share = Math.min(1, share * FASTER);
     }
+  }
+
+  void setJoining(boolean joining) {
+    interval = joining ? JOINING_INTERVAL : ADJUSTMENT_INTERVAL;
   }
 
   /** The guest has run in this turn. */

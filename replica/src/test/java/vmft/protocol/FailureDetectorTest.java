@@ -209,6 +209,7 @@ class FailureDetectorTest {
         return true;
       }
     }
+    partner.onSignal(Signal.HEARTBEAT, to);
     return false;
   }
 }

@@ -96,4 +96,18 @@ class ThrottleTest {
     passSeconds(10, 1.2);
     assertThat(throttle.share()).isEqualTo(1);
   }
+
+  @Test
+  void guestKeepsItsSpeedWhileAJoiningBackupStartsAndIsSlowedIfThatLasts() {
+    throttle.setJoining(true);
+    passSeconds(3, 0.02);
+    assertThat(leastShare).isGreaterThan(0.4);
+
+    for (int step = 0; step < 6_000 && lag.lag(now) > 100 * MS; step++) {
+      passSeconds(0.01, 0.3);
+    }
+    assertThat(lag.lag(now))
+        .as("close enough to protect, within a minute")
+        .isLessThanOrEqualTo(100 * MS);
+  }
 }
