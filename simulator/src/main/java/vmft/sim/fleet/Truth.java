@@ -99,7 +99,11 @@ final class Truth {
     } else {
       checkEndOfRun(replica.node, false);
     }
-    if (exists() && replica.blueprint.life().equals(description.blueprint().life())) {
+    // A claim that was on its way wins also if its host has lost its files meanwhile.
+    boolean wiped =
+        !world.nodes.contains(replica.node)
+            || replica.node.folders.get(name) != replica.agent.folder;
+    if (!wiped && exists() && replica.blueprint.life().equals(description.blueprint().life())) {
       checkDisk(replica);
     }
     hold(replica);

@@ -37,6 +37,13 @@ class FleetSimulationTest {
         .allMatch(FleetSimulation.Result::passed);
   }
 
+  /** A dead host under a new leader; a start whose host is removed while its claim is under way. */
+  @Test
+  void rareSeedsPass() {
+    assertThat(LongStream.of(1228, 50916).mapToObj(FleetSimulation::run))
+        .allMatch(FleetSimulation.Result::passed);
+  }
+
   @Test
   void seedDeterminesTheStory() {
     List<String> first = new ArrayList<>();
