@@ -98,7 +98,8 @@ ensure_guest_for() {
     " bench"*" programs "*)
       ensure_linux_guest --name linux-bench --memory 1536 --package gcc --package python3-minimal --package sqlite3 --package nodejs
       ;;&
-    " soak disk "* | " soak power "* | *" --guest"*) ;;
+    " soak hosts "* | " soak upgrade "*) ensure_linux_guest --package postgresql ;;
+    " soak disk "* | " soak power "* | " soak machines "* | *" --guest"*) ;;
     " soak connections "*) ensure_linux_guest --package dropbear ;;
     " soak compilers "*)
       ensure_guest debian --name debian-compilers --memory 1536 --size 8G --package openjdk-21-jdk-headless \

@@ -29,7 +29,7 @@ why() {
     wirefilter) echo "VDE wirefilter: delays the links between the hosts of tools/lab" ;;
     chromedriver) echo "Chromium with its driver: shows the page that vmft draws" ;;
     gdb-multiarch) echo "gdb for other processors: looks into recorded guests" ;;
-    postgresql) echo "PostgreSQL: tests the database clients of the demos" ;;
+    postgresql) echo "PostgreSQL: pgbench, and a server for the tests of database clients" ;;
     dtc) echo "device tree compiler: checks the device trees that vmft generates" ;;
     shellcheck) echo "ShellCheck: checks the shell scripts" ;;
     asciidoctor) echo "Asciidoctor: writes the man pages of a package" ;;
@@ -103,6 +103,8 @@ extra_needs() {
     "switch "*--passt* | "switch "*--publish* | "run "*--passt* | "run "*--publish* | "qemu "*-netdev* | "protect "*--publish* | \
       "demo linux "* | "soak power "*) echo passt ;;
     "soak connections "*) echo passt ssh ;;
+    "soak machines "*) echo passt e2fsprogs ;;
+    "soak hosts "* | "soak upgrade "*) echo passt e2fsprogs postgresql ;;
     "host "*--switch* | "up "*--publish*) echo passt ;;
     # A host may be asked to publish a machine's ports at any time. Where passt cannot be had, all else still works.
     "host " | "host -"* | "up "*) has passt || [[ " $* " =~ \ (-h|--help)\  ]] || ! can_install || echo passt ;;

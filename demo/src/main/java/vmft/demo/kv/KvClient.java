@@ -19,7 +19,7 @@ import vmft.packet.Ipv4Address;
  * A client of the key-value guest, whose protocol is in guest-images/kv/PROTOCOL.md. It retries a
  * request until it is answered, and records every operation. Thread-safe; one request at a time.
  */
-final class KvClient implements AutoCloseable {
+public final class KvClient implements AutoCloseable {
   static final int PORT = 7000;
 
   /** Short enough to notice a takeover at once, long enough to cause no load. */
@@ -73,7 +73,7 @@ final class KvClient implements AutoCloseable {
     return operation;
   }
 
-  static byte[] encode(long client, long sequence, Request request) {
+  public static byte[] encode(long client, long sequence, Request request) {
     return ByteBuffer.allocate(REQUEST_BYTES)
         .order(ByteOrder.LITTLE_ENDIAN)
         .putInt(MAGIC)
@@ -87,7 +87,7 @@ final class KvClient implements AutoCloseable {
   }
 
   /** Empty unless the payload is a valid response to this request of this client. */
-  static Optional<Answer> decode(byte[] payload, long client, long sequence) {
+  public static Optional<Answer> decode(byte[] payload, long client, long sequence) {
     if (payload.length != RESPONSE_BYTES) {
       return Optional.empty();
     }

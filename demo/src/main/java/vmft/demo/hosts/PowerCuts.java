@@ -1,0 +1,107 @@
+package vmft.demo.hosts;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import vmft.demo.scenario.Screen;
+import vmft.picture.PictureData.Check;
+
+/**
+ * All hosts lose power, in any order and at any moment: under load, while a backup joins, and while
+ * the machine recovers from the last time.
+ */
+final class PowerCuts {
+  /** Between two hosts. Long enough for a takeover. */
+  private static final int MAX_GAP_MILLIS = 1_500;
+
+  private static final int MAX_WORK_MILLIS = 3_000;
+
+  /** About as long as a recovery. */
+  private static final int MAX_RECOVERY_MILLIS = 25_000;
+
+  /** One in so many recoveries is cut short. */
+  private static final int INTERRUPTED = 4;
+
+  /**
+   * How the cuts went.
+   *
+   * @param secondsToAnswer from the return of the last host, for each recovery that has ended
+   */
+  record Totals(int cuts, List<Double> secondsToAnswer) {}
+
+  private final LabHosts hosts;
+  private final Database database;
+  private final List<String> service;
+  private final List<String> addresses;
+  private final Random random;
+
+  /** The arguments are those of {@link HostFaults}. */
+  PowerCuts(
+      LabHosts hosts, Database database, List<String> service, List<String> addresses, long seed) {
+    this.hosts = hosts;
+    this.database = database;
+    this.service = service;
+    this.addresses = addresses;
+    this.random = new Random(seed);
+  }
+
+  /** Stops when the database has lost something. */
+  Totals run(int times, Screen screen) throws IOException, InterruptedException {
+    List<Double> recoveries = new ArrayList<>();
+    int cuts = 0;
+    while (cuts < times) {
+      String address = addresses.get(random.nextInt(addresses.size()));
+      database.awaitAnswer(address);
+      Pgbench clients = database.load(address, 2);
+      clients.awaitCommits();
+      TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_WORK_MILLIS));
+      screen.line("%4d  %s".formatted(++cuts, cut()));
+      while (cuts < times && random.nextInt(INTERRUPTED) == 0) {
+        int millis = random.nextInt(MAX_RECOVERY_MILLIS);
+        TimeUnit.MILLISECONDS.sleep(millis);
+        screen.line("%4d  %d s later, %s".formatted(++cuts, millis / 1_000, cut()));
+      }
+      long back = System.nanoTime();
+      database.awaitAnswer(address);
+      double seconds = (System.nanoTime() - back) / 1e9;
+      recoveries.add(seconds);
+      clients.stop();
+      List<Check> checks = database.audit(address);
+      screen.line(
+          String.format(
+              Locale.ROOT, "      answers after %.0f s; %s", seconds, checks.get(0).evidence()));
+      if (!checks.stream().allMatch(Check::passed)) {
+        break;
+      }
+    }
+    return new Totals(cuts, recoveries);
+  }
+
+  /** Takes the power of all hosts, gives it back, and says in which order. */
+  private String cut() throws IOException, InterruptedException {
+    List<String> off = shuffled();
+    boolean atOnce = random.nextBoolean();
+    for (String host : off) {
+      TimeUnit.MILLISECONDS.sleep(atOnce ? 0 : random.nextInt(MAX_GAP_MILLIS));
+      hosts.cutPower(host);
+    }
+    List<String> on = shuffled();
+    for (String host : on) {
+      TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_GAP_MILLIS / 3));
+      hosts.boot(host, service);
+    }
+    return "%s lose power %s; %s return"
+        .formatted(
+            String.join(", ", off), atOnce ? "at once" : "one by one", String.join(", ", on));
+  }
+
+  private List<String> shuffled() {
+    List<String> order = new ArrayList<>(LabHosts.NAMES);
+    Collections.shuffle(order, random);
+    return order;
+  }
+}

@@ -1,0 +1,5 @@
+/**
+ * Campaigns on three equal hosts in {@code tools/lab}. They type the commands of docs/OPERATING.md,
+ * and judge by what clients get.
+ */
+package vmft.demo.hosts;
