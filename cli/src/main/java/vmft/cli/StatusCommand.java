@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -206,7 +207,7 @@ final class StatusCommand implements Callable<Integer> {
       MachineReport machine, Map<Long, Long> logRates, PrintWriter out) {
     ReplicaReport first = machine.first();
     for (ReplicaReport replica : machine.replicas()) {
-      out.println("  " + describe(replica));
+      out.println("  " + describe(replica, partnerOf(replica, machine)));
     }
     if (first.status().isProtected()) {
       Long rate = logRates.get(first.process());
@@ -248,15 +249,24 @@ final class StatusCommand implements Callable<Integer> {
     return lines;
   }
 
-  private static String describe(ReplicaReport replica) {
+  /** A primary knows only the IP address of a backup that has joined it, and not its name. */
+  private static String partnerOf(ReplicaReport replica, MachineReport machine) {
+    return machine.replicas().stream()
+        .filter(it -> !it.isSameAs(replica) && it.status().term() == replica.status().term())
+        .map(ReplicaReport::address)
+        .filter(Objects::nonNull)
+        .findFirst()
+        .orElse(replica.partner());
+  }
+
+  private static String describe(ReplicaReport replica, String partner) {
     ReplicaStatus status = replica.status();
     String role =
         switch (status.state()) {
           case PRIMARY ->
               "runs it; the backup at %s is %d ms behind"
-                  .formatted(
-                      replica.partner(), TimeUnit.NANOSECONDS.toMillis(status.pace().lagNanos()));
-          case BACKUP -> "is the backup; the primary is at " + replica.partner();
+                  .formatted(partner, TimeUnit.NANOSECONDS.toMillis(status.pace().lagNanos()));
+          case BACKUP -> "is the backup; the primary is at " + partner;
           case UNPROTECTED, ADDING_BACKUP -> "runs it";
           case PAIRING, JOINING -> "is starting";
           case HANDING_OVER -> "hands it over to the backup";

@@ -80,6 +80,13 @@ final class TestHosts implements AutoCloseable {
     return end;
   }
 
+  /** What a command prints. */
+  static String output(List<String> line) {
+    StringWriter out = new StringWriter();
+    Main.commandLine().setOut(new PrintWriter(out)).execute(line.toArray(String[]::new));
+    return out.toString();
+  }
+
   static int run(List<String> line) {
     CommandLine vmft = Main.commandLine();
     vmft.setOut(new PrintWriter(new StringWriter())).setErr(new PrintWriter(new StringWriter()));

@@ -82,6 +82,9 @@ final class UpCommandTest {
       long count = SnapshotFile.open(snapshot).at().count();
 
       assertThat(TestHosts.run(List.of("stop", "traced", certs))).isZero();
+      assertThat(TestHosts.output(List.of("status", certs)))
+          .contains("traced is STOPPED")
+          .doesNotContain("To start one");
       assertThat(TestHosts.run(List.of("up", "traced", "--new", certs)))
           .as("it would lose the memory")
           .isEqualTo(2);

@@ -37,6 +37,7 @@ class LinuxImageTest {
         *"no-such-package"*) echo 'E: Unable to locate package no-such-package' >&2; exit 100 ;;
         *" --simulate "*) echo "Inst $(grep -oE 'busybox(-static)?' <<<"$*") (1:1.37-6 Debian:13 [riscv64])"
           case $* in *e2fsprogs*) echo 'Inst e2fsprogs (1.47-3 Debian:13 [riscv64])' ;; esac
+          case $* in *postgresql*) printf 'Inst %s (17 Debian:13 [riscv64])\\n' postgresql perl-base libicu76 ;; esac
           case $* in *redis-server*) echo 'Inst redis-server (5:8.0-3 Debian:13 [riscv64])' ;; esac ;;
         *" download "*) mkdir -p "$HOME/mirror"
           [ ! -e "$HOME/mirror/has-moved-on" ] || { rm "$HOME/mirror/has-moved-on"; echo 'E: 404  Not Found'; exit 100; }
@@ -111,6 +112,19 @@ class LinuxImageTest {
         .contains("./usr/lib/modules/virtio_net.ko", "./usr/lib/modules/ext4.ko.xz")
         .contains("./usr/sbin/mke2fs", "./usr/sbin/resize2fs")
         .doesNotContain("./usr/sbin/debugfs", "./volume", "./usr/lib/modules/crc32c_generic.ko");
+  }
+
+  @Test
+  void serviceLeavesOutWhatItDoesNotUseUnlessAnotherPackageMightNeedIt() throws Exception {
+    Path files = guest("linux-postgresql").resolve("initramfs.cpio");
+
+    image("--package", "postgresql");
+    assertThat(Files.readAllLines(files))
+        .contains("./usr/include/libicu76.h")
+        .doesNotContain("./usr/include/perl-base.h");
+
+    image("--package", "postgresql", "--package", "redis-server");
+    assertThat(Files.readAllLines(files)).contains("./usr/include/perl-base.h");
   }
 
   @Test

@@ -38,6 +38,8 @@ public record HostService(
     Alarms alarms,
     boolean witness,
     Launcher launcher) {
+  private static final Duration START = Duration.ofSeconds(5);
+
   /** Starts the process of a replica. */
   @FunctionalInterface
   public interface Launcher {
@@ -47,13 +49,20 @@ public record HostService(
     Process start(String machine, Path log) throws IOException;
   }
 
-  /** Refuses a command that needs {@code vmft host} to run here, for the same user. */
-  public static void requireRunning(Hosts hosts) throws IOException {
-    if (!FolderLock.isTaken(MachineFolder.ofHost(hosts))) {
-      throw new VmftException(
-          Failure.UNREACHABLE,
-          "./vmft host does not run here for user %s; start it, or type this command as its user"
-              .formatted(System.getProperty("user.name")));
+  /**
+   * Refuses a command that needs {@code vmft host} to run here, for the same user. A service that
+   * has just been started gets a few seconds.
+   */
+  public static void requireRunning(Hosts hosts) throws IOException, InterruptedException {
+    long end = System.nanoTime() + START.toNanos();
+    while (!FolderLock.isTaken(MachineFolder.ofHost(hosts))) {
+      if (System.nanoTime() >= end) {
+        throw new VmftException(
+            Failure.UNREACHABLE,
+            "./vmft host does not run here for user %s; start it, or type this command as its user"
+                .formatted(System.getProperty("user.name")));
+      }
+      TimeUnit.MILLISECONDS.sleep(200);
     }
   }
 

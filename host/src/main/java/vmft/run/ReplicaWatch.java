@@ -101,6 +101,7 @@ public final class ReplicaWatch implements Consumer<Milestone>, AutoCloseable {
       case CLAIM_UNANSWERED -> reportNoVerdict();
       case LIVE -> {
         reportOnlyCopy(milestone.nanos());
+        lastMessageNanos = 0; // the next loss is that of a backup
         lostBackup = true;
       }
       case CLIENTS_WAIT ->

@@ -53,6 +53,17 @@ class ReplicaWatchTest {
   }
 
   @Test
+  void lossOfTheNextBackupAfterATakeoverIsNoTakeover() {
+    ReplicaWatch watch = new ReplicaWatch(events::add, false, false);
+    watch.accept(new Milestone(Kind.LAST_MESSAGE, SECOND, ""));
+    watch.accept(new Milestone(Kind.LIVE, 2 * SECOND, "won the next term"));
+    watch.accept(new Milestone(Kind.LIVE, 60 * SECOND, "won the next term"));
+    watch.close();
+
+    assertThat(details()).last().asString().startsWith("NOT PROTECTED: the backup is gone.");
+  }
+
+  @Test
   void verboseOutputHasEveryStep() {
     takeOver(new ReplicaWatch(events::add, false, true));
     assertThat(events)
