@@ -35,10 +35,8 @@ scp() {
   local to=${*: -1}
   cp "${@:1:$#-1}" "$FOLDER/${to%%:*}/${to#*:}"
 }
-redis-cli() { # -h HOST COMMAND...
-  exec 3<>"/dev/tcp/$2/6379"
-  echo "${*:3}" >&3
-  head -n 1 <&3 | tr -d ':+\r'
+psql() { # somebody types the password that the guest has shown
+  PGPASSWORD=$(sed -n 's/.*password of the user postgres is \([0-9a-f]*\).*/\1/p' "$FOLDER"/output-* | head -n 1) command psql "$@"
 }
 visit() { # ADDRESS: counts up a number in the guest kv; see its PROTOCOL.md
   local now visits=''
@@ -57,7 +55,7 @@ curl() { # -s localhost:PORT/PATH
   sed '1,/^\r$/d' <&3
 }
 export FOLDER
-export -f at ssh scp redis-cli visit curl
+export -f at ssh scp psql visit curl
 
 # kill_host HOST: like a power failure.
 kill_host() {

@@ -13,28 +13,37 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import vmft.cluster.VmftProcess;
-import vmft.setup.Guests;
 
 /** Follows guides word for word in tools/lab. */
 @Tag("slow")
 class OperatingGuideTest {
+  private static final String VMFT = Path.of("../vmft").toAbsolutePath().toString();
+
   @TempDir private Path folder;
 
   /**
    * The manual, from empty hosts to the replacement of a dead one, and a machine in the network of
-   * its hosts.
+   * its hosts, and a host that the others do not reach.
    */
   @ParameterizedTest
-  @ValueSource(strings = {"../docs/OPERATING.md", "src/test/resources/bridges.md"})
+  @ValueSource(
+      strings = {
+        "../docs/OPERATING.md",
+        "src/test/resources/bridges.md",
+        "src/test/resources/unreachable.md"
+      })
   void everyCommandWorksAndPrintsWhatTheGuideSays(String guide) throws Exception {
     LabTest.requireLab(folder.resolve("probe"));
-    Path guest = Guests.resolve("linux-redis-server");
-    assumeTrue(Files.exists(guest), "no guest linux-redis-server; see ./vmft image linux");
     Path log = folder.resolve("log");
+    // The lab has no way to Debian's mirrors, so the guide's own command must find it built.
+    assumeTrue(
+        LabTest.run(log, List.of(VMFT, "image", "linux", "--package", "postgresql")) == 0,
+        () -> LabTest.text(log));
     List<String> line =
         List.of(
             LabTest.LAB,
             "up",
+            "--fast",
             Path.of("src/test/resources/follow-guide.sh").toAbsolutePath().toString(),
             Path.of(guide).toAbsolutePath().toString(),
             launcher().toString(),
@@ -49,7 +58,14 @@ class OperatingGuideTest {
             .map(word -> "'" + word + "'")
             .collect(Collectors.joining(" "));
     Path file =
-        Files.writeString(folder.resolve("vmft"), "#!/bin/sh\nexec " + command + " \"$@\"\n");
+        Files.writeString(
+            folder.resolve("vmft"),
+            """
+            #!/bin/sh
+            [ "$1" != image ] || exec '%s' "$@"
+            exec %s "$@"
+            """
+                .formatted(VMFT, command));
     return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
   }
 }
