@@ -86,13 +86,18 @@ final class ProtectCommand implements Callable<Integer> {
     }
     try (Cluster cluster = new Cluster(folder)) {
       publications.forEach(cluster::publish);
-      cluster.startServices(false);
-      Pair pair = cluster.startBackup(folder, pairSettings(cluster));
+      if (isGiven("--certs")
+          || isGiven("--insecure")) { // they would replace the hosts' own folders
+        cluster.startServices(false);
+      } else {
+        cluster.startHosts(false, TlsOptions.usual());
+      }
+      Pair pair = cluster.startPair(folder, pairSettings(cluster));
       cluster.awaitServices(ready -> {});
-      pair.awaitBackup();
+      pair.awaitFirst();
       // Attached before the guest starts, so that it misses no output.
       Process console = startConsole(pair);
-      pair.startPrimary();
+      pair.protect();
       reportProtected(pair);
       while (!console.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
         reportProtection(pair);
@@ -116,12 +121,16 @@ final class ProtectCommand implements Callable<Integer> {
   private Pair.Settings pairSettings(Cluster cluster) throws IOException, InterruptedException {
     List<String> options = machineOptions();
     Path image = machine.files().disk();
-    if (image != null && !spec.commandLine().getParseResult().hasMatchedOption(DISK)) {
+    if (image != null && !isGiven(DISK)) {
       DiskServer disk = cluster.startDiskServer("disk", image);
       disk.awaitReady();
       options.add(DISK + "=" + disk.uri());
     }
     return new Pair.Settings(machine.guest(), null, trace != null, options).tracingTo(trace);
+  }
+
+  private boolean isGiven(String option) {
+    return spec.commandLine().getParseResult().hasMatchedOption(option);
   }
 
   private List<String> machineOptions() {

@@ -48,7 +48,12 @@ final class ReplicaOfHostCommand extends AgentCommand {
   public Integer call() throws InterruptedException {
     watchStdin();
     Agent.Assignment assignment =
-        new Agent.Assignment(ListedHosts.requireName(name), false, Optional.empty(), Services.NONE);
+        new Agent.Assignment(
+            ListedHosts.requireName(name),
+            false,
+            Optional.empty(),
+            Services.NONE,
+            Optional.empty());
     return ListedHosts.with(options().tls(), registry -> runAgent(registry, assignment));
   }
 }

@@ -3,11 +3,14 @@ package vmft.cli;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Option;
+import vmft.channel.HostAndPort;
 import vmft.control.Registry;
 import vmft.control.ThisHost;
 import vmft.host.HostService;
@@ -55,6 +58,13 @@ final class UpCommand extends AgentCommand {
 
   @Mixin private WishOptions wishes;
 
+  /** For {@link vmft.cluster.Pair}, like the next one; see {@link Agent.OneReplica}. */
+  @Option(names = "--one-replica", hidden = true)
+  private boolean oneReplica;
+
+  @Option(names = "--join-via", hidden = true)
+  private HostAndPort via;
+
   @Override
   public Integer call() throws InterruptedException {
     if (ThisHost.list(options().tls()).isEmpty()) {
@@ -78,7 +88,9 @@ final class UpCommand extends AgentCommand {
 
   private int up(Registry registry) throws IOException, InterruptedException {
     String name = wishes.name(options());
-    options().useMac(Blueprints.macOf(registry.hosts().machine(name)));
+    if (!oneReplica) { // a pair has a switch to itself
+      options().useMac(Blueprints.macOf(registry.hosts().machine(name)));
+    }
     Services network = givenNetwork();
     WishOptions.Order order = wishes.order(options(), network, this::isGiven);
     if (wishes.detaches()) {
@@ -89,7 +101,14 @@ final class UpCommand extends AgentCommand {
         .up(order.wish(), order.sources(), !wishes.detaches());
     if (!wishes.detaches()) {
       return runAgent(
-          registry, new Agent.Assignment(name, true, order.sources().ownDisk(), network));
+          registry,
+          new Agent.Assignment(
+              name,
+              true,
+              order.sources().ownDisk(),
+              network,
+              Optional.of(new Agent.OneReplica(Optional.ofNullable(via)))
+                  .filter(it -> oneReplica)));
     }
     spec()
         .commandLine()
@@ -102,7 +121,7 @@ final class UpCommand extends AgentCommand {
     return MachineOptions.isSetting(option) || MachineOptions.isFile(option);
   }
 
-  /** Without other hosts, this one runs both replicas and all that they need. */
+  /** Without other hosts, this computer has three of its own. */
   private int onThisComputer() {
     refuse(
         option ->

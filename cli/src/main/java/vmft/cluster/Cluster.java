@@ -12,19 +12,24 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import vmft.channel.HostAndPort;
 import vmft.core.DurableFile;
 import vmft.tls.CertificateAuthority;
+import vmft.tls.Hosts;
+import vmft.tls.Hosts.Host;
+import vmft.tls.TlsSettings;
 
 /**
- * The arbiter, the switch, and every other process that a demo or test starts. All of them end when
- * the cluster is closed or this process ends. Logs, events and packet captures go to one folder.
+ * The hosts or the arbiter, the switch, and every other process of a pair. All of them end when the
+ * cluster is closed or this process ends. Logs, events and packet captures go to one folder.
  *
  * <p>Thread-safe where it starts and stops processes.
  */
@@ -39,6 +44,9 @@ public final class Cluster implements AutoCloseable {
       List.of("-Xmx128m", "-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=0.1");
 
   private static final int ARBITER_REPLICAS = 3;
+
+  /** Replicas run on the first two. */
+  private static final List<String> HOSTS = List.of("a", "b", "witness");
 
   /** The path of tools/lab if it runs this process, which is then on the host {@code witness}. */
   private static final String LAB = System.getenv("VMFT_LAB");
@@ -62,7 +70,9 @@ public final class Cluster implements AutoCloseable {
   private final HostAndPort switchAddress = freePort();
   private final List<VmftProcess> arbiter = new ArrayList<>();
   private final List<String> publications = new ArrayList<>();
+  private final AtomicInteger pairs = new AtomicInteger();
   private VmftProcess networkSwitch;
+  private volatile boolean hasHosts;
 
   /**
    * Prepares a cluster without starting anything.
@@ -81,7 +91,7 @@ public final class Cluster implements AutoCloseable {
   private static void certifyHosts(Path certificates) throws IOException {
     if (!Files.exists(certificates)) {
       CertificateAuthority authority = CertificateAuthority.in(certificates);
-      for (String host : List.of("a", "b", "witness")) {
+      for (String host : HOSTS) {
         authority.certify(List.of(host));
       }
     }
@@ -134,7 +144,45 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Starts the arbiter and the switch and returns at once; see {@link #awaitServices}.
+   * Starts {@code vmft host} on three hosts, and the switch. Pairs then run {@code vmft up}, as
+   * operators do. Returns at once; see {@link #awaitServices}.
+   *
+   * @param capture whether the switch stores every frame, see {@link #captures}
+   * @param usualTls of commands on this computer
+   */
+  public void startHosts(boolean capture, TlsSettings usualTls) throws IOException {
+    List<Host> members =
+        HOSTS.stream().map(host -> new Host(host, freePort(host).toString())).toList();
+    Hosts list = Hosts.create(HOSTS.get(0), members);
+    hasHosts = true;
+    for (String host : HOSTS) {
+      list.with(host, members).write(createHome(host, usualTls));
+      arbiter.add(startOn(host, "host-" + host, folder, SMALL_JVM, List.of("host")));
+    }
+    startSwitch(capture);
+  }
+
+  boolean hasHosts() {
+    return hasHosts;
+  }
+
+  private Path home(String host) {
+    return folder.resolve("hosts").resolve(host).toAbsolutePath();
+  }
+
+  /** It has this computer's certificate, if any, for disks and switches elsewhere. */
+  private Path createHome(String host, TlsSettings usualTls) throws IOException {
+    Path home = DurableFile.createFolders(home(host), DurableFile.PRIVATE_FOLDER);
+    Optional<Path> certs = usualTls.folder().map(it -> LAB == null ? it : it.resolveSibling(host));
+    for (String file : certs.isPresent() ? TlsSettings.FILES : List.<String>of()) {
+      Files.createSymbolicLink(home.resolve(file), certs.get().resolve(file).toAbsolutePath());
+    }
+    return home;
+  }
+
+  /**
+   * The same without hosts, for pairs of {@code vmft primary} and {@code vmft backup}: these can
+   * differ in their options, and each part can fail alone.
    *
    * @param capture whether the switch stores every frame, see {@link #captures}
    */
@@ -219,12 +267,12 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Starts the backup of a new pair and returns at once; see {@link Pair#startPrimary}.
+   * Starts the first replica of a new pair and returns at once; see {@link Pair#protect()}.
    *
    * @param pairFolder for everything the pair writes
    */
-  public Pair startBackup(Path pairFolder, Pair.Settings settings) throws IOException {
-    return new Pair(this, DurableFile.createFolders(pairFolder), settings);
+  public Pair startPair(Path pairFolder, Pair.Settings settings) throws IOException {
+    return new Pair(this, DurableFile.createFolders(pairFolder), settings, pairs.incrementAndGet());
   }
 
   /** Starts a process. */
@@ -258,6 +306,9 @@ public final class Cluster implements AutoCloseable {
     all.addAll(commonOptions);
     all.addAll(List.of("--json", "--stop-with-stdin"));
     List<String> line = VmftProcess.commandLine(jvmOptions, all);
+    if (hasHosts) {
+      line.addAll(0, List.of("env", "VMFT_CERTS=" + home(host), "XDG_DATA_HOME=" + home(host)));
+    }
     if (LAB != null) {
       line.addAll(0, List.of(LAB, "on", host));
     }

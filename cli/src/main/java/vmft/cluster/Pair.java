@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import vmft.channel.HostAndPort;
@@ -11,9 +12,7 @@ import vmft.control.ControlSocket;
 import vmft.control.ControlSocket.Request;
 import vmft.control.ControlSocket.Request.Kind;
 import vmft.control.ReplicaReport;
-import vmft.event.Event;
 import vmft.protocol.ReplicaState;
-import vmft.replica.Facts;
 import vmft.replica.ReplicaStatus;
 import vmft.run.Tracing;
 
@@ -33,8 +32,11 @@ public final class Pair implements AutoCloseable {
   private final HostAndPort primaryConsole = Cluster.freePort("a");
   private final HostAndPort backupConsole = Cluster.freePort("b");
 
+  /** Tells the machines of one cluster apart, from 1. */
+  private final int number;
+
   /** Between the replicas; null without {@link Settings#links}, like {@link #cable}. */
-  private final Link relay;
+  private Link relay;
 
   /** Between the primary and the switch. */
   private final Link cable;
@@ -100,54 +102,80 @@ public final class Pair implements AutoCloseable {
     }
   }
 
-  Pair(Cluster cluster, Path folder, Settings settings) throws IOException {
+  /** With hosts the primary starts first, and the backup joins it. Without, the backup waits. */
+  Pair(Cluster cluster, Path folder, Settings settings, int number) throws IOException {
     this.cluster = cluster;
     this.folder = folder;
     this.settings = settings;
-    this.relay = settings.links() == null ? null : settings.links().to(backupAddress);
+    this.number = number;
     this.cable = settings.links() == null ? null : settings.links().to(cluster.switchAddress());
-    this.backup =
-        start(
-            "backup",
-            settings.command("backup", "--listen", backupAddress.toString()),
-            cluster.switchAddress(),
-            backupConsole,
-            settings.traced(),
-            settings.options());
+    if (cluster.hasHosts()) {
+      startPrimary(up(), settings.options());
+    } else {
+      startBackup(
+          settings.command("backup", "--listen", backupAddress.toString()), settings.options());
+    }
   }
 
-  /** Waits until the backup accepts a primary. */
-  public void awaitBackup() throws InterruptedException {
-    backup.awaitReady(Cluster.START_TIMEOUT);
+  /** Waits until the first replica accepts the second one. The guest has not started. */
+  public void awaitFirst() throws InterruptedException {
+    first().awaitReady(Cluster.START_TIMEOUT);
+  }
+
+  private VmftProcess first() {
+    return cluster.hasHosts() ? primary : backup;
   }
 
   /**
-   * Starts the primary and waits until the machine is protected.
+   * Starts the second replica and waits until the machine is protected.
    *
-   * @throws ClusterException if the primary fails or cannot pair
+   * @throws ClusterException if a replica fails or cannot pair
    */
-  public void startPrimary() throws IOException, InterruptedException {
-    startPrimary(settings.options());
+  public void protect() throws IOException, InterruptedException {
+    protect(settings.options());
   }
 
-  /** Starts the primary with its own options instead of the common ones. */
-  public void startPrimary(List<String> options) throws IOException, InterruptedException {
-    HostAndPort peer = relay == null ? backupAddress : relay.address();
-    List<String> command =
-        settings.command(
-            "primary", "--backup", peer.toString(), "--listen", primaryAddress.toString());
-    HostAndPort network = cable == null ? cluster.switchAddress() : cable.address();
-    primary = start("primary", command, network, primaryConsole, settings.traced(), options);
-    primary.awaitReady(Cluster.START_TIMEOUT);
-    if (primary.await(Pair::isPaired, Cluster.START_TIMEOUT).isEmpty()) {
+  /** The same with other options for the second replica. */
+  public void protect(List<String> options) throws IOException, InterruptedException {
+    int port = first().awaitReady(Cluster.START_TIMEOUT).port();
+    HostAndPort first =
+        cluster.hasHosts() ? new HostAndPort(primaryAddress.host(), port) : backupAddress;
+    relay = settings.links() == null ? null : settings.links().to(first);
+    String peer = (relay == null ? first : relay.address()).toString();
+    if (cluster.hasHosts()) {
+      startBackup(up("--join-via", peer), options);
+      backup.awaitReady(Cluster.START_TIMEOUT);
+    } else {
+      startPrimary(
+          settings.command("primary", "--backup", peer, "--listen", primaryAddress.toString()),
+          options);
+      primary.awaitReady(Cluster.START_TIMEOUT);
+    }
+    if (primary
+        .await(event -> event.facts().to() == ReplicaState.PRIMARY, Cluster.START_TIMEOUT)
+        .isEmpty()) {
       throw new ClusterException(
           "primary: could not pair with the backup: "
               + primary.lastErrorLine().orElse("no message; see " + folder));
     }
   }
 
-  private static boolean isPaired(Event event) {
-    return event.facts().equals(Facts.transition(ReplicaState.PAIRING, ReplicaState.PRIMARY));
+  private List<String> up(String... options) {
+    List<String> command = settings.command("up", options);
+    command.add("--one-replica");
+    if (number > 1) {
+      command.add("--name=machine-" + number);
+    }
+    return command;
+  }
+
+  private void startPrimary(List<String> command, List<String> options) throws IOException {
+    HostAndPort network = cable == null ? cluster.switchAddress() : cable.address();
+    primary = start("primary", 1, command, network, primaryConsole, options);
+  }
+
+  private void startBackup(List<String> command, List<String> options) throws IOException {
+    backup = start("backup", 2, command, cluster.switchAddress(), backupConsole, options);
   }
 
   /**
@@ -158,14 +186,17 @@ public final class Pair implements AutoCloseable {
     HostAndPort live = first ? backupAddress : primaryAddress;
     HostAndPort own = first ? primaryAddress : backupAddress;
     List<String> command =
-        settings.command("backup", "--join", live.toString(), "--listen", own.toString());
+        cluster.hasHosts()
+            ? up()
+            : settings.command("backup", "--join", live.toString(), "--listen", own.toString());
+    replacements++;
     VmftProcess replacement =
         start(
-            (first ? "primary-" : "backup-") + ++replacements,
+            (first ? "primary-" : "backup-") + replacements,
+            2 + replacements,
             command,
             cluster.switchAddress(),
             first ? primaryConsole : backupConsole,
-            false,
             settings.options());
     if (first) {
       primary = replacement;
@@ -205,35 +236,38 @@ public final class Pair implements AutoCloseable {
     return true;
   }
 
+  /**
+   * @param replica counts those of this pair from 1
+   */
   private VmftProcess start(
       String name,
+      int replica,
       List<String> command,
       HostAndPort network,
       HostAndPort console,
-      boolean traced,
       List<String> options)
       throws IOException {
     List<String> arguments = new ArrayList<>(command);
-    arguments.addAll(List.of("--tas", cluster.arbiterGroup()));
+    if (!cluster.hasHosts()) {
+      arguments.addAll(List.of("--tas", cluster.arbiterGroup()));
+    }
     if (!options.contains("--bridge")) {
       arguments.addAll(List.of("--switch", network.toString()));
     }
     arguments.addAll(List.of("--console", console(name).toString()));
     arguments.addAll(List.of("--console-listen", console.toString()));
     if (settings.traces() != null) {
-      int number =
-          replacements > 0 ? 2 + replacements : backup == null ? 2 : 1; // the backup starts first
-      arguments.addAll(List.of("--trace", Tracing.numbered(settings.traces(), number).toString()));
-    } else if (traced) {
+      arguments.addAll(List.of("--trace", Tracing.numbered(settings.traces(), replica).toString()));
+    } else if (settings.traced() && replica <= 2) {
       arguments.addAll(List.of("--trace", trace(name).toString()));
     }
     arguments.addAll(options);
-    VmftProcess replica =
+    VmftProcess process =
         cluster.startOn(console.host(), name, folder, VmftProcess.REPLICA_JVM, arguments);
     if (settings.traces() != null) {
-      replica.endInOrder();
+      process.endInOrder();
     }
-    return replica;
+    return process;
   }
 
   public VmftProcess primary() {
@@ -325,13 +359,12 @@ public final class Pair implements AutoCloseable {
   /** Kills both replicas. */
   @Override
   public void close() {
-    if (primary != null) {
-      primary.close();
-    }
-    backup.close();
+    Stream.of(primary, backup).filter(Objects::nonNull).forEach(VmftProcess::close);
     if (relay != null) {
-      cable.close();
       relay.close();
+    }
+    if (cable != null) {
+      cable.close();
     }
   }
 }

@@ -105,7 +105,7 @@ class BadInputTest {
   @Test
   void primaryIsToldWhyItDoesNotPair() throws Exception {
     try (TestCluster test = new TestCluster(folder);
-        Pair pair = test.startBackup(new Pair.Settings("kv"))) {
+        Pair pair = test.startFirst(new Pair.Settings("kv"))) {
       String address = pair.backupAddress().toString();
       String nowhere = Cluster.freePort().toString();
       List<String> arbiter = List.of("--tas", test.cluster().arbiterGroup(), "--backup");
@@ -115,7 +115,7 @@ class BadInputTest {
       assertFails(4, Map.of(), concat(List.of("primary", "hello"), group), "image");
       assertFails(4, Map.of(), concat(List.of("primary", "kv", "-m", "32"), group), "memory");
 
-      pair.startPrimary(); // The right one still pairs.
+      pair.protect(); // The right one still pairs.
     }
   }
 

@@ -10,8 +10,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import vmft.check.HistoryChecker;
 import vmft.cluster.Pair;
 import vmft.demo.harness.Relay;
@@ -38,7 +36,7 @@ class FailoverTest {
 
   @BeforeAll
   static void startCluster() throws Exception {
-    cluster = new TestCluster(folder);
+    cluster = TestCluster.withHosts(folder);
   }
 
   @AfterAll
@@ -82,8 +80,8 @@ class FailoverTest {
   @Test
   void machineMovesWhenItsPrimaryLosesTheClients() throws Exception {
     try (Pair pair =
-        cluster.startBackup(new Pair.Settings("kv", Relay.linksIf(true), false, List.of()))) {
-      pair.startPrimary();
+        cluster.startFirst(new Pair.Settings("kv", Relay.linksIf(true), false, List.of()))) {
+      pair.protect();
       try (KvWorkload clients = cluster.attachClients(4, SEED)) {
         awaitAnswers(pair, clients);
         pair.cutPrimaryFromClients();
@@ -102,14 +100,18 @@ class FailoverTest {
     assertThat(result.survivor()).isEqualTo("backup");
   }
 
-  @ParameterizedTest
-  @CsvSource({"jit, unicorn", "unicorn, jit"})
-  void backupOnAnotherEngineTakesOver(String primary, String backup) throws Exception {
-    try (Pair pair = cluster.startMixedPair("kv", primary, backup);
-        KvWorkload clients = cluster.attachClients(4, SEED)) {
-      awaitAnswers(pair, clients);
-      pair.primary().kill();
-      assertThatBackupContinues(pair, clients);
+  /** Without hosts, because the description of a machine names one engine. */
+  @Test
+  void backupOnAnotherEngineTakesOver() throws Exception {
+    try (TestCluster parts = new TestCluster(folder.resolve("engines"))) {
+      for (List<String> engines : List.of(List.of("jit", "unicorn"), List.of("unicorn", "jit"))) {
+        try (Pair pair = parts.startMixedPair("kv", engines.get(0), engines.get(1));
+            KvWorkload clients = parts.attachClients(4, SEED)) {
+          awaitAnswers(pair, clients);
+          pair.primary().kill();
+          assertThatBackupContinues(pair, clients);
+        }
+      }
     }
   }
 

@@ -37,7 +37,7 @@ class ProtectTest {
       TestCluster.await("the guest runs", () -> protect.out().contains("ready"));
       TestCluster.await("it is protected", () -> livePids(protect).size() == 1);
       assertThat(protect.handle().descendants().map(ProtectTest::commandLine))
-          .filteredOn(it -> it.matches(".* (primary|backup) kv .*"))
+          .filteredOn(it -> it.matches(".* up kv .*"))
           .isNotEmpty()
           .allMatch(it -> it.contains("--memory=64M"));
       page.awaitText("is PROTECTED since");
@@ -78,7 +78,7 @@ class ProtectTest {
       List<ProcessHandle> children = up.handle().descendants().toList();
       assertThat(children)
           .map(ProtectTest::commandLine)
-          .filteredOn(it -> it.matches(".* (primary|backup) kv .*"))
+          .filteredOn(it -> it.matches(".* up kv .*"))
           .isNotEmpty()
           .allMatch(it -> it.contains("--max-silence=9000"));
       up.signal("TERM");

@@ -31,8 +31,9 @@ public final class TestCluster implements AutoCloseable {
   private int pairs;
 
   /** The arbiter runs in this process, where earlier tests have compiled it. */
-  TestCluster(Path folder) throws IOException, InterruptedException {
+  TestCluster(Path folder, String... publications) throws IOException, InterruptedException {
     this(new Cluster(folder.resolve("services")));
+    List.of(publications).forEach(cluster::publish);
     cluster.startSwitch(true);
     ArbiterGroup group = ArbiterGroup.parse(cluster.arbiterGroup());
     for (ArbiterGroup.Member member : group.members()) {
@@ -49,6 +50,14 @@ public final class TestCluster implements AutoCloseable {
     this.cluster = cluster;
   }
 
+  /** Its pairs take the path of operators. */
+  static TestCluster withHosts(Path folder) throws IOException, InterruptedException {
+    Cluster cluster = new Cluster(folder.resolve("services"));
+    cluster.startHosts(true, TlsSettings.LOCAL_ONLY);
+    cluster.awaitServices(progress -> {});
+    return new TestCluster(cluster);
+  }
+
   /** For tests that attack the arbiter. */
   static TestCluster withArbiterProcesses(Path folder) throws IOException, InterruptedException {
     Cluster cluster = new Cluster(folder.resolve("services"));
@@ -63,29 +72,29 @@ public final class TestCluster implements AutoCloseable {
 
   /** Starts a pair and waits until it is protected. */
   Pair startPair(String guest, String... options) throws IOException, InterruptedException {
-    Pair pair = startBackup(new Pair.Settings(guest, null, false, List.of(options)));
-    pair.startPrimary();
+    Pair pair = startFirst(new Pair.Settings(guest, null, false, List.of(options)));
+    pair.protect();
     return pair;
   }
 
   /** Starts a pair on different engines and waits until it is protected. */
   Pair startMixedPair(String guest, String primaryEngine, String backupEngine)
       throws IOException, InterruptedException {
-    Pair pair = startBackup(new Pair.Settings(guest, "--cpu=rv64gc", "--engine=" + backupEngine));
+    Pair pair = startFirst(new Pair.Settings(guest, "--cpu=rv64gc", "--engine=" + backupEngine));
     List<String> options = new ArrayList<>(PATIENT);
     options.addAll(List.of("--cpu=rv64gc", "--engine=" + primaryEngine));
-    pair.startPrimary(options);
+    pair.protect(options);
     return pair;
   }
 
-  Pair startBackup(Pair.Settings settings) throws IOException, InterruptedException {
+  Pair startFirst(Pair.Settings settings) throws IOException, InterruptedException {
     List<String> options = new ArrayList<>(PATIENT);
     options.addAll(settings.options());
     Path own = cluster.folder().resolveSibling("pair-" + ++pairs);
     Pair pair =
-        cluster.startBackup(
+        cluster.startPair(
             own, new Pair.Settings(settings.guest(), settings.links(), settings.traced(), options));
-    pair.awaitBackup();
+    pair.awaitFirst();
     return pair;
   }
 
@@ -103,8 +112,8 @@ public final class TestCluster implements AutoCloseable {
       throws IOException, InterruptedException {
     boolean partitionable = fault == Fault.PARTITION;
     try (Pair pair =
-        startBackup(new Pair.Settings("kv", Relay.linksIf(partitionable), true, List.of()))) {
-      pair.startPrimary();
+        startFirst(new Pair.Settings("kv", Relay.linksIf(partitionable), true, List.of()))) {
+      pair.protect();
       try (KvWorkload clients = attachClients(4, seed)) {
         return Scenario.run(fault, cluster, pair, clients, timing, Screen.none());
       }

@@ -37,14 +37,9 @@ class UplinkTest {
   void ordinarySocketReadsAfterFailoverWhatItWroteBefore() throws Exception {
     assumeThat(PasstUplink.find()).as("passt is installed").isPresent();
     HostAndPort published = Cluster.freePort();
-    try (Cluster cluster = new Cluster(folder.resolve("run"))) {
-      cluster.publish(published.port() + ":7000/udp");
-      cluster.startServices(false);
-      cluster.awaitServices(progress -> {});
-      try (Pair pair = cluster.startBackup(folder.resolve("pair"), new Pair.Settings("kv"));
+    try (TestCluster cluster = new TestCluster(folder, published.port() + ":7000/udp")) {
+      try (Pair pair = cluster.startPair("kv");
           DatagramSocket client = new DatagramSocket()) {
-        pair.awaitBackup();
-        pair.startPrimary();
         client.connect(published.toSocketAddress());
 
         assertThat(ask(client, 1, PUT, 42).get(STATUS_AT)).isZero();

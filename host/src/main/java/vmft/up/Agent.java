@@ -68,9 +68,26 @@ public final class Agent {
    *     started it, and it ends when it has nothing to do.
    * @param ownDisk this host's separate disk, if the operator names it
    * @param network this host's names for the machine's switch or bridge, if any
+   * @param one empty if the process becomes a spare when its replica has ended
    */
   public record Assignment(
-      String name, boolean invited, Optional<RemoteDiskArgument> ownDisk, Services network) {}
+      String name,
+      boolean invited,
+      Optional<RemoteDiskArgument> ownDisk,
+      Services network,
+      Optional<OneReplica> one) {
+    Assignment withDisk(Optional<RemoteDiskArgument> disk) {
+      return new Assignment(name, invited, disk, network, one);
+    }
+  }
+
+  /**
+   * A program starts a process for each replica, and replaces those that fail. A guest that boots
+   * waits for its first backup.
+   *
+   * @param via another way to the live replica, which that program can cut
+   */
+  public record OneReplica(Optional<HostAndPort> via) {}
 
   public Agent(Registry registry, ProtectedRun run, Assignment assignment) {
     this.registry = registry;
@@ -137,7 +154,7 @@ public final class Agent {
           pollMillis = POLL_MILLIS;
           ReplicaEnd end = live(sight, step);
           replaced = end.status().haltCause() == HaltCause.REPLACED;
-          if (end.endsMachine() || !assignment.invited()) {
+          if (end.endsMachine() || isSupervised()) {
             return Optional.of(end);
           }
         } else if (takeIdleStep(registry, folder, sight.machine(), step)
@@ -150,7 +167,9 @@ public final class Agent {
       } catch (IOException | TlsException e) { // the operator may be copying the certificate
         failed(e.getMessage(), e);
       } catch (VmftException e) {
-        if (e.failure() == Failure.BAD_INPUT || e.failure() == Failure.MISSING) {
+        if (e.failure() == Failure.BAD_INPUT
+            || e.failure() == Failure.MISSING
+            || assignment.one().isPresent()) {
           throw e;
         }
         failed(e.getMessage(), e);
@@ -159,9 +178,13 @@ public final class Agent {
     return Optional.empty();
   }
 
+  private boolean isSupervised() {
+    return !assignment.invited() || assignment.one().isPresent();
+  }
+
   /** {@code vmft host} tries again by itself, and lets other hosts have their turn meanwhile. */
   private void failed(String why, Exception cause) throws InterruptedException {
-    if (!assignment.invited()) {
+    if (isSupervised()) {
       throw new VmftException(Failure.UNREACHABLE, why, cause);
     }
     notes.onceItLasts("WAITING: " + why);
@@ -277,8 +300,7 @@ public final class Agent {
             folder,
             sight,
             step,
-            new Assignment(
-                assignment.name(), assignment.invited(), ownDisk(blueprint), assignment.network()),
+            assignment.withDisk(ownDisk(blueprint)),
             rehearsed,
             this::isShuttingDown);
     ReplicaEnd end = replica.runWith(run.forReplica(replicas + 1));

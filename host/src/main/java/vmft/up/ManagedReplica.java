@@ -86,7 +86,10 @@ final class ManagedReplica implements ProtectedRun.Role {
     this.registry = registry;
     this.folder = folder;
     this.sight = sight;
-    this.step = step;
+    this.step =
+        step instanceof Join
+            ? assignment.one().flatMap(Agent.OneReplica::via).<NextStep>map(Join::new).orElse(step)
+            : step;
     this.assignment = assignment;
     this.rehearsed = rehearsed;
     this.shuttingDown = shuttingDown;
@@ -256,7 +259,8 @@ final class ManagedReplica implements ProtectedRun.Role {
     String files = with.prepared().guestFiles();
     if (resumed.isEmpty()) {
       return RunningReplica.elected(
-          parts, with.tracing().begin(parts.own(), TraceHeader.Role.UNPROTECTED, files));
+          assignment.one().isPresent() ? parts.waitingForBackup() : parts,
+          with.tracing().begin(parts.own(), TraceHeader.Role.UNPROTECTED, files));
     }
     Consumer<LogEntry> trace = with.tracing().beginAt(savedFile(), parts.own(), files);
     return RunningReplica.elected(parts, resumed.get().at(), trace);

@@ -41,6 +41,9 @@ public final class TlsSettings {
   static final String CERTIFICATE = "cert.pem";
   static final String KEY = "key.pem";
 
+  /** In the folder of a certificate. */
+  public static final List<String> FILES = List.of(AUTHORITIES, CERTIFICATE, KEY);
+
   /** For a host without certificates: it can only connect to itself. */
   public static final TlsSettings LOCAL_ONLY = new TlsSettings(null, Use.BETWEEN_HOSTS, false);
 

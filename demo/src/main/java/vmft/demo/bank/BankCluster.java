@@ -46,7 +46,7 @@ final class BankCluster implements AutoCloseable {
   Pair startBackup(Path folder, boolean traced, String... options) throws IOException {
     List<String> all = new ArrayList<>(List.of("--disk", disk.uri()));
     all.addAll(List.of(options));
-    return cluster.startBackup(folder, new Pair.Settings("bank", null, traced, all));
+    return cluster.startPair(folder, new Pair.Settings("bank", null, traced, all));
   }
 
   /** Attaches clients and waits until the bank answers. */

@@ -74,9 +74,9 @@ final class DiskFailover implements Workload {
       throws IOException, InterruptedException {
     try (Relay network = new Relay(Cluster.freePort(), bank.disk().address());
         Pair pair = bank.startBackup(folder, true)) {
-      pair.awaitBackup();
+      pair.awaitFirst();
       String disk = bank.disk().uriVia(network.address());
-      pair.startPrimary(List.of("--disk", disk));
+      pair.protect(List.of("--disk", disk));
       try (DiskFailover workload = new DiskFailover(bank, audit, pair, network, settings)) {
         long faultNanos = TimeUnit.SECONDS.toNanos(settings.seconds());
         Scenario.Timing timing = new Scenario.Timing(faultNanos, faultNanos);

@@ -169,8 +169,8 @@ public final class SoakDiskCommand extends Demo {
             : Fault.KILL_BACKUP;
     try (Pair pair = next == null ? startBackup(number) : next) {
       next = null;
-      pair.awaitBackup();
-      pair.startPrimary();
+      pair.awaitFirst();
+      pair.protect();
       Round round = kill(pair, fault, number);
       if (round.findings().isEmpty()) {
         delete(pair.folder());

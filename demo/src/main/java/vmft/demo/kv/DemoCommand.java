@@ -104,7 +104,7 @@ public final class DemoCommand extends Demo {
     boolean repeated = variant.failures() > 0;
     printStart("six");
     try (Cluster cluster = new Cluster(folder())) {
-      cluster.startServices(!repeated);
+      cluster.startHosts(!repeated, TlsOptions.usual());
       boolean partitionable = fault == Fault.PARTITION;
       try (Pair pair =
               startPair(

@@ -8,6 +8,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
 import vmft.cli.Ranges;
+import vmft.cli.TlsOptions;
 import vmft.cluster.Cluster;
 import vmft.cluster.DiskServer;
 import vmft.cluster.Pair;
@@ -88,7 +89,7 @@ public final class DemoLinuxDiskCommand extends RepeatableDemo {
       Path image = folder.resolve("disk.img");
       createDisk(image);
       HostAndPort published = cluster.publish(SERVER_PORT);
-      cluster.startServices(true);
+      cluster.startHosts(true, TlsOptions.usual());
       DiskServer disk = cluster.startDiskServer("disk", image);
       disk.awaitReady();
       try (Pair pair = startPair(cluster, pairSettings(disk), screen);

@@ -122,12 +122,12 @@ public abstract class Demo implements Callable<Integer> {
   /** Starts a protected machine in a cluster whose services are starting. */
   protected static Pair startPair(Cluster cluster, Pair.Settings settings, Screen screen)
       throws IOException, InterruptedException {
-    Pair pair = cluster.startBackup(cluster.folder(), settings);
+    Pair pair = cluster.startPair(cluster.folder(), settings);
     cluster.awaitServices(ready -> screen.line("  " + ready));
-    pair.awaitBackup();
-    screen.line("  backup ready");
-    // The primary starts last, when the processors are idle: a starved replica looks dead.
-    pair.startPrimary();
+    pair.awaitFirst();
+    screen.line("  first replica ready");
+    // The second one starts last, when the processors are idle: a starved replica looks dead.
+    pair.protect();
     return pair;
   }
 

@@ -15,6 +15,9 @@ import vmft.cluster.Cluster;
 import vmft.cluster.Pair;
 import vmft.demo.bank.SoakDiskCommand;
 import vmft.demo.bank.SoakPowerCommand;
+import vmft.demo.hosts.SoakHostsCommand;
+import vmft.demo.hosts.SoakMachinesCommand;
+import vmft.demo.hosts.SoakUpgradeCommand;
 import vmft.demo.kv.SoakNetworkCommand;
 import vmft.demo.linux.LinuxBoot;
 import vmft.demo.linux.SoakCompilersCommand;
@@ -37,7 +40,10 @@ import vmft.setup.GuestFolder;
       SoakPowerCommand.class,
       SoakNetworkCommand.class,
       SoakConnectionsCommand.class,
-      SoakCompilersCommand.class
+      SoakCompilersCommand.class,
+      SoakHostsCommand.class,
+      SoakMachinesCommand.class,
+      SoakUpgradeCommand.class
     },
     description = {
       "Run mixed load on a protected Linux for as long as you like.",
@@ -115,7 +121,7 @@ public final class SoakCommand extends Demo {
   protected Result run() throws IOException, InterruptedException {
     printStart("six");
     try (Cluster cluster = new Cluster(folder())) {
-      cluster.startServices(false);
+      cluster.startHosts(false, TlsOptions.usual());
       cluster.awaitServices(progress -> {});
       // The guest pings the gateway, so it must be there before the guest.
       try (AttachedHost gateway =

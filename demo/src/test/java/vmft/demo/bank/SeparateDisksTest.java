@@ -66,7 +66,7 @@ class SeparateDisksTest {
   @Order(1)
   void survivorsDiskHasEveryAcknowledgedTransfer() throws Exception {
     try (Pair pair = startBackup("kill")) {
-      pair.startPrimary(options(primaryDisk));
+      pair.protect(options(primaryDisk));
       try (BankWorkload clients = BankWorkload.attach(cluster.switchAddress().toSocketAddress())) {
         clients.start(8, SEED);
         TransferHistory history = clients.history();
@@ -93,7 +93,7 @@ class SeparateDisksTest {
   @Order(2)
   void replicasWithDifferentDisksDoNotPair() throws Exception {
     try (Pair pair = startBackup("differ")) {
-      assertThatThrownBy(() -> pair.startPrimary(options(primaryDisk)))
+      assertThatThrownBy(() -> pair.protect(options(primaryDisk)))
           .isInstanceOf(ClusterException.class)
           .hasMessageContaining("disk");
     }
@@ -105,7 +105,7 @@ class SeparateDisksTest {
     try (Pair pair = startBackup("level")) {
       List<String> updated =
           List.of("--disk", primaryDisk.uri() + ",mode=separate,from=" + backupDisk.uri());
-      assertThatCode(() -> pair.startPrimary(updated)).doesNotThrowAnyException();
+      assertThatCode(() -> pair.protect(updated)).doesNotThrowAnyException();
     }
   }
 
@@ -116,7 +116,7 @@ class SeparateDisksTest {
     DiskServer emptyDisk = serve("empty-disk");
     emptyDisk.awaitReady();
     try (Pair pair = startBackup("replace")) {
-      pair.startPrimary(
+      pair.protect(
           List.of("--disk", primaryDisk.uri() + ",mode=separate,from=" + backupDisk.uri()));
       try (BankWorkload clients = BankWorkload.attach(cluster.switchAddress().toSocketAddress())) {
         clients.start(8, SEED);
@@ -201,8 +201,8 @@ class SeparateDisksTest {
 
   private static Pair startBackup(String name) throws Exception {
     Pair.Settings settings = new Pair.Settings("bank", null, false, options(backupDisk));
-    Pair pair = cluster.startBackup(folder.resolve(name), settings);
-    pair.awaitBackup();
+    Pair pair = cluster.startPair(folder.resolve(name), settings);
+    pair.awaitFirst();
     return pair;
   }
 

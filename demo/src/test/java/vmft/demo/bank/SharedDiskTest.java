@@ -57,8 +57,8 @@ class SharedDiskTest {
   void bankWaitsForAKilledDiskServerAndLosesNothing() throws Exception {
     try (Pair pair =
         bank.startBackup(folder.resolve("restart"), false, "--silence-limit", "5000")) {
-      pair.awaitBackup();
-      pair.startPrimary();
+      pair.awaitFirst();
+      pair.protect();
       try (BankWorkload clients = bank.attachClients()) {
         AnswerTimes answers = startAndAwaitWork(clients);
         bank.disk().process().kill();
@@ -85,8 +85,8 @@ class SharedDiskTest {
   void copyOfADiskInUseIsASnapshotOfOneMoment() throws Exception {
     Path copy = folder.resolve("copy.img");
     try (Pair pair = bank.startBackup(folder.resolve("copy"), false, "--silence-limit", "5000")) {
-      pair.awaitBackup();
-      pair.startPrimary();
+      pair.awaitFirst();
+      pair.protect();
       try (BankWorkload clients = bank.attachClients()) {
         AnswerTimes answers = startAndAwaitWork(clients);
         copyDiskTo(copy);

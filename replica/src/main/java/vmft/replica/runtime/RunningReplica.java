@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
@@ -105,6 +106,25 @@ public final class RunningReplica implements AutoCloseable {
             "claimant: expected 1 to %d ASCII characters without a blank, found '%s'"
                 .formatted(MAX_CLAIMANT, claimant));
       }
+    }
+
+    /** The same replica, whose guest stands still until it has had a backup. */
+    public Parts waitingForBackup() {
+      AtomicBoolean wasProtected = new AtomicBoolean();
+      return new Parts(
+          machine,
+          own,
+          listen,
+          tls,
+          settings,
+          network,
+          world.waitingFor(wasProtected::get),
+          arbiter,
+          claimer,
+          arbiters,
+          claimant,
+          milestones.andThen(
+              it -> wasProtected.compareAndSet(false, it.kind() == Milestone.Kind.PROTECTED)));
     }
   }
 
