@@ -87,9 +87,8 @@ public record Outcome(Registry registry, TlsSettings tls, String name, Consumer<
         gap.kind() == Health.Kind.REPLICA
             ? MachineFolder.of(registry.hosts(), name).lastWords()
             : "";
-    return now.sentence()
-        + (lastWords.isEmpty() ? "" : " Its last replica here said: " + lastWords)
-        + (gap.kind() == Health.Kind.POWER ? "" : " The hosts keep trying.");
+    return now.sentence() + (gap.kind() == Health.Kind.POWER ? "" : ". The hosts keep trying.")
++ (lastWords.isEmpty() ? "" : " Its last replica here said: " + lastWords);
   }
 
   /**

@@ -24,7 +24,7 @@ final class PowerCuts {
   private static final int MAX_RECOVERY_MILLIS = 25_000;
 
   /** One in so many recoveries is cut short. */
-  private static final int INTERRUPTED = 4;
+  private static final int INTERRUPTED = 2;
 
   /**
    * How the cuts went.

@@ -76,6 +76,11 @@ final class Truth {
 
   void onAcknowledged(Replica live, long write, boolean withBackup) {
     memory = live == holder ? write : memory;
+    // A start and a removal can both win. The replica then ends as soon as it reads that.
+    boolean removed = !exists() || !live.blueprint.life().equals(life());
+    if (removed && live.ledger == ledger && description != null) {
+      ledger = null;
+    }
     if (live.ledger != null) {
       live.ledger.acknowledged = write;
       live.ledger.hosts.clear();

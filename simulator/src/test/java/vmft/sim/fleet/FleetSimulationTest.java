@@ -37,10 +37,10 @@ class FleetSimulationTest {
         .allMatch(FleetSimulation.Result::passed);
   }
 
-  /** A dead host under a new leader; a start whose host is removed while its claim is under way. */
+  /** A dead host under a new leader; starts whose machine or host is removed at that moment. */
   @Test
   void rareSeedsPass() {
-    assertThat(LongStream.of(1228, 50916).mapToObj(FleetSimulation::run))
+    assertThat(LongStream.of(1228, 29809, 50916).mapToObj(FleetSimulation::run))
         .allMatch(FleetSimulation.Result::passed);
   }
 
