@@ -41,8 +41,11 @@ struct kv_response {
 _Static_assert(sizeof(struct kv_request) == 45, "request as in PROTOCOL.md");
 _Static_assert(sizeof(struct kv_response) == 37, "response as in PROTOCOL.md");
 
+#ifndef TICK_RATE
+#define TICK_RATE 100
+#endif
+
 enum {
-  TICK_RATE = 100,
   CLIENT_MEMORY_TICKS = 60 * TICK_RATE, /* promised in PROTOCOL.md */
 };
 

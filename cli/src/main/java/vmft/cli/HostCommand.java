@@ -2,6 +2,7 @@ package vmft.cli;
 
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -75,7 +76,7 @@ final class HostCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    var unused = protocol.settings(); // refuses wrong values before a replica does
+    Duration silenceLimit = protocol.settings().silence().limit();
     events.watchStdin();
     new HostService(
             directory,
@@ -84,6 +85,7 @@ final class HostCommand implements Callable<Integer> {
             diskPort,
             watching.alarms(),
             witness,
+            silenceLimit,
             ReplicaOfHostCommand.launcher(replicaOptions()))
         .run(tls.settings(), events.sink());
     return ExitStatus.OK.code();

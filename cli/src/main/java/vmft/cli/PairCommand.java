@@ -63,7 +63,7 @@ abstract class PairCommand extends ReplicaCommand {
     return verbose;
   }
 
-  final ProtocolSettings settings() {
+  ProtocolSettings settings() {
     return protocol.settings();
   }
 }

@@ -7,6 +7,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import vmft.cluster.VmftProcess;
 import vmft.host.HostService;
+import vmft.protocol.ProtocolSettings;
 import vmft.run.MachineOffer.Services;
 import vmft.up.Agent;
 
@@ -42,6 +43,12 @@ final class ReplicaOfHostCommand extends AgentCommand {
           .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
           .start();
     };
+  }
+
+  /** A host may have many machines. */
+  @Override
+  ProtocolSettings settings() {
+    return super.settings().withFewSignals();
   }
 
   @Override

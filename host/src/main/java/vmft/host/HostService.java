@@ -29,6 +29,7 @@ import vmft.up.MachineFolder;
  * @param directory for this host's copy of the arbiter's state
  * @param offersNetworks whether it has the {@link SingleSwitches} of older releases
  * @param witness whether it only votes
+ * @param silenceLimit of its replicas. The arbiter need not replace a leader sooner.
  */
 public record HostService(
     Path directory,
@@ -37,6 +38,7 @@ public record HostService(
     int diskPort,
     Alarms alarms,
     boolean witness,
+    Duration silenceLimit,
     Launcher launcher) {
   private static final Duration START = Duration.ofSeconds(5);
 
@@ -113,6 +115,7 @@ public record HostService(
                 settings,
                 hosts.self(),
                 directory,
+                silenceLimit,
                 sink::note,
                 members -> save(members, settings, sink));
         AutoCloseable watch = alarms.start(settings, Optional.of(registry), sink);

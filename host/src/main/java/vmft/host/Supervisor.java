@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -45,6 +46,14 @@ final class Supervisor implements AutoCloseable {
   /** A machine that cannot start must not keep the host busy. */
   private static final long LAST_RETRY_NANOS = TimeUnit.SECONDS.toNanos(32);
 
+  /** A new backup needs about two cores. With more at once, the arbiter would miss heartbeats. */
+  private static final int JOINS_AT_ONCE =
+      Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+
+  /** One that takes longer waits for a network or a disk, and lets the next one start. */
+  private static final long JOIN_NANOS = TimeUnit.SECONDS.toNanos(20);
+
+  private final Semaphore joins = new Semaphore(JOINS_AT_ONCE);
   private final Registry registry;
   private final TlsSettings tls;
   private final HostService.Launcher launcher;
@@ -97,6 +106,9 @@ final class Supervisor implements AutoCloseable {
     private long retryNanos;
     private News told;
 
+    /** Whether its process counts among the {@link #joins}. */
+    private boolean joining;
+
     Supervised(String name) {
       this.name = name;
       this.folder = MachineFolder.of(registry.hosts(), name);
@@ -109,7 +121,15 @@ final class Supervisor implements AutoCloseable {
         if (!news.equals(told) && tellReplica(machine)) {
           told = news;
         }
-        if (!hasProcess() && isOfConcern(machine)) {
+        boolean hasProcess = hasProcess();
+        if (joining
+            && (!hasProcess
+                || machine.backup().isPresent()
+                || System.nanoTime() - startedAt > JOIN_NANOS)) {
+          joining = false;
+          joins.release();
+        }
+        if (!hasProcess && isOfConcern(machine)) {
           step(lookout.look(fleet, began, ended, Lookout.PATIENCE));
         }
       } catch (IOException | RuntimeException e) {
@@ -181,7 +201,9 @@ final class Supervisor implements AutoCloseable {
       Here here = folder.here(description.blueprint(), Optional.empty());
       NextStep step = sight.nextStep(here, false, false);
       if (step.needsProcess(here)) {
-        if (System.nanoTime() - startedAt >= retryNanos) {
+        boolean due = System.nanoTime() - startedAt >= retryNanos;
+        joining = due && sight.holder().isPresent() && joins.tryAcquire();
+        if (joining || (due && sight.holder().isEmpty())) {
           startedAt = System.nanoTime();
           process = launcher.start(name, folder.startLog());
         }

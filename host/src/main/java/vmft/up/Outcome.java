@@ -17,7 +17,7 @@ import vmft.tls.TlsSettings;
 
 /** Waits until the hosts have done what a command has asked for, and says how that went. */
 public record Outcome(Registry registry, TlsSettings tls, String name, Consumer<String> progress) {
-  private static final long POLL_MILLIS = 300;
+  private static final long POLL_MILLIS = 500;
 
   /** A busy host needs this long to start a replica, and the next one in turn to try instead. */
   private static final Duration REPLICA = Duration.ofMinutes(2);
@@ -87,8 +87,9 @@ public record Outcome(Registry registry, TlsSettings tls, String name, Consumer<
         gap.kind() == Health.Kind.REPLICA
             ? MachineFolder.of(registry.hosts(), name).lastWords()
             : "";
-    return now.sentence() + (gap.kind() == Health.Kind.POWER ? "" : ". The hosts keep trying.")
-+ (lastWords.isEmpty() ? "" : " Its last replica here said: " + lastWords);
+    return now.sentence()
+        + (gap.kind() == Health.Kind.POWER ? "" : ". The hosts keep trying.")
+        + (lastWords.isEmpty() ? "" : " Its last replica here said: " + lastWords);
   }
 
   /**

@@ -85,6 +85,8 @@ public record ProtocolSettings(
 
   // The other defaults. The records above say what each one means.
   private static final Duration HEARTBEAT_INTERVAL = Duration.ofMillis(25);
+  private static final int SIGNALS_PER_LIMIT = 20;
+  private static final long MAX_SIGNAL_MILLIS = 250;
   private static final long FIRST_SILENCE_MILLIS = 1_000;
   private static final Duration START_GRACE = Duration.ofMillis(2_400);
   private static final Duration FLUSH_INTERVAL = Duration.ofMillis(5);
@@ -133,6 +135,29 @@ public record ProtocolSettings(
         new Questions(QUESTION_TIMEOUT, QUESTION_PAUSE),
         NETWORK_LIMIT,
         DigestSchedule.growingFrom(DEFAULT_DIGEST_EVERY));
+  }
+
+  /**
+   * Sends signs of life only as often as the silence limit needs, which saves an idle machine most
+   * of its CPU time. A partner with the default limit still hears enough.
+   */
+  public ProtocolSettings withFewSignals() {
+    long millis = silence.limit.toMillis() / SIGNALS_PER_LIMIT;
+    Duration interval =
+        Duration.ofMillis(
+            Math.max(HEARTBEAT_INTERVAL.toMillis(), Math.min(millis, MAX_SIGNAL_MILLIS)));
+    return new ProtocolSettings(
+        new Silence(interval, silence.limit, silence.firstLimit, silence.startGrace, silence.cap),
+        new Log(
+            log.flushInterval,
+            interval,
+            log.maxBatchBytes,
+            log.maxUnacknowledgedBytes,
+            log.maxHeldOutputBytes,
+            log.maxWaitingBytes),
+        questions,
+        networkLimit,
+        digests);
   }
 
   /** See {@link Silence#cap}. */

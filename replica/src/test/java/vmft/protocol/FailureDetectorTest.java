@@ -172,6 +172,15 @@ class FailureDetectorTest {
   }
 
   @Test
+  void signalsGetRareWithALongLimitButSufficeForAPartnerWithTheDefault() {
+    assertThat(ProtocolSettings.defaults().withFewSignals()).isEqualTo(ProtocolSettings.defaults());
+    ProtocolSettings patient = ProtocolSettings.withSilenceLimit(60_000).withFewSignals();
+    assertThat(patient.silence().heartbeatInterval())
+        .isEqualTo(patient.log().keepAliveInterval())
+        .isEqualTo(LIMITS.limit().dividedBy(2));
+  }
+
+  @Test
   void capBelowTheLimitIsRefused() {
     assertThatIllegalArgumentException()
         .isThrownBy(

@@ -34,7 +34,7 @@ import vmft.fleet.Fleet;
     },
     mixinStandardHelpOptions = true)
 public final class SoakMachinesCommand extends Demo {
-  private static final List<String> SERVICE = List.of("host");
+
   private static final int FIRST_PORT = 9000;
   private static final int IDLE_SECONDS = 15;
   private static final String VICTIM = "a";
@@ -48,6 +48,14 @@ public final class SoakMachinesCommand extends Demo {
       defaultValue = "20",
       description = "Number of machines, 1 to 100 (default ${DEFAULT-VALUE}).")
   private int count;
+
+  @Option(
+      names = "--host-silence",
+      paramLabel = "MS",
+      defaultValue = "5000",
+      description =
+          "The --silence-limit of 'vmft host' (default ${DEFAULT-VALUE}, for many machines on few cores).")
+  private int hostSilence;
 
   /**
    * What each machine costs all hosts together, with its share of {@code vmft host} and passt.
@@ -76,7 +84,12 @@ public final class SoakMachinesCommand extends Demo {
   @Override
   protected void checkOptions() {
     Ranges.require("--count", count, 1, 100);
+    Ranges.require("--host-silence", hostSilence, 100, 60_000);
     LabHosts.requireLab("soak machines");
+  }
+
+  private List<String> service() {
+    return List.of("host", "--silence-limit=" + hostSilence);
   }
 
   @Override
@@ -84,7 +97,7 @@ public final class SoakMachinesCommand extends Demo {
     screen().line("Files go to " + folder());
     List<Counter> counters = new ArrayList<>();
     try (LabHosts hosts = new LabHosts(folder(), false)) {
-      hosts.startAll(SERVICE);
+      hosts.startAll(service());
       for (int number = 0; number < count; number++) {
         int port = FIRST_PORT + number;
         String host = LabHosts.NAMES.get(number % LabHosts.NAMES.size());
@@ -94,7 +107,7 @@ public final class SoakMachinesCommand extends Demo {
                     host,
                     List.of(
                         "up",
-                        "kv",
+                        "kv-quiet",
                         "--name=kv" + number,
                         "--publish=" + port + ":7000/udp",
                         "--detach")));
@@ -127,7 +140,7 @@ public final class SoakMachinesCommand extends Demo {
     double toBackups = secondsSince(struck);
     print("all have a backup again after %.0f s", toBackups);
     long back = System.nanoTime();
-    hosts.boot(VICTIM, SERVICE);
+    hosts.boot(VICTIM, service());
     unused = hosts.awaitProtection();
     double toProtection = secondsSince(back);
     print("%s is back with its vote; all are PROTECTED %.0f s later", VICTIM, toProtection);

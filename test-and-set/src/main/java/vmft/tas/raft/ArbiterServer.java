@@ -65,7 +65,8 @@ public final class ArbiterServer implements AutoCloseable {
   static ArbiterServer start(
       ArbiterGroup group, TlsSettings tls, String id, Path directory, LogLimits limits)
       throws StartException {
-    return new ArbiterServer(group, tls, id, directory, limits, line -> {}, members -> {});
+    return new ArbiterServer(
+        group, tls, id, directory, limits, RaftSettings.LEADER_SILENCE, line -> {}, members -> {});
   }
 
   /**
@@ -73,6 +74,7 @@ public final class ArbiterServer implements AutoCloseable {
    * group, or starts one together with all other hosts if there is none.
    *
    * @param cluster the hosts to ask, including this one
+   * @param silence after which the hosts replace a leader; 0.6 s if it is less
    * @param notes receives a line for the user when the replica has to wait
    * @param changes receives the members whenever they have changed
    */
@@ -81,10 +83,12 @@ public final class ArbiterServer implements AutoCloseable {
       TlsSettings tls,
       String id,
       Path directory,
+      Duration silence,
       Consumer<String> notes,
       Consumer<ArbiterGroup> changes)
       throws StartException {
-    return new ArbiterServer(cluster, tls, id, directory, LogLimits.DEFAULT, notes, changes);
+    return new ArbiterServer(
+        cluster, tls, id, directory, LogLimits.DEFAULT, silence, notes, changes);
   }
 
   /**
@@ -104,6 +108,7 @@ public final class ArbiterServer implements AutoCloseable {
       String id,
       Path directory,
       LogLimits limits,
+      Duration silence,
       Consumer<String> notes,
       Consumer<ArbiterGroup> changes)
       throws StartException {
@@ -141,7 +146,7 @@ public final class ArbiterServer implements AutoCloseable {
       RaftServer.Builder builder =
           RaftServer.newBuilder()
               .setServerId(RaftSettings.peer(member).getId())
-              .setProperties(RaftSettings.forServer(member, storage.raft(), limits))
+              .setProperties(RaftSettings.forServer(member, storage.raft(), limits, silence))
               .setParameters(parameters)
               .setOption(RaftStorage.StartupOption.RECOVER);
       if (group.cluster().isEmpty()) {

@@ -56,6 +56,9 @@ final class RaftSettings {
     static final LogLimits DEFAULT = new LogLimits(4096, 1 << 20);
   }
 
+  /** The least and usual time that a leader may be silent. */
+  static final Duration LEADER_SILENCE = Duration.ofMillis(600);
+
   private RaftSettings() {}
 
   static RaftGroup group(ArbiterGroup group) {
@@ -98,13 +101,17 @@ final class RaftSettings {
     return new ArbiterGroup(ordered, before.cluster());
   }
 
-  static RaftProperties forServer(ArbiterGroup.Member member, Path storage, LogLimits limits) {
+  /**
+   * @param silence after which a leader is replaced at the latest
+   */
+  static RaftProperties forServer(
+      ArbiterGroup.Member member, Path storage, LogLimits limits, Duration silence) {
     RaftProperties properties = new RaftProperties();
     RaftServerConfigKeys.setStorageDir(properties, List.of(storage.toFile()));
     InetAddress listen = TlsSettings.listenAddress(member.host(), member.port()).getAddress();
     GrpcConfigKeys.Server.setHost(properties, listen.getHostAddress());
     GrpcConfigKeys.Server.setPort(properties, member.port());
-    setTimes(properties);
+    setTimes(properties, silence.toMillis());
     setSizes(properties);
     setLogLimits(properties, limits);
     return properties;
@@ -136,17 +143,18 @@ final class RaftSettings {
   }
 
   /**
-   * A dead leader is replaced after 300 to 600 ms, so a claim takes less than a second even then.
-   * Heartbeats are sent every 150 ms, which leaves time for those a busy host delays. An
-   * unnecessary election is harmless.
+   * By default a dead leader is replaced after 300 to 600 ms, so a claim takes less than a second
+   * even then. It sends heartbeats twice in the shorter time, which leaves time for those a busy
+   * host delays. An unnecessary election is harmless.
    */
-  private static void setTimes(RaftProperties properties) {
-    RaftServerConfigKeys.Rpc.setTimeoutMin(properties, millis(300));
-    RaftServerConfigKeys.Rpc.setTimeoutMax(properties, millis(600));
+  private static void setTimes(RaftProperties properties, long silenceMillis) {
+    long longest = Math.max(LEADER_SILENCE.toMillis(), silenceMillis);
+    RaftServerConfigKeys.Rpc.setTimeoutMin(properties, millis(longest / 2));
+    RaftServerConfigKeys.Rpc.setTimeoutMax(properties, millis(longest));
     // The first election need not wait for an old leader.
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, millis(100));
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, millis(300));
-    RaftServerConfigKeys.Rpc.setRequestTimeout(properties, millis(1000));
+    RaftServerConfigKeys.Rpc.setRequestTimeout(properties, millis(Math.max(1000, longest)));
     // A leader that lost its followers may be the only candidate when one returns. By default it
     // would wait ten seconds before standing again. The same value bounds the JVM pause after which
     // a leader steps down, so pauses shorter than 2 s are not reported at all.

@@ -82,6 +82,7 @@ class ChangingClusterTest {
               tls,
               name,
               folder.resolve("data-" + name),
+              Duration.ZERO,
               line -> {},
               members -> save(members, tls)));
     }

@@ -98,7 +98,8 @@ final class EncryptedGroupTest {
     Host host = new Host("a", "127.0.0.2:" + FreePorts.next());
     ArbiterGroup cluster = ArbiterGroup.of(Hosts.create("a", List.of(host)));
     Path data = folder.resolve("cluster");
-    try (ArbiterServer alone = ArbiterServer.join(cluster, own, "a", data, it -> {}, it -> {})) {
+    try (ArbiterServer alone =
+        ArbiterServer.join(cluster, own, "a", data, Duration.ZERO, it -> {}, it -> {})) {
       assertThat(alone.awaitReady(LONG)).isTrue();
       for (TlsSettings tls : List.of(TlsSettings.INSECURE, stranger, observer)) {
         assertThat(ask(cluster, tls)).isEmpty();
