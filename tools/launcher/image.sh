@@ -98,6 +98,7 @@ ensure_guest_for() {
     " bench"*" programs "*)
       ensure_linux_guest --name linux-bench --memory 1536 --package gcc --package python3-minimal --package sqlite3 --package nodejs
       ;;&
+    " soak hosts"*" --bank "*) ;;
     " soak hosts "* | " soak upgrade "*) ensure_linux_guest --package postgresql ;;
     " soak disk "* | " soak power "* | " soak machines "* | *" --guest"*) ;;
     " soak connections "*) ensure_linux_guest --package dropbear ;;

@@ -202,7 +202,7 @@ class FailureDetectorTest {
   @Test
   void failuresDoNotDelayLaterTakeovers() {
     for (int term = 1; term <= 5; term++) {
-      long start = term * 20_000 * MS;
+      long start = term * 20_000L * MS;
       assertThat(suspects(term, start, start + 1_100 * MS)).isTrue();
       patience.onHeartbeat(new Term("kv", term + 1), start + 3_000 * MS); // the next partner
       patience.onHeartbeat(new Term("kv", term), start + 11_000 * MS); // too late for any limit

@@ -16,7 +16,7 @@ import vmft.packet.Ipv4Address;
  * A client of the bank. It retries a request until it is answered; the bank executes it once.
  * Confined to one thread.
  */
-final class BankClient implements AutoCloseable {
+public final class BankClient implements AutoCloseable {
   static final int REQUEST_BYTES = 37;
   static final int RESPONSE_BYTES = 37;
   static final int STATE_BYTES = RESPONSE_BYTES + 64;
@@ -42,7 +42,7 @@ final class BankClient implements AutoCloseable {
   }
 
   /** Statuses in the order of their codes, from 0. */
-  enum Status {
+  public enum Status {
     /** Executed and durable. */
     OK,
     NO_MONEY,
@@ -60,7 +60,7 @@ final class BankClient implements AutoCloseable {
    * @param transfer its number in the journal; 0 if there is none
    * @param state only for {@link Operation#STATE}
    */
-  record Response(
+  public record Response(
       long client,
       long sequence,
       Status status,
@@ -72,7 +72,7 @@ final class BankClient implements AutoCloseable {
    * What the bank found when it read blocks back, and how many of its disk requests failed. The
    * message has more, which no one needs here.
    */
-  record State(long blocksVerified, long wrongReads, long diskErrors) {}
+  public record State(long blocksVerified, long wrongReads, long diskErrors) {}
 
   /**
    * @param id unique among all clients that this bank ever has; a random number will do
@@ -150,7 +150,7 @@ final class BankClient implements AutoCloseable {
   }
 
   /** Empty unless the payload is a complete response with a known status. */
-  static Optional<Response> decode(byte[] payload) {
+  public static Optional<Response> decode(byte[] payload) {
     ByteBuffer in = ByteBuffer.wrap(payload).order(ByteOrder.LITTLE_ENDIAN);
     boolean complete = payload.length == RESPONSE_BYTES || payload.length == STATE_BYTES;
     if (!complete || in.getInt() != MAGIC) {
@@ -165,6 +165,17 @@ final class BankClient implements AutoCloseable {
     return Optional.of(
         new Response(
             client, sequence, Status.values()[status], in.getLong(), in.getLong(), state(in)));
+  }
+
+  /** A request to move 1 between two accounts, which depend on its number. */
+  public static byte[] encodeTransfer(long client, long sequence) {
+    int from = (int) (sequence % 1000);
+    return encode(client, sequence, Operation.TRANSFER, new Order(from, from + 1000, 1));
+  }
+
+  /** A request to make no transfers in the background. */
+  public static byte[] encodeRest(long client, long sequence) {
+    return encode(client, sequence, Operation.PACE, NO_ORDER);
   }
 
   private static Optional<State> state(ByteBuffer in) {

@@ -19,7 +19,7 @@ import vmft.picture.PictureData.Check;
  * PostgreSQL in the guest {@value #GUEST}, as its clients know it. It must keep every transaction
  * that it has confirmed to any {@link Pgbench}. Confined to one thread.
  */
-final class Database {
+final class Database implements Books {
   static final String GUEST = "linux-postgresql";
   static final String NAME = "db";
   static final String PUBLISH = "5432:5432";
@@ -90,7 +90,8 @@ final class Database {
     return Programs.output(psql);
   }
 
-  void awaitAnswer(String address) throws InterruptedException {
+  @Override
+  public void awaitAnswer(String address) throws InterruptedException {
     var unused =
         hosts.await("PostgreSQL did not answer", () -> Optional.of(query(address, "select 1")));
   }
@@ -120,8 +121,16 @@ final class Database {
     return run;
   }
 
-  /** Compares the database with what all clients were told. They must have stopped. */
-  List<Check> audit(String address) throws IOException, InterruptedException {
+  @Override
+  public void work(String address) throws IOException, InterruptedException {
+    load(address, 2).awaitCommits();
+  }
+
+  @Override
+  public List<Check> audit(String address) throws IOException, InterruptedException {
+    for (Pgbench run : runs) {
+      run.stop();
+    }
     String rows =
         hosts.await(
             "PostgreSQL did not answer",

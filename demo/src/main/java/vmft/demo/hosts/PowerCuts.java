@@ -18,46 +18,46 @@ final class PowerCuts {
   /** Between two hosts. Long enough for a takeover. */
   private static final int MAX_GAP_MILLIS = 1_500;
 
-  private static final int MAX_WORK_MILLIS = 3_000;
+  /** Before, while and after a backup joins. */
+  private static final int MAX_WORK_MILLIS = 10_000;
 
   /** About as long as a recovery. */
   private static final int MAX_RECOVERY_MILLIS = 25_000;
 
   /** One in so many recoveries is cut short. */
-  private static final int INTERRUPTED = 2;
+  private static final int INTERRUPTED = 3;
 
   /**
    * How the cuts went.
    *
    * @param secondsToAnswer from the return of the last host, for each recovery that has ended
    */
-  record Totals(int cuts, List<Double> secondsToAnswer) {}
+  record Totals(int cuts, List<Double> secondsToAnswer, List<Check> lastAudit) {}
 
   private final LabHosts hosts;
-  private final Database database;
+  private final Books books;
   private final List<String> service;
   private final List<String> addresses;
   private final Random random;
 
-  /** The arguments are those of {@link HostFaults}. */
-  PowerCuts(
-      LabHosts hosts, Database database, List<String> service, List<String> addresses, long seed) {
+  /** The other arguments are those of {@link HostFaults}. */
+  PowerCuts(LabHosts hosts, Books books, List<String> service, List<String> addresses, long seed) {
     this.hosts = hosts;
-    this.database = database;
+    this.books = books;
     this.service = service;
     this.addresses = addresses;
     this.random = new Random(seed);
   }
 
-  /** Stops when the database has lost something. */
+  /** Stops when the service has lost something. */
   Totals run(int times, Screen screen) throws IOException, InterruptedException {
     List<Double> recoveries = new ArrayList<>();
+    List<Check> checks = List.of();
     int cuts = 0;
-    while (cuts < times) {
+    while (cuts < times && checks.stream().allMatch(Check::passed)) {
       String address = addresses.get(random.nextInt(addresses.size()));
-      database.awaitAnswer(address);
-      Pgbench clients = database.load(address, 2);
-      clients.awaitCommits();
+      books.awaitAnswer(address);
+      books.work(address);
       TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_WORK_MILLIS));
       screen.line("%4d  %s".formatted(++cuts, cut()));
       while (cuts < times && random.nextInt(INTERRUPTED) == 0) {
@@ -66,19 +66,16 @@ final class PowerCuts {
         screen.line("%4d  %d s later, %s".formatted(++cuts, millis / 1_000, cut()));
       }
       long back = System.nanoTime();
-      database.awaitAnswer(address);
+      books.awaitAnswer(address);
       double seconds = (System.nanoTime() - back) / 1e9;
       recoveries.add(seconds);
-      clients.stop();
-      List<Check> checks = database.audit(address);
+
+      checks = books.audit(address);
       screen.line(
           String.format(
               Locale.ROOT, "      answers after %.0f s; %s", seconds, checks.get(0).evidence()));
-      if (!checks.stream().allMatch(Check::passed)) {
-        break;
-      }
     }
-    return new Totals(cuts, recoveries);
+    return new Totals(cuts, recoveries, checks);
   }
 
   /** Takes the power of all hosts, gives it back, and says in which order. */
@@ -89,6 +86,7 @@ final class PowerCuts {
       TimeUnit.MILLISECONDS.sleep(atOnce ? 0 : random.nextInt(MAX_GAP_MILLIS));
       hosts.cutPower(host);
     }
+    books.onPowerCut();
     List<String> on = shuffled();
     for (String host : on) {
       TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_GAP_MILLIS / 3));

@@ -10,6 +10,7 @@ import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import vmft.cli.Ranges;
+import vmft.core.VmftException;
 import vmft.demo.scenario.Demo;
 import vmft.demo.scenario.Proof;
 import vmft.picture.PictureData.Check;
@@ -48,6 +49,12 @@ public final class SoakHostsCommand extends Demo {
   @Option(names = "--all", description = "Cut the power of all hosts instead, at random moments.")
   private boolean all;
 
+  @Option(
+      names = "--bank",
+      description =
+          "With --all: run the small guest 'bank' instead of PostgreSQL, in half the time.")
+  private boolean bank;
+
   @Option(names = "--max-silence", paramLabel = "MS", description = "Passed on to 'vmft host'.")
   private Integer maxSilence;
 
@@ -67,8 +74,11 @@ public final class SoakHostsCommand extends Demo {
     if (maxSilence != null) {
       Ranges.require("--max-silence", maxSilence, ProtocolSettings.DEFAULT_SILENCE_MILLIS, 60_000);
     }
+    if (bank && (bridge || !all)) {
+      throw VmftException.badInput("--bank needs --all, and cannot be combined with --bridge");
+    }
     LabHosts.requireLab("soak hosts");
-    guest = Database.requireGuest();
+    guest = bank ? Path.of("bank") : Database.requireGuest();
   }
 
   @Override
@@ -80,23 +90,20 @@ public final class SoakHostsCommand extends Demo {
     try (LabHosts hosts = new LabHosts(folder(), bridge)) {
       hosts.startAll(service);
       screen().line(hosts.type("a", up()));
-      Database database =
-          new Database(
-              hosts,
-              folder(),
-              () -> Optional.of(hosts.type("b", List.of("logs", Database.NAME))),
-              addresses.get(0));
       Proof proof = new Proof();
       HostFaults.Totals faults = null;
       PowerCuts.Totals cuts = null;
       if (all) {
-        cuts = new PowerCuts(hosts, database, service, addresses, seed()).run(times, screen());
+        Books books = bank ? new Bank() : database(hosts, addresses.get(0));
+        cuts = new PowerCuts(hosts, books, service, addresses, seed()).run(times, screen());
+        cuts.lastAudit().forEach(proof::add);
       } else {
+        Database database = database(hosts, addresses.get(0));
         faults = new HostFaults(hosts, database, service, addresses, seed()).run(times, screen());
         proof.add(checkConnections(faults));
+        database.audit(addresses.get(0)).forEach(proof::add);
       }
       var unused = hosts.awaitProtection();
-      database.audit(addresses.get(0)).forEach(proof::add);
       screen().heading("Proof");
       proof.checks().forEach(screen()::check);
       printVerdict(proof.passed(), all ? summary(cuts) : summary(faults.rounds()));
@@ -104,13 +111,22 @@ public final class SoakHostsCommand extends Demo {
     }
   }
 
+  private Database database(LabHosts hosts, String address)
+      throws IOException, InterruptedException {
+    return new Database(
+        hosts,
+        folder(),
+        () -> Optional.of(hosts.type("b", List.of("logs", Database.NAME))),
+        address);
+  }
+
   private List<String> up() {
     List<String> up = new ArrayList<>(List.of("up", guest.toString(), "--name", Database.NAME));
-    up.addAll(List.of("--volume", "/data:256M", "--detach"));
+    up.addAll(List.of("--volume", bank ? "/data:16M" : "/data:256M", "--detach"));
     up.addAll(
         bridge
             ? List.of("--bridge", LabHosts.BRIDGE, "--address", LabHosts.GUEST_ADDRESS + "/24")
-            : List.of("--publish", Database.PUBLISH));
+            : List.of("--publish", bank ? Bank.PUBLISH : Database.PUBLISH));
     return up;
   }
 

@@ -130,7 +130,7 @@ public final class SoakMachinesCommand extends Demo {
     var unused = hosts.awaitProtection();
     long struck = System.nanoTime();
     hosts.cutPower(VICTIM);
-    boolean kept = keptBefore & addToAll(counters);
+    boolean kept = addToAll(counters) && keptBefore;
     double toAnswer = secondsSince(struck);
     print("%s has lost power; all machines have answered after %.1f s", VICTIM, toAnswer);
     var unusedFleet =

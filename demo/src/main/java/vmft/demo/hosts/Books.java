@@ -1,0 +1,20 @@
+package vmft.demo.hosts;
+
+import java.io.IOException;
+import java.util.List;
+import vmft.picture.PictureData.Check;
+
+/** A service that must keep what it has confirmed through {@link PowerCuts}, with its clients. */
+interface Books {
+  /** Starts clients, and returns when they have got answers. */
+  void work(String address) throws IOException, InterruptedException;
+
+  /** All hosts are off. */
+  default void onPowerCut() throws InterruptedException {}
+
+  /** Waits until the service answers. */
+  void awaitAnswer(String address) throws IOException, InterruptedException;
+
+  /** Ends the clients, and compares what they were told with what the service has. */
+  List<Check> audit(String address) throws IOException, InterruptedException;
+}
