@@ -263,7 +263,12 @@ public final class Pair implements AutoCloseable {
     }
     arguments.addAll(options);
     VmftProcess process =
-        cluster.startOn(console.equals(primaryConsole) ? "a" : "b", name, folder, VmftProcess.REPLICA_JVM, arguments);
+        cluster.startOn(
+            console.equals(primaryConsole) ? "a" : "b",
+            name,
+            folder,
+            VmftProcess.REPLICA_JVM,
+            arguments);
     if (settings.traces() != null) {
       process.endInOrder();
     }
