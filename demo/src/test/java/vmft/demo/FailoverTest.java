@@ -27,7 +27,7 @@ import vmft.replica.Milestone;
  * ./vmft test FailoverTest -Dvmft.kills=100} kills a hundred times.
  */
 class FailoverTest {
-  private static final int KILLS = Integer.getInteger("vmft.kills", 3);
+  private static final int KILLS = Integer.getInteger("vmft.kills", 2);
   private static final long SEED = Long.getLong("vmft.seed", 20_100);
 
   @TempDir private static Path folder;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -12,6 +13,7 @@ class InterruptionTest {
   @TempDir private Path folder;
 
   @Test
+  @Tag("slow")
   void interruptedDemoLeavesNoProcessBehind() throws Exception {
     assertNothingSurvives("INT");
   }
@@ -27,7 +29,7 @@ class InterruptionTest {
       TestCluster.await("the machine is protected", () -> demo.out().contains("PROTECTED"));
       List<ProcessHandle> children = demo.handle().descendants().toList();
       assertThat(children)
-          .as("arbiter, switch, replicas and their memory keepers")
+          .as("hosts, switch, replicas and their memory keepers")
           .hasSize(3 + 1 + 2 * 2);
       demo.signal(signal);
       demo.await();
