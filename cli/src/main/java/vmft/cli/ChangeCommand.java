@@ -81,6 +81,12 @@ abstract class ChangeCommand implements Callable<Integer> {
     try {
       if (hosts.isPresent() && isElsewhere(hosts.get())) {
         Checkup machine = ListedMachines.ask(tls.settings(), name).one(name);
+        if (kind == Kind.SNAPSHOT
+            && machine.machine().described().flatMap(it -> it.blueprint().volume()).isPresent()) {
+          throw VmftException.badInput(
+              "%s has a volume, which a snapshot would lack. To save that: ./vmft disk copy %1$s FILE",
+              machine.machine().name());
+        }
         live = ListedMachines.live(machine);
         after = order(live, hosts.get().machine(machine.machine().name()), file);
       } else {

@@ -7,6 +7,10 @@ import picocli.CommandLine.Mixin;
 import vmft.channel.HostAndPort;
 import vmft.control.ThisHost;
 import vmft.core.VmftException;
+import vmft.fleet.Blueprint;
+import vmft.fleet.Description;
+import vmft.fleet.Holder;
+import vmft.fleet.MachineRecord;
 import vmft.fleet.Records;
 import vmft.nbd.NbdUri;
 import vmft.nbd.client.ClientSettings;
@@ -15,7 +19,9 @@ import vmft.nbd.store.FileStore;
 import vmft.nbd.store.RemoteStore;
 import vmft.run.Disks;
 import vmft.run.MachineOffer;
+import vmft.tls.Hosts;
 import vmft.up.Lookout;
+import vmft.up.MachineFolder;
 
 /** How commands open disks. */
 final class DiskClientOptions {
@@ -46,7 +52,7 @@ final class DiskClientOptions {
                 : FileStore.open(Path.of(disk), false));
   }
 
-  /** The address of a running machine's disk, if the word is no file but the name of one. */
+  /** Where a machine's disk is, if the word is no file but the name of one. */
   private String ofMachine(String word) {
     if (!Records.MACHINE_NAME.matcher(word).matches()
         || Files.exists(Path.of(word))
@@ -55,7 +61,12 @@ final class DiskClientOptions {
     }
     ListedMachines listed = ListedMachines.ask(tls.settings(), word);
     if (listed.checkups().stream().noneMatch(it -> it.machine().name().equals(word))) {
-      return word;
+      listed.refuseUnknown(word);
+    }
+    MachineRecord machine = listed.one(word).machine();
+    if (machine.phase() != Holder.Phase.RUNNING
+        && machine.described().flatMap(it -> it.blueprint().volume()).isPresent()) {
+      return restingVolume(machine, listed.hosts().orElseThrow()).toString();
     }
     HostAndPort live = HostAndPort.parse(ListedMachines.live(listed.one(word)).address());
     MachineOffer offer = Disks.open(() -> MachineOffer.ask(live, tls.settings(), Lookout.PATIENCE));
@@ -64,5 +75,27 @@ final class DiskClientOptions {
           "%s has no volume; to save its memory: ./vmft snapshot %1$s FILE", word);
     }
     return offer.diskFor(live, "its address").toString();
+  }
+
+  /** A machine that does not run has no server, so its volume is only a file on its host. */
+  private static Path restingVolume(MachineRecord machine, Hosts hosts) {
+    boolean rests =
+        machine.phase() == Holder.Phase.OFF
+            || machine.described().orElseThrow().wanted() == Description.Wanted.STOPPED;
+    if (!rests) {
+      throw VmftException.badInput(
+          "%s is about to start; try again once it runs, or after ./vmft stop %1$s",
+          machine.name());
+    }
+    Blueprint blueprint = machine.described().orElseThrow().blueprint();
+    return machine.currentCopies().stream()
+        .filter(copy -> copy.host().equals(hosts.self()))
+        .map(copy -> MachineFolder.of(hosts, machine.name()).volume(blueprint, copy.id()))
+        .findFirst()
+        .orElseThrow(
+            () ->
+                VmftException.badInput(
+                    "%s does not run, so only %s has its volume; type this command there",
+                    machine.name(), machine.hostsOfCopies(" and ")));
   }
 }

@@ -41,6 +41,9 @@ final class DiskCommand implements Runnable {
   private static final Duration INFO_TIMEOUT = Duration.ofSeconds(5);
   private static final String DISK = "nbd://HOST:PORT/NAME or an image file.";
 
+  private static final String SOURCE =
+      "nbd://HOST:PORT/NAME, an image file, or the name of a machine with a volume.";
+
   @Spec private CommandSpec spec;
 
   @Override
@@ -99,11 +102,11 @@ final class DiskCommand implements Runnable {
       mixinStandardHelpOptions = true,
       footer = {"", "Example:", "  vmft disk copy nbd://127.0.0.1:10809/disk backup.img --verify"})
   int copy(
-      @Parameters(index = "0", paramLabel = "FROM", description = DISK) String from,
+      @Parameters(index = "0", paramLabel = "FROM", description = SOURCE) String from,
       @Parameters(
               index = "1",
               paramLabel = "TO",
-              description = "The same. Overwritten; a missing file is created.")
+              description = DISK + " Overwritten; a missing file is created.")
           String to,
       @Option(names = "--verify", description = "Compare both disks afterwards.") boolean verify,
       @Mixin DiskClientOptions options) {
@@ -162,8 +165,8 @@ final class DiskCommand implements Runnable {
         "  vmft disk level nbd://host-a:10809/disk nbd://host-b:10809/disk"
       })
   int level(
-      @Parameters(index = "0", paramLabel = "FROM", description = DISK) String from,
-      @Parameters(index = "1", paramLabel = "TO", description = "The same. This disk is changed.")
+      @Parameters(index = "0", paramLabel = "FROM", description = SOURCE) String from,
+      @Parameters(index = "1", paramLabel = "TO", description = DISK + " This disk is changed.")
           String to,
       @Mixin DiskClientOptions options) {
     try (BlockStore source = options.openSource(from, BlockDigest.CONTEXTS);

@@ -75,7 +75,10 @@ final class StatusCommand implements Callable<Integer> {
         .ifPresent(
             why -> out.println("The machines of the hosts are UNKNOWN: " + why.text() + "."));
     if (local.isEmpty() && listed.checkups().isEmpty() && listed.failure().isEmpty()) {
-      out.println("No machine is running on this host. To start one: ./vmft up kv");
+      out.println(
+          listed.hosts().isEmpty()
+              ? "No machine is running on this host. To start one: ./vmft up kv"
+              : "No machine is running on the hosts. To start one: ./vmft up kv --detach");
     }
     Map<Long, Long> logRates = logRates(here);
     for (Checkup checkup : listed.checkups()) {

@@ -91,6 +91,7 @@ final class UpCommand extends AgentCommand {
     if (!oneReplica) { // a pair has a switch to itself
       options().useMac(Blueprints.macOf(registry.hosts().machine(name)));
     }
+    wishes.refusePortsOf(registry.hosts());
     Services network = givenNetwork();
     WishOptions.Order order = wishes.order(options(), network, this::isGiven);
     if (wishes.detaches()) {

@@ -22,6 +22,8 @@ import vmft.image.GuestFiles;
 import vmft.net.Publication;
 import vmft.run.Disks;
 import vmft.run.MachineOffer.Services;
+import vmft.run.Ports;
+import vmft.tls.Hosts;
 import vmft.up.Blueprints;
 import vmft.up.MachineFolder;
 import vmft.up.Operator;
@@ -135,6 +137,15 @@ final class WishOptions {
 
   boolean detaches() {
     return detach;
+  }
+
+  void refusePortsOf(Hosts hosts) {
+    for (Publication port : ports) {
+      if (port.protocol() != Publication.Protocol.UDP && Ports.isOfHosts(port.port(), hosts)) {
+        throw VmftException.badInput(
+            "--publish: port %d belongs to ./vmft host; choose another one", port.port());
+      }
+    }
   }
 
   String name(MachineOptions machine) {

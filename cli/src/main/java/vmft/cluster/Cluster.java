@@ -22,6 +22,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import vmft.channel.HostAndPort;
 import vmft.core.DurableFile;
+import vmft.core.VmftException;
 import vmft.tls.CertificateAuthority;
 import vmft.tls.Hosts;
 import vmft.tls.Hosts.Host;
@@ -83,7 +84,12 @@ public final class Cluster implements AutoCloseable {
     this.folder = DurableFile.createFolders(folder);
     this.commonOptions = List.of(commonOptions);
     if (LAB != null) {
-      certifyHosts(Path.of(System.getenv("VMFT_CERTS")).getParent());
+      String certificates = System.getenv("VMFT_CERTS");
+      if (certificates == null) {
+        throw VmftException.badInput(
+            "in tools/lab, expected its variable VMFT_CERTS; unset VMFT_LAB, too");
+      }
+      certifyHosts(Path.of(certificates).getParent());
     }
     Runtime.getRuntime().addShutdownHook(atExit);
   }

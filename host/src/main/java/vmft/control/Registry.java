@@ -32,7 +32,7 @@ public final class Registry implements AutoCloseable {
   /** A host answers in milliseconds, unless it is very busy. */
   private static final Duration VOTE = Duration.ofSeconds(3);
 
-  private static final int KEYS_OF_MACHINE = 3;
+  private static final int KEYS_OF_MACHINE = 6;
   private static final int PARTS_OF_BLUEPRINT = 10;
 
   private final TlsSettings tls;
@@ -66,7 +66,12 @@ public final class Registry implements AutoCloseable {
    * @throws IOException with one line if no majority of the hosts answers
    */
   public Fleet read() throws IOException {
-    return fleet(read(Records.EVERYTHING, Integer.MAX_VALUE / 2));
+    return read(TIMEOUT);
+  }
+
+  /** As {@link #read()}, for those who can do without the answer. */
+  public Fleet read(Duration timeout) throws IOException {
+    return fleet(read(Records.EVERYTHING, Integer.MAX_VALUE / 2, timeout));
   }
 
   /** Reads all hosts and one machine; otherwise like {@link #read()}. */
@@ -91,7 +96,11 @@ public final class Registry implements AutoCloseable {
 
   /** Reads records without interpreting them; otherwise like {@link #read()}. */
   public List<Winner> read(Records.Range keys, int expected) throws IOException {
-    return await(arbiter.winners(keys.from(), keys.end(), expected, TIMEOUT))
+    return read(keys, expected, TIMEOUT);
+  }
+
+  private List<Winner> read(Records.Range keys, int expected, Duration timeout) throws IOException {
+    return await(arbiter.winners(keys.from(), keys.end(), expected, timeout))
         .orElseThrow(Registry::noMajority);
   }
 

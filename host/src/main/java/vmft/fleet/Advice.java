@@ -1,6 +1,8 @@
 package vmft.fleet;
 
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
@@ -45,14 +47,24 @@ public final class Advice {
   }
 
   static String savedOn(MachineRecord machine) {
-    return ("%s is saved on %s, and continues there. Start that host, or end its drain. If it is"
-            + " lost, so is the machine's memory: ./vmft up %1$s --new --discard-memory")
+    return "%s is saved on %s, and continues there. Start that host. If it is lost, so is the machine's memory: ./vmft up %1$s --new --discard-memory"
         .formatted(machine.name(), machine.holder().host());
   }
 
+  /** For a machine that only these hosts can start, and they are up. */
+  static String waitsFor(List<HostRecord> hosts, MachineRecord machine) {
+    String names = hosts.stream().map(HostRecord::name).collect(Collectors.joining(" or "));
+    if (hosts.stream().allMatch(HostRecord::isDraining)) {
+      return "it continues only on %s, after this there: ./vmft host drain --cancel"
+          .formatted(names);
+    }
+    return machine.described().filter(Description::detached).isPresent()
+        ? "it waits for %s to start it. If that lasts, ./vmft host there says why".formatted(names)
+        : "to start it, type on %s: ./vmft up %s".formatted(names, machine.name());
+  }
+
   static String lost(MachineRecord machine) {
-    return ("%s ran on %s, which has been silent for long. Only that host can have its memory. To"
-            + " give that up and boot it: ./vmft up %1$s --new")
+    return "%s ran on %s, and its replica there has been silent for long. Only that can have its memory. To give it up and boot the machine: ./vmft up %1$s --new"
         .formatted(machine.name(), machine.holder().host());
   }
 
@@ -62,9 +74,24 @@ public final class Advice {
               + " ./vmft up %1$s --new --discard-disk none")
           .formatted(machine.name());
     }
-    return ("the newest disk of %s is on %s, so it starts there. If that disk is lost for good,"
-            + " give up what only it has: ./vmft up %1$s --new --discard-disk %s")
-        .formatted(machine.name(), machine.hostsOfCopies(" or "), machine.hostsOfCopies(","));
+    String rest =
+        machine.olderCopies().isEmpty()
+            ? "no other is known. To boot with this host's, or an empty one"
+            : "type on %s, which has the newest of the others"
+                .formatted(machine.olderCopies().get(0).copy().host());
+    return ("the newest disk of %s is on %s, so it starts there. If that disk is lost for good, %s:"
+            + " ./vmft up %1$s --new --discard-disk %s")
+        .formatted(machine.name(), machine.hostsOfCopies(" or "), rest, machine.hostsOfCopies(","));
+  }
+
+  /**
+   * @param hosts with newer copies than this one, the newest first
+   */
+  static String betterCopy(MachineRecord machine, List<String> hosts, Wish wish) {
+    Set<String> all = new TreeSet<>(wish.discardedDisks());
+    all.addAll(hosts);
+    return "%s has a newer disk of %s than this host; type this command there. To give that up, too: --discard-disk %s"
+        .formatted(hosts.get(0), machine.name(), String.join(",", all));
   }
 
   static String forgotten(String name) {
@@ -107,7 +134,8 @@ public final class Advice {
         onlyPorts && !stop.isEmpty()
             ? "To change it, %srepeat this command without --new".formatted(stop)
             : "To boot it with the change, %srepeat this command with --new".formatted(stop);
-    String other = differences.contains(Setting.GUEST) ? " For a second machine, add --name." : "";
+    String other =
+        differences.contains(Setting.GUEST) ? " A second machine needs another --name." : "";
     return what.isEmpty()
         ? "%s is running. %s".formatted(name, change)
         : "%s has %s.%s To use it as it is: ./vmft up %1$s. %s"

@@ -2,6 +2,7 @@ package vmft.fleet;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -40,6 +41,18 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
 
   public Optional<HostRecord> host(String name) {
     return hosts.stream().filter(host -> host.name().equals(name)).findFirst();
+  }
+
+  /** The machines that have a replica on a host, as far as the arbiter knows. */
+  public List<String> machinesOn(String host) {
+    return machines.values().stream()
+        .filter(it -> it.phase() == Holder.Phase.RUNNING && !it.isLost(Duration.ZERO))
+        .filter(
+            it ->
+                it.holder().host().equals(host)
+                    || it.backup().map(Backup::host).equals(Optional.of(host)))
+        .map(MachineRecord::name)
+        .toList();
   }
 
   /** The gateways of all hosts that have ever had one; a dead host's may return. */

@@ -143,19 +143,21 @@ public record Health(Level level, List<Gap> gaps) {
     if (machine.phase() == Phase.OFF) {
       return new Gap(Kind.POWER, Advice.off(machine.name()));
     }
-    if (machine.phase() == Phase.SAVED) {
-      return new Gap(Kind.REPLICA, Advice.savedOn(machine));
-    }
     Optional<Storage> storage = machine.described().map(it -> it.blueprint().storage());
-    boolean copyIsUp =
-        machine.currentCopies().stream()
-            .anyMatch(
-                it -> seen.fleet().host(it.host()).filter(HostRecord::takesReplicas).isPresent());
+    boolean saved = machine.phase() == Phase.SAVED;
     boolean waits = machine.phase() == Phase.NEW || (seen.fresh() && machine.isLost(Duration.ZERO));
-    // A host that is up but has lost its files starts nothing either.
-    boolean overdue = machine.silence().compareTo(MachineRecord.LOST.multipliedBy(4)) >= 0;
-    if (waits && storage.equals(Optional.of(Storage.COPIES)) && (!copyIsUp || overdue)) {
-      return new Gap(Kind.REPLICA, Advice.noCurrentCopy(machine));
+    boolean copies = storage.equals(Optional.of(Storage.COPIES));
+    // What loses data is advised only while no host is up that has it.
+    List<HostRecord> able =
+        (saved
+                ? Stream.of(machine.holder().host())
+                : machine.currentCopies().stream().map(Copy::host))
+            .flatMap(it -> seen.fleet().host(it).stream())
+            .filter(it -> it.present().isPresent())
+            .toList();
+    if (saved || (copies && waits)) {
+      String lost = saved ? Advice.savedOn(machine) : Advice.noCurrentCopy(machine);
+      return new Gap(Kind.REPLICA, able.isEmpty() ? lost : Advice.waitsFor(able, machine));
     }
     if (machine.phase() == Phase.NEW) {
       return new Gap(Kind.REPLICA, "it waits for a host to boot it");
@@ -163,6 +165,11 @@ public record Health(Level level, List<Gap> gaps) {
     if (waits && storage.equals(Optional.of(Storage.MEMORY))) {
       return new Gap(Kind.REPLICA, Advice.lost(machine));
     }
-    return new Gap(Kind.REPLICA, "it ran on " + machine.holder().host());
+    String next =
+        copies
+            ? ". After %d s of silence it boots on %s"
+                .formatted(MachineRecord.LOST.toSeconds(), machine.hostsOfCopies(" or "))
+            : "";
+    return new Gap(Kind.REPLICA, "it ran on " + machine.holder().host() + next);
   }
 }

@@ -2,6 +2,7 @@ package vmft.fleet;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import vmft.fleet.Health.Evidence;
 import vmft.fleet.Health.Gap;
@@ -81,9 +82,21 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
       return "To protect it, type on another host: ./vmft up " + machine.name();
     }
     List<String> candidates = seen.fleet().candidates(machine);
-    return candidates.isEmpty()
-        ? "No other host is up, takes machines and has the memory; start ./vmft host on one"
-        : "It gets a backup on " + candidates.get(0);
+    if (!candidates.isEmpty()) {
+      return "It gets a backup on " + candidates.get(0);
+    }
+    return seen.fleet().hosts().stream()
+        .filter(
+            host ->
+                host.present().isPresent()
+                    && host.isDraining()
+                    && !host.name().equals(machine.holder().host()))
+        .findFirst()
+        .map(
+            host ->
+                "To get a backup on %s, type there: ./vmft host drain --cancel"
+                    .formatted(host.name()))
+        .orElse("No other host is up, takes machines and has the memory; start ./vmft host on one");
   }
 
   /** A replica that loses its partner's host needs a majority without that host. */
@@ -99,9 +112,9 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
     } else {
       add(
           Kind.SPARE_VOTE,
-          "%s does not vote, so no further host may fail. Start ./vmft host there, or type: ./vmft"
+          "%s not vote, so no further host may fail. Start ./vmft host there, or type: ./vmft"
               + " host remove %s",
-          String.join(" and ", silent),
+          String.join(" and ", silent) + (silent.size() == 1 ? " does" : " do"),
           silent.get(0));
     }
   }
@@ -141,7 +154,14 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
     String faults =
         reach.gateways().stream()
             .filter(it -> it.fault() != null)
-            .map(it -> "; " + it.host() + ": " + it.fault())
+            .collect(
+                Collectors.groupingBy(
+                    Reach.Gateway::fault,
+                    TreeMap::new,
+                    Collectors.mapping(Reach.Gateway::host, Collectors.joining(", "))))
+            .entrySet()
+            .stream()
+            .map(it -> "; " + it.getValue() + ": " + it.getKey())
             .collect(Collectors.joining());
     List<String> serving = reach.serving();
     if (serving.isEmpty()) {

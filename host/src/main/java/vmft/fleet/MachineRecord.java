@@ -14,6 +14,7 @@ import java.util.stream.Stream;
  * @param term the newest one; 0 if there is none
  * @param backup of that term
  * @param silence since the holder or that backup has last repeated its claim
+ * @param knownCopies on the present hosts, the newest first
  */
 public record MachineRecord(
     String name,
@@ -21,7 +22,8 @@ public record MachineRecord(
     long term,
     Holder holder,
     Optional<Backup> backup,
-    Duration silence) {
+    Duration silence,
+    List<KnownCopy> knownCopies) {
   /**
    * Replicas repeat their claims every few seconds. After this time without one, both have lost
    * their hosts or the arbiter.
@@ -30,7 +32,7 @@ public record MachineRecord(
 
   public static MachineRecord unknown(String name) {
     return new MachineRecord(
-        name, Optional.empty(), 0, Holder.NOBODY, Optional.empty(), Duration.ZERO);
+        name, Optional.empty(), 0, Holder.NOBODY, Optional.empty(), Duration.ZERO, List.of());
   }
 
   /** The description, unless the machine has been removed. */
@@ -40,7 +42,8 @@ public record MachineRecord(
 
   /** The same machine after a claim of this process has won. */
   public MachineRecord claimed(long won, Holder claim) {
-    return new MachineRecord(name, description, won, claim, Optional.empty(), Duration.ZERO);
+    return new MachineRecord(
+        name, description, won, claim, Optional.empty(), Duration.ZERO, knownCopies);
   }
 
   /** 0 without a description. */
@@ -60,6 +63,16 @@ public record MachineRecord(
     return Stream.concat(holder.copies().stream(), backup.flatMap(Backup::copy).stream()).toList();
   }
 
+  /** The copies of this machine's disk on the hosts without a current one, the newest first. */
+  public List<KnownCopy> olderCopies() {
+    return knownCopies.stream()
+        .filter(
+            it -> described().filter(now -> now.blueprint().life().equals(it.life())).isPresent())
+        .filter(
+            it -> currentCopies().stream().noneMatch(copy -> copy.host().equals(it.copy().host())))
+        .toList();
+  }
+
   /** For example "a or b". */
   public String hostsOfCopies(String conjunction) {
     return currentCopies().stream().map(Copy::host).collect(Collectors.joining(conjunction));
@@ -76,7 +89,7 @@ public record MachineRecord(
    */
   public MachineRecord watchedFor(Duration time) {
     return time.compareTo(silence) < 0
-        ? new MachineRecord(name, description, term, holder, backup, time)
+        ? new MachineRecord(name, description, term, holder, backup, time, knownCopies)
         : this;
   }
 }

@@ -30,7 +30,18 @@ public sealed interface NextStep {
   record CleanUp() implements NextStep {}
 
   /** Look again later. */
-  record Wait(Reason reason) implements NextStep {}
+  record Wait(Reason reason) implements NextStep {
+    /** Whether the arbiter counts on this host, which has lost what it needs. */
+    public boolean lacksFiles(MachineRecord machine, Here here) {
+      boolean hasCopy =
+          machine.currentCopies().stream().anyMatch(it -> it.host().equals(here.host()));
+      return switch (reason) {
+        case SAVED_ELSEWHERE -> machine.holder().host().equals(here.host());
+        case NO_CURRENT_COPY, NO_GUEST -> hasCopy;
+        default -> false;
+      };
+    }
+  }
 
   /** Why a host waits. */
   enum Reason {

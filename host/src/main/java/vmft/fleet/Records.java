@@ -6,11 +6,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -18,6 +20,7 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import vmft.core.Checksum;
 import vmft.core.MachineId;
 import vmft.core.Sha256;
 import vmft.core.Term;
@@ -35,6 +38,7 @@ import vmft.tls.Hosts.Host;
  * key                 number    text
  * NAME                term      {@link Holder}
  * NAME+backup         term      {@link Backup}
+ * NAME+copy/CHECKSUM  term      {@link KnownCopy} of the host with that checksum
  * NAME+want           version   {@link Description}, with the digest of its blueprint
  * ~host/HOST          version   {@link HostFacts}
  * ~~text/DIGEST/PART  1         a part of a {@link Blueprint}: JSON in Base64
@@ -49,6 +53,7 @@ public final class Records {
   public static final Range HOSTS = new Range("~host/", "~host0");
 
   private static final String BACKUP = "+backup";
+  private static final String COPY = "+copy/";
   private static final String WANT = "+want";
   private static final String TEXT = "~~text/";
   private static final int PART_CHARACTERS = 250;
@@ -145,6 +150,12 @@ public final class Records {
     return new Write(new Term(key(machine + BACKUP), term), backup.text(), List.of());
   }
 
+  /** Records that a copy is current in a term. */
+  public Write copy(String machine, KnownCopy known) {
+    String host = Integer.toHexString(Checksum.of(known.copy().host().getBytes(UTF_8)));
+    return new Write(new Term(key(machine + COPY + host), known.term()), known.text(), List.of());
+  }
+
   /** Records the facts of a host, or repeats them. */
   public Write host(HostRecord seen, HostFacts facts) {
     long version = seen.version() + (seen.facts().equals(Optional.of(facts)) ? 0 : 1);
@@ -195,7 +206,7 @@ public final class Records {
    * @param blueprints by digest. A machine whose blueprint is missing has no description.
    */
   public Fleet fleet(List<Winner> records, List<Host> members, Map<String, Blueprint> blueprints) {
-    Map<String, Winner> byKey = new HashMap<>();
+    NavigableMap<String, Winner> byKey = new TreeMap<>();
     for (Winner record : records) {
       String name = keyOf(record);
       if (key(name).equals(record.claim().term().machine())) {
@@ -226,7 +237,7 @@ public final class Records {
 
   private static MachineRecord machine(
       String name,
-      Map<String, Winner> byKey,
+      NavigableMap<String, Winner> byKey,
       List<Host> members,
       Map<String, Blueprint> blueprints) {
     Optional<Description> description =
@@ -234,7 +245,7 @@ public final class Records {
     Winner held = byKey.get(name);
     if (held == null) {
       return new MachineRecord(
-          name, description, 0, Holder.NOBODY, Optional.empty(), Duration.ZERO);
+          name, description, 0, Holder.NOBODY, Optional.empty(), Duration.ZERO, List.of());
     }
     Optional<Winner> backup =
         Optional.ofNullable(byKey.get(name + BACKUP)).filter(it -> numberOf(it) == numberOf(held));
@@ -244,7 +255,12 @@ public final class Records {
         numberOf(held),
         Holder.parse(held.claim().claimant(), address -> nameOf(address, members)),
         backup.map(it -> Backup.parse(it.claim().claimant())),
-        Collections.min(List.of(held.silence(), backup.orElse(held).silence())));
+        Collections.min(List.of(held.silence(), backup.orElse(held).silence())),
+        byKey.subMap(name + COPY, name + COPY + "~").values().stream()
+            .flatMap(it -> KnownCopy.parse(it.claim().claimant(), numberOf(it)).stream())
+            .filter(it -> members.stream().anyMatch(host -> host.name().equals(it.copy().host())))
+            .sorted(Comparator.comparingLong(KnownCopy::term).reversed())
+            .toList());
   }
 
   private static Optional<Description> description(

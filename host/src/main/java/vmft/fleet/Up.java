@@ -163,7 +163,9 @@ public record Up(
     }
     // A guest that boots from its volume needs the kernel that belongs to it.
     boolean keepsRoot = old.volume().filter(VolumeSetting::isRoot).isPresent() && !kept.isEmpty();
-    Blueprint next = wish.applyTo(old, !keepsRoot || wish.given().containsKey(Setting.GUEST));
+    // The name of a machine means a guest only if no other guest was chosen for it.
+    boolean keepsGuest = keepsRoot || old.chosen().contains(Setting.GUEST);
+    Blueprint next = wish.applyTo(old, !keepsGuest || wish.given().containsKey(Setting.GUEST));
     boolean sameDisk =
         next.storage() == Storage.COPIES && next.hasSeparateDisks() == old.hasSeparateDisks();
     if (!kept.isEmpty() && (!sameDisk || wish.restores())) {
@@ -184,6 +186,18 @@ public record Up(
               && !here.copies().isEmpty()
               && !wish.discardedDisks().contains(here.host());
       seed = own ? Seed.OWN_COPY : Seed.FRESH;
+      List<String> better = sameDisk && !wish.restores() ? hostsWithBetterCopies(own) : List.of();
+      if (!better.isEmpty()) {
+        return new Refuse(Advice.betterCopy(machine, better, wish));
+      }
+      if (!here.hasGuest()
+          && !wish.guest()
+              .map(it -> it.get(Setting.GUEST))
+              .equals(Optional.of(next.get(Setting.GUEST)))) {
+        return new Refuse(
+            "this host lacks the guest of %s, so it could not boot it. Type this on a host that has run it, or name the guest: ./vmft up GUEST --name %1$s"
+                .formatted(name()));
+      }
     }
     if (seed != Seed.FRESH && sameDisk && bytes(next) < bytes(old)) {
       return new Refuse(
@@ -195,6 +209,29 @@ public record Up(
         kept,
         seed,
         machine.phase() == Phase.RUNNING ? Reliance.DESCRIPTION_AND_SILENCE : Reliance.DESCRIPTION);
+  }
+
+  /**
+   * Those whose copies a boot on this host would overwrite, and that the operator has not named.
+   *
+   * @param own whether this host's copy would count; otherwise a blank one does
+   */
+  private List<String> hostsWithBetterCopies(boolean own) {
+    long ownTerm =
+        machine.olderCopies().stream()
+            .filter(
+                it ->
+                    own
+                        && it.copy().host().equals(here.host())
+                        && here.copies().contains(it.copy().id()))
+            .mapToLong(KnownCopy::term)
+            .findFirst()
+            .orElse(0);
+    return machine.olderCopies().stream()
+        .filter(it -> it.term() > ownTerm)
+        .map(it -> it.copy().host())
+        .filter(host -> !host.equals(here.host()) && !wish.discardedDisks().contains(host))
+        .toList();
   }
 
   private static long bytes(Blueprint blueprint) {
@@ -221,6 +258,12 @@ public record Up(
     if (change instanceof Boot && next.detached() && witness) {
       return new Refuse(
           "%s is a witness, which runs no machine; type this command on another host"
+              .formatted(here.host()));
+    }
+    if (change instanceof Boot
+        && fleet.host(here.host()).filter(HostRecord::isDraining).isPresent()) {
+      return new Refuse(
+          "%s is drained; type this command on another host, or first: ./vmft host drain --cancel"
               .formatted(here.host()));
     }
     return fleet

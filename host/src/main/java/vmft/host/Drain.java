@@ -60,7 +60,7 @@ public final class Drain {
       for (MachineRecord machine : fleet.machines().values()) {
         if (hasReplica(machine, hosts)) {
           left.add(machine.name());
-        } else if (left.remove(machine.name())) {
+        } else if (!isUndecided(machine, hosts.self()) && left.remove(machine.name())) {
           progress.accept(whereabouts(machine, hosts.self()));
         }
       }
@@ -88,11 +88,26 @@ public final class Drain {
     return (holds || follows) && FolderLock.isTaken(MachineFolder.of(hosts, machine.name()).path());
   }
 
+  /** The replica has ended, and the arbiter has not said yet what has become of its machine. */
+  private static boolean isUndecided(MachineRecord machine, String self) {
+    return machine.phase() == Holder.Phase.RUNNING
+        && machine.holder().host().equals(self)
+        && !machine.isLost(Duration.ZERO);
+  }
+
   private static String whereabouts(MachineRecord machine, String self) {
-    if (!machine.holder().host().equals(self)) {
-      return "%s runs on %s.".formatted(machine.name(), machine.holder().host());
+    String name = machine.name();
+    String host = machine.holder().host();
+    if (machine.phase() == Holder.Phase.RUNNING) {
+      return host.equals(self)
+          ? "The replica of %s has ended here, and no other host runs it; see ./vmft status"
+              .formatted(name)
+          : "%s runs on %s.".formatted(name, host);
+    }
+    if (machine.phase() != Holder.Phase.SAVED || !host.equals(self)) {
+      return "%s does not run any more; see ./vmft status".formatted(name);
     }
     return "%s is SAVED here, because no other host could take it. It continues when this host does."
-        .formatted(machine.name());
+        .formatted(name);
   }
 }

@@ -14,6 +14,7 @@ import vmft.control.ThisHost;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.event.EventSink;
+import vmft.fleet.Fleet;
 import vmft.nbd.server.netty.ServerSettings;
 import vmft.tas.raft.ArbiterGroup;
 import vmft.tas.raft.ArbiterServer;
@@ -190,6 +191,21 @@ public record HostService(
         sink);
   }
 
+  /** A removed host could not even save its machines. Without a majority, nobody knows of any. */
+  private static void refuseIfBusy(String name, Hosts hosts, TlsSettings tls) {
+    try (Registry registry = new Registry(hosts, tls)) {
+      Fleet fleet = registry.read(Duration.ofSeconds(5));
+      List<String> machines = fleet.machinesOn(name);
+      if (!machines.isEmpty() && registry.voting(fleet).contains(name)) {
+        throw VmftException.badInput(
+            "%s is up, and has %s; type there first: ./vmft host drain",
+            name, String.join(", ", machines));
+      }
+    } catch (IOException e) {
+      // the removal itself says what is possible then
+    }
+  }
+
   /** Removes a host from the list of all hosts, and returns one line for the operator. */
   public static String remove(String name, TlsSettings tls) {
     Hosts hosts = ThisHost.hosts(tls);
@@ -198,8 +214,13 @@ public record HostService(
       throw VmftException.badInput("there is no host %s; the hosts are %s", name, cluster.names());
     }
     try {
+      refuseIfBusy(name, hosts, tls);
       if (ArbiterServer.remove(cluster, tls, name)) {
-        return name + " was removed.";
+        return name
+            + " was removed."
+            + (cluster.members().size() > 3
+                ? ""
+                : " No further host may fail until there are three again.");
       }
       cluster.without(name).save(tls);
       return ("%s does not wait for %s any more. The hosts have not started together yet, so type"

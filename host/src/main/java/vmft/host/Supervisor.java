@@ -8,7 +8,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -16,6 +15,7 @@ import vmft.channel.HostAndPort;
 import vmft.control.ControlSocket.Request.Kind;
 import vmft.control.Registry;
 import vmft.core.Daemon;
+import vmft.fleet.Advice;
 import vmft.fleet.Backup;
 import vmft.fleet.Description;
 import vmft.fleet.Fleet;
@@ -46,14 +46,7 @@ final class Supervisor implements AutoCloseable {
   /** A machine that cannot start must not keep the host busy. */
   private static final long LAST_RETRY_NANOS = TimeUnit.SECONDS.toNanos(32);
 
-  /** A new backup needs about two cores. With more at once, the arbiter would miss heartbeats. */
-  private static final int JOINS_AT_ONCE =
-      Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
-
-  /** One that takes longer waits for a network or a disk, and lets the next one start. */
-  private static final long JOIN_NANOS = TimeUnit.SECONDS.toNanos(20);
-
-  private final Semaphore joins = new Semaphore(JOINS_AT_ONCE);
+  private final JoinLimit joins = new JoinLimit(Runtime.getRuntime().availableProcessors());
   private final Registry registry;
   private final TlsSettings tls;
   private final HostService.Launcher launcher;
@@ -106,9 +99,6 @@ final class Supervisor implements AutoCloseable {
     private long retryNanos;
     private News told;
 
-    /** Whether its process counts among the {@link #joins}. */
-    private boolean joining;
-
     Supervised(String name) {
       this.name = name;
       this.folder = MachineFolder.of(registry.hosts(), name);
@@ -122,12 +112,8 @@ final class Supervisor implements AutoCloseable {
           told = news;
         }
         boolean hasProcess = hasProcess();
-        if (joining
-            && (!hasProcess
-                || machine.backup().isPresent()
-                || System.nanoTime() - startedAt > JOIN_NANOS)) {
-          joining = false;
-          joins.release();
+        if (!hasProcess || machine.backup().isPresent()) {
+          joins.ended(name);
         }
         if (!hasProcess && isOfConcern(machine)) {
           step(lookout.look(fleet, began, ended, Lookout.PATIENCE));
@@ -202,11 +188,14 @@ final class Supervisor implements AutoCloseable {
       NextStep step = sight.nextStep(here, false, false);
       if (step.needsProcess(here)) {
         boolean due = System.nanoTime() - startedAt >= retryNanos;
-        joining = due && sight.holder().isPresent() && joins.tryAcquire();
-        if (joining || (due && sight.holder().isEmpty())) {
+        if (due && (sight.holder().isEmpty() || joins.admits(name, System.nanoTime()))) {
           startedAt = System.nanoTime();
           process = launcher.start(name, folder.startLog());
         }
+      } else if (step instanceof NextStep.Wait wait && wait.lacksFiles(sight.machine(), here)) {
+        faults.onceItLasts(
+            "WARNING: this host should start %s, but its files are missing in %s: %s"
+                .formatted(name, folder.path(), Advice.of(wait.reason(), sight.machine())));
       } else if (Files.exists(folder.path())) {
         Optional<FolderLock> taken = folder.lock();
         if (taken.isPresent()) {

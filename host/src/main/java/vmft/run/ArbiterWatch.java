@@ -95,7 +95,7 @@ public final class ArbiterWatch implements Consumer<Boolean> {
   }
 
   /** Whether a server accepts connections. */
-  public static boolean accepts(Member member) {
+  private static boolean accepts(Member member) {
     try (Socket socket = new Socket()) {
       socket.connect(new InetSocketAddress(member.host(), member.port()), CONNECT_MILLIS);
       return true;

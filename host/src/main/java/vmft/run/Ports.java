@@ -45,6 +45,12 @@ public final class Ports {
     return new HostAndPort(ThisHost.address(hosts), arbiter == ArbiterGroup.PORT ? GATEWAY : 0);
   }
 
+  /** Whether {@code vmft host} itself listens at this TCP port on one of the hosts. */
+  public static boolean isOfHosts(int port, Hosts hosts) {
+    return ArbiterGroup.of(hosts).members().stream()
+        .anyMatch(it -> it.port() == port || (it.port() == ArbiterGroup.PORT && port == GATEWAY));
+  }
+
   private static HostAndPort free(String host, int first, int count, int offset) {
     for (int i = 0; i < count; i++) {
       HostAndPort address = new HostAndPort(host, first + (offset + i) % count);

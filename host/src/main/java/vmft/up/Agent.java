@@ -123,7 +123,8 @@ public final class Agent {
           break;
         }
         notes.onceItLasts(
-            "WAITING: another process on this host takes care of " + assignment.name());
+            "WAITING: ./vmft host or another ./vmft up runs %s on this host. This command follows if that ends; Ctrl-C leaves the machine alone"
+                .formatted(assignment.name()));
       } catch (IOException e) {
         throw new VmftException(
             Failure.FAILED,

@@ -3,6 +3,7 @@ package vmft.up;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -28,6 +29,7 @@ import vmft.fleet.MachineRecord;
 import vmft.fleet.Records;
 import vmft.fleet.Records.Reliance;
 import vmft.fleet.Records.Write;
+import vmft.fleet.Setting;
 import vmft.fleet.Up;
 import vmft.fleet.Wish;
 import vmft.image.GuestFiles;
@@ -40,6 +42,9 @@ import vmft.up.Lookout.Sight;
 /** Carries out an operator's commands about one machine: decides a {@link Change} and makes it. */
 public final class Operator {
   private static final long POLL_MILLIS = 1_000;
+
+  /** How long a command that is to return waits for a majority: hosts may still be starting. */
+  private static final Duration MAJORITY = Duration.ofMinutes(2);
 
   private final Registry registry;
   private final TlsSettings tls;
@@ -75,15 +80,18 @@ public final class Operator {
   /**
    * Makes the machine's description fit a wish. Waits while the arbiter has no majority.
    *
-   * @param waitsForGuest whether to wait until another host creates a machine that this one cannot
+   * @param waitsForGuest whether to wait until another host creates a machine that this one cannot,
+   *     and for a majority without a limit
    * @throws VmftException if the wish is refused
    */
   public void up(Wish typed, Sources sources, boolean waitsForGuest) throws InterruptedException {
     Wish wish = typed;
     long firstTerm = -1;
+    long answeredAt = System.nanoTime();
     while (true) {
       try {
         Sight sight = lookout.look(true, Lookout.PATIENCE);
+        answeredAt = System.nanoTime();
         MachineRecord machine = sight.machine();
         if (firstTerm >= 0 && machine.term() != firstTerm && machine.phase() != Phase.OFF) {
           wish = wish.lapsed();
@@ -112,18 +120,31 @@ public final class Operator {
                 .change();
         boolean adopts = change instanceof Change.Describe && machine.description().isEmpty();
         if (make(change, machine, here, sources) && !adopts) {
-          if (!(change instanceof Change.Boot)
-              && known.isPresent()
-              && wish.hasOtherGuestThan(known.get())) {
-            operator.accept(
-                "%s keeps its guest, which differs from the one of that name here. --new boots this host's."
-                    .formatted(name));
+          if (!(change instanceof Change.Boot)) {
+            known.ifPresent(it -> sayWhatStays(typed, it));
           }
           return;
         }
       } catch (IOException e) {
+        if (!waitsForGuest && System.nanoTime() - answeredAt > MAJORITY.toNanos()) {
+          throw new VmftException(Failure.UNREACHABLE, e.getMessage(), e);
+        }
         pause(e.getMessage());
       }
+    }
+  }
+
+  /** The command has not booted the machine. */
+  private void sayWhatStays(Wish wish, Blueprint blueprint) {
+    if (wish.hasOtherGuestThan(blueprint) && !blueprint.chosen().contains(Setting.GUEST)) {
+      operator.accept(
+          "%s keeps its guest, which differs from the one of that name here. --new boots this host's."
+              .formatted(name));
+    }
+    if (wish.anew() && wish.detach()) {
+      operator.accept(
+          "--new leaves %s as it is, because it runs or continues by itself. To boot it anew: ./vmft stop %1$s, then add --discard-memory"
+              .formatted(name));
     }
   }
 

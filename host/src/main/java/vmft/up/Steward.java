@@ -29,6 +29,7 @@ import vmft.fleet.Duty;
 import vmft.fleet.Duty.Departure;
 import vmft.fleet.Fleet;
 import vmft.fleet.HostRecord;
+import vmft.fleet.KnownCopy;
 import vmft.fleet.MachineRecord;
 import vmft.fleet.Records.Reliance;
 import vmft.image.GuestFiles;
@@ -169,6 +170,7 @@ final class Steward implements AutoCloseable {
   private void keepRecords() throws InterruptedException {
     long readAt = System.nanoTime();
     long renewedAt = readAt - RENEWAL_NANOS;
+    long copyKnownIn = 0;
     boolean tidy = false;
     boolean complete = charge.copy().isEmpty();
     while (true) {
@@ -185,6 +187,14 @@ final class Steward implements AutoCloseable {
           if (registry.attempt(registry.records().backup(name, status.term(), backup), ANSWER)
               != Verdict.UNKNOWN) {
             renewedAt = now;
+          }
+        }
+        if (charge.copy().isPresent()
+            && (currentBackup || status.state().isLive())
+            && status.term() > copyKnownIn) {
+          KnownCopy known = new KnownCopy(charge.copy().get(), blueprint.life(), status.term());
+          if (registry.attempt(registry.records().copy(name, known), ANSWER) != Verdict.UNKNOWN) {
+            copyKnownIn = status.term();
           }
         }
         long period = departure() == Departure.NONE ? READ_NANOS : DEPARTING_READ_NANOS;

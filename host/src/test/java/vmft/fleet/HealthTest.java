@@ -79,6 +79,28 @@ class HealthTest {
         of(Situation.protectedWith(Map.of()).claimed("off"), true, ALL), Health.Level.OFF, "--new");
   }
 
+  private static String silent(Situation at, Fleet fleet) {
+    Health.Evidence nobody =
+        new Health.Evidence(fleet, true, ALL, Optional.empty(), Optional.empty());
+    return Health.of(at.machine(), nobody).sentence(Situation.NAME, "noon");
+  }
+
+  @Test
+  void lossOfDataIsAdvisedOnlyWhileItsHostIsDown() {
+    Situation saved = Situation.protectedWith(Situation.VOLUME);
+    saved.claimed(saved.machine().holder().saved().text());
+    Situation lost = Situation.protectedWith(Situation.VOLUME).runsOn("a").passes(600);
+    Fleet down = new Fleet(List.of(), Map.of());
+
+    for (Situation at : List.of(saved, lost)) {
+      assertThat(silent(at, down)).contains("--discard");
+      assertThat(silent(at, at.fleet())).contains("waits for a").doesNotContain("--discard");
+      assertThat(silent(at, at.drains("a").fleet()))
+          .contains("drain --cancel")
+          .doesNotContain("--discard");
+    }
+  }
+
   private static Health ofOnly(Situation at, ReplicaState state, Reach reach) {
     Optional<Health.Sighting> seen =
         Optional.of(new Health.Sighting(at.status(state), Optional.of(reach)));

@@ -151,4 +151,15 @@ class NextStepTest {
     assertThat(removed.fleet().published()).isEmpty();
     assertThat(removed.fleet().names()).isEmpty();
   }
+
+  @Test
+  void onlyTheHostThatShouldHaveTheFilesMissesThem() {
+    Situation lost = Situation.protectedWith(Situation.VOLUME).runsOn("a").passes(60);
+
+    for (String host : List.of("a", "c")) {
+      Here wiped = new Here(host, Set.of(), Optional.empty(), false);
+      NextStep.Wait wait = (NextStep.Wait) lost.step(wiped);
+      assertThat(wait.lacksFiles(lost.machine(), wiped)).isEqualTo(host.equals("a"));
+    }
+  }
 }

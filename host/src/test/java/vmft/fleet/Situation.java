@@ -94,6 +94,19 @@ public final class Situation {
     return write(records.backup(NAME, machine().term(), backup));
   }
 
+  /** That host says that its copy is current now. */
+  Situation knowsCopyOn(String host) {
+    return write(
+        records.copy(NAME, new KnownCopy(copyOn(host).orElseThrow(), "life", machine().term())));
+  }
+
+  Situation drains(String host) {
+    return write(
+        records.host(
+            fleet().host(host).orElseThrow(),
+            new HostFacts(true, false, true, 1024, Optional.empty())));
+  }
+
   static HostAndPort at(String host) {
     return new HostAndPort(host + ".example", 7200);
   }
@@ -164,8 +177,12 @@ public final class Situation {
   }
 
   Change up(String host, boolean answers, Wish wish) {
+    return up(here(host), answers, wish);
+  }
+
+  Change up(Here here, boolean answers, Wish wish) {
     MachineRecord machine = machine();
-    return new Up(fleet(), machine, machine.silence(), answers, Optional.empty(), here(host), wish)
+    return new Up(fleet(), machine, machine.silence(), answers, Optional.empty(), here, wish)
         .change();
   }
 }

@@ -3,9 +3,12 @@ package vmft.fleet;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import vmft.fleet.Description.Wanted;
 
@@ -36,6 +39,64 @@ class UpTest {
     assertThat(refusal(lost.up("a", false, Situation.wish(Situation.SHARED, true))))
         .contains("--discard-disk b");
     assertThat(refusal(Change.remove(lost.machine(), false, false))).contains("its volume on b");
+  }
+
+  /** c was a backup first, then b. a went on alone, and is lost. */
+  private static Situation lostAfterTwoBackups() {
+    Situation at = new Situation().described(Situation.NAME, Situation.VOLUME);
+    at.runsOn("a").knowsCopyOn("c").runsOn("a").knowsCopyOn("b");
+    return at.runsOn("a").knowsCopyOn("a").passes(60);
+  }
+
+  @Test
+  void lostDiskIsReplacedByTheNewestOfTheOthers() {
+    Situation lost = lostAfterTwoBackups();
+    Wish withoutA = Situation.wish(Map.of(), true, "a");
+    Here blank = new Here("c", Set.of(), Optional.empty(), true);
+
+    assertThat(Advice.noCurrentCopy(lost.machine())).contains("type on b", "--discard-disk a");
+    assertThat(((Change.Boot) lost.up("b", false, withoutA)).seed())
+        .isEqualTo(Change.Seed.OWN_COPY);
+    assertThat(refusal(lost.up("c", false, withoutA)))
+        .contains("b has a newer disk", "--discard-disk a,b");
+    assertThat(refusal(lost.up(blank, false, withoutA))).contains("b has a newer disk");
+    assertThat(refusal(lost.up("b", false, Situation.wish(Map.of(), true, "a", "b"))))
+        .contains("--discard-disk a,b,c");
+    assertThat(lost.up("c", false, Situation.wish(Map.of(), true, "a", "b")))
+        .isInstanceOf(Change.Boot.class);
+  }
+
+  @Test
+  void hostWithoutTheGuestDoesNotTakeTheOnlyDisk() {
+    Wish all =
+        new Wish(Map.of(), Optional.empty(), true, true, false, Set.of("a", "b", "c"), false);
+    Here bare = new Here("c", Set.of(), Optional.empty(), false);
+
+    assertThat(refusal(lostAfterTwoBackups().up(bare, false, all))).contains("lacks the guest");
+  }
+
+  @Test
+  void drainedHostBootsNothing() {
+    assertThat(refusal(new Situation().drains("c").up("c", false, NEW)))
+        .contains("c is drained", "drain --cancel");
+  }
+
+  @Test
+  void newKeepsAChosenGuestThoughAnotherHasTheNameOfTheMachine() {
+    Situation off = Situation.protectedWith(Map.of(Setting.GUEST, "chosen")).claimed("off");
+
+    Change.Boot boot = (Change.Boot) off.up("a", false, NEW);
+
+    assertThat(boot.next().blueprint().get(Setting.GUEST)).contains("chosen");
+  }
+
+  @Test
+  void hostsWithReplicasAreKnown() {
+    Situation runs = Situation.protectedWith(Map.of());
+
+    assertThat(Stream.of("a", "b", "c").map(runs.fleet()::machinesOn))
+        .containsExactly(List.of("bank"), List.of("bank"), List.of());
+    assertThat(runs.passes(60).fleet().machinesOn("a")).isEmpty();
   }
 
   @Test

@@ -66,7 +66,8 @@ class ListedMachineTest {
   private List<Kind> update(Level level, Holder holder) {
     Checkup checkup =
         new Checkup(
-            new MachineRecord("kv", Optional.empty(), 1, holder, Optional.empty(), Duration.ZERO),
+            new MachineRecord(
+                "kv", Optional.empty(), 1, holder, Optional.empty(), Duration.ZERO, List.of()),
             new Health(level, List.of()),
             Optional.of(Reports.replica("a:7200", ReplicaState.PRIMARY, 1))
                 .filter(it -> holder.phase() == Holder.Phase.RUNNING),

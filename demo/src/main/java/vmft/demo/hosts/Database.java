@@ -92,8 +92,11 @@ final class Database implements Books {
 
   @Override
   public void awaitAnswer(String address) throws InterruptedException {
-    var unused =
-        hosts.await("PostgreSQL did not answer", () -> Optional.of(query(address, "select 1")));
+    var unused = answer(address, "select 1");
+  }
+
+  private String answer(String address, String statement) throws InterruptedException {
+    return hosts.await("PostgreSQL did not answer", () -> Optional.of(query(address, statement)));
   }
 
   /** Starts clients that connect to this address. */
@@ -132,13 +135,7 @@ final class Database implements Books {
       run.stop();
     }
     String rows =
-        hosts.await(
-            "PostgreSQL did not answer",
-            () ->
-                Optional.of(
-                    query(
-                        address,
-                        "select tid, count(*), max(bid) from pgbench_history group by tid")));
+        answer(address, "select tid, count(*), max(bid) from pgbench_history group by tid");
     Map<Integer, Integer> stored = new HashMap<>();
     for (String row : rows.lines().toList()) {
       int[] cells = Stream.of(row.split("\\|", -1)).mapToInt(Integer::parseInt).toArray();
@@ -151,13 +148,9 @@ final class Database implements Books {
     long found =
         told.stream().filter(it -> it.number() <= stored.getOrDefault(it.client(), 0)).count();
     String difference =
-        hosts.await(
-            "PostgreSQL did not answer",
-            () ->
-                Optional.of(
-                    query(
-                        address,
-                        "select (select sum(abalance) from pgbench_accounts) - (select sum(delta) from pgbench_history)")));
+        answer(
+            address,
+            "select (select sum(abalance) from pgbench_accounts) - (select sum(delta) from pgbench_history)");
     return List.of(
         new Check(
             !told.isEmpty() && found == told.size(),

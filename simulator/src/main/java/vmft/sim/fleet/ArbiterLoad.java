@@ -86,7 +86,13 @@ public record ArbiterLoad(int machines, int hosts, long entries, long claims, lo
     Description description = new Description(1, Description.Wanted.RUNNING, true, blueprint);
     MachineRecord machine =
         new MachineRecord(
-            name, Optional.of(description), 0, Holder.NOBODY, Optional.empty(), Duration.ZERO);
+            name,
+            Optional.of(description),
+            0,
+            Holder.NOBODY,
+            Optional.empty(),
+            Duration.ZERO,
+            List.of());
     Fleet fleet = new Fleet(List.of(), Map.of(name, machine));
     Sight sight = new Sight(fleet, machine, Optional.empty(), Duration.ZERO, Duration.ZERO);
     List<Replica> pair = new ArrayList<>();

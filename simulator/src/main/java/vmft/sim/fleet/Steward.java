@@ -10,6 +10,7 @@ import vmft.fleet.Duty;
 import vmft.fleet.Duty.Departure;
 import vmft.fleet.Fleet;
 import vmft.fleet.HostRecord;
+import vmft.fleet.KnownCopy;
 import vmft.fleet.Records.Write;
 import vmft.protocol.ReplicaState;
 import vmft.tas.TestAndSet.Verdict;
@@ -29,6 +30,7 @@ final class Steward {
   private boolean asking;
   private boolean tidy;
   private long readAt;
+  private long copyKnownIn;
   private long renewedAt = -Replica.RENEWAL;
   private ReplicaState before;
   private long stateSince;
@@ -86,6 +88,20 @@ final class Steward {
           verdict -> {
             asking = false;
             renewedAt = verdict == Verdict.UNKNOWN ? renewedAt : now;
+          });
+    } else if ((follows || replica.state.isLive())
+        && !replica.holder.copies().isEmpty()
+        && replica.term > copyKnownIn) {
+      asking = true;
+      KnownCopy known =
+          new KnownCopy(replica.holder.copies().get(0), replica.blueprint.life(), replica.term);
+      world.arbiter.claim(
+          agent,
+          world.arbiter.records.copy(agent.truth.name, known),
+          Replica.RENEWAL,
+          verdict -> {
+            asking = false;
+            copyKnownIn = verdict == Verdict.UNKNOWN ? copyKnownIn : known.term();
           });
     } else if (hasNews || now - readAt >= (departure == Departure.NONE ? READ : SECOND)) {
       asking = true;
