@@ -3,17 +3,16 @@ package vmft.cli;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
 import vmft.cli.terminal.ConsoleWriter;
+import vmft.cli.terminal.Keys;
 import vmft.cli.terminal.Terminal;
 import vmft.cli.terminal.TerminalQueries;
 import vmft.console.ConsoleHistory;
@@ -22,9 +21,8 @@ import vmft.console.netty.ConsoleServer;
 import vmft.core.Daemon;
 import vmft.core.Failure;
 import vmft.core.VmftException;
+import vmft.debug.ConsoleMonitor;
 import vmft.event.EventSink;
-import vmft.log.LogEntry.Command;
-import vmft.replica.Input;
 import vmft.replica.runtime.RunningReplica;
 import vmft.run.ReplicaConsole;
 import vmft.tls.TlsSettings;
@@ -32,9 +30,6 @@ import vmft.trace.TraceException;
 
 /** Where the guest's console output goes and its input comes from. */
 public final class ConsoleOptions {
-  /** Ctrl-A, as in QEMU. */
-  private static final int ESCAPE_KEY = 1;
-
   @Option(
       names = "--console",
       paramLabel = "FILE",
@@ -43,7 +38,8 @@ public final class ConsoleOptions {
 
   @Option(
       names = "--interactive",
-      description = "Forward stdin to the guest's console. Ctrl-A X switches the machine off.")
+      description =
+          "Forward stdin to the guest's console. Ctrl-A X switches the machine off, and Ctrl-A C opens the monitor.")
   private boolean interactive;
 
   @Option(
@@ -213,30 +209,21 @@ public final class ConsoleOptions {
         server.connect(replica.keyboard());
       }
       if (terminal != null) {
-        Daemon.start("console-input", () -> forwardStdin(replica::input));
+        Keys keys = new Keys(replica::input, new ConsoleMonitor(replica), Console::show);
+        Daemon.start("console-input", () -> forwardStdin(keys));
       }
     }
 
-    private static void forwardStdin(Consumer<Input> guest) {
+    private static void show(String text) {
+      System.out.print(text);
+      System.out.flush();
+    }
+
+    private static void forwardStdin(Keys keys) {
       try {
-        forward(System.in, guest);
+        keys.forward(System.in);
       } catch (IOException e) {
         throw new UncheckedIOException(e);
-      }
-    }
-
-    /** Forwards input until it ends or the user types Ctrl-A X. Ctrl-A twice sends one. */
-    static void forward(InputStream keys, Consumer<Input> guest) throws IOException {
-      boolean escaped = false;
-      for (int key = keys.read(); key >= 0; key = keys.read()) {
-        if (escaped && key == 'x') {
-          guest.accept(new Input.Operator(Command.POWER_OFF));
-          return;
-        }
-        escaped = key == ESCAPE_KEY && !escaped;
-        if (!escaped) {
-          guest.accept(new Input.ConsoleByte((byte) key));
-        }
       }
     }
 

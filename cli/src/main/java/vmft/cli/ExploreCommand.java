@@ -133,7 +133,8 @@ final class ExploreCommand implements Callable<Integer> {
     Seeds.Progress progress = new Seeds.Progress(range);
     try (Machine machine = options.machine()) {
       if (machine.hasRemoteDisk()) {
-        throw VmftException.badInput("--disk must be an image file here");
+        throw VmftException.badInput(
+            "--disk must be an image file that each run finds unchanged; leave out ,mode=rw");
       }
       MachineIdentity identity = options.identity("explored", machine);
       List<byte[]> sent = framesFor(MachineConfig.parse(identity.configuration()).mac());
@@ -164,8 +165,9 @@ final class ExploreCommand implements Callable<Integer> {
         return ExitStatus.OK.code();
       }
       Path file = trace == null ? defaultFile(found.get()) : trace;
-      report(found.get(), progress);
+      String searched = progress.toString();
       Found shortest = exploration.shorten(found.get(), machine);
+      report(shortest, searched);
       exploration.record(shortest, machine, file);
       explain(shortest, file);
       return ExitStatus.FAILED.code();
@@ -204,7 +206,7 @@ final class ExploreCommand implements Callable<Integer> {
     return Path.of(options.guestName() + "-" + found.seed() + ".trace");
   }
 
-  private void report(Found found, Seeds.Progress progress) {
+  private void report(Found found, String progress) {
     PrintWriter out = spec.commandLine().getOut();
     found.lastLines().forEach(line -> out.println("  " + line));
     out.printf(

@@ -102,6 +102,12 @@ public final class MachineOptions {
       description = "Switch the machine off when the guest reboots, also after a panic.")
   private boolean noReboot;
 
+  @Option(
+      names = "--semihosting",
+      description =
+          "Let the guest print text and exit with a code through semihosting. It gets no file of the host.")
+  private boolean semihosting;
+
   @Mixin private DeviceOptions devices;
 
   private GuestFolder folder;
@@ -240,7 +246,8 @@ public final class MachineOptions {
               .withMac(mac == null ? MachineConfig.DEFAULT_MAC : MacAddress.parse(mac))
               .withBootArguments(bootArguments())
               .withCpu(cpu == null ? engine.cpu() : Cpu.of(cpu))
-              .withHarts(harts);
+              .withHarts(harts)
+              .withSemihosting(semihosting);
       return devices.addTo(noReboot ? config.withoutRestart() : config, withOutsideDisk);
     } catch (IllegalArgumentException e) {
       throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);

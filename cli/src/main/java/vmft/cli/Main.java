@@ -80,7 +80,7 @@ public final class Main implements Callable<Integer> {
    * Sets up only the command that the arguments name, because setting up all of them takes longer
    * than a small guest runs. Wrong names need all, to suggest a similar one.
    */
-  static CommandLine commandLineFor(String... args) {
+  public static CommandLine commandLineFor(String... args) {
     String name = args.length == 0 ? "" : args[0];
     Class<?> command = COMMANDS.get(name);
     if (command == null) {

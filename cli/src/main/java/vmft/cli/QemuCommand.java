@@ -11,6 +11,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.Unmatched;
+import vmft.cli.qemu.AddedOptions;
 import vmft.cli.qemu.QemuTranslation;
 
 /** Runs a guest as {@code qemu-system-riscv64} would, so that other projects' Makefiles work. */
@@ -21,14 +22,17 @@ import vmft.cli.qemu.QemuTranslation;
       "",
       "For a Makefile that starts QEMU: make qemu QEMU=.../vmft/tools/qemu-system-riscv64",
       "",
-      "Understands -machine virt, -cpu rv64, -m, -smp 1, -kernel, -initrd, -append, -bios, -dtb,"
-          + " -drive, -snapshot, -no-reboot, -netdev user with hostfwd or restrict=on, -device"
+      "Understands -machine virt, -cpu rv64, -m, -smp, -kernel, -initrd, -append, -bios, -dtb,"
+          + " -drive, -snapshot, -no-reboot, -netdev user with hostfwd or restrict=on, -net none, -device"
           + " virtio-blk-device, virtio-net-device, virtio-rng-device and loader, -global"
-          + " virtio-mmio.force-legacy, -serial and -nographic. Refuses options and properties that"
-          + " would describe another machine. Prints the equivalent ./vmft run command, to which"
-          + " you can add --trace.",
+          + " virtio-mmio.force-legacy, -serial, -chardev stdio, file and null, -mon, -nographic,"
+          + " -semihosting, -semihosting-config, -pidfile, -rtc and -icount. Refuses options and properties that"
+          + " would describe another machine. Prints the equivalent ./vmft run command.",
       "",
-      "-gdb tcp::PORT, -s and -S let gdb look at the guest."
+      "-gdb tcp::PORT, -s and -S let gdb debug the guest. Ctrl-A C opens the monitor.",
+      "",
+      "The variable VMFT_OPTIONS adds options of ./vmft run, or begins with 'explore' and has the options of that command:",
+      "  VMFT_OPTIONS='--trace xv6.trace' make qemu QEMU=..."
     })
 final class QemuCommand implements Callable<Integer> {
   /** Answers to {@code -machine help} and the like, which Makefiles search. */
@@ -75,7 +79,10 @@ final class QemuCommand implements Callable<Integer> {
           err.println("vmft: " + line);
           err.flush();
         };
-    List<String> run = new QemuTranslation(notes).of(arguments);
+    List<String> run =
+        AddedOptions.apply(
+            new QemuTranslation(notes).of(arguments),
+            System.getenv().getOrDefault(AddedOptions.VARIABLE, ""));
     notes.accept(
         "./vmft " + run.stream().map(QemuCommand::quoted).collect(Collectors.joining(" ")));
     return Main.commandLineFor(run.get(0)).setErr(err).execute(run.toArray(String[]::new));

@@ -3,6 +3,7 @@ package vmft.cli;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -37,6 +38,7 @@ import vmft.setup.Engine;
 import vmft.store.ImageIdentity;
 import vmft.store.SnapshotFile;
 import vmft.tls.TlsSettings;
+import vmft.trace.TraceException;
 import vmft.trace.TraceHeader;
 import vmft.trace.TraceHeader.Role;
 import vmft.trace.TraceReader;
@@ -103,25 +105,47 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
       names = "--gdb",
       paramLabel = "PORT",
       description =
-          "Wait for gdb at this port of 127.0.0.1. It can look at the machine while that runs.")
+          "Wait for gdb at this port of 127.0.0.1. It can stop the machine, change it, and go back in time.")
   private Integer gdb;
 
   @Option(names = "--stopped", description = "With --gdb, start the guest when gdb continues it.")
   private boolean stopped;
+
+  @Option(
+      names = "--pid-file",
+      paramLabel = "FILE",
+      description = "Write the number of this process to this file, and delete it at the end.")
+  private Path pidFile;
 
   private DigestSchedule digests;
   private boolean outputLost;
 
   @Override
   public Integer call() throws InterruptedException {
+
     if (deviceTree != null && from == null) {
       options().writeDeviceTree(deviceTree);
       return ExitStatus.OK.code();
     }
     watchStdin();
     digests = digests();
+    writePidFile();
     int code = exitCode(setup(false).run(from == null ? described(null) : restored(), this));
     return outputLost && code == 0 ? ExitStatus.FAILED.code() : code;
+  }
+
+  private void writePidFile() {
+    if (pidFile != null) {
+      try {
+        Files.writeString(pidFile, ProcessHandle.current().pid() + "\n");
+        if (Files.isRegularFile(pidFile)) {
+          pidFile.toFile().deleteOnExit();
+        }
+      } catch (IOException e) {
+        throw VmftException.badInput(
+            "--pid-file: cannot write %s: %s", pidFile, TraceException.reason(e));
+      }
+    }
   }
 
   @Override
@@ -142,8 +166,8 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
     }
     MachineDebugger debugger = new MachineDebugger(gdb, stopped, with.events());
     RunningReplica replica =
-        start(with, world.heldWhile(debugger::holds), log.andThen(debugger::record), digests);
-    debugger.serve(replica, machine);
+        start(with, world.tiedTo(debugger), log.andThen(debugger::record), digests);
+    debugger.serve(replica, machine, with.tracing()::dropLast);
     return replica;
   }
 
@@ -169,7 +193,9 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
 
   @Override
   public void started(RunningReplica replica, Surroundings with) throws InterruptedException {
-    with.tracing().saveCheckpoints(replica);
+    if (gdb == null) { // it may set the machine back to before a checkpoint
+      with.tracing().saveCheckpoints(replica);
+    }
     if (!needsThisProcess(with) && (listen != null || !replica.awaitEnd(TIME_WITHOUT_LISTENER))) {
       acceptBackup(replica, with);
     }

@@ -1,53 +1,36 @@
 package vmft.debug;
 
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.List;
-import java.util.NavigableMap;
-import java.util.Set;
-import java.util.TreeMap;
+import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntPredicate;
 import vmft.api.MachineView;
-import vmft.engine.AddressRange;
+import vmft.debug.BackwardSearch.Hit;
+import vmft.debug.Playhead.Step;
 import vmft.engine.DebugStops;
+import vmft.engine.Watchpoint;
 import vmft.library.View;
 import vmft.log.Invariants;
+import vmft.log.LogEntry.Edit;
 import vmft.machine.Machine;
 import vmft.machine.MachineCheckpoint;
 import vmft.playback.Moment;
-import vmft.playback.OfflineReplay;
 import vmft.playback.Recording;
 import vmft.playback.Starts;
-import vmft.replay.DivergenceException;
 
 /**
- * Moves through a recording, instruction by instruction, forwards and backwards. Going back means
- * returning to a checkpoint and replaying.
+ * Moves through the history of a machine, instruction by instruction, forwards and backwards.
  *
- * <p>The machine that it shows is a copy. It follows the recording, but sets a few accessed bits in
- * page tables earlier than the recorded one, until the next checkpoint of the {@link Timeline}.
+ * <p>As on RISC-V hardware, a watchpoint stops the guest before the access, in the direction of the
+ * movement. The next movement in that direction passes it.
  */
 public final class Debugger implements AutoCloseable {
-  /** No two possible stops of an engine are further apart. */
-  private static final long LONGEST_BLOCK = 2048;
-
-  /** Checkpoints near the present position, so that further steps back are short. */
-  private static final int MAX_NEAR = 32;
-
   /** Instructions until the copy returns to an exact state. */
   private static final long MAX_DRIFT = 1 << 26;
 
   /** How far a running guest is followed until the debugger looks whether it is interrupted. */
   private static final long STRETCH = 1 << 22;
-
-  /** Stops in a stretch of the recording that cost less than a second pass. */
-  private static final int FEW = 1000;
-
-  /** Each near checkpoint is so many times closer to the position than the one before. */
-  private static final int APPROACH = 4;
-
-  private static final int PAGE_BYTES = 4096;
 
   /** Why the guest stands still. */
   public enum Reason {
@@ -60,38 +43,37 @@ public final class Debugger implements AutoCloseable {
   }
 
   /**
-   * @param watched the range that was accessed; null unless that is the reason
+   * @param hart to which the reason applies
+   * @param watched null unless that is the reason
    */
-  public record Stop(Reason reason, AddressRange watched) {
-    private static Stop of(Reason reason) {
-      return new Stop(reason, null);
-    }
-  }
+  public record Stop(Reason reason, int hart, Watchpoint watched) {}
 
   private final Machine machine;
-  private final Recording recording;
-  private final Timeline timeline;
-  private final NavigableMap<Long, MachineCheckpoint> near = new TreeMap<>();
-  private MachineCheckpoint last; // taken or returned to
-  private OfflineReplay replay;
-  private DebugStops stops = DebugStops.NONE;
-  private boolean running = true; // whether the log goes on
-  private String difference = ""; // from the log, if that has ended the replay
-  private AddressRange touched; // watched, and accessed since the last stop
+  private final History history;
+  private final Playhead head;
   private BooleanSupplier interrupted = () -> false;
 
+  /** How the copy has come to its position; null if it has been changed there. */
+  private Stop lastStop;
+
+  private boolean cameForwards;
+
   /**
-   * Starts where the recording does.
+   * Starts where a recording does.
    *
    * @param machine of the recording, in any state; closed with this
    * @param memoryLimit for checkpoints, in bytes
    */
   public Debugger(Starts starts, Machine machine, Recording recording, long memoryLimit)
       throws IOException {
-    this.machine = machine;
-    this.recording = recording;
-    timeline = new Timeline(starts, memoryLimit);
-    returnTo(timeline.before(timeline.start()));
+    this(new Timeline(starts, recording, memoryLimit), machine);
+  }
+
+  Debugger(History history, Machine copy) throws IOException {
+    this.machine = copy;
+    this.history = history;
+    this.head = new Playhead(copy, history, () -> interrupted.getAsBoolean());
+    arrive(stop(Reason.START_OF_RECORDING), true);
   }
 
   /** To look at registers and memory. */
@@ -99,17 +81,22 @@ public final class Debugger implements AutoCloseable {
     return new View(machine);
   }
 
-  /** For tests, which compare all of its state. */
+  /** The copy, only to look at. */
   Machine machine() {
     return machine;
   }
 
+  boolean isLive() {
+    return history.isLive();
+  }
+
   public Position position() {
-    return new Position(machine.count(), machine.trapsTaken());
+    return head.position();
   }
 
   /** Says where the guest stands. */
   public String when() {
+    String difference = head.difference().isEmpty() ? "" : "; " + head.difference();
     return Moment.text(machine.count(), machine.guestTicks()) + difference;
   }
 
@@ -120,306 +107,249 @@ public final class Debugger implements AutoCloseable {
     interrupted = condition;
   }
 
-  // ---- Movements -------------------------------------------------------------------------------
+  /** Changes the machine here. What has followed is forgotten. */
+  void change(List<Edit> edits) throws IOException, RefusedChange {
+    long pc = machine.hart().pc();
+    head.change(edits);
+    history.resting(machine);
+    lastStop = machine.hart().pc() == pc ? lastStop : null;
+  }
 
-  /** Executes one instruction, or enters one trap handler. */
-  public Stop step() throws IOException {
-    return stepWith(DebugStops.STEP) ? Stop.of(Reason.STEPPED) : noFurther();
+  private Stop stop(Reason reason) {
+    return new Stop(reason, machine.running(), null);
   }
 
   private Stop noFurther() {
-    return Stop.of(running ? Reason.INTERRUPTED : Reason.END_OF_RECORDING);
+    return stop(head.isRunning() ? Reason.INTERRUPTED : Reason.END_OF_RECORDING);
   }
 
-  /** Returns to the instruction before. */
-  public Stop stepBack() throws IOException {
-    return goBefore(position()) ? Stop.of(Reason.STEPPED) : Stop.of(Reason.START_OF_RECORDING);
+  private Stop arrive(Stop stop, boolean forwards) throws IOException {
+    head.applyEdits();
+    history.resting(machine);
+    lastStop = stop;
+    cameForwards = forwards;
+    return stop;
   }
+
+  /** Whether the user knows already that the next step in this direction touches a watchpoint. */
+  private boolean isAnnounced(boolean forwards) {
+    return lastStop != null && lastStop.reason() == Reason.WATCHPOINT && cameForwards == forwards;
+  }
+
+  // ---- To a moment -----------------------------------------------------------------------------
 
   /** Runs to the moment, or as far as the recording goes. */
   public Stop goTo(Moment moment) throws IOException {
-    return goTo(moment.in(recording));
+    return goTo(moment.in(history.log()));
   }
 
   /** Runs to the first point with this count, or as far as the recording goes. */
   public Stop goTo(long count) throws IOException {
-    if (!explore(count)) {
-      return Stop.of(Reason.INTERRUPTED);
+    long target = Math.max(count, history.start());
+    if (!explore(target)) {
+      return stop(Reason.INTERRUPTED);
     }
-    long target = Math.max(count, timeline.start());
-    return seek(Position.at(target)) ? Stop.of(Reason.STEPPED) : Stop.of(Reason.END_OF_RECORDING);
+    return arrive(head.seek(Position.at(target)) ? stop(Reason.STEPPED) : noFurther(), true);
   }
 
   /** Returns false if the user does not want to wait for it. */
   private boolean explore(long count) throws IOException {
     boolean more = true;
-    while (more && !timeline.knows(count)) {
+    while (more && !history.knows(count)) {
       if (interrupted.getAsBoolean()) {
         return false;
       }
-      more = timeline.advance(count);
+      more = history.advance(count);
     }
     return true;
   }
 
-  /** Runs on until one of these stops applies, but executes at least one instruction. */
+  // ---- Forwards --------------------------------------------------------------------------------
+
+  /** Executes one instruction, or enters one trap handler, on whichever hart has its turn. */
+  public Stop step() throws IOException {
+    Step step = head.step(DebugStops.NONE);
+    return arrive(step == null ? noFurther() : new Stop(Reason.STEPPED, step.hart(), null), true);
+  }
+
+  /**
+   * Lets one hart make a step. The others have their turns meanwhile.
+   *
+   * @param harts at whose stops this ends sooner
+   */
+  public Stop step(int hart, DebugStops until, IntPredicate harts) throws IOException {
+    Stop stop = null;
+    for (boolean passes = isAnnounced(true); stop == null; passes = false) {
+      Step step = head.step(until);
+      if (step == null) {
+        stop = noFurther();
+      } else if (step.watched() != null && !passes && harts.test(step.hart())) {
+        stop = before(step);
+      } else if (step.hart() == hart) {
+        stop = new Stop(Reason.STEPPED, hart, null);
+      } else if (machine.running() != hart && isAtBreakpoint(until, harts)) {
+        stop = stop(Reason.BREAKPOINT);
+      } else if (interrupted.getAsBoolean()) {
+        stop = stop(Reason.INTERRUPTED);
+      }
+    }
+    return arrive(stop, true);
+  }
+
+  private boolean isAtBreakpoint(DebugStops until, IntPredicate harts) {
+    return !until.breakpoints().isEmpty()
+        && harts.test(machine.running())
+        && machine.isReady(machine.running())
+        && until.breakpoints().contains(machine.hart().pc());
+  }
+
+  private Stop before(Step access) throws IOException {
+    head.seek(access.from());
+    return new Stop(Reason.WATCHPOINT, access.hart(), access.watched());
+  }
+
   public Stop resume(DebugStops until) throws IOException {
-    if (!stepWith(stepping(until))) {
-      return noFurther();
+    return resume(until, hart -> true);
+  }
+
+  /**
+   * Runs on until one of these stops applies. It does not stop again for the same breakpoint.
+   *
+   * @param harts to which the stops apply
+   */
+  public Stop resume(DebugStops until, IntPredicate harts) throws IOException {
+    OptionalLong reached =
+        until.equals(DebugStops.NONE) ? history.runFreely(interrupted) : OptionalLong.empty();
+    if (reached.isPresent()) {
+      head.seek(Position.at(reached.getAsLong()));
+      if (!history.hasEnded()) {
+        return arrive(stop(Reason.INTERRUPTED), true);
+      }
     }
-    AddressRange watched = takeWatched();
-    while (watched == null) {
-      if (interrupted.getAsBoolean()) {
-        return Stop.of(Reason.INTERRUPTED);
+    boolean known = lastStop != null && lastStop.hart() == machine.running();
+    Stop stop = !known && isAtBreakpoint(until, harts) ? stop(Reason.BREAKPOINT) : null;
+    for (boolean passes = isAnnounced(true); stop == null; passes = false) {
+      Step step = head.step(until);
+      if (step == null) {
+        stop = noFurther();
+      } else if (step.watched() != null && !passes && harts.test(step.hart())) {
+        stop = before(step);
+      } else {
+        stop = runToStop(until, harts);
       }
-      MachineCheckpoint next = timeline.after(machine.count());
-      if (next == null) {
-        timeline.advance(machine.count());
-        next = timeline.after(machine.count());
+    }
+    return arrive(stop, true);
+  }
+
+  /** Returns null at a stop of another hart. */
+  private Stop runToStop(DebugStops until, IntPredicate harts) throws IOException {
+    while (!interrupted.getAsBoolean()) {
+      history.passing(machine);
+      MachineCheckpoint next = history.after(machine.count());
+      if (next == null && history.advance(machine.count())) {
+        next = history.after(machine.count());
       }
-      stopAt(until);
-      boolean more = run(next == null ? machine.count() + STRETCH : next.count());
-      watched = takeWatched();
+      long stretchEnd = machine.count() + STRETCH;
+      boolean more =
+          head.run(until, next == null ? stretchEnd : Math.min(stretchEnd, next.count()));
+      Watchpoint watched = head.takeWatched();
+      int hart = machine.ranLast();
+      if (watched != null && harts.test(hart)) {
+        Step access = head.stepTo(position(), DebugStops.NONE);
+        return before(new Step(access == null ? position() : access.from(), hart, watched));
+      }
       if (watched == null && machine.observed()) {
-        return Stop.of(Reason.BREAKPOINT);
+        return harts.test(machine.running()) ? stop(Reason.BREAKPOINT) : null;
       }
-      if (watched == null && !more) {
-        return Stop.of(Reason.END_OF_RECORDING);
+      if (!more) {
+        return stop(Reason.END_OF_RECORDING);
       }
-      boolean drifts = machine.count() - last.count() > MAX_DRIFT;
-      if (watched == null && next != null && machine.count() == next.count() && drifts) {
-        returnTo(next);
+      if (next != null && machine.count() == next.count() && head.drift() > MAX_DRIFT) {
+        head.returnTo(next);
       }
     }
-    return new Stop(Reason.WATCHPOINT, watched);
+    return stop(Reason.INTERRUPTED);
+  }
+
+  // ---- Backwards -------------------------------------------------------------------------------
+
+  /** Returns to the step before, of whichever hart. */
+  public Stop stepBack() throws IOException {
+    return arrive(undo(head.stepTo(position(), DebugStops.NONE)), false);
+  }
+
+  private Stop undo(Step step) throws IOException {
+    if (step == null) {
+      return stop(Reason.START_OF_RECORDING);
+    }
+    head.seek(step.from());
+    return new Stop(Reason.STEPPED, step.hart(), null);
+  }
+
+  /** Returns to the last step of one hart. */
+  public Stop stepBack(int hart, DebugStops watching) throws IOException {
+    Position end = position();
+    Step step = head.stepTo(end, watching);
+    if (step != null && step.hart() != hart) {
+      Stop gaveUp = searchBack(end, (from, to) -> lastRun(hart, from, to));
+      if (gaveUp.reason() != Reason.BREAKPOINT) {
+        return arrive(gaveUp, false);
+      }
+      step = head.stepTo(position(), watching);
+    }
+    boolean watched = step != null && step.watched() != null && !isAnnounced(false);
+    return arrive(watched ? new Stop(Reason.WATCHPOINT, hart, step.watched()) : undo(step), false);
+  }
+
+  private Hit lastRun(int hart, MachineCheckpoint from, Position end) throws IOException {
+    head.returnTo(from);
+    Position behind = head.lastRunOf(hart, end);
+    return behind == null ? null : new Hit(behind, hart, null);
   }
 
   /** Goes back to the last point before the present one at which one of these stops applies. */
   public Stop resumeBack(DebugStops until) throws IOException {
-    Position end = position();
-    MachineCheckpoint from = timeline.before(end.count());
+    if (isAnnounced(false)
+        && stepBack().reason() == Reason.STEPPED
+        && isAtBreakpoint(until, hart -> true)) {
+      return arrive(stop(Reason.BREAKPOINT), false);
+    }
+    BackwardSearch search = new BackwardSearch(head, machine, until);
+    Search within =
+        (from, end) ->
+            search.mayStopBefore(history.after(from.count())) ? search.lastHit(from, end) : null;
+    return arrive(searchBack(position(), within), false);
+  }
+
+  @FunctionalInterface
+  private interface Search {
+    /** The last hit behind a checkpoint and up to a position, or null. */
+    Hit between(MachineCheckpoint from, Position end) throws IOException;
+  }
+
+  private Stop searchBack(Position present, Search search) throws IOException {
+    Position end = present;
+    MachineCheckpoint from = history.before(end.count());
     while (true) {
-      if (Position.at(from.count()).isBefore(end) && mayStop(from, until)) {
-        Hit hit = lastHit(from, end, until);
-        if (hit != null) {
-          boolean found = hit.watched == null ? seek(hit.at) : goBefore(hit.at);
-          Invariants.check(found, "expected a point before %s", hit);
-          return new Stop(hit.watched == null ? Reason.BREAKPOINT : Reason.WATCHPOINT, hit.watched);
-        }
+      Hit hit = Position.at(from.count()).isBefore(end) ? search.between(from, end) : null;
+      if (hit != null) {
+        Invariants.check(head.seek(hit.at()), "expected to find again %s", hit);
+        Reason reason = hit.watched() == null ? Reason.BREAKPOINT : Reason.WATCHPOINT;
+        return new Stop(reason, hit.hart(), hit.watched());
       }
       end = Position.at(from.count());
-      boolean first = from.count() == timeline.start();
+      boolean first = from.count() <= history.start();
       if (first || interrupted.getAsBoolean() || !explore(from.count() - 1)) {
-        seek(end);
-        return Stop.of(first ? Reason.START_OF_RECORDING : Reason.INTERRUPTED);
+        head.seek(end);
+        return stop(first ? Reason.START_OF_RECORDING : Reason.INTERRUPTED);
       }
-      from = timeline.before(from.count() - 1);
+      from = history.before(from.count() - 1);
     }
-  }
-
-  /**
-   * Whether a stop may apply between a checkpoint and the next one. Pages that nobody has written
-   * to need no replay.
-   */
-  private boolean mayStop(MachineCheckpoint from, DebugStops until) throws IOException {
-    MachineCheckpoint next = timeline.after(from.count());
-    if (!until.breakpoints().isEmpty() || !until.read().isEmpty() || next == null) {
-      return true;
-    }
-    BitSet changed = next.changed();
-    for (AddressRange range : until.written()) {
-      long offset = range.base() - machine.memory().base();
-      int last = (int) ((offset + range.length() - 1) / PAGE_BYTES);
-      int touched = changed.nextSetBit((int) (offset / PAGE_BYTES));
-      if (touched >= 0 && touched <= last) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  /**
-   * @param at a breakpoint, or the point behind an access to watched memory
-   */
-  private record Hit(Position at, AddressRange watched) {
-    private static final Hit MANY = new Hit(null, null);
-  }
-
-  /** The last stop that applies behind a checkpoint and before a position. */
-  private Hit lastHit(MachineCheckpoint from, Position end, DebugStops until) throws IOException {
-    Hit only = scan(from, end, until, FEW);
-    if (!Hit.MANY.equals(only)) {
-      return only;
-    }
-    // A breakpoint may be hit a million times. So search short stretches first, from the end on.
-    seek(end); // leaves near checkpoints on the way
-    List<MachineCheckpoint> starts =
-        new ArrayList<>(near.subMap(from.count(), false, end.count(), false).values());
-    starts.add(0, from);
-    Hit hit = null;
-    Position next = end;
-    for (int i = starts.size() - 1; i >= 0 && hit == null; i--) {
-      hit = scan(starts.get(i), next, until, Integer.MAX_VALUE);
-      next = Position.at(starts.get(i).count());
-    }
-    return hit;
-  }
-
-  /** Returns {@link Hit#MANY} after so many stops. */
-  private Hit scan(MachineCheckpoint from, Position end, DebugStops until, int limit)
-      throws IOException {
-    returnTo(from);
-    int stopped = 0;
-    Hit last = null;
-    while (running && position().isBefore(end)) {
-      if (stopped++ == limit) {
-        return Hit.MANY;
-      }
-      stopAt(until);
-      run(end.count());
-      last = watched(end, last);
-      if (position().isBefore(end) && until.breakpoints().contains(machine.hart().pc())) {
-        last = new Hit(position(), null);
-      }
-      if (position().isBefore(end)) {
-        stepWith(stepping(until));
-        last = watched(end, last);
-      }
-    }
-    return last;
-  }
-
-  private Hit watched(Position end, Hit otherwise) {
-    AddressRange range = takeWatched();
-    return range != null && !end.isBefore(position()) ? new Hit(position(), range) : otherwise;
-  }
-
-  private static DebugStops stepping(DebugStops until) {
-    return new DebugStops(true, Set.of(), until.written(), until.read());
-  }
-
-  // ---- Steps and runs --------------------------------------------------------------------------
-
-  private void stopAt(DebugStops next) {
-    if (!next.equals(stops)) {
-      machine.stopAt(next);
-      stops = next;
-    }
-  }
-
-  /** Returns false if the recording has ended, or the user does not want to wait for the guest. */
-  private boolean stepWith(DebugStops how) throws IOException {
-    stopAt(how);
-    Position before = position();
-    boolean waits = true;
-    while (running && waits && position().equals(before)) {
-      running = turn(Long.MAX_VALUE);
-      waits = !replay.starved() || !interrupted.getAsBoolean();
-    }
-    return !position().equals(before);
-  }
-
-  /**
-   * Runs to a stop of the debugger, or to the first possible stop at this count or later, or as far
-   * as the guest has been recorded.
-   *
-   * @return false if the recording has ended
-   */
-  private boolean run(long count) throws IOException {
-    boolean stopped = false;
-    while (running && !stopped && machine.count() < count) {
-      running = turn(count);
-      stopped = machine.observed() || touched != null || replay.starved();
-    }
-    return running;
-  }
-
-  /** A difference from the recording ends it, and gdb can look at what led there. */
-  private boolean turn(long bound) throws IOException {
-    try {
-      boolean more = replay.turn(bound);
-      touched = touched == null ? machine.takeWatched() : touched;
-      return more;
-    } catch (DivergenceException e) {
-      difference = "; " + e.getMessage();
-      return false;
-    }
-  }
-
-  private AddressRange takeWatched() {
-    AddressRange taken = touched;
-    touched = null;
-    return taken;
-  }
-
-  private void returnTo(MachineCheckpoint checkpoint) throws IOException {
-    replay = OfflineReplay.resume(machine, checkpoint, recording);
-    machine.takeWatched();
-    touched = null;
-    last = checkpoint;
-    running = true;
-    difference = "";
-  }
-
-  /**
-   * Goes to the first point that is not before this one.
-   *
-   * @return false if the recording ends before
-   */
-  private boolean seek(Position target) throws IOException {
-    MachineCheckpoint start = nearest(target.count());
-    if (target.isBefore(position()) || start.count() > machine.count()) {
-      returnTo(start);
-    }
-    stopAt(DebugStops.NONE);
-    long distance = target.count() - machine.count();
-    while (distance > LONGEST_BLOCK * APPROACH && run(target.count() - distance / APPROACH)) {
-      keepNear();
-      distance = target.count() - machine.count();
-    }
-    if (distance > LONGEST_BLOCK) {
-      run(target.count() - LONGEST_BLOCK);
-    }
-    while (position().isBefore(target)) {
-      if (!stepWith(DebugStops.STEP)) {
-        return false;
-      }
-    }
-    return true;
-  }
-
-  private MachineCheckpoint nearest(long count) throws IOException {
-    MachineCheckpoint exact = timeline.before(count);
-    var closer = near.floorEntry(count);
-    return closer != null && closer.getKey() > exact.count() ? closer.getValue() : exact;
-  }
-
-  private void keepNear() {
-    if (machine.trapsTaken() == 0 && !machine.poweredOff() && !machine.observed()) {
-      last = machine.checkpoint(last);
-      near.put(last.count(), last);
-      if (near.size() > MAX_NEAR) {
-        boolean highIsFarther =
-            near.lastKey() - machine.count() > machine.count() - near.firstKey();
-        near.remove(highIsFarther ? near.lastKey() : near.firstKey());
-      }
-    }
-  }
-
-  /** Goes to the last point before this one. Returns false if the recording starts here. */
-  private boolean goBefore(Position end) throws IOException {
-    seek(Position.at(Math.max(timeline.start(), end.count() - 1)));
-    Position before = null;
-    while (position().isBefore(end)) {
-      before = position();
-      stepWith(DebugStops.STEP);
-    }
-    return before != null && seek(before);
   }
 
   @Override
   public void close() {
     machine.close();
-    timeline.close();
+    history.close();
   }
 }

@@ -1,9 +1,13 @@
 package vmft.debug;
 
+import java.io.EOFException;
 import java.io.IOException;
+import java.io.PushbackInputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import vmft.core.Daemon;
 
@@ -32,6 +36,53 @@ public final class GdbListener implements AutoCloseable {
   @Override
   public void close() throws IOException {
     server.close();
+  }
+
+  /** Notices that gdb is gone while the guest runs: {@link #available} fails then. */
+  private static final class Probed extends PushbackInputStream {
+    /** Each probe takes a millisecond. */
+    private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    private final Socket socket;
+    private long probedAt = System.nanoTime();
+
+    Probed(Socket socket) throws IOException {
+      super(socket.getInputStream());
+      this.socket = socket;
+    }
+
+    @Override
+    public int read(byte[] into, int from, int length) throws IOException {
+      try {
+        return super.read(into, from, Math.min(length, Math.max(1, super.available())));
+      } finally {
+        probedAt = System.nanoTime();
+      }
+    }
+
+    @Override
+    public int available() throws IOException {
+      if (System.nanoTime() - probedAt > PERIOD_NANOS && super.available() == 0) {
+        probe();
+        probedAt = System.nanoTime();
+      }
+      return super.available();
+    }
+
+    private void probe() throws IOException {
+      socket.setSoTimeout(1);
+      try {
+        int next = read();
+        if (next < 0) {
+          throw new EOFException("the connection has ended");
+        }
+        unread(next);
+      } catch (SocketTimeoutException e) {
+        // gdb is there, and silent
+      } finally {
+        socket.setSoTimeout(0);
+      }
+    }
   }
 
   /** A gdb that is there. */
@@ -67,14 +118,20 @@ public final class GdbListener implements AutoCloseable {
     /**
      * Answers gdb until it is gone.
      *
-     * @param problems receives a line if the connection fails
+     * @param problems receives a line if the connection fails, or a change is refused
      * @return false if gdb asked to end the machine
      */
     public boolean serve(Debugger debugger, Consumer<String> problems) {
+      return serve(debugger, problems, server -> {});
+    }
+
+    boolean serve(Debugger debugger, Consumer<String> problems, Consumer<GdbServer> started) {
       stopWaiting();
       try {
-        GdbPackets packets = new GdbPackets(socket.getInputStream(), socket.getOutputStream());
-        return new GdbServer(debugger, packets).serve();
+        GdbPackets packets = new GdbPackets(new Probed(socket), socket.getOutputStream());
+        GdbServer server = new GdbServer(debugger, packets, problems);
+        started.accept(server);
+        return server.serve();
       } catch (IOException e) {
         problems.accept("gdb is gone: " + e.getMessage());
         return true;

@@ -4,56 +4,70 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.joining;
 
 import java.io.IOException;
-import java.util.ArrayList;
+import java.nio.charset.StandardCharsets;
+import java.util.BitSet;
 import java.util.HexFormat;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
+import java.util.Optional;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
-import vmft.api.Hart;
+import vmft.debug.Debugger.Reason;
 import vmft.debug.Debugger.Stop;
+import vmft.debug.HartRegisters.Subject;
 import vmft.engine.AddressRange;
-import vmft.engine.DebugStops;
-import vmft.machine.GuestAddresses;
+import vmft.log.LogEntry.Edit;
+import vmft.machine.Machine;
 import vmft.playback.Moment;
 
-/**
- * Speaks gdb's remote protocol with one gdb, as QEMU does. gdb can look at everything and change
- * nothing. It sees a thread for each hart: 1 for hart 0.
- */
+/** Speaks gdb's remote protocol with one gdb, as QEMU does. Thread 1 is hart 0, and so on. */
 public final class GdbServer {
   private static final String OK = "OK";
   private static final String ERROR = "E14"; // as in QEMU: bad address
   private static final String UNKNOWN = "";
-  private static final int MAX_STOPS = 1000;
-  private static final int MAX_WATCHED_BYTES = 4096;
-  private static final String HELP =
-      """
-      when             show the instruction count and the guest's time
-      goto COUNT|TIME  let the next 'continue' go there, such as 2987485 or 1.5s
-      """;
 
-  /**
-   * @param kind as in packet {@code Z}: 2 writes, 3 reads, 4 both
-   * @param address as gdb knows it
-   */
-  private record Watchpoint(int kind, long address, long length, AddressRange physical) {}
+  // Signals by gdb's numbers
+  private static final int NO_SIGNAL = 0;
+  private static final int SIGINT = 2;
+  private static final int SIGTRAP = 5;
+  private static final int SIGKILL = 9;
+
+  /** In place of a hart. */
+  private static final int ANY = -1;
+
+  private static final String GOTO_HELP =
+      "goto COUNT|TIME  let the next 'continue' go there, such as 2987485 or 1.5s\n";
 
   private final Debugger debugger;
+  private final Machine machine;
   private final GdbPackets packets;
-  private final GdbRegisters registers = new GdbRegisters();
-  private final Set<Long> breakpoints = new TreeSet<>();
-  private final Set<Watchpoint> watchpoints = new LinkedHashSet<>();
+  private final Consumer<String> notes;
+  private final GdbStops stops = new GdbStops();
+  private final Monitor monitor = new Monitor();
+
+  /** Held while a packet is answered. */
+  private final Lock busy = new ReentrantLock();
+
   private boolean physicalAddresses;
   private Moment destination; // of the next 'continue'
-  private int thread; // that gdb looks at
+  private int shown; // the hart that gdb looks at
+  private int moved = ANY; // the hart that gdb moves
+  private boolean atEnd; // whether gdb knows that the guest has ended here
+  private boolean killed;
+  private String lastRefusal = "";
 
-  GdbServer(Debugger debugger, GdbPackets packets) {
+  /**
+   * @param notes receives a line if a change is refused
+   */
+  GdbServer(Debugger debugger, GdbPackets packets, Consumer<String> notes) {
     this.debugger = debugger;
+    this.machine = debugger.machine();
     this.packets = packets;
+    this.notes = notes;
     debugger.interruptWhen(packets::interrupted);
-    thread = running();
+    shown = machine.running();
   }
 
   /**
@@ -63,94 +77,116 @@ public final class GdbServer {
    */
   boolean serve() throws IOException {
     for (String packet = packets.read(); packet != null; packet = packets.read()) {
-      if (packet.equals("k") || packet.startsWith("vKill")) {
-        return false;
-      }
-      packets.write(answer(packet));
+      String answer = answer(packet);
+      packets.write(answer);
       if (packet.equals("QStartNoAckMode")) {
         packets.stopAcknowledging();
       }
-      if (packet.startsWith("D")) {
-        return true;
+      if (killed || packet.startsWith("D") || answer.startsWith("W")) {
+        break;
       }
     }
-    return true;
+    return !killed;
+  }
+
+  /** For any thread: the answer of the monitor, unless the copy is moving. */
+  Optional<String> monitorIfResting(String command) {
+    if (!busy.tryLock()) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(monitor.answer(command, machine, shown));
+    } finally {
+      busy.unlock();
+    }
   }
 
   private String answer(String packet) throws IOException {
+    busy.lock();
     try {
       return packet.isEmpty() ? UNKNOWN : answer(packet.charAt(0), packet.substring(1));
     } catch (IllegalArgumentException e) { // also for what is not a number
       return ERROR;
+    } catch (RefusedChange e) {
+      if (!e.getMessage().equals(lastRefusal)) { // gdb tries several times
+        notes.accept("gdb cannot change the machine: " + e.getMessage());
+      }
+      lastRefusal = e.getMessage();
+      return ERROR;
+    } finally {
+      busy.unlock();
     }
   }
 
-  private String answer(char command, String rest) throws IOException {
+  private String answer(char command, String rest) throws IOException, RefusedChange {
     return switch (command) {
-      case '?' -> stopped(running(), "");
-      case 'g' -> registers.general(hart());
-      case 'p' -> registers.one(number(rest), hart());
-      case 'm' -> memory(rest);
-      case 'G', 'P', 'M', 'X' -> ERROR;
-      case 'Z', 'z' -> changeStops(command == 'Z', rest.split("[,;]"));
-      case 'c', 'C' -> resume(true);
-      case 's', 'S' -> step(thread);
-      case 'b' -> rest.equals("s") ? report(debugger.stepBack()) : resume(false);
+      case '?' -> stopped(SIGTRAP, machine.running(), "");
+      case 'g' -> GdbRegisters.general(subject());
+      case 'p' -> GdbRegisters.one(number(rest), subject());
+      case 'G' -> change(GdbRegisters.edits(0, rest, subject()));
+      case 'P' -> writeRegister(split(rest, "=", 2));
+      case 'm' -> read(split(rest, ",", 2));
+      case 'M', 'X' -> write(command == 'X', split(rest, "[,:]", 3));
+      case 'Z', 'z' -> changeStops(command == 'Z', split(rest.replaceFirst("(?s);.*", ""), ",", 3));
+      case 'c', 's' -> moveFrom(command == 's', rest);
+      case 'C', 'S' -> moveFrom(command == 'S', rest.replaceFirst("[^;]*;?", ""));
+      case 'b' -> back(rest);
       case 'v' -> verbose(rest);
       case 'q', 'Q' -> query(rest);
       case 'H' -> select(rest);
-      case 'T' -> thread(rest) > 0 ? OK : ERROR;
-      case 'D', '!' -> OK;
+      case 'T' -> hart(rest) == ANY ? ERROR : OK;
+      case 'k' -> kill("X%02x".formatted(SIGKILL));
+      case 'D' -> OK;
       default -> UNKNOWN;
     };
   }
 
+  private String kill(String answer) {
+    killed = true;
+    return answer;
+  }
+
+  private static long number(String hex) {
+    return Long.parseUnsignedLong(hex, 16);
+  }
+
+  private static String[] split(String text, String separator, int parts) {
+    String[] found = text.split(separator, parts);
+    if (found.length != parts) {
+      throw new IllegalArgumentException("expected " + parts + " arguments");
+    }
+    return found;
+  }
+
   // ---- Threads ---------------------------------------------------------------------------------
 
-  private List<Hart> harts() {
-    return debugger.view().harts();
+  private int harts() {
+    return machine.harts().size();
   }
 
-  private Hart hart() {
-    return harts().get(thread - 1);
+  private Subject subject() {
+    return Subject.of(machine, shown);
   }
 
-  private int running() {
-    return debugger.view().hart().number() + 1;
-  }
-
-  /** The other kinds of {@code H} name the thread to move, which {@code vCont} does, too. */
   private String select(String rest) {
+    int hart = hart(rest.isEmpty() ? "" : rest.substring(1));
     if (rest.startsWith("g")) {
-      thread = thread(rest.substring(1));
+      shown = hart == ANY ? shown : hart;
+    } else {
+      moved = hart;
     }
     return OK;
   }
 
   /**
-   * @param hex 0 or -1 for any
+   * @param thread 0 or -1 for any
    */
-  private int thread(String hex) {
-    int number = Integer.parseInt(hex, 16);
-    if (number > harts().size()) {
+  private int hart(String thread) {
+    int number = Integer.parseInt(thread, 16);
+    if (number > harts()) {
       throw new IllegalArgumentException("no such thread");
     }
-    return number < 1 ? running() : number;
-  }
-
-  /** Lets a hart execute one instruction. The others have their turns meanwhile. */
-  private String step(int wanted) throws IOException {
-    boolean stepped;
-    Stop stop;
-    do {
-      stepped = wanted == running();
-      stop = debugger.step();
-    } while (!stepped && stop.reason() == Debugger.Reason.STEPPED && !packets.interrupted());
-    return stop.reason() == Debugger.Reason.STEPPED ? stopped(wanted, "") : report(stop);
-  }
-
-  private static long number(String hex) {
-    return Long.parseUnsignedLong(hex, 16);
+    return number < 1 ? ANY : number - 1;
   }
 
   // ---- Movements -------------------------------------------------------------------------------
@@ -159,127 +195,148 @@ public final class GdbServer {
     if (rest.equals("Cont?")) {
       return "vCont;c;C;s;S";
     }
-    if (!rest.startsWith("Cont;") || rest.length() == 5) {
+    if (rest.startsWith("Kill")) {
+      return kill(OK);
+    }
+    if (!rest.startsWith("Cont;")) {
       return UNKNOWN;
     }
-    if (Character.toLowerCase(rest.charAt(5)) != 's') {
-      return resume(true);
-    }
-    String[] action = rest.split("[;:]", -1);
-    return step(action.length < 3 || action[2].isEmpty() ? thread : thread(action[2]));
-  }
-
-  private String resume(boolean forwards) throws IOException {
-    if (destination != null) {
-      Moment moment = destination;
-      destination = null;
-      return report(debugger.goTo(moment));
-    }
-    DebugStops stops = stops();
-    return report(forwards ? debugger.resume(stops) : debugger.resumeBack(stops));
-  }
-
-  private DebugStops stops() {
-    List<AddressRange> written = new ArrayList<>();
-    List<AddressRange> read = new ArrayList<>();
-    for (Watchpoint each : watchpoints) {
-      if (each.kind != 3) {
-        written.add(each.physical);
+    int stepping = ANY;
+    BitSet going = new BitSet();
+    for (String action : rest.substring("Cont;".length()).split(";", -1)) {
+      if (!action.matches("[cCsS].*")) {
+        return ERROR;
       }
-      if (each.kind != 2) {
-        read.add(each.physical);
+      int hart = action.contains(":") ? hart(action.substring(action.indexOf(':') + 1)) : ANY;
+      if (stepping == ANY && action.matches("[sS].*")) {
+        stepping = hart == ANY ? shown : hart;
       }
+      going.set(Math.max(0, hart), hart == ANY ? harts() : hart + 1);
     }
-    return new DebugStops(false, Set.copyOf(breakpoints), written, read);
+    return forwards(stepping, going::get);
   }
 
-  private String report(Stop stop) {
-    return stopped(
-        running(),
-        switch (stop.reason()) {
-          case START_OF_RECORDING -> "replaylog:begin;";
-          case END_OF_RECORDING -> "replaylog:end;";
-          case WATCHPOINT -> watched(stop.watched());
-          default -> "";
-        });
-  }
-
-  private String stopped(int hart, String reason) {
-    thread = hart;
-    return String.format("T05thread:%02x;%s", thread, reason);
-  }
-
-  private String watched(AddressRange physical) {
-    for (Watchpoint each : watchpoints) {
-      if (each.physical.equals(physical)) {
-        String kind = each.kind == 2 ? "watch" : each.kind == 3 ? "rwatch" : "awatch";
-        return String.format("%s:%x;", kind, each.address);
-      }
+  /**
+   * @param address where the hart goes on; empty for where it stands
+   */
+  private String moveFrom(boolean steps, String address) throws IOException, RefusedChange {
+    int hart = moved == ANY ? shown : moved;
+    if (!address.isEmpty()) {
+      String pc = HexFormat.of().toHexDigits(Long.reverseBytes(number(address)));
+      change(GdbRegisters.edits(HartRegisters.GENERAL - 1, pc, Subject.of(machine, hart)));
     }
-    return "";
+    return forwards(steps ? hart : ANY, any -> true);
   }
 
-  // ---- Breakpoints and memory ------------------------------------------------------------------
+  /**
+   * @param stepping the hart that makes one step, if any
+   * @param going the harts that gdb lets go. The others run as well, but past their stops.
+   */
+  private String forwards(int stepping, IntPredicate going) throws IOException {
+    if (stepping == ANY && destination != null) {
+      return goToDestination();
+    }
+    if (atEnd && debugger.isLive()) {
+      return "W%02x".formatted(machine.exitCode() & 0xff);
+    }
+    Stop stop =
+        stepping == ANY
+            ? debugger.resume(stops.stops(true), going)
+            : debugger.step(stepping, stops.stops(true), going);
+    int first = IntStream.range(0, harts()).filter(going).findFirst().orElseThrow();
+    return report(going.test(stop.hart()) ? stop : new Stop(stop.reason(), first, null), SIGTRAP);
+  }
+
+  private String back(String rest) throws IOException {
+    return switch (rest) {
+      case "s" ->
+          report(debugger.stepBack(moved == ANY ? shown : moved, stops.stops(false)), SIGTRAP);
+      case "c" ->
+          destination == null
+              ? report(debugger.resumeBack(stops.stops(false)), SIGTRAP)
+              : goToDestination();
+      default -> UNKNOWN;
+    };
+  }
+
+  private String goToDestination() throws IOException {
+    Moment moment = destination;
+    destination = null;
+    return report(debugger.goTo(moment), NO_SIGNAL);
+  }
+
+  /**
+   * @param arrived the signal for a movement that has reached its goal
+   */
+  private String report(Stop stop, int arrived) throws IOException {
+    atEnd = stop.reason() == Reason.END_OF_RECORDING && machine.poweredOff();
+    if (atEnd && debugger.isLive()) {
+      String how =
+          machine.dead()
+              ? "crashed: " + machine.stopDetail()
+              : "powered off with exit code " + machine.exitCode();
+      print("The guest has %s. You can go back; 'continue' ends the machine.\n".formatted(how));
+    }
+    return switch (stop.reason()) {
+      case START_OF_RECORDING -> stopped(SIGTRAP, stop.hart(), "replaylog:begin;");
+      case END_OF_RECORDING -> stopped(SIGTRAP, stop.hart(), "replaylog:end;");
+      case WATCHPOINT -> stopped(SIGTRAP, stop.hart(), stops.reason(stop.watched()));
+      case INTERRUPTED -> stopped(SIGINT, stop.hart(), "");
+      case BREAKPOINT -> stopped(SIGTRAP, stop.hart(), "");
+      case STEPPED -> stopped(arrived, stop.hart(), "");
+    };
+  }
+
+  private String stopped(int signal, int hart, String reason) {
+    shown = hart;
+    return "T%02xthread:%02x;%s".formatted(signal, hart + 1, reason);
+  }
+
+  // ---- Breakpoints, memory and registers -------------------------------------------------------
 
   private String changeStops(boolean insert, String[] arguments) {
-    int kind = Integer.parseInt(arguments[0]);
-    long address = number(arguments.length < 3 ? "" : arguments[1]);
-    if (kind < 2) {
-      return change(breakpoints, address, insert);
-    }
-    long length = number(arguments[2]);
-    if (kind > 4) {
+    int type = Integer.parseInt(arguments[0]);
+    AddressRange range = new AddressRange(number(arguments[1]), number(arguments[2]));
+    if (!GdbStops.knows(type)) {
       return UNKNOWN;
     }
     if (!insert) {
-      watchpoints.removeIf(
-          each -> each.kind == kind && each.address == address && each.length == length);
-      return OK;
+      stops.remove(type, range);
     }
-    long physical = physical(address);
-    if (physical == 0 || length <= 0 || length > MAX_WATCHED_BYTES) {
-      return ERROR;
-    }
-    AddressRange range = new AddressRange(physical, length);
-    return change(watchpoints, new Watchpoint(kind, address, length, range), true);
+    return !insert || stops.insert(type, range, memory(), !physicalAddresses) ? OK : ERROR;
   }
 
-  private static <T> String change(Set<T> all, T one, boolean insert) {
-    if (!insert) {
-      all.remove(one);
-    } else if (all.size() < MAX_STOPS) {
-      all.add(one);
-    } else {
-      return ERROR;
-    }
-    return OK;
-  }
-
-  private long physical(long address) {
-
-    if (physicalAddresses) {
-      return debugger.view().memory().contains(address, 1) ? address : 0;
-    }
-    return debugger.view().translate(hart(), address).orElse(0);
+  private GdbMemory memory() {
+    return physicalAddresses ? GdbMemory.physical(machine) : GdbMemory.of(machine, shown);
   }
 
   /** As many bytes as there are; gdb asks for the others again. */
-  private String memory(String arguments) {
-    int comma = arguments.indexOf(',');
-    long address = number(arguments.substring(0, Math.max(0, comma)));
-    long length = Math.min(number(arguments.substring(comma + 1)), GdbPackets.MAX_BYTES / 2);
-    StringBuilder text = new StringBuilder();
-    for (long done = 0; done < length; ) {
-      long physical = physical(address + done);
-      if (physical == 0) {
-        break;
-      }
-      long left = GuestAddresses.PAGE_BYTES - (physical & GuestAddresses.PAGE_BYTES - 1);
-      byte[] bytes = debugger.view().memory().read(physical, (int) Math.min(length - done, left));
-      text.append(HexFormat.of().formatHex(bytes));
-      done += bytes.length;
+  private String read(String[] arguments) {
+    long length = number(arguments[1]);
+    int taken = (int) Math.max(0, Math.min(length, GdbPackets.MAX_BYTES / 2));
+    byte[] bytes = memory().read(number(arguments[0]), taken);
+    return bytes.length == 0 && length != 0 ? ERROR : HexFormat.of().formatHex(bytes);
+  }
+
+  private String write(boolean binary, String[] arguments) throws IOException, RefusedChange {
+    byte[] bytes =
+        binary
+            ? arguments[2].getBytes(StandardCharsets.ISO_8859_1)
+            : HexFormat.of().parseHex(arguments[2]);
+    return bytes.length == number(arguments[1])
+        ? change(memory().edits(number(arguments[0]), bytes))
+        : ERROR;
+  }
+
+  private String writeRegister(String[] arguments) throws IOException, RefusedChange {
+    return change(GdbRegisters.edits(number(arguments[0]), arguments[1], subject()));
+  }
+
+  private String change(List<Edit> edits) throws IOException, RefusedChange {
+    if (!edits.isEmpty()) {
+      debugger.change(edits);
     }
-    return text.isEmpty() && length != 0 ? ERROR : text.toString();
+    return OK;
   }
 
   // ---- Queries ---------------------------------------------------------------------------------
@@ -296,14 +353,14 @@ public final class GdbServer {
       case "Xfer" -> describe(value);
       case "StartNoAckMode" -> OK;
       case "Attached" -> "1";
-      case "C" -> String.format("QC%02x", thread);
+      case "C" -> String.format("QC%02x", shown + 1);
       case "fThreadInfo" ->
-          IntStream.rangeClosed(1, harts().size())
+          IntStream.rangeClosed(1, harts())
               .mapToObj(number -> String.format("%02x", number))
               .collect(joining(",", "m", ""));
       case "sThreadInfo" -> "l";
       case "ThreadExtraInfo" -> hex("hart " + (number(value) - 1));
-      case "Rcmd" -> hex(monitor(new String(HexFormat.of().parseHex(value), UTF_8).strip()));
+      case "Rcmd" -> monitor(new String(HexFormat.of().parseHex(value), UTF_8).strip());
       case "qemu.PhyMemMode" -> {
         physicalAddresses = value.isEmpty() ? physicalAddresses : value.equals("1");
         yield value.isEmpty() ? (physicalAddresses ? "1" : "0") : OK;
@@ -317,12 +374,12 @@ public final class GdbServer {
   }
 
   /** A part of the target description. */
-  private String describe(String arguments) {
+  private static String describe(String arguments) {
     String[] parts = arguments.split("[:,]", -1);
     if (parts.length != 5 || !parts[0].equals("features") || !parts[2].equals("target.xml")) {
       return "E00";
     }
-    String xml = registers.xml();
+    String xml = GdbRegisters.XML;
     long from = Math.min(xml.length(), number(parts[3]));
     long length = Math.min(number(parts[4]), GdbPackets.MAX_BYTES / 2);
     if (from < 0 || length < 0) {
@@ -332,19 +389,38 @@ public final class GdbServer {
     return (end < xml.length() ? "m" : "l") + xml.substring((int) from, (int) end);
   }
 
+  /** What does not fit into the answer goes before it. */
   private String monitor(String command) throws IOException {
-    String[] words = command.strip().split("\\s+", -1);
-    if (words[0].equals("when") && words.length == 1) {
+    if (Monitor.quits(command)) {
+      return kill(OK);
+    }
+    String text = monitorText(command);
+    int part = GdbPackets.MAX_BYTES / 4;
+    int from = 0;
+    for (; text.length() - from > part; from += part) {
+      print(text.substring(from, from + part));
+    }
+    return text.isEmpty() ? OK : hex(text.substring(from));
+  }
+
+  private String monitorText(String command) {
+    if (command.equals("when")) {
       return debugger.when() + "\n";
     }
-    if (words[0].equals("goto") && words.length == 2) {
+    if (command.matches("goto\\s.*")) {
       try {
-        destination = Moment.parse(words[1]);
+        destination = Moment.parse(command.substring("goto".length()).strip());
         return "'continue' goes there.\n";
       } catch (IllegalArgumentException e) {
         return e.getMessage() + "\n";
       }
     }
-    return HELP;
+    String text = monitor.answer(command, machine, shown);
+    return text.endsWith(Monitor.HELP) ? text + GOTO_HELP : text;
+  }
+
+  /** gdb shows this while it waits for a stop, or for the monitor. */
+  private void print(String text) throws IOException {
+    packets.write("O" + hex(text));
   }
 }

@@ -1,76 +1,133 @@
 package vmft.debug;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import vmft.log.Entries;
 import vmft.log.LogEntry;
 import vmft.log.LogPosition;
+import vmft.machine.MachineCheckpoint;
 import vmft.playback.Recording;
 
 /**
  * The log of a running machine, in memory. The machine writes it on its own thread, and gdb's
- * thread reads it. The machine runs only as far as the reader wants to go.
+ * thread reads it.
  */
-public final class GrowingLog implements Recording {
-  /** How far the machine may be ahead of the reader, in instructions: some 20 ms. */
-  private static final long MAX_LEAD = 10_000_000;
-
-  /** When the reader has read nothing for so long, it has stopped. */
-  private static final long PATIENCE = TimeUnit.MILLISECONDS.toNanos(50);
-
-  private static final int WAIT_MILLIS = 10;
-
+final class GrowingLog implements Recording {
   /** Bytes of an entry object and its place in the list. */
   private static final int ENTRY_OVERHEAD = 48;
 
-  private final long memoryLimit;
-  private final Runnable ask;
   private final List<LogEntry> entries = new ArrayList<>();
+
+  /** Number of entries before the first one that is left. */
+  private long forgotten;
+
+  /** Behind the last entry up to which a copy can follow the machine, and behind the last read. */
+  private long stopEnd;
+
+  private long readEnd;
+  private long horizon = -1;
   private long bytes;
-  private long lastCount;
-  private long readCount;
-  private long lastAdded = System.nanoTime();
-  private boolean asked;
-  private boolean waiting;
-  private long lastRead = System.nanoTime() - PATIENCE;
+  private boolean wanted;
   private boolean complete;
 
-  /**
-   * @param memoryLimit in bytes; the log is complete when it has reached this size
-   * @param ask makes the machine record a checkpoint where it stands. A replay can follow it only
-   *     up to such an entry, and a guest that waits for input makes none.
-   */
-  public GrowingLog(long memoryLimit, Runnable ask) {
-    this.memoryLimit = memoryLimit;
-    this.ask = ask;
-  }
-
-  public synchronized void add(LogEntry entry) {
+  synchronized void add(LogEntry entry) {
     if (complete) {
       return;
     }
     entries.add(entry);
-    lastCount = entry.count();
-    lastAdded = System.nanoTime();
-    asked &= entry instanceof LogEntry.Control;
-    bytes += ENTRY_OVERHEAD + entry.payloadBytes();
-    complete = entry instanceof LogEntry.PoweredOff || bytes > memoryLimit;
-    notifyAll();
+    bytes += footprint(entry);
+    complete = entry instanceof LogEntry.PoweredOff;
+    if (!(entry instanceof LogEntry.Answer) && !(entry instanceof LogEntry.OutputProduced)) {
+      horizon = entry.count();
+      stopEnd = forgotten + entries.size();
+      wanted = false;
+      notifyAll();
+    }
   }
 
-  /** Whether the machine may run at present. */
-  public synchronized boolean wantsMore() {
-    boolean reads = waiting || System.nanoTime() - lastRead < PATIENCE;
-    return complete || reads && lastCount - readCount < MAX_LEAD;
+  private static long footprint(LogEntry entry) {
+    return (long) ENTRY_OVERHEAD + entry.payloadBytes();
+  }
+
+  /** The count up to which a copy can follow the machine; -1 at first. */
+  synchronized long horizon() {
+    return horizon;
+  }
+
+  synchronized long bytes() {
+    return bytes;
+  }
+
+  /** Takes no more entries. */
+  synchronized void end() {
+    complete = true;
+    notifyAll();
   }
 
   @Override
   public synchronized boolean isComplete() {
+    return complete && readEnd >= forgotten + entries.size();
+  }
+
+  /** Whether no more entries will come, unless the end is {@linkplain #cut cut}. */
+  synchronized boolean hasEnded() {
     return complete;
   }
 
-  @Override
-  public synchronized Entries from(long count) {
+  /** Whether the reader waits for the machine. */
+  synchronized boolean isWanted() {
+    return wanted;
+  }
+
+  /**
+   * @return whether the reader has to wait for that
+   */
+  synchronized boolean want(boolean more) {
+    wanted = more && readEnd >= stopEnd && !complete;
+    return wanted;
+  }
+
+  /** Waits until what the reader {@linkplain #want wants} is there, but not longer than this. */
+  synchronized void await(Duration timeout) throws InterruptedException {
+    long end = System.nanoTime() + timeout.toNanos();
+    for (long left = timeout.toNanos();
+        wanted && !complete && left > 0;
+        left = end - System.nanoTime()) {
+      TimeUnit.NANOSECONDS.timedWait(this, left);
+    }
+  }
+
+  /** The entries that follow a checkpoint. */
+  synchronized List<LogEntry> since(MachineCheckpoint checkpoint) {
+    return List.copyOf(tail(checkpoint));
+  }
+
+  private List<LogEntry> tail(MachineCheckpoint checkpoint) {
+    return entries.subList(indexOf(checkpoint.count()) + checkpoint.outputs(), entries.size());
+  }
+
+  /** Drops the entries that follow a checkpoint. Readers have to start again. */
+  synchronized void cut(MachineCheckpoint checkpoint) {
+    drop(tail(checkpoint));
+    horizon = -1;
+    stopEnd = 0;
+    complete = false;
+  }
+
+  synchronized void forgetBefore(long count) {
+    int number = indexOf(count);
+    drop(entries.subList(0, number));
+    forgotten += number;
+  }
+
+  private void drop(List<LogEntry> part) {
+    bytes -= part.stream().mapToLong(GrowingLog::footprint).sum();
+    part.clear();
+  }
+
+  private int indexOf(long count) {
     int low = 0;
     int high = entries.size();
     while (low < high) {
@@ -81,50 +138,38 @@ public final class GrowingLog implements Recording {
         high = middle;
       }
     }
-    return new Reader(low);
+    return low;
+  }
+
+  @Override
+  public synchronized Entries from(long count) {
+    return new Reader(forgotten + indexOf(count));
   }
 
   @Override
   public Entries from(LogPosition position) {
-    return new Reader(Math.toIntExact(position.value()));
+    return new Reader(position.value());
   }
 
   private final class Reader implements Entries {
-    private int next;
+    private long next;
 
-    private Reader(int next) {
+    private Reader(long next) {
       this.next = next;
     }
 
     @Override
     public boolean hasNext() {
       synchronized (GrowingLog.this) {
-        if (next == entries.size() && !complete) {
-          readCount = lastCount;
-          waiting = true;
-          try {
-            GrowingLog.this.wait(WAIT_MILLIS);
-          } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-          }
-          waiting = false;
-          lastRead = System.nanoTime();
-          if (!asked && lastRead - lastAdded > PATIENCE) {
-            asked = true;
-            ask.run();
-          }
-        }
-        return next < entries.size();
+        readEnd = next;
+        return next < forgotten + entries.size();
       }
     }
 
     @Override
     public LogEntry next() {
       synchronized (GrowingLog.this) {
-        LogEntry entry = entries.get(next++);
-        readCount = Math.max(readCount, entry.count());
-        lastRead = System.nanoTime();
-        return entry;
+        return entries.get(Math.toIntExact(next++ - forgotten));
       }
     }
   }

@@ -2,25 +2,20 @@ package vmft.debug;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
+import java.util.Optional;
+import java.util.function.IntConsumer;
 import vmft.core.Daemon;
 import vmft.core.Version;
 import vmft.event.EventSink;
 import vmft.image.GuestFiles;
 import vmft.log.LogEntry;
 import vmft.log.LogEntry.Command;
-import vmft.log.LogPosition;
-import vmft.log.MalformedDataException;
 import vmft.machine.Machine;
-import vmft.playback.OfflineReplay;
-import vmft.playback.Recording;
-import vmft.playback.Starts;
 import vmft.playback.TracedMachine;
-import vmft.protocol.Objection;
-import vmft.replay.MachineSnapshot;
+import vmft.replay.Output;
 import vmft.replica.Input;
+import vmft.replica.LiveReplica;
+import vmft.replica.Tether;
 import vmft.replica.runtime.RunningReplica;
 import vmft.run.PreparedMachine;
 import vmft.setup.Engine;
@@ -28,24 +23,44 @@ import vmft.trace.TraceHeader;
 import vmft.trace.TraceHeader.Role;
 
 /**
- * Lets gdb look at a running machine. gdb sees a copy, which joins the machine like a backup and
- * follows its log. So nothing that gdb does changes the guest, and it can go back to where it came.
- * A machine without a backup stands still when gdb does.
+ * Lets one gdb after the other debug a running machine. gdb sees a copy, which follows the
+ * machine's log, so its breakpoints never disturb the guest, and it can go back to where it has
+ * connected.
  */
-public final class MachineDebugger {
+public final class MachineDebugger implements Tether {
   private final GdbListener listener;
   private final EventSink events;
 
-  /** What the machine does while gdb looks at it; null without gdb. */
-  private volatile GrowingLog log;
+  /** The {@link Leash} of the present gdb. Replaced on the replica's thread. */
+  private volatile Tether present;
 
-  /** Whether the guest must not start before gdb lets it. */
-  private volatile boolean held;
+  /** Null without gdb. */
+  private volatile Leash leash;
 
+  /** Null unless gdb has its copy. */
+  private volatile GdbServer server;
+
+  /**
+   * @param held whether the guest must not start before gdb lets it
+   */
   public MachineDebugger(int port, boolean held, EventSink events) {
     this.listener = TraceDebugger.listen(port);
-    this.held = held;
+    this.present = held ? new Stopped() : Tether.NONE;
     this.events = events;
+  }
+
+  private static final class Stopped implements Tether {
+    private boolean poweringOff;
+
+    @Override
+    public boolean holdsGuest() {
+      return !poweringOff;
+    }
+
+    @Override
+    public void onPowerOff() {
+      poweringOff = true;
+    }
   }
 
   public int port() {
@@ -54,33 +69,66 @@ public final class MachineDebugger {
 
   /** Whether gdb looks at the machine. */
   public boolean looks() {
-    return log != null;
+    return leash != null;
   }
 
   /** Receives each log entry, on the replica's thread. */
   public void record(LogEntry entry) {
-    GrowingLog present = log;
-    if (present != null) {
-      present.add(entry);
+    Leash attached = leash;
+    if (attached != null) {
+      attached.log.add(entry);
     }
   }
 
-  /** Whether a machine without a backup must stand still. */
-  public boolean holds() {
-    GrowingLog present = log;
-    return present == null ? held : !present.wantsMore();
+  /** See {@link GdbServer#monitorIfResting}. */
+  Optional<String> monitor(String command) {
+    return Optional.ofNullable(server).flatMap(it -> it.monitorIfResting(command));
   }
 
-  /** Waits for gdb on a thread of its own, as long as this process runs. */
-  public void serve(RunningReplica replica, PreparedMachine prepared) {
-    Daemon.start("gdb", () -> run(replica, prepared));
+  @Override
+  public boolean holdsGuest() {
+    return present.holdsGuest();
+  }
+
+  @Override
+  public boolean keepsMachine() {
+    return present.keepsMachine();
+  }
+
+  @Override
+  public boolean takes(Output output) {
+    return present.takes(output);
+  }
+
+  @Override
+  public void afterTurn(LiveReplica replica) {
+    present.afterTurn(replica);
+  }
+
+  @Override
+  public void onJoin() {
+    present.onJoin();
+  }
+
+  @Override
+  public void onPowerOff() {
+    present.onPowerOff();
+  }
+
+  /**
+   * Waits for gdb on a thread of its own, as long as the machine runs.
+   *
+   * @param dropFromTrace takes so many entries from the end of the machine's trace
+   */
+  public void serve(RunningReplica replica, PreparedMachine prepared, IntConsumer dropFromTrace) {
+    Daemon.start("gdb", () -> run(new ReplicaThread(replica), prepared, dropFromTrace));
     events.note(
         "gdb can look at the machine: gdb-multiarch KERNEL -ex 'target remote :%d'"
             .formatted(listener.port()));
   }
 
-  private void run(RunningReplica replica, PreparedMachine prepared) {
-    try {
+  private void run(ReplicaThread replica, PreparedMachine prepared, IntConsumer dropFromTrace) {
+    try (listener) {
       TraceHeader header =
           new TraceHeader(
               Version.ofTheBuild(),
@@ -90,81 +138,62 @@ public final class MachineDebugger {
               prepared.guestFiles());
       TracedMachine copies =
           TracedMachine.of(Path.of("the running machine"), header, GuestFiles.NONE);
-      while (serveOne(replica, copies)) {
-        // until gdb ends the machine
+      while (!replica.hasEnded()) {
+        try (GdbListener.Connection gdb = listener.accept()) {
+          Leash attached = replica.call(live -> attach(live, prepared.machine(), dropFromTrace));
+          serveOne(gdb, replica, attached, copies);
+        }
       }
-      replica.input(new Input.Operator(Command.POWER_OFF));
     } catch (IOException | RuntimeException e) {
-      events.note("gdb has lost the machine: " + e.getMessage());
-    } finally {
-      held = false;
-    }
-  }
-
-  private boolean serveOne(RunningReplica replica, TracedMachine copies) throws IOException {
-    GrowingLog next =
-        new GrowingLog(
-            Runtime.getRuntime().maxMemory() / 8,
-            () -> {
-              var unused = replica.observe(0, (at, snapshot) -> snapshot.close());
-            });
-    try (GdbListener.Connection gdb = listener.accept();
-        Debugger debugger = follow(replica, copies, next)) {
-      return gdb.serve(debugger, events::note);
-    } finally {
-      held = false;
-      log = null;
-    }
-  }
-
-  private Debugger follow(RunningReplica replica, TracedMachine copies, GrowingLog next)
-      throws IOException {
-    Machine recorded = copies.blank(Engine.JIT);
-    CompletableFuture<MachineSnapshot> state = new CompletableFuture<>();
-    var unused =
-        replica
-            .observe(
-                0,
-                (at, snapshot) -> {
-                  log = next;
-                  state.complete(snapshot);
-                })
-            .thenAccept(
-                obstacle -> obstacle.map(Objection::text).ifPresent(why -> fail(state, why)));
-    try (MachineSnapshot snapshot = state.get()) {
-      boolean complete = false;
-      while (!complete) {
-        complete = recorded.restore(snapshot.nextPart());
+      if (!replica.hasEnded()) {
+        events.note("gdb has lost the machine: " + e.getMessage());
       }
-    } catch (InterruptedException | ExecutionException | MalformedDataException e) {
-      recorded.close();
-      throw new IOException(e.getMessage(), e);
-    }
-    return new Debugger(
-        new FromSnapshot(recorded, next),
-        copies.blank(Engine.JIT),
-        next,
-        Runtime.getRuntime().maxMemory() / 4);
-  }
-
-  /**
-   * The only start of a machine's log.
-   *
-   * @param machine as it was there
-   */
-  private record FromSnapshot(Machine machine, Recording log) implements Starts {
-    @Override
-    public List<Long> counts() {
-      return List.of(0L);
-    }
-
-    @Override
-    public OfflineReplay replay(int number) throws IOException {
-      return OfflineReplay.follow(machine, log, LogPosition.START);
+    } finally {
+      detach(replica);
     }
   }
 
-  private static void fail(CompletableFuture<?> state, String why) {
-    state.completeExceptionally(new IOException(why));
+  /** Returns null if the machine has ended. */
+  private Leash attach(LiveReplica live, Machine machine, IntConsumer dropFromTrace) {
+    if (!machine.poweredOff()) {
+      leash = new Leash(live, machine, dropFromTrace, Runtime.getRuntime().maxMemory() / 3);
+      present = leash;
+    }
+    return leash;
+  }
+
+  private void serveOne(
+      GdbListener.Connection gdb, ReplicaThread replica, Leash attached, TracedMachine copies)
+      throws IOException {
+    if (attached == null) {
+      return;
+    }
+    LiveHistory history = new LiveHistory(replica, attached, events::note);
+    try (Debugger debugger = new Debugger(history, copies.blank(Engine.JIT))) {
+      try {
+        if (!gdb.serve(debugger, events::note, it -> server = it)) {
+          replica.replica().input(new Input.Operator(Command.POWER_OFF));
+        }
+      } finally {
+        server = null;
+        detach(replica); // also waits for a command of the monitor
+      }
+    }
+  }
+
+  private void detach(ReplicaThread replica) {
+    try {
+      replica.call(
+          live -> {
+            if (leash != null) {
+              leash.letGo();
+            }
+            leash = null;
+            present = Tether.NONE;
+            return null;
+          });
+    } catch (IOException e) {
+      // the machine has ended
+    }
   }
 }

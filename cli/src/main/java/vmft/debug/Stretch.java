@@ -2,7 +2,6 @@ package vmft.debug;
 
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -21,9 +20,6 @@ final class Stretch implements AutoCloseable {
   private static final long FIRST_INTERVAL = 1 << 22;
 
   private static final int MAX_CHECKPOINTS = 400;
-
-  private static final int PAGE_BYTES = 4096;
-  private static final int REFERENCE_BYTES = 4;
 
   private final OfflineReplay replay;
   private final long end;
@@ -54,23 +50,10 @@ final class Stretch implements AutoCloseable {
     MachineCheckpoint next = machine().checkpoint(previous);
     known = next.count();
     checkpoints.put(next.count(), next);
-    bytes += ownBytes(previous, next);
+    bytes += next.bytesBeyond(previous);
     while (checkpoints.size() > (bytes > memoryLimit ? 2 : MAX_CHECKPOINTS)) {
       thinOut();
     }
-  }
-
-  /** Memory that a checkpoint does not share with the one before. */
-  private static long ownBytes(MachineCheckpoint previous, MachineCheckpoint next) {
-    long own = (long) next.pages().length * REFERENCE_BYTES;
-    for (int i = next.changed().nextSetBit(0); i >= 0; i = next.changed().nextSetBit(i + 1)) {
-      own += previous == null || previous.pages()[i] != next.pages()[i] ? PAGE_BYTES : 0;
-    }
-    return own + (next.disk() == (previous == null ? 0 : previous.disk()) ? 0 : diskBytes(next));
-  }
-
-  private static long diskBytes(MachineCheckpoint checkpoint) {
-    return (long) checkpoint.blocks().size() * PAGE_BYTES;
   }
 
   /** Drops every second checkpoint, but not the newest: the next one has only the changes since. */
@@ -81,24 +64,11 @@ final class Stretch implements AutoCloseable {
     bytes = 0;
     MachineCheckpoint previous = null;
     for (int i = 0; i < all.size(); i += i == 0 && all.size() % 2 == 0 ? 1 : 2) {
-      MachineCheckpoint kept = i < 2 ? all.get(i) : join(all.get(i - 1), all.get(i));
+      MachineCheckpoint kept = i < 2 ? all.get(i) : all.get(i).without(all.get(i - 1));
       checkpoints.put(kept.count(), kept);
-      bytes += ownBytes(previous, kept);
+      bytes += kept.bytesBeyond(previous);
       previous = kept;
     }
-  }
-
-  private static MachineCheckpoint join(MachineCheckpoint dropped, MachineCheckpoint kept) {
-    BitSet changed = (BitSet) dropped.changed().clone();
-    changed.or(kept.changed());
-    return new MachineCheckpoint(
-        kept.count(),
-        kept.outputs(),
-        kept.registers(),
-        kept.pages(),
-        changed,
-        kept.blocks(),
-        kept.disk());
   }
 
   /**

@@ -7,6 +7,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import vmft.machine.MachineCheckpoint;
 import vmft.playback.OfflineReplay;
+import vmft.playback.Recording;
 import vmft.playback.Starts;
 import vmft.replay.DivergenceException;
 
@@ -14,11 +15,12 @@ import vmft.replay.DivergenceException;
  * Exact checkpoints of a recording. It is replayed stretch by stretch, where a debugger looks at
  * it.
  */
-final class Timeline implements AutoCloseable {
+final class Timeline implements History {
   /** A start has no checkpoint of its own. The first one comes at the next possible stop. */
   private static final long START_LENGTH = 4096;
 
   private final Starts starts;
+  private final Recording log;
   private final List<Long> counts;
   private final long memoryLimit;
   private final NavigableMap<Integer, Stretch> stretches = new TreeMap<>();
@@ -27,7 +29,8 @@ final class Timeline implements AutoCloseable {
   /**
    * @param memoryLimit for all checkpoints, in bytes
    */
-  Timeline(Starts starts, long memoryLimit) throws IOException {
+  Timeline(Starts starts, Recording log, long memoryLimit) throws IOException {
+    this.log = log;
     this.starts = starts;
     this.counts = new ArrayList<>(starts.counts());
     this.memoryLimit = memoryLimit;
@@ -90,32 +93,33 @@ final class Timeline implements AutoCloseable {
     }
   }
 
-  /**
-   * Replays some of what follows this count, up to the next checkpoint or as far as the guest has
-   * been recorded.
-   *
-   * @return false if all of it has been replayed, up to the next start
-   */
-  boolean advance(long count) throws IOException {
+  @Override
+  public Recording log() {
+    return log;
+  }
+
+  @Override
+  public boolean advance(long count) throws IOException {
     return at(count).advance();
   }
 
-  /** Whether {@link #before} returns a near checkpoint. */
-  boolean knows(long count) throws IOException {
+  @Override
+  public boolean knows(long count) throws IOException {
     return at(count).known() >= count;
   }
 
-  long start() {
+  @Override
+  public long start() {
     return start;
   }
 
-  /** The last checkpoint at this count or before. */
-  MachineCheckpoint before(long count) throws IOException {
+  @Override
+  public MachineCheckpoint before(long count) throws IOException {
     return at(count).before(count);
   }
 
-  /** The next checkpoint behind this count, or null. */
-  MachineCheckpoint after(long count) throws IOException {
+  @Override
+  public MachineCheckpoint after(long count) throws IOException {
     return at(count).after(count);
   }
 

@@ -4,15 +4,13 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.NavigableMap;
-import java.util.Set;
 import java.util.TreeMap;
 import vmft.api.MachineView;
 import vmft.core.VmftException;
 import vmft.debug.Debugger.Reason;
-import vmft.engine.AddressRange;
 import vmft.engine.DebugStops;
+import vmft.engine.Watchpoint;
 import vmft.image.BadImageException;
 import vmft.image.ElfFile;
 import vmft.playback.Moment;
@@ -63,7 +61,7 @@ public record TraceDebugger(TracedMachine machine, TraceReader trace, PrintWrite
   }
 
   /**
-   * Says which code was the last to write to a byte.
+   * Says which code was the last to change a byte.
    *
    * @param where its address, hexadecimal
    * @param until where to start searching backwards; null for the end
@@ -79,12 +77,12 @@ public record TraceDebugger(TracedMachine machine, TraceReader trace, PrintWrite
         throw VmftException.badInput(
             "--last-write: expected an address in the guest's memory, found 0x%x", address);
       }
-      AddressRange range = new AddressRange(physical, 1);
-      DebugStops write = new DebugStops(false, Set.of(), List.of(range), List.of());
+      DebugStops write = DebugStops.at(Watchpoint.onChange(physical, 1));
       if (debugger.resumeBack(write).reason() != Reason.WATCHPOINT) {
-        out.printf("0x%x has not been written since the start of the recording%n", address);
+        out.printf("0x%x has not been changed since the start of the recording%n", address);
         return;
       }
+      debugger.stepBack();
       Backtrace writer = Backtrace.of(guest, functions());
       out.printf(
           "0x%x was last written by %s at %s%n",

@@ -171,6 +171,14 @@ public final class TraceDump {
             "request %d, %d bytes at offset %d, crc32c %08x",
             data.request(), data.length(), data.offset(), data.checksum());
       }
+      case EDIT -> {
+        LogEntry.Edit edit = (LogEntry.Edit) entry;
+        yield switch (edit.kind()) {
+          case MEMORY -> String.format("%d bytes at 0x%x", edit.bytes().length, edit.where());
+          case HART -> "the registers of hart " + edit.where();
+          case STOP -> "a stop at count " + edit.where();
+        };
+      }
       case DISK_DONE -> {
         DiskDone done = (DiskDone) entry;
         yield "request " + done.request() + (done.ok() ? "" : ", I/O error");
@@ -220,6 +228,12 @@ public final class TraceDump {
         fields.put("offset", data.offset());
         fields.put("length", data.length());
         fields.put("crc32c", String.format("%08x", data.checksum()));
+      }
+      case EDIT -> {
+        LogEntry.Edit edit = (LogEntry.Edit) entry;
+        fields.put("kind", edit.kind().name().toLowerCase(Locale.ROOT));
+        fields.put("where", edit.where());
+        fields.put("length", edit.bytes().length);
       }
       case DISK_DONE -> {
         fields.put("request", ((DiskDone) entry).request());

@@ -21,6 +21,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
@@ -52,6 +53,7 @@ import vmft.replay.DigestSchedule;
 import vmft.replica.Input;
 import vmft.replica.LiveReplica;
 import vmft.replica.ReplicaStatus;
+import vmft.replica.Tether;
 import vmft.replica.runtime.NetworkInput;
 import vmft.replica.runtime.RunningReplica;
 import vmft.replica.runtime.TermClaimer;
@@ -129,10 +131,11 @@ class JoinedMachineTest {
   @Test
   void protectedMachineRunsOnWhileGdbLooksAtIt() throws Exception {
     GuestImage loaded = GuestImage.load(image, CONFIG.imageRange());
-    MachineDebugger debugger = new MachineDebugger(0, false, event -> {});
+    List<String> notes = new CopyOnWriteArrayList<>();
+    MachineDebugger debugger = new MachineDebugger(0, false, event -> notes.add(event.toString()));
     try (Machine machine = new Machine(CONFIG, loaded, TestGuests.ENGINE);
         Machine copy = new Machine(CONFIG, loaded, TestGuests.ENGINE);
-        RunningReplica live = start(machine, debugger::record)) {
+        RunningReplica live = start(machine, debugger::record, debugger)) {
       live.acceptBackup(identity(loaded, machine), ANY_PORT, TlsSettings.LOCAL_ONLY, this::claimer);
       RunningReplica.Parts parts = parts(copy, identity(loaded, copy), TlsSettings.LOCAL_ONLY);
       try (RunningReplica backup =
@@ -142,20 +145,29 @@ class JoinedMachineTest {
         debugger.serve(
             live,
             new PreparedMachine(
-                machine, identity(loaded, machine), image.toString(), null, Services.NONE, null));
+                machine, identity(loaded, machine), image.toString(), null, Services.NONE, null),
+            entries -> {});
         CompletableFuture<String> gdb =
             CompletableFuture.supplyAsync(
                 () ->
                     Gdb.run(
                         image,
                         debugger.port(),
-                        List.of("break uart_put", "continue", "backtrace", "detach")));
+                        List.of(
+                            "break uart_put",
+                            "continue",
+                            "backtrace",
+                            "set var $a0 = 1234",
+                            "detach")));
         await(debugger::looks);
         type(live, "looked at\n");
         await(() -> liveConsole.text().contains("1: looked at"));
         type(live, "still running\n");
         await(() -> liveConsole.text().contains("2: still running"));
-        assertThat(gdb.get(30, TimeUnit.SECONDS)).containsPattern("Breakpoint 1, .* in uart_put");
+        assertThat(gdb.get(30, TimeUnit.SECONDS))
+            .containsPattern("Breakpoint 1, .* in uart_put")
+            .contains("Could not write register");
+        assertThat(notes).anyMatch(note -> note.contains("it has a backup"));
         assertThat(live.status().isProtected() && backup.status().isProtected()).isTrue();
       }
     }
@@ -391,10 +403,14 @@ class JoinedMachineTest {
   }
 
   private RunningReplica start(Machine machine, Consumer<LogEntry> log) {
+    return start(machine, log, Tether.NONE);
+  }
+
+  private RunningReplica start(Machine machine, Consumer<LogEntry> log, Tether tether) {
     return RunningReplica.unprotected(
         machine,
         0,
-        World.withoutNetwork(liveConsole),
+        World.withoutNetwork(liveConsole).tiedTo(tether),
         new NetworkInput(),
         log,
         DigestSchedule.OFF,

@@ -16,46 +16,148 @@ import org.junit.jupiter.api.io.TempDir;
 import vmft.debug.Gdb;
 import vmft.setup.TestGuests;
 
-/** A real gdb looks at a running machine. */
+/** A real gdb debugs a running machine, as in a student's first exercise. */
 class MachineDebuggerTest {
   private final StringWriter err = new StringWriter();
+
   @TempDir private Path folder;
 
-  @Test
-  void gdbStartsGuestAndGoesBack() throws Exception {
-    Path image = TestGuests.path("hello");
-    Path console = folder.resolve("console");
+  private int exitCode;
+
+  private Path console() {
+    return folder.resolve("console");
+  }
+
+  /** Returns what gdb prints, once the machine has ended and its trace has been replayed. */
+  private String debug(String guest, String... commands) throws Exception {
+    Path image = TestGuests.path(guest);
+    Path trace = folder.resolve("trace");
     int port = freePort();
     CompletableFuture<Integer> machine =
         CompletableFuture.supplyAsync(
-            () -> vmft("run", "" + image, "--gdb=" + port, "--stopped", "--console=" + console));
+            () ->
+                vmft(
+                    "run",
+                    "" + image,
+                    "--gdb=" + port,
+                    "--stopped",
+                    "--console=" + console(),
+                    "--trace=" + trace));
+
+    String output = Gdb.run(image, port, List.of(commands));
+
+    exitCode = machine.get(30, TimeUnit.SECONDS);
+    assertThat(vmft("replay", "" + trace)).as("%s%s", output, err).isZero();
+    return output;
+  }
+
+  @Test
+  void gdbStartsGuestAndGoesBack() throws Exception {
     String output =
-        Gdb.run(
-            image,
-            port,
-            List.of(
-                "monitor when",
-                "break main",
-                "continue",
-                "stepi",
-                "reverse-stepi",
-                "delete",
-                "break power_off",
-                "continue",
-                "watch *(long *) &tick_count",
-                "reverse-continue",
-                "detach"));
-    assertThat(output + err)
+        debug(
+            "hello",
+            "monitor when",
+            "break main",
+            "continue",
+            "stepi",
+            "reverse-stepi",
+            "delete",
+            "break power_off",
+            "continue",
+            "watch *(long *) &tick_count",
+            "reverse-continue",
+            "detach");
+
+    assertThat(output)
         .contains("count 0, guest time")
         .containsPattern("Breakpoint 1, .* in main")
         .containsPattern("Breakpoint 2, .* in power_off")
         .containsPattern("Old value = \\d+\\s+New value = \\d+\\s.* in on_tick");
-    assertThat(machine.get(30, TimeUnit.SECONDS)).as(err.toString()).isZero();
-    assertThat(Files.readString(console)).endsWith("hello: done\n");
+    assertThat(exitCode).isZero();
+    assertThat(Files.readString(console())).endsWith("hello: done\n");
+  }
+
+  /** The machine has long printed more, and the UART still collects the line. */
+  @Test
+  void consoleStandsWhereGdbDoesAlsoIfThatKillsTheMachine() throws Exception {
+    String output = debug("hello", "break print", "ignore 1 1", "continue", "finish", "kill");
+
+    assertThat(output).contains("killed");
+    assertThat(Files.readString(console())).endsWith("one hart\ntick 1\n");
+  }
+
+  @Test
+  void machineWaitsAtItsEndAndThenExits() throws Exception {
+    String output =
+        debug(
+            "hello",
+            "break power_off",
+            "continue",
+            "set var $a0 = 7",
+            "continue",
+            "reverse-stepi",
+            "backtrace",
+            "continue",
+            "continue");
+
+    assertThat(output)
+        .contains("powered off with exit code 7", "in power_off", "exited with code 07");
+    assertThat(exitCode).isEqualTo(7);
+  }
+
+  @Test
+  void callsAndChangesInThePastAreRecorded() throws Exception {
+    String output =
+        debug(
+            "hello",
+            "load",
+            "tbreak power_off",
+            "continue",
+            "print (long) ticks() >= 10",
+            "call (void) uart_put('!')",
+            "tbreak ticks_start",
+            "reverse-continue",
+            "set var *(long *) &tick_count = 1000",
+            "stepi",
+            "reverse-stepi",
+            "print *(long *) &tick_count",
+            "detach");
+
+    assertThat(output).contains("Start address", "$1 = 1", "$2 = 1000");
+    assertThat(Files.readString(console()))
+        .containsPattern("(?s)hello: done\n!tick 1\n.*hello: done\n$");
+  }
+
+  @Test
+  void gdbSeesControlRegistersDevicesAndTheMonitor() throws Exception {
+    String output =
+        debug(
+            "privileged-paging",
+            "tbreak main",
+            "continue",
+            "set var $pmpaddr3 = 0x12345",
+            "stepi",
+            "print/x $pmpaddr3",
+            "x/bx 0x10000005",
+            "x/wx 0x10001000",
+            "x/wx 0x100000",
+            "monitor xp /2wx 0x10001000",
+            "monitor info registers",
+            "monitor info mem",
+            "monitor quit");
+
+    assertThat(output)
+        .contains(
+            "$1 = 0x12345", ":\t0x60", ":\t0x74726976", "Cannot access memory at address 0x100000")
+        .contains(
+            "0000000010001000: 0x74726976 0x00000002",
+            " mhartid  0000000000000000",
+            "No translation");
   }
 
   private int vmft(String... arguments) {
-    return Main.commandLineFor(arguments).setErr(new PrintWriter(err, true)).execute(arguments);
+    PrintWriter out = new PrintWriter(err, true);
+    return Main.commandLineFor(arguments).setOut(out).setErr(out).execute(arguments);
   }
 
   private static int freePort() throws Exception {

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import vmft.cli.qemu.AddedOptions;
 import vmft.cli.qemu.QemuTranslation;
 import vmft.core.VmftException;
 
@@ -91,6 +92,11 @@ class QemuCommandTest {
         "-M sifive_u",
         "-cpu rv32",
         "-frobnicate",
+        "-net nic",
+        "-rtc base=localtime",
+        "-icount shift=1,rr=record",
+        "-chardev socket,id=s,port=1",
+        "-semihosting-config target=gdb",
         "-device virtio-blk-pci,drive=x",
         "-device virtio-blk-device,drive=missing",
         "-netdev tap,id=n",
@@ -121,8 +127,47 @@ class QemuCommandTest {
             translate(
                 "-bios none -semihosting -machine virt -nographic -monitor null"
                     + " -serial mon:stdio -kernel firmware.elf"))
-        .contains("--bios=none", "--kernel=firmware.elf");
-    assertThat(notes).singleElement().asString().contains("-semihosting");
+        .contains("--bios=none", "--kernel=firmware.elf", "--semihosting");
+  }
+
+  @Test
+  void commandLineOfZephyrWorks() {
+    assertThat(
+            translate(
+                "-nographic -net none -pidfile qemu.pid -chardev stdio,id=con,mux=on -serial chardev:con -mon chardev=con,mode=readline -icount shift=6,align=off,sleep=off -rtc clock=vm"))
+        .contains("--pid-file=qemu.pid")
+        .noneMatch(option -> option.startsWith("--console"));
+    assertThat(notes).singleElement().asString().startsWith("-icount");
+  }
+
+  @Test
+  void semihostingWritesToTheOneConsole() {
+    String files = "-chardev file,id=log,path=out -chardev stdio,id=con ";
+
+    assertThat(
+            translate(files + "-serial none -semihosting-config enable=on,chardev=con,arg=a,arg=b"))
+        .contains("--semihosting", "--append=a b")
+        .noneMatch(option -> option.startsWith("--console"));
+    assertThat(translate(files + "-serial chardev:log -semihosting")).contains("--console=out");
+    assertThat(translate("-semihosting-config enable=off")).doesNotContain("--semihosting");
+    assertThatThrownBy(() -> translate(files + "-semihosting-config chardev=log"))
+        .hasMessageContaining("one console");
+    assertThatThrownBy(() -> translate("-serial chardev:log"))
+        .hasMessageContaining("-chardev with that id");
+  }
+
+  @Test
+  void variableAddsOptionsOrExplores() {
+    List<String> run = translate("-kernel k -drive file=fs.img,if=virtio");
+
+    assertThat(AddedOptions.apply(run, "")).isEqualTo(run);
+    assertThat(AddedOptions.apply(run, " --trace=\"my run\" "))
+        .startsWith("run")
+        .endsWith("--trace=my run");
+    assertThat(AddedOptions.apply(run, "explore --after '$ '"))
+        .startsWith("explore", "--after", "$ ", "--disk=fs.img,mode=cow")
+        .doesNotContain("--interactive");
+    assertThatThrownBy(() -> AddedOptions.apply(run, "--after '$")).hasMessageContaining("quote");
   }
 
   @Test

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.debug.Debugger.Reason;
 import vmft.debug.Debugger.Stop;
-import vmft.engine.AddressRange;
 import vmft.engine.DebugStops;
+import vmft.engine.Watchpoint;
 import vmft.inspect.Recordings;
 import vmft.machine.Machine;
 import vmft.replay.DigestSchedule;
@@ -32,7 +32,7 @@ class DebuggerTest {
   }
 
   private static DebugStops breakAt(long pc) {
-    return new DebugStops(false, Set.of(pc), List.of(), List.of());
+    return new DebugStops(false, Set.of(pc), List.of());
   }
 
   @Test
@@ -102,24 +102,38 @@ class DebuggerTest {
       long bottom = guest.hart().x()[2] - 8 * WORDS;
       List<List<Position>> changes = changes(debugger, bottom);
       for (int word = 0; word < WORDS; word++) {
-        AddressRange range = new AddressRange(bottom + 8L * word, 8);
-        DebugStops stops = new DebugStops(false, Set.of(), List.of(range), List.of());
+        Watchpoint watched = Watchpoint.onChange(bottom + 8L * word, 8);
+        DebugStops stops = DebugStops.at(watched);
+        Stop hit = new Stop(Reason.WATCHPOINT, 0, watched);
         debugger.goTo(50_000);
         for (Position change : changes.get(word)) {
-          while (debugger.position().isBefore(change)) { // some writes change nothing
-            assertThat(debugger.resume(stops)).isEqualTo(new Stop(Reason.WATCHPOINT, range));
-          }
+          assertThat(debugger.resume(stops)).isEqualTo(hit);
+          debugger.step(); // as gdb does
           assertThat(debugger.position()).isEqualTo(change);
         }
         for (int i = changes.get(word).size() - 1; i >= 0; i--) {
-          Position change = changes.get(word).get(i);
-          while (!debugger.position().isBefore(change)) {
-            assertThat(debugger.resumeBack(stops)).isEqualTo(new Stop(Reason.WATCHPOINT, range));
-          }
-          debugger.step();
-          assertThat(debugger.position()).isEqualTo(change);
-          debugger.stepBack();
+          assertThat(debugger.resumeBack(stops)).isEqualTo(hit);
+          assertThat(debugger.position()).isEqualTo(changes.get(word).get(i));
         }
+      }
+    }
+  }
+
+  /** A step back leads to the end of that hart's last turn. */
+  @Test
+  void eachHartGoesBackItsOwnWay() throws IOException {
+    try (TraceReader trace = TraceReader.open(record("harts-short"));
+        Debugger debugger = Gdb.debugger(TestGuests.path("harts-short"), trace)) {
+      debugger.goTo(400_000);
+      for (int hart = 0; hart < debugger.view().harts().size(); hart++) {
+        assertThat(debugger.step(hart, DebugStops.NONE, it -> false).hart()).isEqualTo(hart);
+        debugger.step((hart + 1) % debugger.view().harts().size(), DebugStops.NONE, it -> false);
+        Position later = debugger.position();
+        assertThat(debugger.stepBack(hart, DebugStops.NONE))
+            .isEqualTo(new Stop(Reason.STEPPED, hart, null));
+        assertThat(debugger.position()).isLessThan(later);
+        assertThat(debugger.step()).isEqualTo(new Stop(Reason.STEPPED, hart, null));
+        assertThat(debugger.step().hart()).isNotEqualTo(hart);
       }
     }
   }

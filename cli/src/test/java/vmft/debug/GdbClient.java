@@ -22,7 +22,7 @@ final class GdbClient {
    */
   GdbClient(Debugger debugger, BooleanSupplier interrupts) {
     input.interrupts = interrupts;
-    server = new GdbServer(debugger, new GdbPackets(input, output));
+    server = new GdbServer(debugger, new GdbPackets(input, output), note -> {});
   }
 
   /** Sends a packet and returns the data of the answer. */
@@ -31,7 +31,7 @@ final class GdbClient {
     input.next = new ByteArrayInputStream(framed(packet.getBytes(ISO_8859_1)));
     server.serve();
     String answer = output.toString(ISO_8859_1);
-    return answer.substring(answer.indexOf('$') + 1, answer.lastIndexOf('#'));
+    return answer.substring(answer.lastIndexOf('$') + 1, answer.lastIndexOf('#'));
   }
 
   /** Sends a monitor command and returns its output. */

@@ -29,7 +29,7 @@ import vmft.trace.TraceReader;
 /** Sequences of gdb's packets, which arrive in any portions. Each must get its answer, in order. */
 final class GdbFuzzTest implements FuzzTarget {
   private static final Pattern ANSWER = Pattern.compile("\\$([^$#]*)#([0-9a-f]{2})");
-  private static final String STOP = "T05thread:01;.*";
+  private static final String STOP = "T0[025]thread:01;.*";
   private static final String HEX = "[0-9a-f]+";
   private static final long RAM = MemoryMap.RAM_BASE;
 
@@ -58,6 +58,9 @@ final class GdbFuzzTest implements FuzzTarget {
           new Exchange("qXfer:features:read:target.xml:0,ffb", "(?s)[ml]<.*"),
           new Exchange("Qqemu.PhyMemMode:1", "OK"),
           new Exchange(monitor("when"), HEX),
+          new Exchange(monitor("info mem"), HEX),
+          new Exchange(monitor("x /9gx $pc"), HEX),
+          new Exchange("P1=0100000000000000", "E14"),
           new Exchange(monitor("goto 1000"), HEX),
           new Exchange(monitor("goto 1.5ms"), HEX));
 
@@ -110,6 +113,8 @@ final class GdbFuzzTest implements FuzzTarget {
         "vmft.debug.GdbPackets",
         "vmft.debug.GdbServer",
         "vmft.debug.GdbRegisters",
+        "vmft.debug.GdbStops",
+        "vmft.debug.GdbMemory",
         "vmft.debug.Debugger");
   }
 
@@ -138,7 +143,8 @@ final class GdbFuzzTest implements FuzzTarget {
         case 0 -> exchanges.add(validExchange(steps));
         case 1 -> {
           String packet = new String(steps.bytes(), ISO_8859_1);
-          if (!packet.matches("(?s)k|vKill.*|D.*") && packet.length() <= GdbPackets.MAX_BYTES) {
+          if (!packet.matches("(?s)k.*|vKill.*|D.*|qRcmd.*")
+              && packet.length() <= GdbPackets.MAX_BYTES) {
             exchanges.add(new Exchange(packet, "(?s).*"));
           }
         }
@@ -209,7 +215,7 @@ final class GdbFuzzTest implements FuzzTarget {
           }
         };
     ByteArrayOutputStream output = new ByteArrayOutputStream();
-    new GdbServer(debugger, new GdbPackets(portions, output)).serve();
+    new GdbServer(debugger, new GdbPackets(portions, output), note -> {}).serve();
     return output.toString(ISO_8859_1);
   }
 

@@ -92,6 +92,32 @@ class GdbServerTest {
   }
 
   @Test
+  void watchpointIsReportedAtItsStoreInBothDirectionsAndDuringSteps() throws Exception {
+    String output =
+        look(
+            "hello",
+            "tbreak on_tick",
+            "continue",
+            "watch *(long *) &tick_count",
+            "stepi 100",
+            "x/i $pc",
+            "reverse-stepi 100",
+            "x/i $pc");
+
+    assertThat(output)
+        .containsPattern(
+            "(?s)Old value = 0\\s+New value = 1.*Old value = 1\\s+New value = 0.*=> \\S+ <on_tick\\S*\\s+(c\\.)?sd\\s");
+  }
+
+  @Test
+  void lockedSchedulerPassesTheBreakpointsOfOtherHarts() throws Exception {
+    String output =
+        look("harts-short", "thread 3", "set scheduler-locking on", "break run_relay", "continue");
+
+    assertThat(output).contains("Thread 3 hit Breakpoint 1").doesNotContain("Thread 1 hit");
+  }
+
+  @Test
   void eachHartIsAThread() throws Exception {
     String output =
         look(
@@ -100,14 +126,16 @@ class GdbServerTest {
             "continue",
             "info threads",
             "thread 3",
-            "print $a0 == $a0",
+            "stepi",
+            "delete",
+            "thread 3",
             "stepi",
             "thread",
-            "delete",
             "continue");
     assertThat(output)
         .contains("Thread 4 (hart 3)")
         .contains("[Switching to thread 3 (Thread 3)]")
+        .contains("Thread 2 hit Breakpoint 1") // on the way to the turn of thread 3
         .contains("[Current thread is 3 (Thread 3)]")
         .contains("No more reverse-execution history");
   }
@@ -141,7 +169,8 @@ class GdbServerTest {
 
   private static void serve(Debugger debugger, byte[] input) throws IOException {
     OutputStream nowhere = OutputStream.nullOutputStream();
-    new GdbServer(debugger, new GdbPackets(new ByteArrayInputStream(input), nowhere)).serve();
+    new GdbServer(debugger, new GdbPackets(new ByteArrayInputStream(input), nowhere), note -> {})
+        .serve();
   }
 
   private String look(String guest, String... commands) throws Exception {

@@ -176,10 +176,11 @@ class RandomCommandsTest {
         assertThat(debugger.position()).as("%s", history).isLessThanOrEqualTo(start);
         assertThat(debugger.position().equals(start) || !stopsAtStart).as("%s", history).isTrue();
       } else if (reason.contains("watch")) {
+        move("vCont;s:1;c"); // passes the access
+        Position behind = debugger.position();
+        assertThat(behind).as("%s", history).isGreaterThan(stop);
         assertThat(move("bc")).as("%s", history).contains("watch");
-        assertThat(debugger.position()).as("%s", history).isGreaterThanOrEqualTo(start);
-        move("vCont;s:1;c");
-        assertThat(debugger.position()).as("%s", history).isEqualTo(stop);
+        assertThat(debugger.position()).as("%s", history).isBetween(stop, behind);
       }
     }
 
@@ -193,8 +194,11 @@ class RandomCommandsTest {
         assertThat(debugger.position()).as("%s", history).isGreaterThanOrEqualTo(start);
         assertThat(debugger.position().equals(start) || !stopsAtStart).as("%s", history).isTrue();
       } else if (reason.contains("watch")) {
+        Position behind = debugger.position();
+        move("bs"); // passes the access
+        assertThat(debugger.position()).as("%s", history).isLessThan(behind);
         assertThat(move("vCont;c")).as("%s", history).contains("watch");
-        assertThat(debugger.position()).as("%s", history).isLessThanOrEqualTo(start);
+        assertThat(debugger.position()).as("%s", history).isLessThan(behind);
       }
     }
 
@@ -202,7 +206,7 @@ class RandomCommandsTest {
       history.add(packet);
       String answer = gdb.ask(packet);
       history.add(debugger.position() + " " + answer);
-      assertThat(answer).as("%s", history).startsWith(BREAKPOINT);
+      assertThat(answer).as("%s", history).matches("T0[025]thread:01;.*");
       look();
       return answer;
     }

@@ -28,6 +28,9 @@ public final class EntryCodec {
   /** Most disk data in one entry; longer reads are split. */
   public static final int MAX_DISK_DATA_BYTES = 32_768;
 
+  /** Most data in one edit. */
+  public static final int MAX_EDIT_BYTES = 4096;
+
   /** Upper bound on the packed size of an entry: type, count, length and payload. */
   public static final int MAX_ENTRY_BYTES = 1 + 10 + 3 + 3 + MAX_FRAME_BYTES;
 
@@ -39,6 +42,10 @@ public final class EntryCodec {
   /** Flags of an output entry are an index into this list, so it may only grow at the end. */
   static final List<OutputKind> OUTPUT_KINDS =
       List.of(OutputKind.FRAME, OutputKind.CONSOLE, OutputKind.DISK, OutputKind.LARGE_FRAME);
+
+  /** Flags of an edit are an index into this list, so it may only grow at the end. */
+  static final List<LogEntry.EditKind> EDIT_KINDS =
+      List.of(LogEntry.EditKind.MEMORY, LogEntry.EditKind.HART, LogEntry.EditKind.STOP);
 
   private EntryCodec() {}
 

@@ -55,6 +55,7 @@ public final class EntryDecoder {
     return switch (type) {
       case CONTROL -> EntryCodec.COMMANDS.size() - 1;
       case OUTPUT -> EntryCodec.OUTPUT_KINDS.size() - 1;
+      case EDIT -> EntryCodec.EDIT_KINDS.size() - 1;
       case DIGEST, DISK_DONE, FRAME -> 1;
       default -> 0;
     };
@@ -86,6 +87,12 @@ public final class EntryDecoder {
         long low = getFixed(Long.BYTES, "state digest");
         yield new StateDigested(count, flags == 1, new StateDigest(high, low));
       }
+      case EDIT ->
+          new LogEntry.Edit(
+              count,
+              EntryCodec.EDIT_KINDS.get(flags),
+              getVarint(Long.MAX_VALUE, "place of an edit"),
+              getBytes(EntryCodec.MAX_EDIT_BYTES, "edit"));
       case POWER_OFF -> new PoweredOff(count);
       case DISK_DATA ->
           new DiskData(

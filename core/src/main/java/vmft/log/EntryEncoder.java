@@ -63,6 +63,7 @@ public final class EntryEncoder {
       case DIGEST -> ((StateDigested) entry).full() ? 1 : 0;
       case DISK_DONE -> ((DiskDone) entry).ok() ? 1 : 0;
       case FRAME -> ((FrameReceived) entry).segmentBytes() > 0 ? 1 : 0;
+      case EDIT -> EntryCodec.EDIT_KINDS.indexOf(((LogEntry.Edit) entry).kind());
       default -> 0;
     };
   }
@@ -113,6 +114,11 @@ public final class EntryEncoder {
         putFixed(data.checksum(), Integer.BYTES);
       }
       case DISK_DONE -> putVarint(((DiskDone) entry).request());
+      case EDIT -> {
+        LogEntry.Edit edit = (LogEntry.Edit) entry;
+        putVarint(edit.where());
+        putBytes(edit.bytes(), EntryCodec.MAX_EDIT_BYTES);
+      }
       case TIMER, CONTROL, POWER_OFF -> {}
     }
   }

@@ -113,6 +113,36 @@ public sealed interface LogEntry {
     }
   }
 
+  /**
+   * A debugger has changed the machine. Only one without a backup takes such an entry.
+   *
+   * @param where see {@link EditKind}
+   */
+  record Edit(long count, EditKind kind, long where, byte[] bytes) implements Event {
+    public Edit {
+      Objects.requireNonNull(kind, "kind");
+      Objects.requireNonNull(bytes, "bytes");
+    }
+
+    @Override
+    public int payloadBytes() {
+      return bytes.length;
+    }
+  }
+
+  /** What an {@link Edit} changes. */
+  enum EditKind {
+    /** RAM at a physical address. */
+    MEMORY,
+    /** All registers of the hart with that number. */
+    HART,
+    /**
+     * Nothing yet: the engine forgets what it has cached, and will stop at exactly that count, even
+     * if it cannot stop there otherwise.
+     */
+    STOP
+  }
+
   /** What a running machine can be told to do. */
   enum Command {
     /** Switch the machine off, on both hosts. */

@@ -58,6 +58,12 @@ public final class RandomEntries {
       case DIGEST ->
           new StateDigested(
               count, random.nextBoolean(), new StateDigest(random.nextLong(), random.nextLong()));
+      case EDIT ->
+          new LogEntry.Edit(
+              count,
+              oneOf(LogEntry.EditKind.values()),
+              random.nextLong() >>> 1 + random.nextInt(62),
+              bytes(EntryCodec.MAX_EDIT_BYTES));
       case POWER_OFF -> new PoweredOff(count);
       case DISK_DATA ->
           new DiskData(

@@ -24,7 +24,8 @@ public enum Setting {
   BRIDGE("--bridge"),
   ADDRESS("--address"),
   GATEWAY("--gateway"),
-  DNS("--dns");
+  DNS("--dns"),
+  SEMIHOSTING("--semihosting");
 
   /** Each host names a disk server of its own. */
   public static final String SEPARATE_DISKS = "separate";

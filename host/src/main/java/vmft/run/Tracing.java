@@ -72,7 +72,22 @@ public final class Tracing implements AutoCloseable {
     }
     Runtime.getRuntime().addShutdownHook(onExit);
     checkpoints = new CheckpointSaver(path, header, events::note);
-    return checkpoints.andThen(writer::append);
+    return checkpoints.andThen(entry -> writer.append(entry));
+  }
+
+  /** Takes the last entries out of a trace that gets no checkpoints. On the replica's thread. */
+  public void dropLast(int entries) {
+    if (writer == null || entries == 0) {
+      return;
+    }
+    writer.close();
+    try {
+      if (writer.isComplete()) {
+        writer = TraceWriter.resume(path, entries, events::note);
+      }
+    } catch (IOException e) {
+      events.note("trace %s ends before this change: %s".formatted(path, TraceException.reason(e)));
+    }
   }
 
   /**

@@ -55,6 +55,9 @@ public final class Blueprints {
     if (!config.restarts()) {
       settings.put(Setting.NO_REBOOT, YES);
     }
+    if (config.semihosting()) {
+      settings.put(Setting.SEMIHOSTING, YES);
+    }
     if (config.disk().orElse(null) instanceof ImageDisk image) {
       settings.put(Setting.DISK, image.canonicalText());
     }
@@ -122,6 +125,7 @@ public final class Blueprints {
             .withMac(MacAddress.parse(text(blueprint, Setting.MAC)))
             .withBootArguments(bootArguments(blueprint))
             .withCpu(MachineConfig.Cpu.of(text(blueprint, Setting.CPU)))
+            .withSemihosting(blueprint.get(Setting.SEMIHOSTING).isPresent())
             .withHarts(Integer.parseInt(text(blueprint, Setting.HARTS)))
             .withSlots(VirtioSlots.parse(text(blueprint, Setting.VIRTIO)))
             .withConsole(MachineConfig.Console.of(text(blueprint, Setting.CONSOLE_DEVICE)));

@@ -1,6 +1,7 @@
 package vmft.device;
 
 import java.nio.ByteBuffer;
+import java.util.OptionalLong;
 import java.util.stream.Stream;
 import vmft.engine.CpuEngine;
 
@@ -144,12 +145,6 @@ public final class Clint implements Device {
     if (size != 4) {
       return 0;
     }
-    if (isSoftwareInterrupt(register)) {
-      return harts[register / 4].softwareInterrupt ? 1 : 0;
-    }
-    if (isTimer(register)) {
-      return Device.word(timer(register).compare, register % 8 != 0);
-    }
     return switch (register) {
       case MTIME -> {
         long ticks = mtime();
@@ -158,8 +153,26 @@ public final class Clint implements Device {
         yield Device.word(ticks, false);
       }
       case MTIME + 4 -> useLatched ? latchedHigh : Device.word(mtime(), true);
-      default -> 0;
+      default -> stored(register);
     };
+  }
+
+  private long stored(int register) {
+    if (isSoftwareInterrupt(register)) {
+      return harts[register / 4].softwareInterrupt ? 1 : 0;
+    }
+    return isTimer(register) ? Device.word(timer(register).compare, register % 8 != 0) : 0;
+  }
+
+  @Override
+  public OptionalLong peek(int register, int size) {
+    boolean isClock = register == MTIME || register == MTIME + 4;
+    return OptionalLong.of(isClock ? Device.word(lastTime(), register != MTIME) : stored(register));
+  }
+
+  /** What the guest has last seen of {@code mtime}. */
+  public long lastTime() {
+    return clock.last() + offset;
   }
 
   private long mtime() {

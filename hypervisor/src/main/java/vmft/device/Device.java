@@ -1,6 +1,7 @@
 package vmft.device;
 
 import java.nio.ByteBuffer;
+import java.util.OptionalLong;
 import vmft.log.LogEntry.OutputKind;
 
 /**
@@ -19,6 +20,11 @@ public interface Device {
    * @return the value, zero-extended; 0 where no register of this size exists
    */
   long read(int offset, int size);
+
+  /** As {@link #read}, for a debugger: it changes nothing. Empty where that is impossible. */
+  default OptionalLong peek(int offset, int size) {
+    return OptionalLong.empty();
+  }
 
   /**
    * @param offset into the window, any alignment

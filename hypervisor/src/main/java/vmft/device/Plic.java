@@ -4,6 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.OptionalLong;
 import vmft.engine.CpuEngine;
 
 /**
@@ -94,6 +95,15 @@ public final class Plic implements Device {
       return readContext((offset - CONTEXT) / CONTEXT_STRIDE, offset % CONTEXT_STRIDE);
     }
     return Integer.toUnsignedLong(readShared(offset));
+  }
+
+  /** The register for claims shows what a claim would return. */
+  @Override
+  public OptionalLong peek(int offset, int size) {
+    int context = (offset - CONTEXT) / CONTEXT_STRIDE;
+    boolean claims =
+        offset >= CONTEXT && offset % CONTEXT_STRIDE == CLAIM && context < enabled.length;
+    return OptionalLong.of(claims ? best(context) : read(offset, size));
   }
 
   private int readShared(int offset) {

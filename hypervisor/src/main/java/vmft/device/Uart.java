@@ -4,6 +4,7 @@ import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.OptionalLong;
 import vmft.log.LogEntry.OutputKind;
 
 /**
@@ -112,6 +113,20 @@ public final class Uart implements Device, Device.ConsoleInput {
     };
   }
 
+  @Override
+  public OptionalLong peek(int offset, int size) {
+    boolean takes = offset == DATA && (lineControl & DIVISOR_ACCESS) == 0;
+    if (takes) {
+      return OptionalLong.of(received.isEmpty() ? 0 : received.element());
+    }
+    return OptionalLong.of(
+        switch (offset) {
+          case IDENTIFICATION_AND_FIFO -> identification();
+          case LINE_STATUS -> lineStatus();
+          default -> read(offset, size);
+        });
+  }
+
   private int readReceived() {
     if (received.isEmpty()) {
       return 0;
@@ -123,20 +138,27 @@ public final class Uart implements Device, Device.ConsoleInput {
     return value;
   }
 
+  private int identification() {
+    return cause() | (fifoEnabled() ? ID_FIFO_ON : 0);
+  }
+
   private int readIdentification() {
-    int cause = cause();
-    if (cause == ID_TRANSMITTER) {
+    int identification = identification();
+    if (cause() == ID_TRANSMITTER) {
       transmitterInterrupt = false;
       updateInterrupt();
     }
-    return cause | (fifoEnabled() ? ID_FIFO_ON : 0);
+    return identification;
+  }
+
+  private int lineStatus() {
+    return STATUS_TRANSMITTER_EMPTY
+        | (received.isEmpty() ? 0 : STATUS_DATA)
+        | (overrun ? STATUS_OVERRUN : 0);
   }
 
   private int readLineStatus() {
-    int status =
-        STATUS_TRANSMITTER_EMPTY
-            | (received.isEmpty() ? 0 : STATUS_DATA)
-            | (overrun ? STATUS_OVERRUN : 0);
+    int status = lineStatus();
     if (overrun) {
       overrun = false;
       updateInterrupt();
@@ -252,6 +274,11 @@ public final class Uart implements Device, Device.ConsoleInput {
   /** Whether bytes wait for {@link #send}. */
   public boolean isSending() {
     return transmitted.size() > 0;
+  }
+
+  /** The bytes that wait for {@link #send}. */
+  public byte[] unsent() {
+    return transmitted.toByteArray();
   }
 
   /** Produces everything written since the last call as one output. */

@@ -77,10 +77,12 @@ public interface CpuEngine extends AutoCloseable {
   StopReason run(long limit);
 
   /**
-   * As {@link #run}, but stops at exactly {@code limit}, which may be none of the possible points.
-   * The guest notices nothing as long as all replicas do the same.
+   * As {@link #run}, but stops at {@code end} at the latest, which may be none of the possible
+   * points. The guest notices nothing as long as all replicas do the same.
+   *
+   * @param limit at most {@code end}
    */
-  default StopReason runExactly(long limit) {
+  default StopReason runExactly(long limit, long end) {
     throw new EngineUnavailableException(
         "engine " + identity() + ": cannot stop behind every instruction; use --engine jit");
   }
@@ -140,10 +142,13 @@ public interface CpuEngine extends AutoCloseable {
     throw new UnsupportedOperationException(identity() + " cannot stop for a debugger");
   }
 
-  /** The watched range that guest or host have accessed since the last call, or null. */
-  default AddressRange takeWatched() {
+  /** The watchpoint that guest or host have touched since the last call, or null. */
+  default Watchpoint takeWatched() {
     return null;
   }
+
+  /** No two possible stops of a run are further apart, in instructions. */
+  long LONGEST_BLOCK = 2048;
 
   /** Number of trap handlers that the hart has entered at the present {@link #count}. */
   default int trapsTaken() {
@@ -158,6 +163,12 @@ public interface CpuEngine extends AutoCloseable {
    * StopReason#FIRMWARE_CALL}; any other trap to machine mode is fatal to the guest.
    */
   void stopAtFirmwareCalls();
+
+  /** From now on a call of semihosting stops the run with {@link StopReason#HOST_CALL}. */
+  default void stopAtHostCalls() {
+    throw new EngineUnavailableException(
+        "engine " + identity() + ": has no semihosting; use --engine jit");
+  }
 
   /** Reads integer registers, starting with number {@code first}, until {@code into} is full. */
   void readRegisters(int first, long[] into);

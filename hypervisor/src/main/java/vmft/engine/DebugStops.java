@@ -8,16 +8,22 @@ import java.util.Set;
  *
  * @param step behind each instruction, and where a trap handler begins
  * @param breakpoints virtual addresses of instructions to stop before
- * @param written guest RAM by physical address; the hart stops behind an instruction that stores
- *     there
- * @param read the same for loads
+ * @param watchpoints the hart stops behind an instruction that touches one
  */
-public record DebugStops(
-    boolean step, Set<Long> breakpoints, List<AddressRange> written, List<AddressRange> read) {
-  public static final DebugStops NONE = new DebugStops(false, Set.of(), List.of(), List.of());
-  public static final DebugStops STEP = new DebugStops(true, Set.of(), List.of(), List.of());
+public record DebugStops(boolean step, Set<Long> breakpoints, List<Watchpoint> watchpoints) {
+  public static final DebugStops NONE = new DebugStops(false, Set.of(), List.of());
+  public static final DebugStops STEP = NONE.stepping();
+
+  public static DebugStops at(Watchpoint watchpoint) {
+    return new DebugStops(false, Set.of(), List.of(watchpoint));
+  }
 
   public boolean watches() {
-    return !written.isEmpty() || !read.isEmpty();
+    return !watchpoints.isEmpty();
+  }
+
+  /** One step with the same watchpoints. */
+  public DebugStops stepping() {
+    return new DebugStops(true, Set.of(), watchpoints);
   }
 }

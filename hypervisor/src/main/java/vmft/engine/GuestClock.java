@@ -37,6 +37,12 @@ public class GuestClock {
     seenCount = count;
   }
 
+  /** The machine has been set back to where it had seen {@code ticks}. Time goes on from there. */
+  public void setBack(long ticks, long count, long nowNanos) {
+    resume(Math.max(ticks, ticksAtOrigin), count);
+    originNanos = nowNanos - (seenTicks - ticksAtOrigin) * NANOS_PER_TICK;
+  }
+
   /** No time has passed for the guest in these nanoseconds. */
   public void standStill(long nanos) {
     originNanos += nanos;

@@ -19,6 +19,8 @@ public enum StopReason {
    * ecall} has retired and {@code pc} points behind it.
    */
   FIRMWARE_CALL,
+  /** The same for the {@code ebreak} of semihosting, after {@link CpuEngine#stopAtHostCalls}. */
+  HOST_CALL,
   /**
    * One of the {@link DebugStops} applies. The hart may stand where it cannot stop otherwise, so
    * devices must not be serviced. The next run continues this one.

@@ -7,6 +7,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
@@ -191,6 +192,16 @@ final class Board implements Bus {
     Device device = devices.get(place);
     device.write((int) (address - place.base()), size, value & -1L >>> 64 - 8 * size);
     stopIfNeeded(device);
+  }
+
+  /** See {@link Device#peek}. */
+  OptionalLong peek(long address, int size) {
+    for (Map.Entry<MemoryMap, Device> each : devices.entrySet()) {
+      if (each.getKey().contains(address)) {
+        return each.getValue().peek((int) (address - each.getKey().base()), size);
+      }
+    }
+    return OptionalLong.empty();
   }
 
   @Override

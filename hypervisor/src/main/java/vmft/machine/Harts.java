@@ -26,6 +26,7 @@ final class Harts {
   final CpuEngine engine;
   private final Hart[] harts;
   private int current;
+  private int ranLast;
 
   private long turnEnd = ENDLESS;
 
@@ -57,14 +58,19 @@ final class Harts {
     return current;
   }
 
+  /** The hart with which the last run has ended. */
+  int ranLast() {
+    return ranLast;
+  }
+
   /** The count at which another hart runs; {@link Long#MAX_VALUE} if none is ready. */
   long turnEnd() {
     return turnEnd;
   }
 
   /** Lets a debugger see every instruction: none follows the end of a turn in the same run. */
-  void endRunsWithTurns(boolean ends) {
-    endsRunsWithTurns = ends;
+  void endRunsWithTurns() {
+    endsRunsWithTurns = true;
   }
 
   /** As {@link CpuEngine#run}. Several harts may have their turns meanwhile. */
@@ -81,9 +87,9 @@ final class Harts {
   }
 
   /** As {@link CpuEngine#runExactly}, within the present turn. */
-  StopReason runExactly(long limit) {
+  StopReason runExactly(long limit, long end) {
     long start = engine.count();
-    return ended(engine.runExactly(limit), start);
+    return ended(engine.runExactly(limit, end), start);
   }
 
   private StopReason runCurrent(long limit) {
@@ -92,6 +98,7 @@ final class Harts {
   }
 
   private StopReason ended(StopReason reason, long start) {
+    ranLast = current;
     if (reason == StopReason.REQUESTED && engine.count() == start) {
       return reason; // a replay lacks this run, so it must not wake the hart
     }
@@ -233,6 +240,15 @@ final class Harts {
     harts[hart].stopped = false;
     harts[hart].suspended = false;
     on(hart, () -> engine.importState(state));
+  }
+
+  /** Gives a hart the registers that a debugger has chosen. That ends a wait for an interrupt. */
+  void edit(int hart, HartState state) {
+    on(hart, () -> engine.importState(state));
+    harts[hart].suspended = false;
+    int lines = harts[hart].lines;
+    setLines(hart, 0); // the state may be older than a line's last change
+    setLines(hart, lines);
   }
 
   // Reset, saving and restoring

@@ -1,7 +1,6 @@
 package vmft.machine;
 
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
@@ -14,7 +13,6 @@ import vmft.device.disk.DiskRequest;
 import vmft.device.disk.ImageDisk;
 import vmft.device.disk.RemoteDisk;
 import vmft.device.virtio.VirtioRemoteDisk;
-import vmft.engine.AddressRange;
 import vmft.engine.Answers;
 import vmft.engine.CpuEngine;
 import vmft.engine.DebugStops;
@@ -22,6 +20,7 @@ import vmft.engine.GuestClock;
 import vmft.engine.GuestMemory;
 import vmft.engine.HartState;
 import vmft.engine.StopReason;
+import vmft.engine.Watchpoint;
 import vmft.image.GuestImage;
 import vmft.log.Invariants;
 import vmft.log.LogEntry;
@@ -55,12 +54,6 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
    */
   private static final long WORK_DISTANCE = 20_000;
 
-  /**
-   * Enough to develop a driver. A guest can break its devices any number of times. Notes of dropped
-   * frames limit themselves.
-   */
-  private static final int MAX_NOTES = 100;
-
   private final Board board;
   private final CpuEngine engine;
   private final Harts harts;
@@ -81,11 +74,11 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
   /** Pages whose checksums are to be updated. */
   private final BitSet unsummed = new BitSet();
 
-  private final List<Output> outputs = new ArrayList<>();
-  private long lastProduced = -1;
-  private int producedHere;
-  private final List<Note> notes = new ArrayList<>();
-  private long notesMade;
+  private final Products products = new Products();
+  private final Edits edits;
+
+  /** Null unless the guest may call the host. */
+  private final Semihosting semihosting;
 
   /** Whether a debugger has stopped the hart within a run, where devices are not serviced. */
   private boolean observed;
@@ -157,7 +150,7 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
         config.disk(),
         disk);
     boolean supervisor = image.boot().supervisor();
-    board = new Board(config, engines, disk, plugs, this::produce, this::note);
+    board = new Board(config, engines, disk, plugs, this::produce, products::add);
     mac = config.mac();
     engine = board.engine;
     harts = board.harts;
@@ -177,6 +170,12 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
     if (supervisor) {
       engine.stopAtFirmwareCalls();
     }
+    semihosting =
+        config.semihosting() ? new Semihosting(board, this::produce, config.bootArguments()) : null;
+    if (semihosting != null) {
+      engine.stopAtHostCalls();
+    }
+    edits = new Edits(harts, supervisor);
     restarts = config.restarts();
     diskUse =
         config.disk().orElse(null) instanceof RemoteDisk remote
@@ -188,20 +187,7 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
   }
 
   private void produce(OutputKind kind, byte[] data) {
-    producedHere = producedHere() + 1;
-    lastProduced = count();
-    outputs.add(new Output(engine.count(), kind, data));
-  }
-
-  /** Number of outputs produced at the present count. */
-  private int producedHere() {
-    return lastProduced == count() ? producedHere : 0;
-  }
-
-  private void note(Note note) {
-    if (note.kind() == Note.Kind.FRAME_DROPPED || ++notesMade <= MAX_NOTES) {
-      notes.add(note);
-    }
+    products.add(new Output(count(), kind, data));
   }
 
   @Override
@@ -242,23 +228,34 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
       exitCode = 1;
     }
     settle();
+    boolean calls = reason == StopReason.FIRMWARE_CALL || reason == StopReason.HOST_CALL;
     if (reason == StopReason.FIRMWARE_CALL) {
       firmware.answerCall();
+    } else if (calls) {
+      semihosting.answerCall();
+    }
+    if (calls) {
       settle();
     }
     if (!poweredOff) { // a crash is that of the present hart
       harts.chooseNext();
     }
-    if (reason == StopReason.FIRMWARE_CALL) {
+    if (calls) {
       return waiting() ? StopReason.WAIT_FOR_INTERRUPT : StopReason.ATTENTION;
     }
     return reason == StopReason.LIMIT && count() < limit ? StopReason.ATTENTION : reason;
   }
 
   private StopReason runHarts(long limit) {
-    return stepEnd == Long.MAX_VALUE
-        ? harts.run(Math.min(limit, Math.min(uartSendsAt, worksAt)))
-        : harts.runExactly(stepEnd);
+    if (stepEnd != Long.MAX_VALUE) {
+      return harts.runExactly(stepEnd, stepEnd);
+    }
+    long usual = Math.min(limit, Math.min(uartSendsAt, worksAt));
+    long end = edits.stopsAt();
+    long near = end - CpuEngine.LONGEST_BLOCK;
+    return count() < near
+        ? harts.run(Math.min(usual, near))
+        : harts.runExactly(Math.min(usual, Math.min(harts.turnEnd(), end)), end);
   }
 
   /**
@@ -362,6 +359,8 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
       remoteDisk().receiveData(data.request(), data.offset(), data.bytes());
     } else if (event instanceof LogEntry.DiskDone done) {
       remoteDisk().complete(done.request(), done.ok());
+    } else if (event instanceof LogEntry.Edit edit) {
+      edits.apply(edit);
     } else if (event instanceof LogEntry.Control control) {
       stepEnd = Long.MAX_VALUE;
       switch (control.command()) {
@@ -391,18 +390,12 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
 
   @Override
   public List<Output> takeOutputs() {
-    return take(outputs);
+    return products.takeOutputs();
   }
 
   @Override
   public List<Note> takeNotes() {
-    return take(notes);
-  }
-
-  private static <T> List<T> take(List<T> all) {
-    List<T> taken = List.copyOf(all);
-    all.clear();
-    return taken;
+    return products.takeNotes();
   }
 
   @Override
@@ -522,7 +515,9 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
   @Override
   public MachineSnapshot snapshotForUpgrade(int since) {
     Invariants.check(
-        outputs.isEmpty(), "snapshot: expected no outputs, found outputs=%d", outputs.size());
+        products.outputsWaiting() == 0,
+        "snapshot: expected no outputs, found outputs=%d",
+        products.outputsWaiting());
     StateWriter state = new StateWriter();
     harts.save(state);
     state.putLong(uartSendsAt);
@@ -600,18 +595,39 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
 
   /** See {@link CpuEngine#stopAt}. */
   public void stopAt(DebugStops stops) {
-    harts.endRunsWithTurns(!stops.equals(DebugStops.NONE));
+    harts.endRunsWithTurns();
     engine.stopAt(stops);
   }
 
   /** See {@link CpuEngine#takeWatched}. */
-  public AddressRange takeWatched() {
+  public Watchpoint takeWatched() {
     return engine.takeWatched();
   }
 
   /** See {@link CpuEngine#trapsTaken}. */
   public int trapsTaken() {
     return engine.trapsTaken();
+  }
+
+  /** The hart that has made the last step, or has ended the last run. */
+  public int ranLast() {
+    return harts.ranLast();
+  }
+
+  /**
+   * @throws IllegalStateException with one line if {@link #apply} would refuse the edit
+   */
+  public void check(LogEntry.Edit edit) {
+    edits.check(edit);
+  }
+
+  public OutputTotals outputTotals() {
+    return products.totals();
+  }
+
+  /** Shows the devices without disturbing them. */
+  public DeviceView devices() {
+    return new DeviceView(board);
   }
 
   /** The last time that the guest has seen, in ticks of 100 ns since power-on. */
@@ -631,14 +647,16 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
    */
   public MachineCheckpoint checkpoint(MachineCheckpoint previous) {
     Invariants.check(
-        !observed && !poweredOff && outputs.isEmpty(),
+        !observed && !poweredOff && products.outputsWaiting() == 0,
         "checkpoint: expected a machine between two runs, found observed=%s off=%s outputs=%d",
         observed,
         poweredOff,
-        outputs.size());
+        products.outputsWaiting());
     StateWriter state = new StateWriter();
     harts.save(state);
     state.putBoolean(atCheckpoint).putLong(uartSendsAt).putLong(worksAt).putLong(stepEnd);
+    edits.save(state);
+    products.save(state);
     state(board.save()).save(state);
     collectChanges();
     byte[][] pages = checkpoints.save();
@@ -646,7 +664,7 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
     boolean sameDisk = previous != null && previous.disk() == disk;
     return new MachineCheckpoint(
         count(),
-        producedHere(),
+        products.outputsAt(count()),
         state.toBytes(),
         pages,
         checkpoints.takeChanged(),
@@ -670,16 +688,16 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
     uartSendsAt = in.getLong();
     worksAt = in.getLong();
     stepEnd = in.getLong();
-    MachineState state = MachineState.restore(in, harts.number());
+    edits.restore(in);
     board.reset();
+    products.restore(checkpoint, in);
+    MachineState state = MachineState.restore(in, harts.number());
     harts.load(state.harts(), engine::returnTo);
     board.restore(state.devices());
     observed = false;
     poweredOff = false;
     dead = false;
-    outputs.clear();
-    lastProduced = count();
-    producedHere = checkpoint.outputs();
+    exitCode = 0;
   }
 
   // ---- What others see -------------------------------------------------------------------------

@@ -2,6 +2,7 @@ package vmft.machine;
 
 import java.util.BitSet;
 import java.util.SortedMap;
+import vmft.engine.MemorySnapshot;
 
 /**
  * The whole state of a machine at one instruction count, in memory. Checkpoints of one machine
@@ -21,4 +22,31 @@ public record MachineCheckpoint(
     byte[][] pages,
     BitSet changed,
     SortedMap<Long, byte[]> blocks,
-    long disk) {}
+    long disk) {
+  private static final int REFERENCE_BYTES = 4;
+
+  /**
+   * Memory that this does not share with the checkpoint before.
+   *
+   * @param previous null if there is none
+   */
+  public long bytesBeyond(MachineCheckpoint previous) {
+    long own = previous != null && previous.disk == disk ? 0 : blocks.size();
+    for (int i = changed.nextSetBit(0); i >= 0; i = changed.nextSetBit(i + 1)) {
+      own += previous == null || previous.pages[i] != pages[i] ? 1 : 0;
+    }
+    return own * MemorySnapshot.PAGE_BYTES + (long) pages.length * REFERENCE_BYTES;
+  }
+
+  /** The same state, if the checkpoint before this one is dropped. */
+  public MachineCheckpoint without(MachineCheckpoint previous) {
+    BitSet both = (BitSet) previous.changed.clone();
+    both.or(changed);
+    return new MachineCheckpoint(count, outputs, registers, pages, both, blocks, disk);
+  }
+
+  /** The same state, for a log that begins here, behind the outputs at this count. */
+  public MachineCheckpoint asStart() {
+    return new MachineCheckpoint(count, 0, registers, pages, changed, blocks, disk);
+  }
+}

@@ -23,6 +23,7 @@ import vmft.packet.MacAddress;
  * @param harts number of virtual CPUs
  * @param restarts whether a reset starts the guest again, rather than switching the machine off
  * @param devices the names of those on the {@link PlatformBus}, in order
+ * @param semihosting whether the guest may call the host; see {@link Semihosting}
  */
 public record MachineConfig(
     int memoryMiB,
@@ -34,7 +35,8 @@ public record MachineConfig(
     VirtioSlots slots,
     int harts,
     boolean restarts,
-    List<String> devices) {
+    List<String> devices,
+    boolean semihosting) {
 
   /** The instruction set that the guest may use. */
   public enum Cpu {
@@ -87,7 +89,8 @@ public record MachineConfig(
           VirtioSlots.DEFAULT,
           1,
           true,
-          List.of());
+          List.of(),
+          false);
 
   /**
    * The version of the machine, whichever engine runs it. Increment the number in each release that
@@ -150,22 +153,52 @@ public record MachineConfig(
 
   public MachineConfig withMemoryMiB(int value) {
     return new MachineConfig(
-        value, mac, bootArguments, console, disk, cpu, slots, harts, restarts, devices);
+        value,
+        mac,
+        bootArguments,
+        console,
+        disk,
+        cpu,
+        slots,
+        harts,
+        restarts,
+        devices,
+        semihosting);
   }
 
   public MachineConfig withMac(MacAddress value) {
     return new MachineConfig(
-        memoryMiB, value, bootArguments, console, disk, cpu, slots, harts, restarts, devices);
+        memoryMiB,
+        value,
+        bootArguments,
+        console,
+        disk,
+        cpu,
+        slots,
+        harts,
+        restarts,
+        devices,
+        semihosting);
   }
 
   public MachineConfig withBootArguments(String value) {
     return new MachineConfig(
-        memoryMiB, mac, value, console, disk, cpu, slots, harts, restarts, devices);
+        memoryMiB, mac, value, console, disk, cpu, slots, harts, restarts, devices, semihosting);
   }
 
   public MachineConfig withConsole(Console value) {
     return new MachineConfig(
-        memoryMiB, mac, bootArguments, value, disk, cpu, slots, harts, restarts, devices);
+        memoryMiB,
+        mac,
+        bootArguments,
+        value,
+        disk,
+        cpu,
+        slots,
+        harts,
+        restarts,
+        devices,
+        semihosting);
   }
 
   public MachineConfig withDisk(DiskConfig value) {
@@ -179,33 +212,89 @@ public record MachineConfig(
         slots,
         harts,
         restarts,
-        devices);
+        devices,
+        semihosting);
   }
 
   public MachineConfig withCpu(Cpu value) {
     return new MachineConfig(
-        memoryMiB, mac, bootArguments, console, disk, value, slots, harts, restarts, devices);
+        memoryMiB,
+        mac,
+        bootArguments,
+        console,
+        disk,
+        value,
+        slots,
+        harts,
+        restarts,
+        devices,
+        semihosting);
   }
 
   public MachineConfig withSlots(VirtioSlots value) {
     return new MachineConfig(
-        memoryMiB, mac, bootArguments, console, disk, cpu, value, harts, restarts, devices);
+        memoryMiB,
+        mac,
+        bootArguments,
+        console,
+        disk,
+        cpu,
+        value,
+        harts,
+        restarts,
+        devices,
+        semihosting);
   }
 
   public MachineConfig withHarts(int value) {
     return new MachineConfig(
-        memoryMiB, mac, bootArguments, console, disk, cpu, slots, value, restarts, devices);
+        memoryMiB,
+        mac,
+        bootArguments,
+        console,
+        disk,
+        cpu,
+        slots,
+        value,
+        restarts,
+        devices,
+        semihosting);
   }
 
   public MachineConfig withDevices(List<String> value) {
     return new MachineConfig(
-        memoryMiB, mac, bootArguments, console, disk, cpu, slots, harts, restarts, value);
+        memoryMiB,
+        mac,
+        bootArguments,
+        console,
+        disk,
+        cpu,
+        slots,
+        harts,
+        restarts,
+        value,
+        semihosting);
   }
 
   /** A reset switches the machine off. */
   public MachineConfig withoutRestart() {
     return new MachineConfig(
-        memoryMiB, mac, bootArguments, console, disk, cpu, slots, harts, false, devices);
+        memoryMiB,
+        mac,
+        bootArguments,
+        console,
+        disk,
+        cpu,
+        slots,
+        harts,
+        false,
+        devices,
+        semihosting);
+  }
+
+  public MachineConfig withSemihosting(boolean value) {
+    return new MachineConfig(
+        memoryMiB, mac, bootArguments, console, disk, cpu, slots, harts, restarts, devices, value);
   }
 
   public long memoryBytes() {
@@ -249,7 +338,8 @@ public record MachineConfig(
               !values.containsKey("reset"),
               values.containsKey("devices")
                   ? List.of(values.get("devices").split(" ", -1))
-                  : List.of());
+                  : List.of(),
+              values.containsKey("semihosting"));
       if (config.canonicalText().equals(canonicalText)) {
         return config;
       }
@@ -327,6 +417,9 @@ public record MachineConfig(
     }
     if (!devices.isEmpty()) {
       lines.add("devices=" + String.join(" ", devices));
+    }
+    if (semihosting) {
+      lines.add("semihosting=on");
     }
     disk.ifPresent(settings -> lines.add("disk=" + settings.canonicalText()));
     return String.join("\n", lines);

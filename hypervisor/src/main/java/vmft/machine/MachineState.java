@@ -96,7 +96,7 @@ record MachineState(List<HartState> harts, long[] turn, Map<MemoryMap, byte[]> d
     }
   }
 
-  private static void save(HartState hart, StateWriter out) {
+  static void save(HartState hart, StateWriter out) {
     out.putLong(hart.count()).putLong(hart.pc()).putInt(hart.privilege());
     Arrays.stream(hart.x()).forEach(out::putLong);
     Arrays.stream(hart.f()).forEach(out::putLong);
@@ -130,7 +130,7 @@ record MachineState(List<HartState> harts, long[] turn, Map<MemoryMap, byte[]> d
     return new MachineState(states, new long[0], devices);
   }
 
-  private static HartState restoreHart(ByteBuffer in) {
+  static HartState restoreHart(ByteBuffer in) {
     long count = in.getLong();
     long pc = in.getLong();
     int privilege = in.getInt();

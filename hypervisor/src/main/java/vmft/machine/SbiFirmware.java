@@ -18,6 +18,11 @@ final class SbiFirmware {
   private static final int LEGACY_SET_TIMER = 0x00;
   private static final int LEGACY_PUT_CHARACTER = 0x01;
   private static final int LEGACY_GET_CHARACTER = 0x02;
+  private static final int LEGACY_CLEAR_IPI = 0x03;
+  private static final int LEGACY_SEND_IPI = 0x04;
+  private static final int LEGACY_FENCE_CODE = 0x05;
+  private static final int LEGACY_FENCE_ADDRESSES = 0x06;
+  private static final int LEGACY_FENCE_SPACE = 0x07;
   private static final int LEGACY_SHUTDOWN = 0x08;
   private static final int BASE = 0x10;
   private static final int TIME = 0x54494d45;
@@ -32,6 +37,11 @@ final class SbiFirmware {
           (long) LEGACY_SET_TIMER,
           (long) LEGACY_PUT_CHARACTER,
           (long) LEGACY_GET_CHARACTER,
+          (long) LEGACY_CLEAR_IPI,
+          (long) LEGACY_SEND_IPI,
+          (long) LEGACY_FENCE_CODE,
+          (long) LEGACY_FENCE_ADDRESSES,
+          (long) LEGACY_FENCE_SPACE,
           (long) LEGACY_SHUTDOWN,
           (long) BASE,
           (long) TIME,
@@ -52,6 +62,8 @@ final class SbiFirmware {
   private static final int MENVCFG = 0x30a;
   private static final int ADUE = 61;
 
+  private static final int MIP = 0x344;
+  private static final long SSIP = 1 << 1;
   private static final int A0 = 10;
   private static final long NEVER = -1;
   private static final int MAX_CONSOLE_BYTES = 4096;
@@ -147,6 +159,11 @@ final class SbiFirmware {
       case LEGACY_SET_TIMER -> Result.legacy(setTimer(a[0]).error());
       case LEGACY_PUT_CHARACTER -> Result.legacy(writeConsole((byte) a[0]).error());
       case LEGACY_GET_CHARACTER -> Result.legacy(readConsole());
+      case LEGACY_CLEAR_IPI -> clearSoftwareInterrupt();
+      case LEGACY_SEND_IPI -> forEachAt(a[0], engine::raiseSupervisorSoftwareInterrupt);
+      case LEGACY_FENCE_CODE -> forEachAt(a[0], () -> {});
+      case LEGACY_FENCE_ADDRESSES, LEGACY_FENCE_SPACE ->
+          forEachAt(a[0], engine::flushAddressTranslations);
       case LEGACY_SHUTDOWN -> Result.legacy(systemReset(0, 0).error());
       default -> throw new AssertionError("SBI extension without an implementation: " + extension);
     };
@@ -187,6 +204,31 @@ final class SbiFirmware {
       }
     }
     return Result.SUCCESS;
+  }
+
+  /** Chapter 5: as {@link #forEach}, with the virtual address of the mask; 0 selects all harts. */
+  private Result forEachAt(long address, Runnable action) {
+    if (address == 0) {
+      return Result.legacy(forEach(0, -1, action).error());
+    }
+    long physical = GuestAddresses.physical(address, engine.exportState(), engine.memory());
+    if (physical == 0) {
+      return Result.legacy(Result.INVALID_ADDRESS.error());
+    }
+    // All harts are in its first byte. As in OpenSBI, bits for others do no harm.
+    long mask = engine.memory().getByte(physical) & (1L << harts.number()) - 1;
+    return Result.legacy(forEach(mask, 0, action).error());
+  }
+
+  /** Rare enough to go through the whole state of the hart. */
+  private Result clearSoftwareInterrupt() {
+    HartState state = engine.exportState();
+    long pending = state.csrs().get(MIP);
+    if ((pending & SSIP) != 0) {
+      state.csrs().put(MIP, pending & ~SSIP);
+      engine.importState(state);
+    }
+    return Result.legacy(0);
   }
 
   /** Chapter 8: FENCE.I, SFENCE.VMA, SFENCE.VMA with ASID. */

@@ -3,8 +3,10 @@ package vmft.playback;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.OptionalLong;
 import java.util.Random;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
@@ -45,6 +47,9 @@ public final class OfflineReplay implements AutoCloseable {
 
   /** Number of the next outputs in the trace that the machine had produced before it started. */
   private int producedBefore;
+
+  /** The counts of the edits that have been passed on, and that the machine has not left behind. */
+  private final NavigableSet<Long> edits = new TreeSet<>();
 
   private boolean ended;
   private boolean starved;
@@ -203,6 +208,27 @@ public final class OfflineReplay implements AutoCloseable {
     return !ended;
   }
 
+  /**
+   * Applies the events at the present count if a debugger has changed the machine there, so that it
+   * looks as that debugger has left it.
+   */
+  public void applyEdits() throws IOException {
+    boolean more = !ended && !machine.observed() && !machine.poweredOff();
+    while (more && log.horizon() <= machine.count()) {
+      more = feed();
+    }
+    if (!machine.observed() && edits.remove(machine.count())) {
+      loop.turn(0, machine.count());
+    }
+  }
+
+  /** Outputs at the present count for which the log has no entries. */
+  public List<Output> unloggedOutputs() {
+    List<Output> unlogged = new ArrayList<>();
+    log.unloggedOutputs().forEach(unlogged::add);
+    return unlogged;
+  }
+
   /** Whether the log had no more entries in the last turn, but may get some. */
   public boolean starved() {
     return starved && !ended;
@@ -229,6 +255,10 @@ public final class OfflineReplay implements AutoCloseable {
         continue;
       }
       ahead.add(entry);
+      if (entry instanceof LogEntry.Edit edit && edit.kind() != LogEntry.EditKind.STOP) {
+        edits.headSet(machine.count()).clear();
+        edits.add(edit.count());
+      }
       if (!(entry instanceof LogEntry.Answer) && !(entry instanceof LogEntry.OutputProduced)) {
         ahead.forEach(log::receive);
         ahead.clear();

@@ -2,6 +2,7 @@ package vmft.replay;
 
 import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.function.BiFunction;
@@ -168,6 +169,38 @@ public final class InputQueue {
         room,
         taken.frame().length);
     return taken;
+  }
+
+  /** Number of the disk's answers that the guest has not taken completely. */
+  public int diskAnswersWaiting() {
+    return diskAnswers.size();
+  }
+
+  /**
+   * The machine has been set back to before these entries. Their keys and frames come first again,
+   * except joined frames, which their sender repeats. The disk has to answer anew.
+   *
+   * @return the number of console bytes among them
+   */
+  public int takeBack(List<LogEntry> undone) {
+    List<Byte> laterKeys = List.copyOf(console);
+    List<byte[]> laterFrames = List.copyOf(frames);
+    console.clear();
+    frames.clear();
+    frameBytes = 0;
+    for (LogEntry entry : undone) {
+      if (entry instanceof LogEntry.ConsoleInput key) {
+        console.add((byte) key.value());
+      } else if (entry instanceof FrameReceived received && received.segmentBytes() == 0) {
+        addFrame(received.frame());
+      }
+    }
+    int keys = console.size();
+    console.addAll(laterKeys);
+    laterFrames.forEach(this::addFrame);
+    diskAnswers.clear();
+    diskBytesTaken = 0;
+    return keys;
   }
 
   boolean hasDiskEvent() {

@@ -74,6 +74,11 @@ public final class Recorder implements EventSource {
     }
   }
 
+  /** The machine has been set back to this count. */
+  public void setBack(long count) {
+    digests = new Digests(digests.schedule, count);
+  }
+
   /** Records a digest at the first stop at or after the count at which it is due. */
   private final class Digests {
     private final DigestSchedule schedule;

@@ -97,6 +97,11 @@ public final class RunLoop {
     return more;
   }
 
+  /** The machine has been set back to before it took so many console bytes. */
+  public void untakeConsole(int bytes) {
+    consoleTaken -= bytes;
+  }
+
   /** Console bytes that the machine has taken since power-on; the same on both replicas. */
   public long consoleTaken() {
     return consoleTaken;

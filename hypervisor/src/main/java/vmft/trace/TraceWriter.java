@@ -2,8 +2,11 @@ package vmft.trace;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.channels.WritableByteChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -94,6 +97,43 @@ public final class TraceWriter implements AutoCloseable {
     }
     writer.thread.start();
     return writer;
+  }
+
+  /**
+   * Continues a complete trace file without its last entries.
+   *
+   * @param onFailure as in {@link #create}
+   */
+  public static TraceWriter resume(Path path, long dropped, Consumer<String> onFailure)
+      throws IOException {
+    if (!Files.isRegularFile(path)) {
+      throw new IOException("it is no regular file");
+    }
+    try (TraceReader old = TraceReader.open(path)) {
+      List<TraceBlock> blocks = old.blocks();
+      long kept = blocks.get(blocks.size() - 1).end().value() - dropped;
+      int number = blocks.size() - 1;
+      while (blocks.get(number).first().value() > kept) {
+        number--;
+      }
+      TraceBlock cut = blocks.get(number);
+      List<LogEntry> again = old.entries(cut).subList(0, (int) (kept - cut.first().value()));
+      FileChannel file = FileChannel.open(path, StandardOpenOption.WRITE);
+      TraceWriter writer =
+          new TraceWriter(file, failure -> onFailure.accept("trace " + path + ": " + failure));
+      try {
+        file.truncate(cut.offset()).position(cut.offset());
+      } catch (IOException e) {
+        file.close();
+        throw e;
+      }
+      writer.index.addAll(blocks.subList(0, number));
+      writer.fileSize = cut.offset();
+      writer.first = cut.first();
+      again.forEach(writer::append);
+      writer.thread.start();
+      return writer;
+    }
   }
 
   /** Whether the disk is fast enough. Those who can wait should, to get a complete trace. */
@@ -215,7 +255,8 @@ public final class TraceWriter implements AutoCloseable {
     }
   }
 
-  private synchronized boolean isComplete() {
+  /** Whether the file has or will get every entry. */
+  public synchronized boolean isComplete() {
     return !failed && !unfinished;
   }
 

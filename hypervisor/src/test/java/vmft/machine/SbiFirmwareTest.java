@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.ByteArrayOutputStream;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -119,6 +120,17 @@ class SbiFirmwareTest {
   void remoteFencesFlushAddressTranslations(long function, int error, int flushes) {
     assertAnswers(call(RFENCE, function, 1, 0, 0, -1), error, 0);
     assertThat(hart.flushes).isEqualTo(flushes);
+  }
+
+  /** SBI 0.1 has the address of a mask, and 0 for all harts. */
+  @ParameterizedTest
+  @CsvSource({"4, 1, 1, 0", "4, 2, 0, 0", "5, 1, 0, 0", "6, 3, 0, 1", "7, 1, 0, 1"})
+  void legacyCallsReadTheirMask(long extension, long mask, int raised, int flushes) {
+    hart.memory().putLong(RAM + 8, mask);
+
+    assertThat(call(extension, 0, RAM + 8)).isEqualTo(Result.legacy(0));
+    assertThat(List.of(hart.softwareInterrupts, hart.flushes)).containsExactly(raised, flushes);
+    assertThat(call(extension, 0, 8)).isEqualTo(Result.legacy(-5));
   }
 
   /** A base of -1 selects all harts. */

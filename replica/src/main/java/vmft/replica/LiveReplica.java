@@ -1,5 +1,6 @@
 package vmft.replica;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
@@ -14,6 +15,7 @@ import vmft.device.disk.DiskAnswer;
 import vmft.device.disk.DiskRequest;
 import vmft.device.disk.RemoteDisk.Use;
 import vmft.engine.GuestClock;
+import vmft.log.Invariants;
 import vmft.log.LogEntry;
 import vmft.log.LogEntry.Command;
 import vmft.log.LogEntry.OutputKind;
@@ -49,7 +51,7 @@ public final class LiveReplica extends Replica {
   private static final long HOST_POLL = TimeUnit.MILLISECONDS.toNanos(5);
 
   private final LiveProtocol protocol;
-  private final LiveDisk disk;
+  private LiveDisk disk;
   private final InputQueue inputs = new InputQueue(this::tellOperator);
   private final Recorder recorder;
   private final RunLoop loop;
@@ -81,6 +83,9 @@ public final class LiveReplica extends Replica {
 
   /** When a debugger began to hold the guest, in monotonic nanoseconds. */
   private long heldSince = NOT_HELD;
+
+  /** Why the machine is off, while a debugger keeps it; otherwise null. */
+  private String offReason;
 
   private LiveReplica(
       ReplayableMachine machine,
@@ -314,6 +319,9 @@ public final class LiveReplica extends Replica {
   /** A newer release gets no log, from which it could repeat writes to a disk of its own. */
   @Override
   public Optional<Rejection> refusalOf(Message first) {
+    if (offReason != null) {
+      return Optional.of(new Rejection(Rejection.Cause.TAKES_NO_BACKUP, offReason));
+    }
     return super.refusalOf(first)
         .or(
             () ->
@@ -342,6 +350,9 @@ public final class LiveReplica extends Replica {
       onDiskAnswer(answered.answer());
     } else if (input instanceof Input.Operator operator) {
       inputs.addCommand(operator.command());
+      if (operator.command() == Command.POWER_OFF) {
+        ports.tether().onPowerOff();
+      }
     }
   }
 
@@ -432,6 +443,11 @@ public final class LiveReplica extends Replica {
     boolean sending = sendSnapshot();
     holdClock(now);
     boolean ran = mayRun() && runGuest(now);
+    if (offReason != null
+        && !(state() == ReplicaState.UNPROTECTED && ports.tether().keepsMachine())) {
+      protocol.onMachineOff(machine.count(), offReason);
+      offReason = null;
+    }
     if (protocol.mayRun() && now >= announceAt) {
       announce(now);
     }
@@ -441,6 +457,7 @@ public final class LiveReplica extends Replica {
     protocol.onDiskFlushed(isDiskOpen() && (flushed || protocol.hasLostDisk()));
     protocol.afterRun(now, machine.count(), ran);
     carryOutActions();
+    ports.tether().afterTurn(this);
     openDiskOncePaired();
     if (ran || sending) {
       return now;
@@ -457,7 +474,7 @@ public final class LiveReplica extends Replica {
   }
 
   private void holdClock(long now) {
-    boolean held = state() == ReplicaState.UNPROTECTED && ports.guestHeld();
+    boolean held = state() == ReplicaState.UNPROTECTED && ports.tether().holdsGuest();
     if (held && heldSince == NOT_HELD) {
       heldSince = now;
     } else if (!held && heldSince != NOT_HELD) {
@@ -474,6 +491,7 @@ public final class LiveReplica extends Replica {
   private boolean mayRun() {
     return protocol.mayRun()
         && heldSince == NOT_HELD
+        && offReason == null
         && isDiskOpen()
         && (state() == ReplicaState.PRIMARY ? ports.channelWritable() : ports.hostKeepsUp());
   }
@@ -496,9 +514,9 @@ public final class LiveReplica extends Replica {
     machine.takeNotes().forEach(this::tellOperator);
     if (turn == RunLoop.Turn.POWERED_OFF) {
       recorder.recordLastDigest(machine);
-      protocol.onMachineOff(machine.count(), "the machine was switched off");
+      offReason = "the machine was switched off";
     } else if (turn == RunLoop.Turn.DEAD) {
-      protocol.onMachineOff(machine.count(), "the guest is dead");
+      offReason = "the guest is dead";
     }
     return turn == RunLoop.Turn.RAN;
   }
@@ -575,6 +593,7 @@ public final class LiveReplica extends Replica {
   }
 
   private void takeSnapshot(boolean onlyChanges) {
+    ports.tether().onJoin();
     dropSnapshot();
     recorder.startDigests(protocol.digests(), machine.count());
     int since = onlyChanges ? snapshotNumber : 0;
@@ -642,7 +661,13 @@ public final class LiveReplica extends Replica {
     if (!(action instanceof Action.Release release)) {
       throw new IllegalStateException("live replica: action=" + action);
     }
-    Output output = release.output();
+    if (!ports.tether().takes(release.output())) {
+      release(release.output());
+    }
+  }
+
+  /** Lets an output leave that the output rule has released. */
+  public void release(Output output) {
     if (output.kind() == OutputKind.DISK) {
       disk.release(DiskRequest.parse(output.data())); // the disk's own fence rejects late requests
     } else {
@@ -653,6 +678,58 @@ public final class LiveReplica extends Replica {
   @Override
   ReplicaProtocol protocol() {
     return protocol;
+  }
+
+  // ---- for a debugger, between two turns
+  // ---------------------------------------------------------
+
+  public ReplayableMachine machine() {
+    return machine;
+  }
+
+  public Tether tether() {
+    return ports.tether();
+  }
+
+  /** Records a point up to which a copy can follow the machine. */
+  public void recordDigest() {
+    recorder.recordDigest(machine);
+  }
+
+  /** Number of disk requests whose answers have not arrived. */
+  public int unansweredDiskRequests() {
+    return machine.diskRequests().size() - inputs.diskAnswersWaiting();
+  }
+
+  /**
+   * Continues a machine without a backup that has been set back.
+   *
+   * @param logged what has led there, and replaces the end of the log
+   * @param unlogged outputs at the present count
+   * @param undone entries whose input nobody has seen the guest take
+   * @param ticks the last time that the guest has seen
+   */
+  public void setBack(
+      List<LogEntry> logged, List<Output> unlogged, List<LogEntry> undone, long ticks, long now) {
+    Invariants.check(state() == ReplicaState.UNPROTECTED, "set back alone: state=%s", state());
+    logged.forEach(protocol::append);
+    loop.untakeConsole(inputs.takeBack(undone));
+    recorder.setBack(machine.count());
+    clock.setBack(ticks, machine.count(), now);
+    machine.answerLive(clock);
+    heldSince = now;
+    offReason = null;
+    disk = LiveDisk.of(machine, ports);
+    var unused = disk.takeOver();
+    unlogged.forEach(output -> onOutput(output, record(output.entry())));
+  }
+
+  /** Records an event, and lets it take effect at once. */
+  public void apply(LogEntry.Event event) {
+    record(event);
+    machine.apply(event);
+    recorder.settle(machine, this::onOutput);
+    disk.submitNew();
   }
 
   // ---- what others see -------------------------------------------------------------------------

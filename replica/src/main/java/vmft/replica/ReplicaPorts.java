@@ -31,9 +31,9 @@ public interface ReplicaPorts {
     return true;
   }
 
-  /** Whether a debugger holds the guest, which has no backup. Time stands still for it. */
-  default boolean guestHeld() {
-    return false;
+  /** What ties a machine without a backup to a debugger. */
+  default Tether tether() {
+    return Tether.NONE;
   }
 
   /** Prepares a snapshot to be read between two runs of the guest; the result closes it. */

@@ -47,12 +47,12 @@ public final class QemuTranslation {
   private final List<Kind> slots =
       new ArrayList<>(Collections.nCopies(VirtioSlots.COUNT, Kind.NONE));
   private final List<QemuValue> devices = new ArrayList<>();
+  private final QemuConsole console = new QemuConsole();
   private String memory = DEFAULT_MEMORY;
   private String bios = GuestFiles.DEFAULT_BIOS;
   private String kernel;
   private boolean legacy = true;
   private boolean snapshot;
-  private boolean hasSerialPort;
 
   /**
    * @param notes receives a line for each option that has no effect but might matter
@@ -75,6 +75,7 @@ public final class QemuTranslation {
         translate(option, left.next());
       }
     }
+    run.addAll(console.options());
     // After all drives and networks are known; QEMU allows any order.
     List<String> buses = devices.stream().map(device -> device.take("bus")).toList();
     for (boolean chosen : new boolean[] {true, false}) {
@@ -109,8 +110,7 @@ public final class QemuTranslation {
     switch (option) {
       case "-nographic", "-nodefaults", "-no-user-config" -> {}
       case "-no-reboot" -> run.add("--no-reboot");
-      case "-semihosting" ->
-          notes.accept("-semihosting has no effect: the guest cannot call the host");
+      case "-semihosting" -> console.semihosting();
       case "-snapshot" -> snapshot = true;
       case "-s" -> run.add("--gdb=" + DEFAULT_GDB_PORT);
       case "-S" -> run.add("--stopped");
@@ -162,7 +162,23 @@ public final class QemuTranslation {
         legacy = value.takeSwitch("virtio-mmio.force-legacy");
         value.finish();
       }
-      case "-serial" -> serial(option, text);
+      case "-serial" -> console.serial(text);
+      case "-chardev" -> console.device(new QemuValue(option, text, "backend"));
+      case "-mon" -> console.monitor(new QemuValue(option, text, "chardev"));
+      case "-semihosting-config" -> console.semihosting(new QemuValue(option, text, ""));
+      case "-pidfile" -> run.add("--pid-file=" + text);
+      case "-net", "-nic" -> new QemuValue(option, text, "type").allow("type", "none").finish();
+      case "-rtc" ->
+          new QemuValue(option, text, "")
+              .allow("base", "utc")
+              .allow("clock", "host", "rt", "vm")
+              .allow("driftfix", "none")
+              .finish();
+      case "-icount" -> {
+        new QemuValue(option, text, "shift").ignore("shift", "align", "sleep").finish();
+        notes.accept(
+            "-icount: guest time follows the host's clock; --trace makes a run repeatable");
+      }
       case "-monitor", "-display", "-vga" -> {
         if (!List.of("none", "null", "/dev/null").contains(text)) {
           throw QemuValue.unsupported(option + " " + text);
@@ -228,21 +244,6 @@ public final class QemuTranslation {
       number = "" + MachineConfig.MAX_HARTS;
     }
     run.add("--smp=" + number);
-  }
-
-  /** The board has one serial port. QEMU connects it with the first of these options. */
-  private void serial(String option, String text) {
-    if (hasSerialPort) {
-      return;
-    }
-    hasSerialPort = true;
-    if (text.startsWith("file:")) {
-      run.add("--console=" + text.substring("file:".length()));
-    } else if (List.of("null", "none").contains(text)) {
-      run.add("--console=/dev/null");
-    } else if (!List.of("stdio", "mon:stdio").contains(text)) {
-      throw QemuValue.unsupported(option + " " + text);
-    }
   }
 
   private static void define(Map<String, QemuValue> values, QemuValue value) {

@@ -2,6 +2,7 @@ package vmft.device.virtio;
 
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import vmft.core.Note;
@@ -315,6 +316,11 @@ public abstract class VirtioDevice implements Device {
     return size == 4 ? readRegister(offset) : 0;
   }
 
+  @Override
+  public OptionalLong peek(int offset, int size) {
+    return OptionalLong.of(read(offset, size));
+  }
+
   private long readRegister(int offset) {
     if (offset >= SHARED_MEMORY_LENGTH && offset <= SHARED_MEMORY_BASE_HIGH) {
       return NO_SHARED_MEMORY;
@@ -494,6 +500,11 @@ public abstract class VirtioDevice implements Device {
         case VENDOR_ID -> VENDOR;
         default -> 0;
       };
+    }
+
+    @Override
+    public OptionalLong peek(int offset, int size) {
+      return OptionalLong.of(read(offset, size));
     }
 
     @Override

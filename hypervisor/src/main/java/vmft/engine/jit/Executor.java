@@ -312,6 +312,10 @@ final class Executor {
     }
     long pc = hart.pc();
     long physical = mmu.fetch(pc);
+    if (physical < 0 && observer.breaksAt(pc)) { // gdb lets its calls return to the stack
+      outcome = Next.OBSERVED;
+      return NONE;
+    }
     if (physical < 0) {
       return fault(physical, pc);
     }

@@ -21,6 +21,7 @@ final class Interpreter {
     /** The guest waits for another hart. */
     PAUSE,
     FIRMWARE_CALL,
+    HOST_CALL,
     /** Nothing: the log holds no answer, and the instruction has not retired. */
     DIVERGED,
     /** The instruction at the present pc, unless a debugger wants to look first. */
@@ -29,6 +30,8 @@ final class Interpreter {
 
   static final int ECALL = 0x00000073;
   private static final int EBREAK = 0x00100073;
+  private static final int BEFORE_HOST_CALL = 0x01f01013; // slli zero, zero, 31
+  private static final int BEHIND_HOST_CALL = 0x40705013; // srai zero, zero, 7
   private static final int SRET = 0x10200073;
   private static final int MRET = 0x30200073;
   private static final int WFI = 0x10500073;
@@ -293,7 +296,7 @@ final class Interpreter {
       return;
     }
     long physical = mmu.locateAtomic(address, size);
-    long old = extend(mmu.read(physical, size), size);
+    long old = extend(mmu.read(address, physical, size), size);
     long operand = extend(b, size);
     long result =
         switch (function) {
@@ -307,7 +310,7 @@ final class Interpreter {
           case 24 -> old + UNSIGNED < operand + UNSIGNED ? old : operand;
           default -> old + UNSIGNED > operand + UNSIGNED ? old : operand;
         };
-    mmu.write(physical, size, result);
+    mmu.write(address, physical, size, result);
     hart.setX(i.rd(), old);
   }
 
@@ -320,9 +323,9 @@ final class Interpreter {
     boolean reserved = hart.get(Hart.RESERVATION) == address;
     if (reserved || csrs.hasExtensions()) { // Unicorn checks nothing without a reservation
       long physical = mmu.locateAtomic(address, size);
-      reserved &= extend(mmu.read(physical, size), size) == hart.get(Hart.RESERVED_VALUE);
+      reserved &= extend(mmu.read(address, physical, size), size) == hart.get(Hart.RESERVED_VALUE);
       if (reserved) {
-        mmu.write(physical, size, value);
+        mmu.write(address, physical, size, value);
       }
     }
     hart.set(Hart.RESERVATION, -1);
@@ -368,7 +371,15 @@ final class Interpreter {
         retire(target);
         return Next.FIRMWARE_CALL;
       }
-      case EBREAK -> throw new Trap(Trap.BREAKPOINT, hart.pc());
+      case EBREAK -> {
+        if (!traps.mayCallHost()
+            || i.length() != 4
+            || !mmu.liesBetween(hart.pc(), BEFORE_HOST_CALL, BEHIND_HOST_CALL)) {
+          throw new Trap(Trap.BREAKPOINT, hart.pc());
+        }
+        retire(target);
+        return Next.HOST_CALL;
+      }
       case SRET -> {
         require(privilege != Csrs.USER && !(supervisor && (status & Csrs.TSR) != 0), i);
         retire(traps.returnFromSupervisor());

@@ -19,6 +19,7 @@ import vmft.engine.GuestMemory;
 import vmft.engine.HartState;
 import vmft.engine.MemorySnapshot;
 import vmft.engine.StopReason;
+import vmft.engine.Watchpoint;
 import vmft.engine.jit.Interpreter.Next;
 
 /** {@link CpuEngine} that translates guest code to x86-64; see the package for an overview. */
@@ -108,7 +109,7 @@ public final class JitEngine implements CpuEngine {
             (address, length) -> {
               ram.changing(address, length);
               cache.hostWrote(address, length);
-              observer.accessed(address, length, Access.STORE);
+              observer.hostWrites(address, length);
             });
     dropCaches();
   }
@@ -287,12 +288,12 @@ public final class JitEngine implements CpuEngine {
   }
 
   @Override
-  public StopReason runExactly(long limit) {
-    observer.beExact(true);
+  public StopReason runExactly(long limit, long end) {
+    observer.endExactlyAt(end);
     try {
       return run(limit);
     } finally {
-      observer.beExact(false);
+      observer.endExactlyAt(Long.MAX_VALUE);
     }
   }
 
@@ -314,6 +315,9 @@ public final class JitEngine implements CpuEngine {
     if (next == Next.FIRMWARE_CALL) {
       return StopReason.FIRMWARE_CALL;
     }
+    if (next == Next.HOST_CALL) {
+      return StopReason.HOST_CALL;
+    }
     if (next == Next.TRAP) {
       // If a jump led here, the run could have stopped behind it, at the same count. It has not, so
       // it must not stop now: the attempt to execute the instruction may have set accessed bits.
@@ -322,7 +326,7 @@ public final class JitEngine implements CpuEngine {
       return mayStop ? stopReason(limit) : null;
     }
     if (next == Next.OBSERVED) {
-      if (observer.isExact() && hart.count() >= limit) {
+      if (hart.count() >= observer.exactEnd()) {
         return stopReason(limit);
       }
       return observer.stopsAt(hart.pc()) ? observe() : null;
@@ -357,7 +361,7 @@ public final class JitEngine implements CpuEngine {
   }
 
   @Override
-  public AddressRange takeWatched() {
+  public Watchpoint takeWatched() {
     return observer.takeTouched();
   }
 
@@ -461,6 +465,11 @@ public final class JitEngine implements CpuEngine {
   }
 
   @Override
+  public void stopAtHostCalls() {
+    cores.forEach(core -> core.traps.allowHostCalls());
+  }
+
+  @Override
   public void readRegisters(int first, long[] into) {
     for (int i = 0; i < into.length; i++) {
       into[i] = hart.x(first + i);
@@ -543,6 +552,7 @@ public final class JitEngine implements CpuEngine {
       core.executor.reset();
     }
     cache.clear();
+    observer.onCodeDropped();
     startSlice();
   }
 

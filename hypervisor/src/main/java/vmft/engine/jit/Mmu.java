@@ -161,6 +161,14 @@ final class Mmu {
     return allowed ? physical : ~Access.FETCH.accessFault;
   }
 
+  /** Whether the instruction of four bytes at this address has these neighbours in its page. */
+  boolean liesBetween(long virtual, int before, int behind) {
+    long physical = spansPages(virtual - 4, 12) ? -1 : fetch(virtual);
+    return physical >= 0
+        && (int) ram.read(physical - 4, 4) == before
+        && (int) ram.read(physical + 4, 4) == behind;
+  }
+
   /**
    * Whether the whole page may be executed, so that its code can be translated. Generated code
    * computes offsets in RAM with 32 bits, so no branch of it may reach across the middle of 4 GiB.
@@ -180,7 +188,7 @@ final class Mmu {
     if (physical < 0) {
       throw new Trap((int) ~physical, virtual);
     }
-    observer.accessed(physical, size, type);
+
     return physical;
   }
 
@@ -200,8 +208,9 @@ final class Mmu {
     if (ram.contains(physical)) {
       int allowed = csrs.pmp.pagePermissions(physical, privilege);
       long host = ram.address + (physical - ram.base & -PAGE);
-      boolean readable = (allowed & 1) != 0 && !observer.watchesPage(physical, Access.LOAD);
-      boolean writable = dirty && (allowed & 2) != 0 && !isGuarded(physical);
+      boolean readable =
+          (allowed & 1) != 0 && !observer.watchesPage(virtual, physical, Access.LOAD);
+      boolean writable = dirty && (allowed & 2) != 0 && !isGuarded(virtual, physical);
       if (writable) {
         ram.changing(physical, size);
       }
@@ -213,8 +222,8 @@ final class Mmu {
   }
 
   /** Whether stores to the page must not go through the TLB. */
-  private boolean isGuarded(long physical) {
-    return code.isCode(physical) || observer.watchesPage(physical, Access.STORE);
+  private boolean isGuarded(long virtual, long physical) {
+    return code.isCode(physical) || observer.watchesPage(virtual, physical, Access.STORE);
   }
 
   private boolean isDevice(long physical, int size) {
@@ -258,8 +267,8 @@ final class Mmu {
       return physical;
     }
     if (!ram.contains(physical)
-        || type == Access.STORE && isGuarded(physical)
-        || observer.watchesPage(physical, type)) {
+        || type == Access.STORE && isGuarded(virtual, physical)
+        || observer.watchesPage(virtual, physical, type)) {
       uncached = virtual;
       return UNCACHED;
     }
@@ -274,20 +283,20 @@ final class Mmu {
   /** Returns the value, zero-extended. */
   long load(long virtual, int size) {
     if (!spansPages(virtual, size)) {
-      return read(locate(virtual, size, Access.LOAD), size);
+      return read(virtual, locate(virtual, size, Access.LOAD), size);
     }
     long value = 0;
     long physical = -1;
     for (int i = 0; i < size; i++) {
       physical = locateByte(virtual + i, physical, Access.LOAD);
-      value |= read(physical, 1) << 8 * i;
+      value |= read(virtual + i, physical, 1) << 8 * i;
     }
     return value;
   }
 
   void store(long virtual, int size, long value) {
     if (!spansPages(virtual, size)) {
-      write(locate(virtual, size, Access.STORE), size, value);
+      write(virtual, locate(virtual, size, Access.STORE), size, value);
       return;
     }
     // All bytes first, so that a fault leaves no part of the value.
@@ -296,7 +305,7 @@ final class Mmu {
       bytes[i] = locateByte(virtual + i, i == 0 ? -1 : bytes[i - 1], Access.STORE);
     }
     for (int i = 0; i < size; i++) {
-      write(bytes[i], 1, value >>> 8 * i);
+      write(virtual + i, bytes[i], 1, value >>> 8 * i);
     }
   }
 
@@ -311,7 +320,7 @@ final class Mmu {
         || !csrs.pmp.allows(previous + 1, 1, type, Csrs.dataPrivilege(hart))) {
       return locate(virtual, 1, type);
     }
-    observer.accessed(previous + 1, 1, type);
+
     return previous + 1;
   }
 
@@ -319,7 +328,7 @@ final class Mmu {
   void zero(long virtual, int size) {
     long physical = locate(virtual, size, Access.STORE);
     for (int i = 0; i < size; i += 8) {
-      write(physical + i, 8, 0);
+      write(virtual + i, physical + i, 8, 0);
     }
   }
 
@@ -342,7 +351,10 @@ final class Mmu {
     return locate(virtual, size, Access.STORE);
   }
 
-  long read(long physical, int size) {
+  long read(long virtual, long physical, int size) {
+    if (observer.watches()) {
+      observer.loaded(virtual, physical, size);
+    }
     if (ram.contains(physical)) {
       return ram.read(physical, size);
     }
@@ -353,7 +365,11 @@ final class Mmu {
     return bus.read(physical, size);
   }
 
-  void write(long physical, int size, long value) {
+  void write(long virtual, long physical, int size, long value) {
+    if (observer.watches()) {
+      long flipped = ram.contains(physical) ? ram.read(physical, size) ^ value : -1;
+      observer.stored(virtual, physical, size, flipped);
+    }
     if (ram.contains(physical)) {
       ram.write(physical, size, value);
       code.written(physical, size);

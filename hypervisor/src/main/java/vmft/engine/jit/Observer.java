@@ -1,9 +1,9 @@
 package vmft.engine.jit;
 
 import java.util.BitSet;
-import java.util.List;
-import vmft.engine.AddressRange;
 import vmft.engine.DebugStops;
+import vmft.engine.Watchpoint;
+import vmft.engine.Watchpoint.Kind;
 
 /**
  * Looks at the guest for a debugger. Guest memory never contains breakpoints. Instead, generated
@@ -21,10 +21,10 @@ final class Observer {
    */
   private final BitSet interpreted = new BitSet();
 
-  private AddressRange touched;
+  private Watchpoint touched;
 
-  /** Whether a run has to end behind a certain instruction, with or without a debugger. */
-  private boolean exact;
+  /** The count at which a run has to end, with or without a debugger. */
+  private long exactEnd = Long.MAX_VALUE;
 
   /** Returns whether code has been generated for an instruction at a breakpoint. */
   boolean replace(DebugStops next) {
@@ -41,12 +41,21 @@ final class Observer {
     return (int) (address & PAGE - 1) >> 1;
   }
 
-  void beExact(boolean next) {
-    exact = next;
+  /** No code is left, so that of former breakpoints can be generated again. */
+  void onCodeDropped() {
+    interpreted.clear();
+    replace(stops);
   }
 
-  boolean isExact() {
-    return exact;
+  /**
+   * @param count {@link Long#MAX_VALUE} for a run that ends only where it usually can
+   */
+  void endExactlyAt(long count) {
+    exactEnd = count;
+  }
+
+  long exactEnd() {
+    return exactEnd;
   }
 
   /** Whether the debugger wants to stop behind each instruction. */
@@ -56,7 +65,7 @@ final class Observer {
 
   /** Whether the interpreter returns after each instruction. */
   boolean isSlow() {
-    return exact || stops.step();
+    return exactEnd != Long.MAX_VALUE || stops.step();
   }
 
   /** Whether the debugger wants to stop before the instruction at this address. */
@@ -74,27 +83,51 @@ final class Observer {
     return isSlow() || interpreted.get(slot(address));
   }
 
-  private List<AddressRange> watched(Access type) {
-    return type == Access.STORE ? stops.written() : type == Access.LOAD ? stops.read() : List.of();
-  }
-
-  /** Whether the page has watched bytes. */
-  boolean watchesPage(long physical, Access type) {
-    return stops.watches() && find(physical & -PAGE, PAGE, type) != null;
-  }
-
-  private AddressRange find(long physical, long length, Access type) {
-    for (AddressRange range : watched(type)) {
-      if (physical < range.base() + range.length() && range.base() < physical + length) {
-        return range;
+  /** Whether accesses to the page have to go through the interpreter. Atomic stores also read. */
+  boolean watchesPage(long virtual, long physical, Access type) {
+    if (stops.watches()) {
+      for (Watchpoint each : stops.watchpoints()) {
+        if ((type == Access.STORE || each.kind() != Kind.CHANGE)
+            && each.overlaps(virtual & -PAGE, physical & -PAGE, PAGE)) {
+          return true;
+        }
       }
     }
-    return null;
+    return false;
   }
 
-  void accessed(long physical, long length, Access type) {
-    if (stops.watches() && touched == null) {
-      touched = find(physical, length, type);
+  boolean watches() {
+    return stops.watches();
+  }
+
+  void loaded(long virtual, long physical, int size) {
+    for (Watchpoint each : stops.watchpoints()) {
+      if (touched == null && each.kind() != Kind.CHANGE && each.overlaps(virtual, physical, size)) {
+        touched = each;
+      }
+    }
+  }
+
+  /**
+   * @param flipped the bits that the store has changed
+   */
+  void stored(long virtual, long physical, int size, long flipped) {
+    for (Watchpoint each : stops.watchpoints()) {
+      for (int i = 0; i < size && touched == null && each.kind() != Kind.READ; i++) {
+        boolean counts = each.kind() == Kind.ACCESS || (flipped >>> 8 * i & 0xff) != 0;
+        touched = counts && each.overlaps(virtual + i, physical + i, 1) ? each : null;
+      }
+    }
+  }
+
+  void hostWrites(long physical, long length) {
+    if (stops.watches()) {
+      for (Watchpoint each : stops.watchpoints()) {
+        boolean counts = touched == null && !each.virtual() && each.kind() != Kind.READ;
+        if (counts && each.overlaps(physical, physical, length)) {
+          touched = each;
+        }
+      }
     }
   }
 
@@ -102,9 +135,9 @@ final class Observer {
     return touched != null;
   }
 
-  /** The watched range that has been accessed since the last call, or null. */
-  AddressRange takeTouched() {
-    AddressRange taken = touched;
+  /** The watchpoint that has been touched since the last call, or null. */
+  Watchpoint takeTouched() {
+    Watchpoint taken = touched;
     touched = null;
     return taken;
   }

@@ -13,6 +13,7 @@ final class Traps {
   private final Csrs csrs;
   private final AddressSpaces spaces;
   private boolean firmwareOutside;
+  private boolean hostCalls;
   private String death;
 
   // The last exception, to find handlers that cannot be entered
@@ -37,6 +38,15 @@ final class Traps {
 
   boolean firmwareOutside() {
     return firmwareOutside;
+  }
+
+  void allowHostCalls() {
+    hostCalls = true;
+  }
+
+  /** Whether the present mode may use semihosting. */
+  boolean mayCallHost() {
+    return hostCalls && hart.privilege() != Csrs.USER;
   }
 
   /** Why the guest can never continue, or null. */

@@ -54,7 +54,7 @@ class JitEngineTest {
       reset.csrs().put(MTVEC, RAM + 16);
       engine.importState(reset);
       for (int count : new int[] {1, 3, 4, 5}) {
-        assertThat(engine.runExactly(count)).isEqualTo(StopReason.LIMIT);
+        assertThat(engine.runExactly(count, count)).isEqualTo(StopReason.LIMIT);
         assertThat(engine.count()).isEqualTo(count);
         assertThat(engine.exportState().x()[10]).isEqualTo(count);
       }

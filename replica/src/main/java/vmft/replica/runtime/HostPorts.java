@@ -13,6 +13,7 @@ import vmft.replay.MachineSnapshot;
 import vmft.replay.Output;
 import vmft.replica.Milestone;
 import vmft.replica.ReplicaPorts;
+import vmft.replica.Tether;
 
 /** Connects a replica to the sockets, the console and the disk of a real host. */
 final class HostPorts implements ReplicaPorts, AutoCloseable {
@@ -93,8 +94,8 @@ final class HostPorts implements ReplicaPorts, AutoCloseable {
   }
 
   @Override
-  public boolean guestHeld() {
-    return world.held().getAsBoolean();
+  public Tether tether() {
+    return world.tether();
   }
 
   @Override

@@ -150,6 +150,10 @@ final class ReplicaAgent implements AutoCloseable {
     }
   }
 
+  boolean hasEnded() {
+    return ended.getCount() == 0;
+  }
+
   /** Returns whether the replica has ended within the timeout. */
   boolean awaitEnd(Duration timeout) throws InterruptedException {
     return ended.await(timeout.toNanos(), TimeUnit.NANOSECONDS);

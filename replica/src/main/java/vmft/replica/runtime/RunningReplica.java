@@ -620,6 +620,9 @@ public final class RunningReplica implements AutoCloseable {
   }
 
   private static Optional<Objection> objectionToSaving(LiveReplica live) {
+    if (live.machine().poweredOff()) {
+      return Optional.of(new Objection(Objection.Cause.MACHINE_OFF, "the machine has ended"));
+    }
     return live.hasRemoteDisk()
         ? Optional.of(
             new Objection(
@@ -670,6 +673,15 @@ public final class RunningReplica implements AutoCloseable {
           }
         });
     return answer;
+  }
+
+  public boolean hasEnded() {
+    return agent.hasEnded();
+  }
+
+  /** Makes the replica take a turn. */
+  public void wake() {
+    agent.deposit(ReplicaAgent.NOTHING);
   }
 
   /** Ends this replica as if its host had failed. */

@@ -5,6 +5,7 @@ import java.util.function.BooleanSupplier;
 import vmft.channel.netty.Responder;
 import vmft.console.GuestConsole;
 import vmft.packet.FrameSink;
+import vmft.replica.Tether;
 
 /**
  * Where a machine's outputs go, and what others learn about it. Called on the replica's thread,
@@ -13,7 +14,7 @@ import vmft.packet.FrameSink;
  * @param uplink takes frames; drops them if the machine has no network
  * @param disk the remote disk, if the machine has one
  * @param keepsUp whether files and pipes take what the machine writes; see {@link #waitingFor}
- * @param held whether a debugger holds a guest without a backup
+ * @param tether ties a machine without a backup to a debugger
  * @param answers to questions of other hosts
  */
 public record World(
@@ -21,10 +22,10 @@ public record World(
     GuestConsole console,
     Optional<DiskLink> disk,
     BooleanSupplier keepsUp,
-    BooleanSupplier held,
+    Tether tether,
     Responder answers) {
   public World(FrameSink uplink, GuestConsole console) {
-    this(uplink, console, Optional.empty(), () -> true, () -> false, Responder.NONE);
+    this(uplink, console, Optional.empty(), () -> true, Tether.NONE, Responder.NONE);
   }
 
   public static World withoutNetwork(GuestConsole console) {
@@ -32,19 +33,19 @@ public record World(
   }
 
   public World withDisk(DiskLink link) {
-    return new World(uplink, console, Optional.of(link), keepsUp, held, answers);
+    return new World(uplink, console, Optional.of(link), keepsUp, tether, answers);
   }
 
   /** A guest without a backup stands still while files and pipes do not keep up. */
   public World waitingFor(BooleanSupplier filesAndPipes) {
-    return new World(uplink, console, disk, filesAndPipes, held, answers);
+    return new World(uplink, console, disk, filesAndPipes, tether, answers);
   }
 
-  public World heldWhile(BooleanSupplier debuggerHolds) {
-    return new World(uplink, console, disk, keepsUp, debuggerHolds, answers);
+  public World tiedTo(Tether debugger) {
+    return new World(uplink, console, disk, keepsUp, debugger, answers);
   }
 
   public World answering(Responder questions) {
-    return new World(uplink, console, disk, keepsUp, held, questions);
+    return new World(uplink, console, disk, keepsUp, tether, questions);
   }
 }

@@ -1,4 +1,4 @@
-package vmft.cli;
+package vmft.cli.terminal;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -11,12 +11,15 @@ import org.junit.jupiter.api.Test;
 import vmft.log.LogEntry.Command;
 import vmft.replica.Input;
 
-class ConsoleOptionsTest {
+class KeysTest {
   private static final String CTRL_A = "\u0001";
 
-  private static List<Input> typed(String keys) throws IOException {
+  private final StringBuilder screen = new StringBuilder();
+
+  private List<Input> typed(String keys) throws IOException {
     List<Input> inputs = new ArrayList<>();
-    ConsoleOptions.Console.forward(new ByteArrayInputStream(keys.getBytes(US_ASCII)), inputs::add);
+    new Keys(inputs::add, line -> "answer to '" + line + "'\n", screen::append)
+        .forward(new ByteArrayInputStream(keys.getBytes(US_ASCII)));
     return inputs;
   }
 
@@ -33,5 +36,12 @@ class ConsoleOptionsTest {
   @Test
   void controlATwiceSendsItOnce() throws Exception {
     assertThat(typed(CTRL_A + CTRL_A + "x")).containsExactly(key(1), key('x'));
+  }
+
+  @Test
+  void controlAcLeadsToTheMonitorAndBack() throws Exception {
+    assertThat(typed("a" + CTRL_A + "cinfo men\177m\r" + CTRL_A + "cb"))
+        .containsExactly(key('a'), key('b'));
+    assertThat(screen).contains("\nanswer to 'info mem'\n(vmft) ");
   }
 }

@@ -1,0 +1,93 @@
+package vmft.debug;
+
+import java.io.ByteArrayOutputStream;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.OptionalLong;
+import vmft.engine.AddressRange;
+import vmft.log.LogEntry.Edit;
+import vmft.machine.Edits;
+import vmft.machine.GuestAddresses;
+import vmft.machine.Machine;
+
+/** A guest's memory and devices by the addresses that a debugger names. */
+final class GdbMemory {
+  private final Machine machine;
+  private final long satp;
+
+  private GdbMemory(Machine machine, long satp) {
+    this.machine = machine;
+    this.satp = satp;
+  }
+
+  static GdbMemory physical(Machine machine) {
+    return new GdbMemory(machine, 0);
+  }
+
+  /** With the virtual addresses of a hart. */
+  static GdbMemory of(Machine machine, int hart) {
+    return new GdbMemory(machine, GuestAddresses.satp(machine.harts().get(hart)));
+  }
+
+  /** The physical ranges behind these bytes, up to the first page that is not mapped. */
+  List<AddressRange> ranges(long address, long length) {
+    List<AddressRange> ranges = new ArrayList<>();
+    for (long done = 0; done < length; ) {
+      long physical = GuestAddresses.mapped(address + done, satp, machine.memory());
+      if (physical == GuestAddresses.UNMAPPED) {
+        break;
+      }
+      long inPage = GuestAddresses.PAGE_BYTES - (physical & GuestAddresses.PAGE_BYTES - 1);
+      ranges.add(new AddressRange(physical, Math.min(length - done, inPage)));
+      done += inPage;
+    }
+    return ranges;
+  }
+
+  /** As many of these bytes as there are. */
+  byte[] read(long address, int length) {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    for (AddressRange range : ranges(address, length)) {
+      if (machine.memory().contains(range.base(), range.length())) {
+        bytes.writeBytes(content(range));
+        continue;
+      }
+      for (long at = range.base(); at != range.end(); at++) {
+        OptionalLong register = machine.devices().byteAt(at);
+        if (register.isEmpty()) {
+          return bytes.toByteArray();
+        }
+        bytes.write((int) register.getAsLong());
+      }
+    }
+    return bytes.toByteArray();
+  }
+
+  private byte[] content(AddressRange ram) {
+    byte[] content = new byte[(int) ram.length()];
+    machine.memory().read(ram.base(), content, 0, content.length);
+    return content;
+  }
+
+  /** The edits that give memory this content; none for what it has already. */
+  List<Edit> edits(long address, byte[] bytes) throws RefusedChange {
+    List<Edit> edits = new ArrayList<>();
+    int done = 0;
+    for (AddressRange range : ranges(address, bytes.length)) {
+      if (!machine.memory().contains(range.base(), range.length())) {
+        throw new RefusedChange(
+            "gdb can write only to RAM, and 0x%x is none".formatted(address + done));
+      }
+      byte[] part = Arrays.copyOfRange(bytes, done, done + (int) range.length());
+      if (!Arrays.equals(part, content(range))) {
+        edits.add(Edits.ofMemory(machine.count(), range.base(), part));
+      }
+      done += part.length;
+    }
+    if (done < bytes.length) {
+      throw new RefusedChange("the page table does not map 0x%x".formatted(address + done));
+    }
+    return edits;
+  }
+}
