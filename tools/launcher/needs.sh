@@ -87,9 +87,8 @@ needs_of() {
   done
 }
 
-# needs_unicorn COMMAND ARGUMENT...: vmft's own CPU engine is for x86-64. Unicorn checks it, and runs guests elsewhere.
+# needs_unicorn COMMAND ARGUMENT...: Unicorn checks vmft's own CPU engine.
 needs_unicorn() {
-  [[ $HOSTTYPE == x86_64 ]] || return 0
   case " $* " in
     *" --engine unicorn "* | *" --engine=unicorn "* | " lockstep "* | " fuzz "* | " count-check "* | *" --count-check "*) ;;
     *) return 1 ;;

@@ -25,7 +25,6 @@ import vmft.log.LogEntry.OutputKind;
 import vmft.playback.OfflineReplay;
 import vmft.playback.ReplayResult;
 import vmft.playback.TracedMachine;
-import vmft.setup.Engine;
 import vmft.trace.TraceReader;
 
 /** Finds the instruction of a recording after which something was true. */
@@ -99,7 +98,7 @@ final class BisectCommand implements Callable<Integer> {
   /** Returns the count at which the recording ends. */
   private long readConsole(TracedMachine machine, TraceReader trace) throws IOException {
     try (OfflineReplay replay =
-        new OfflineReplay(machine.start(Engine.JIT), trace)
+        new OfflineReplay(machine.start(machine.forDebugger()), trace)
             .onOutput(
                 output -> {
                   if (output.kind() == OutputKind.CONSOLE) {

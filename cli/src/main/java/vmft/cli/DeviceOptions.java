@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -64,6 +65,13 @@ final class DeviceOptions {
   private String disk;
 
   @Option(
+      names = "--add-disk",
+      paramLabel = SeveralDisks.SYNTAX,
+      description =
+          "Add a further disk to a machine without a backup. Repeatable. Such a machine has no snapshots.")
+  private List<String> furtherDisks = List.of();
+
+  @Option(
       names = "--disk-reads",
       paramLabel = "log|backup",
       defaultValue = "log",
@@ -106,7 +114,14 @@ final class DeviceOptions {
   /** Adds the devices to a configuration. */
   MachineConfig addTo(MachineConfig config, boolean withOutsideDisk) {
     try {
-      MachineConfig placed = virtio == null ? config : config.withSlots(VirtioSlots.parse(virtio));
+      if (disk == null && !furtherDisks.isEmpty() && withOutsideDisk) {
+        throw new IllegalArgumentException("--add-disk needs a first disk; name that with --disk");
+      }
+      MachineConfig placed =
+          config.withSlots(
+              virtio == null
+                  ? config.slots().withMoreDisks(furtherDisks.size())
+                  : VirtioSlots.parse(virtio));
       MachineConfig withConsole = placed.withConsole(Console.of(console));
       return disk == null || (isRemote() && !withOutsideDisk)
           ? withConsole
@@ -127,6 +142,9 @@ final class DeviceOptions {
 
   /** The settings for a disk on a server; empty without one. */
   Map<Setting, String> outsideDisk() {
+    if (!furtherDisks.isEmpty()) {
+      throw VmftException.badInput("--add-disk works only without a backup, with ./vmft run");
+    }
     if (isRemote() && server().isEmpty()) {
       throw VmftException.badInput(
           "--disk with mode=rw works only without a backup; give each replica a copy: --volume PATH:SIZE --volume-from FILE");
@@ -175,14 +193,25 @@ final class DeviceOptions {
 
   /** Whether the disk is outside the machine. */
   private boolean isRemote() {
-    return disk != null && (NbdUri.looksLikeOne(disk) || disk.endsWith(CHANGES_FILE));
+    return disk != null
+        && (NbdUri.looksLikeOne(disk) || disk.endsWith(CHANGES_FILE) || !furtherDisks.isEmpty());
   }
 
   private RemoteDisk remoteDisk() {
     if (remote == null) { // only once, because it computes the disk's digest
-      remote = disk.endsWith(CHANGES_FILE) ? changingFile() : connect();
+      remote =
+          !furtherDisks.isEmpty()
+              ? severalFiles()
+              : disk.endsWith(CHANGES_FILE) ? changingFile() : connect();
     }
     return remote;
+  }
+
+  private RemoteDisk severalFiles() {
+    SeveralDisks files =
+        SeveralDisks.open(Stream.concat(Stream.of(disk), furtherDisks.stream()).toList());
+    attached = new DiskAttachment.ChangingFile(new FileDiskLink(files.store()));
+    return files.config();
   }
 
   private RemoteDisk changingFile() {

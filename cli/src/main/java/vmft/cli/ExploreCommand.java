@@ -134,7 +134,7 @@ final class ExploreCommand implements Callable<Integer> {
     try (Machine machine = options.machine()) {
       if (machine.hasRemoteDisk()) {
         throw VmftException.badInput(
-            "--disk must be an image file that each run finds unchanged; leave out ,mode=rw");
+            "each run needs the same disk: one image file, without ,mode=rw");
       }
       MachineIdentity identity = options.identity("explored", machine);
       List<byte[]> sent = framesFor(MachineConfig.parse(identity.configuration()).mac());

@@ -83,17 +83,16 @@ public final class MachineOptions {
 
   @Option(
       names = "--engine",
-      paramLabel = "jit|unicorn",
+      paramLabel = "jit|interpreter|unicorn",
       description =
-          "CPU engine: jit, which needs an x86-64 processor, or the slower unicorn (default: jit"
-              + " where it runs). Both sides may differ with --cpu rv64gc.")
+          "CPU engine: jit, which needs an x86-64 processor; the slow interpreter, which runs the same machine anywhere; or unicorn (default: jit where it runs, else interpreter).")
   private Engine engine = Engine.DEFAULT;
 
   @Option(
       names = "--cpu",
       paramLabel = "full|rv64gc",
       description =
-          "Instruction set: rv64gc, which every engine has, or full, which is faster but needs jit"
+          "Instruction set: rv64gc, which every engine has, or full, which is faster but unknown to unicorn"
               + " (default: all that the engine has).")
   private String cpu;
 

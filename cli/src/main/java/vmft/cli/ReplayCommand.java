@@ -65,7 +65,7 @@ public final class ReplayCommand implements Callable<Integer> {
 
   @Option(
       names = "--engine",
-      paramLabel = "jit|unicorn",
+      paramLabel = "jit|interpreter|unicorn",
       description = "CPU engine (default: the one that recorded the trace).")
   private Engine engine;
 
@@ -134,9 +134,9 @@ public final class ReplayCommand implements Callable<Integer> {
       return replayInSlices(machine);
     }
     if (gdb != null || lastWrite != null) {
-      if (gdb != null && lastWrite != null || engine == Engine.UNICORN) {
+      if (gdb != null && lastWrite != null || isOtherEngine(machine)) {
         throw VmftException.badInput(
-            "--gdb and --last-write exclude each other, and need the engine jit");
+            "--gdb and --last-write exclude each other, and choose their engine themselves");
       }
       TraceDebugger debugger = new TraceDebugger(machine, trace, spec.commandLine().getOut());
       if (lastWrite != null) {
@@ -169,7 +169,7 @@ public final class ReplayCommand implements Callable<Integer> {
         || gdb != null
         || to != null
         || lastWrite != null
-        || engine == Engine.UNICORN) {
+        || isOtherEngine(machine)) {
       throw VmftException.badInput(
           "--jobs and --slice exclude each other, and work only with --disk, --json and options"
               + " that name files");
@@ -265,5 +265,9 @@ public final class ReplayCommand implements Callable<Integer> {
         + (result.entriesLeft() == 0
             ? "."
             : "; its last " + result.entriesLeft() + " entries cannot be replayed.");
+  }
+
+  private boolean isOtherEngine(TracedMachine machine) {
+    return engine != null && engine != machine.forDebugger();
   }
 }

@@ -291,7 +291,7 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
     TraceHeader description = saved.description();
     Machine machine =
         TracedMachine.of(snapshot, description, options().namedFiles())
-            .create(Engine.of(description.identity().engine()));
+            .create(Engine.of(description.identity().engine()).here());
     MachineId copy = MachineId.create(description.identity().machine().name());
     return new PreparedMachine(
         machine,

@@ -15,6 +15,7 @@ import vmft.protocol.ReplicaState;
 import vmft.replay.Output;
 import vmft.replica.LiveReplica;
 import vmft.replica.Tether;
+import vmft.setup.Engine;
 
 /**
  * Ties a running machine to one gdb: records its log and checkpoints, lets it run only when gdb's
@@ -202,6 +203,8 @@ final class Leash implements Tether {
       why = "it has a backup, and its clients do not wait for gdb. Without one it can be changed";
     } else if (overflowed || poweringOff) {
       why = "it has gone on without gdb; connect again";
+    } else if (Engine.of(machine.engineIdentity()) == Engine.UNICORN) {
+      why = "its engine cannot stop at every instruction; leave out --engine unicorn";
     } else if (machine.diskUse() == RemoteDisk.Use.SEPARATE) {
       why = "its disk has mode=separate, and does not wait for gdb";
     } else if (gate.isDiskAheadOf(at)) {

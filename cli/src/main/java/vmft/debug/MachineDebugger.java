@@ -18,7 +18,6 @@ import vmft.replica.LiveReplica;
 import vmft.replica.Tether;
 import vmft.replica.runtime.RunningReplica;
 import vmft.run.PreparedMachine;
-import vmft.setup.Engine;
 import vmft.trace.TraceHeader;
 import vmft.trace.TraceHeader.Role;
 
@@ -169,7 +168,7 @@ public final class MachineDebugger implements Tether {
       return;
     }
     LiveHistory history = new LiveHistory(replica, attached, events::note);
-    try (Debugger debugger = new Debugger(history, copies.blank(Engine.JIT))) {
+    try (Debugger debugger = new Debugger(history, copies.blank(copies.forDebugger()))) {
       try {
         if (!gdb.serve(debugger, events::note, it -> server = it)) {
           replica.replica().input(new Input.Operator(Command.POWER_OFF));

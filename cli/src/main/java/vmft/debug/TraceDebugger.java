@@ -16,7 +16,6 @@ import vmft.image.ElfFile;
 import vmft.playback.Moment;
 import vmft.playback.Recording;
 import vmft.playback.TracedMachine;
-import vmft.setup.Engine;
 import vmft.trace.TraceReader;
 
 /** Looks into a recording, for the options of {@code vmft replay}. */
@@ -26,7 +25,7 @@ public record TraceDebugger(TracedMachine machine, TraceReader trace, PrintWrite
   public Debugger open() throws IOException {
     return new Debugger(
         machine.starts(trace),
-        machine.blank(Engine.JIT),
+        machine.blank(machine.forDebugger()),
         Recording.of(trace),
         Runtime.getRuntime().maxMemory() / 2);
   }

@@ -11,6 +11,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -77,6 +79,22 @@ class QemuCommandTest {
             "--publish=0.0.0.0:8080:80",
             "--publish=127.0.0.1:53:53/udp",
             "--virtio=legacy,none,none,none,none,none,net,rng,disk");
+  }
+
+  @Test
+  void disksComeInTheOrderOfTheirSlots() {
+    assertThat(
+            translate(
+                "-drive file=a,if=none,id=a -drive file=b,if=none,id=b,readonly=on -device virtio-blk-device,drive=a,bus=virtio-mmio-bus.2 -device virtio-blk-device,drive=b,bus=virtio-mmio-bus.0"))
+        .containsSubsequence(
+            "--disk=b,mode=ro", "--add-disk=a,mode=rw", "--virtio=legacy,disk,none,disk");
+    assertThatThrownBy(
+            () ->
+                translate(
+                    IntStream.range(0, 9)
+                        .mapToObj(i -> "-drive file=" + i)
+                        .collect(Collectors.joining(" "))))
+        .hasMessageContaining("only 8 virtio slots");
   }
 
   @Test

@@ -82,6 +82,34 @@ class LinuxGuestTest {
   }
 
   @Test
+  void eachOfSeveralDisksHasItsOwnMode() throws Exception {
+    byte[] content = new byte[1 << 20];
+    new Random(7).nextBytes(content);
+    Path source = Files.write(folder.resolve("source"), content);
+    Path scratch = Files.write(folder.resolve("scratch"), new byte[content.length]);
+    Path target = Files.write(folder.resolve("target"), new byte[content.length]);
+    Path trace = folder.resolve("linux.trace");
+    String command =
+        "dd if=/dev/vda of=/dev/vdb bs=64k conv=fsync; dd if=/dev/vdb of=/dev/vdc bs=64k conv=fsync; echo read only: $(cat /sys/block/vd?/ro)";
+
+    String out =
+        vmft(
+            "run",
+            GUEST.toString(),
+            "--disk=" + source + ",mode=ro",
+            "--add-disk=" + scratch,
+            "--add-disk=" + target + ",mode=rw",
+            "--append",
+            argumentsToRun(command),
+            "--trace=" + trace);
+
+    assertThat(out.lines()).contains("read only: 1 0 0");
+    assertThat(target).hasBinaryContent(content);
+    assertThat(scratch).hasBinaryContent(new byte[content.length]);
+    vmft("replay", trace.toString());
+  }
+
+  @Test
   void redisKeepsItsDataOnAVolumeThatIsCreatedAndGrown() throws Exception {
     Path disk = folder.resolve("volume.img");
     String network = " vmft.address=192.168.1.50/24 vmft.gateway=192.168.1.1 vmft.dns=192.168.1.2";

@@ -17,7 +17,6 @@ import vmft.core.MachineId;
 import vmft.core.Term;
 import vmft.core.VmftException;
 import vmft.device.disk.RemoteDisk;
-import vmft.engine.jit.JitEngine;
 import vmft.image.GuestFiles;
 import vmft.json.Json;
 import vmft.log.MachineIdentity;
@@ -230,8 +229,7 @@ public record OfferedMachine(
     TraceHeader description =
         new TraceHeader("", offer.machine(), TraceHeader.Role.UNPROTECTED, 0, files.text());
     Engine recorded = Engine.of(offer.machine().engine());
-    return TracedMachine.of(Path.of(live.toString()), description, files)
-        .create(recorded == Engine.JIT && !JitEngine.isSupported() ? Engine.UNICORN : recorded);
+    return TracedMachine.of(Path.of(live.toString()), description, files).create(recorded.here());
   }
 
   private Services services(Services given) {

@@ -39,7 +39,7 @@ public final class Builder implements MachineBuilder {
 
   /** Uses the JIT engine, which needs no file outside the jars. */
   public Builder() {
-    this(Engine.JIT.factory(), Engine.JIT.cpu());
+    this(Engine.DEFAULT.factory(), Engine.DEFAULT.cpu());
   }
 
   /** Only the JIT engine has virtual time: other engines need {@link #realTime}. */

@@ -27,7 +27,7 @@ public final class Loader implements MachineLoader {
 
   /** Uses the JIT engine, which needs no file outside the jars. */
   public Loader() {
-    this(Engine.JIT.factory());
+    this(Engine.DEFAULT.factory());
   }
 
   public Loader(CpuEngine.Factory engines) {

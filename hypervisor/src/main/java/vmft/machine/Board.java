@@ -29,11 +29,11 @@ import vmft.device.disk.DiskSnapshot;
 import vmft.device.disk.ImageDisk;
 import vmft.device.disk.OverlayDisk;
 import vmft.device.disk.RemoteDisk;
+import vmft.device.virtio.RemoteDisks;
 import vmft.device.virtio.VirtioConsole;
 import vmft.device.virtio.VirtioDevice;
 import vmft.device.virtio.VirtioImageDisk;
 import vmft.device.virtio.VirtioNet;
-import vmft.device.virtio.VirtioRemoteDisk;
 import vmft.device.virtio.VirtioRng;
 import vmft.engine.AddressRange;
 import vmft.engine.Bus;
@@ -54,7 +54,7 @@ final class Board implements Bus {
   final VirtioNet net;
   final VirtioRng rng;
   final ConsoleInput consoleInput;
-  final Optional<VirtioRemoteDisk> remoteDisk;
+  final Optional<RemoteDisks> remoteDisk;
 
   private final boolean hasPlatformBus;
   private final Plic plic;
@@ -113,7 +113,9 @@ final class Board implements Bus {
             : uart;
     remoteDisk =
         config.disk().orElse(null) instanceof RemoteDisk disk
-            ? Optional.of(plug(Kind.DISK, slot -> new VirtioRemoteDisk(slot, disk, outputs)))
+            ? Optional.of(
+                new RemoteDisks(
+                    disk, (number, create) -> plug(slots.disks().get(number), create), outputs))
             : Optional.empty();
     imageDisk =
         config.disk().orElse(null) instanceof ImageDisk disk ? new OverlayDisk(image, disk) : null;
@@ -133,7 +135,10 @@ final class Board implements Bus {
 
   /** Creates a virtio device. Without a slot, no guest can see it. */
   private <T extends VirtioDevice> T plug(Kind kind, Function<VirtioDevice.Slot, T> create) {
-    int number = slots.of(kind);
+    return plug(slots.of(kind), create);
+  }
+
+  private <T extends VirtioDevice> T plug(int number, Function<VirtioDevice.Slot, T> create) {
     if (number < 0) {
       return create.apply(slot(level -> {}));
     }

@@ -12,7 +12,7 @@ import vmft.device.disk.DiskImage;
 import vmft.device.disk.DiskRequest;
 import vmft.device.disk.ImageDisk;
 import vmft.device.disk.RemoteDisk;
-import vmft.device.virtio.VirtioRemoteDisk;
+import vmft.device.virtio.RemoteDisks;
 import vmft.engine.Answers;
 import vmft.engine.CpuEngine;
 import vmft.engine.DebugStops;
@@ -356,9 +356,11 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
     } else if (event instanceof LogEntry.RandomBytes random) {
       board.rng.supply(random.bytes());
     } else if (event instanceof LogEntry.DiskData data) {
-      remoteDisk().receiveData(data.request(), data.offset(), data.bytes());
+      remoteDisk()
+          .awaiting(data.request())
+          .receiveData(data.request(), data.offset(), data.bytes());
     } else if (event instanceof LogEntry.DiskDone done) {
-      remoteDisk().complete(done.request(), done.ok());
+      remoteDisk().awaiting(done.request()).complete(done.request(), done.ok());
     } else if (event instanceof LogEntry.Edit edit) {
       edits.apply(edit);
     } else if (event instanceof LogEntry.Control control) {
@@ -378,7 +380,7 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
     harts.chooseNext();
   }
 
-  private VirtioRemoteDisk remoteDisk() {
+  private RemoteDisks remoteDisk() {
     return board.remoteDisk.orElseThrow(
         () -> new IllegalStateException("disk: expected a remote disk, found none"));
   }
@@ -440,12 +442,12 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
 
   @Override
   public long diskRequestsMade() {
-    return board.remoteDisk.map(VirtioRemoteDisk::requestsMade).orElse(0L);
+    return board.remoteDisk.map(RemoteDisks::requestsMade).orElse(0L);
   }
 
   @Override
   public List<DiskRequest> diskRequests() {
-    return board.remoteDisk.map(VirtioRemoteDisk::outstanding).orElse(List.of());
+    return board.remoteDisk.map(RemoteDisks::outstanding).orElse(List.of());
   }
 
   @Override

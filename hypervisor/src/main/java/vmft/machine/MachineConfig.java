@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import vmft.device.Words;
 import vmft.device.disk.DiskConfig;
+import vmft.device.disk.RemoteDisk;
 import vmft.engine.AddressRange;
 import vmft.packet.MacAddress;
 
@@ -141,6 +142,12 @@ public record MachineConfig(
               .formatted(PlatformBus.MAX_DEVICES, devices));
     }
     requireSlot(VirtioSlots.Kind.DISK, disk.isPresent(), slots);
+    if (disk.orElse(null) instanceof RemoteDisk whole
+        && whole.parts().size() > slots.disks().size()) {
+      throw new IllegalArgumentException(
+          "virtio slots: expected %d for disks, found %s"
+              .formatted(whole.parts().size(), slots.text()));
+    }
     requireSlot(VirtioSlots.Kind.CONSOLE, console == Console.VIRTIO, slots);
   }
 

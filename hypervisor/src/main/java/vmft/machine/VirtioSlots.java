@@ -3,6 +3,8 @@ package vmft.machine;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import vmft.device.Words;
 
 /**
@@ -42,7 +44,7 @@ public record VirtioSlots(List<Kind> devices, boolean legacy) {
           "virtio slots: expected at most " + COUNT + ", found " + devices.size());
     }
     for (Kind kind : devices) {
-      if (kind != Kind.NONE && Collections.frequency(devices, kind) > 1) {
+      if (kind != Kind.NONE && kind != Kind.DISK && Collections.frequency(devices, kind) > 1) {
         throw new IllegalArgumentException(
             "virtio slots: expected one " + Words.of(kind) + ", found several");
       }
@@ -52,6 +54,21 @@ public record VirtioSlots(List<Kind> devices, boolean legacy) {
   /** The slot of a device; negative if it has none. */
   int of(Kind kind) {
     return devices.indexOf(kind);
+  }
+
+  /** The slots of the first disk, the second, and so on. */
+  List<Integer> disks() {
+    return IntStream.range(0, devices.size())
+        .filter(i -> devices.get(i) == Kind.DISK)
+        .boxed()
+        .toList();
+  }
+
+  /** The same, and then slots for so many more disks. */
+  public VirtioSlots withMoreDisks(int number) {
+    return new VirtioSlots(
+        Stream.concat(devices.stream(), Collections.nCopies(number, Kind.DISK).stream()).toList(),
+        legacy);
   }
 
   /**

@@ -164,12 +164,13 @@ public final class TracedMachine {
   public Machine start(Engine chosen) {
     String expected = header.identity().engine();
     Engine recorded = Engine.of(expected);
-    Engine engine = chosen == null ? recorded : chosen;
+    Engine engine = chosen == null ? recorded.here() : chosen;
     Machine machine = create(engine);
     String found = machine.engineIdentity();
-    if (engine == recorded && !found.equals(expected)) {
+    boolean related = (engine == Engine.UNICORN) == (recorded == Engine.UNICORN);
+    if (related && !versionIn(found).equals(versionIn(expected))) {
       machine.close();
-      if (engine == Engine.JIT) {
+      if (engine != Engine.UNICORN) {
         throw new OtherRelease(source, header);
       }
       throw failure(
@@ -182,9 +183,19 @@ public final class TracedMachine {
     return machine;
   }
 
+  private static String versionIn(String identity) {
+    return identity.substring(identity.indexOf(' ') + 1);
+  }
+
+  /** The engine on which a debugger looks at this machine. */
+  public Engine forDebugger() {
+    Engine recorded = Engine.of(header.identity().engine());
+    return recorded == Engine.UNICORN ? Engine.DEFAULT : recorded.here();
+  }
+
   /** Where replays of this trace can start. */
   public TraceStarts starts(TraceReader trace) throws IOException {
-    return new TraceStarts(trace, () -> start(Engine.JIT), () -> blank(Engine.JIT));
+    return new TraceStarts(trace, () -> start(forDebugger()), () -> blank(forDebugger()));
   }
 
   /** Saves the machine as it was at a moment of its trace. */

@@ -11,22 +11,36 @@ import vmft.machine.MachineConfig;
 /** The CPU engines that users can choose. Each can replay what another has recorded. */
 public enum Engine {
   UNICORN,
-  JIT;
+  JIT,
+  /** The same machine as {@link #JIT} on any processor, and much slower. */
+  INTERPRETER;
 
-  public static final Engine DEFAULT = JitEngine.isSupported() ? JIT : UNICORN;
+  /** The fastest one here. It has all instructions, and can stop for a debugger. */
+  public static final Engine DEFAULT = JitEngine.isSupported() ? JIT : INTERPRETER;
 
   public CpuEngine.Factory factory() {
-    return this == JIT ? JitEngine::create : UnicornEngine::create;
+    return switch (this) {
+      case UNICORN -> UnicornEngine::create;
+      case JIT -> JitEngine::create;
+      case INTERPRETER -> JitEngine::interpreter;
+    };
   }
 
   /** The largest instruction set that it has. */
   public MachineConfig.Cpu cpu() {
-    return this == JIT ? MachineConfig.Cpu.FULL : MachineConfig.Cpu.RV64GC;
+    return this == UNICORN ? MachineConfig.Cpu.RV64GC : MachineConfig.Cpu.FULL;
   }
 
   /** The engine with this {@link CpuEngine#identity}, in any version. */
   public static Engine of(String identity) {
-    return identity.startsWith("jit ") ? JIT : UNICORN;
+    return identity.startsWith("jit ")
+        ? JIT
+        : identity.startsWith("interpreter ") ? INTERPRETER : UNICORN;
+  }
+
+  /** This engine, or the interpreter in place of generated code that this host cannot run. */
+  public Engine here() {
+    return this == JIT ? DEFAULT : this;
   }
 
   /**

@@ -9,6 +9,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -46,6 +48,10 @@ public final class QemuTranslation {
   private final Map<String, QemuValue> networks = new HashMap<>();
   private final List<Kind> slots =
       new ArrayList<>(Collections.nCopies(VirtioSlots.COUNT, Kind.NONE));
+
+  /** As {@code vmft run} takes them, by slot. */
+  private final SortedMap<Integer, String> disks = new TreeMap<>();
+
   private final List<QemuValue> devices = new ArrayList<>();
   private final QemuConsole console = new QemuConsole();
   private String memory = DEFAULT_MEMORY;
@@ -86,6 +92,9 @@ public final class QemuTranslation {
       }
     }
     drives.values().forEach(this::plugDrive);
+    disks.forEach(
+        (slot, disk) ->
+            run.add((slot.equals(disks.firstKey()) ? "--disk=" : "--add-disk=") + disk));
     if (kernel != null) {
       run.add("--kernel=" + kernel);
       run.add("--entry=lowest");
@@ -262,9 +271,8 @@ public final class QemuTranslation {
         QemuValue drive = drives.remove(device.takeNeeded("drive"));
         device.ignore("bootindex").finish();
         requireKnown(drive, device);
-        place(Kind.DISK, device, bus);
         drive.ignore("if");
-        addDisk(drive);
+        addDisk(drive, place(Kind.DISK, device, bus));
       }
       case "virtio-net-device" -> {
         QemuValue network = networks.remove(device.takeNeeded("netdev"));
@@ -323,11 +331,10 @@ public final class QemuTranslation {
     if (type != null && !type.equals("virtio")) {
       throw QemuValue.unsupported("-drive " + drive);
     }
-    place(Kind.DISK, drive, null);
-    addDisk(drive);
+    addDisk(drive, place(Kind.DISK, drive, null));
   }
 
-  private void addDisk(QemuValue drive) {
+  private void addDisk(QemuValue drive, int slot) {
     String file = drive.takeNeeded("file");
     String format = drive.take("format");
     if (format != null && !format.equals("raw") || file.endsWith(".qcow2")) {
@@ -338,14 +345,14 @@ public final class QemuTranslation {
     boolean usualName = drive.takeSwitch("readonly");
     boolean readOnly = drive.takeSwitch("read-only") || usualName;
     boolean copy = drive.takeSwitch("snapshot") || snapshot;
-    drive.allow("media", "disk").allow("index", "0");
+    drive.allow("media", "disk").ignore("index");
     drive.ignore("cache", "aio", "discard", "detect-zeroes").finish();
-    run.add("--disk=" + file + ",mode=" + (readOnly ? "ro" : copy ? "cow" : "rw"));
+    disks.put(slot, file + ",mode=" + (readOnly ? "ro" : copy ? "cow" : "rw"));
   }
 
   /** Puts a device where QEMU does: into the chosen slot, or the last free one. */
-  private void place(Kind kind, QemuValue device, String chosen) {
-    if (slots.contains(kind)) {
+  private int place(Kind kind, QemuValue device, String chosen) {
+    if (kind != Kind.DISK && slots.contains(kind)) {
       throw VmftException.badInput("-device " + device + ": the machine can have only one");
     }
     int slot = slots.lastIndexOf(Kind.NONE);
@@ -356,7 +363,12 @@ public final class QemuTranslation {
         throw QemuValue.unsupported("-device " + device);
       }
     }
+    if (slot < 0) {
+      throw VmftException.badInput(
+          "-device %s: the machine has only %d virtio slots", device, slots.size());
+    }
     slots.set(slot, kind);
+    return slot;
   }
 
   /** QEMU's own network has the addresses of this one. */

@@ -94,7 +94,7 @@ final class ConformanceCommand implements Callable<Integer> {
 
   @Option(
       names = "--engine",
-      paramLabel = "jit|unicorn",
+      paramLabel = "jit|interpreter|unicorn",
       description = "CPU engine (default: jit on x86-64, else unicorn).")
   private Engine engine;
 
@@ -155,7 +155,7 @@ final class ConformanceCommand implements Callable<Integer> {
   }
 
   private Engine chosenEngine() {
-    if (countCheck && engine == Engine.JIT) {
+    if (countCheck && engine != null && engine != Engine.UNICORN) {
       throw VmftException.badInput("--count-check needs --engine unicorn");
     }
     return engine != null ? engine : countCheck ? Engine.UNICORN : Engine.DEFAULT;

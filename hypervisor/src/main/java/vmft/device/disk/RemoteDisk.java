@@ -1,7 +1,10 @@
 package vmft.device.disk;
 
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import vmft.device.Words;
 
 /**
@@ -10,13 +13,23 @@ import vmft.device.Words;
  * @param use how the two replicas share the work
  * @param identity distinguishes the disk from others, for users and the pairing handshake; no
  *     blanks
+ * @param parts that the guest sees as disks of their own, one after the other; empty for one disk
  */
-public record RemoteDisk(Use use, long bytes, boolean writable, String identity)
+public record RemoteDisk(Use use, long bytes, boolean writable, String identity, List<Part> parts)
     implements DiskConfig {
   static final String PREFIX = "remote ";
 
   private static final Pattern TEXT =
-      Pattern.compile("remote (\\S+) bytes:(\\d{1,18}) (rw|ro) identity:(\\S+)");
+      Pattern.compile(
+          "remote (\\S+) bytes:(\\d{1,18}) (rw|ro) identity:(\\S+)((?: part:\\d{1,18}r[wo]){0,8})");
+  private static final Pattern PART = Pattern.compile(" part:(\\d+)(r[wo])");
+
+  /** One of several disks of a guest. */
+  public record Part(long bytes, boolean writable) {}
+
+  public RemoteDisk(Use use, long bytes, boolean writable, String identity) {
+    this(use, bytes, writable, identity, List.of());
+  }
 
   /** Which replica reads and writes. */
   public enum Use {
@@ -36,16 +49,40 @@ public record RemoteDisk(Use use, long bytes, boolean writable, String identity)
       throw new IllegalArgumentException(
           "disk: expected a size that is a multiple of 512 bytes, found " + bytes);
     }
+    parts = List.copyOf(parts);
+    if (!parts.isEmpty()
+        && (parts.stream().mapToLong(Part::bytes).sum() != bytes
+            || parts.stream()
+                .anyMatch(it -> it.bytes < SECTOR_BYTES || it.bytes % SECTOR_BYTES != 0))) {
+      throw new IllegalArgumentException(
+          "disks: expected sizes that are multiples of 512 bytes, found "
+              + parts.stream().map(Part::bytes).toList());
+    }
     if (!identity.matches("\\S+")) {
       throw new IllegalArgumentException("disk: expected a name without blanks, found " + identity);
     }
   }
 
+  /** The disks as the guest sees them. */
+  public List<RemoteDisk> forGuest() {
+    return parts.isEmpty()
+        ? List.of(this)
+        : IntStream.range(0, parts.size())
+            .mapToObj(
+                i ->
+                    new RemoteDisk(
+                        use, parts.get(i).bytes, parts.get(i).writable, i + "-" + identity))
+            .toList();
+  }
+
   @Override
   public String canonicalText() {
     return String.format(
-        "%s%s bytes:%d %s identity:%s",
-        PREFIX, Words.of(use), bytes, writable ? "rw" : "ro", identity);
+            "%s%s bytes:%d %s identity:%s",
+            PREFIX, Words.of(use), bytes, writable ? "rw" : "ro", identity)
+        + parts.stream()
+            .map(it -> " part:" + it.bytes + (it.writable ? "rw" : "ro"))
+            .collect(Collectors.joining());
   }
 
   /**
@@ -61,6 +98,10 @@ public record RemoteDisk(Use use, long bytes, boolean writable, String identity)
         Words.parse("disk", Use.class, match.group(1)),
         Long.parseLong(match.group(2)),
         match.group(3).equals("rw"),
-        match.group(4));
+        match.group(4),
+        PART.matcher(match.group(5))
+            .results()
+            .map(it -> new Part(Long.parseLong(it.group(1)), it.group(2).equals("rw")))
+            .toList());
   }
 }

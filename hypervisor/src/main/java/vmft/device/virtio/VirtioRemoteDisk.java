@@ -45,7 +45,15 @@ public final class VirtioRemoteDisk extends VirtioBlock {
   private final RemoteDisk disk;
   private final OutputSink outputs;
   private final Map<Long, Pending> outstanding = new LinkedHashMap<>();
-  private long requestsMade;
+  private final Numbers numbers;
+
+  /** Where this disk begins in the one outside. */
+  private final long base;
+
+  /** Numbers the requests of all disks of a machine. */
+  static final class Numbers {
+    long next;
+  }
 
   /** Caches {@link #outstanding()}, which the replica calls often; null after a change. */
   private List<DiskRequest> listed;
@@ -54,6 +62,10 @@ public final class VirtioRemoteDisk extends VirtioBlock {
    * @param outputs takes the requests that change a shared disk
    */
   public VirtioRemoteDisk(Slot slot, RemoteDisk disk, OutputSink outputs) {
+    this(slot, disk, outputs, new Numbers(), 0);
+  }
+
+  VirtioRemoteDisk(Slot slot, RemoteDisk disk, OutputSink outputs, Numbers numbers, long base) {
     super(
         slot,
         disk,
@@ -61,19 +73,32 @@ public final class VirtioRemoteDisk extends VirtioBlock {
         disk.writable() ? FEATURE_DISCARD | FEATURE_WRITE_ZEROES : 0);
     this.disk = disk;
     this.outputs = outputs;
+    this.numbers = numbers;
+    this.base = base;
   }
 
   /** Requests made since power-on, which is also the number of the next one. */
   public long requestsMade() {
-    return requestsMade;
+    return numbers.next;
   }
 
   /** Requests without an answer, oldest first. */
   public List<DiskRequest> outstanding() {
     if (listed == null) {
-      listed = outstanding.values().stream().map(Pending::sent).toList();
+      listed = outstanding.values().stream().map(it -> outside(it.sent())).toList();
     }
     return listed;
+  }
+
+  private DiskRequest outside(DiskRequest own) {
+    return base == 0 || own.operation() == Operation.FLUSH
+        ? own
+        : new DiskRequest(
+            own.number(), own.operation(), base + own.offset(), own.length(), own.data());
+  }
+
+  boolean awaits(long number) {
+    return outstanding.containsKey(number);
   }
 
   /**
@@ -219,11 +244,11 @@ public final class VirtioRemoteDisk extends VirtioBlock {
       return Optional.of(Outcome.DONE); // NBD servers reject empty requests
     }
     long offset = sector * DiskConfig.SECTOR_BYTES;
-    DiskRequest sent = new DiskRequest(requestsMade++, operation, offset, length, data);
+    DiskRequest sent = new DiskRequest(numbers.next++, operation, offset, length, data);
     outstanding.put(sent.number(), new Pending(request, sent));
     listed = null;
     if (operation.changesDisk() && disk.use() != Use.SEPARATE) {
-      outputs.produce(OutputKind.DISK, sent.toBytes());
+      outputs.produce(OutputKind.DISK, outside(sent).toBytes());
     }
     return Optional.empty();
   }
@@ -246,7 +271,7 @@ public final class VirtioRemoteDisk extends VirtioBlock {
 
   private void save(StateWriter out, boolean withData) {
     super.save(out);
-    out.putLong(requestsMade).putInt(outstanding.size());
+    out.putLong(numbers.next).putInt(outstanding.size());
     outstanding.values().forEach(pending -> pending.save(out, withData));
   }
 
@@ -255,12 +280,12 @@ public final class VirtioRemoteDisk extends VirtioBlock {
     super.restore(in);
     outstanding.clear();
     listed = null;
-    requestsMade = in.getLong();
+    numbers.next = in.getLong();
     for (int left = in.getInt(); left > 0; left--) {
       Pending pending = Pending.restore(in);
       pending.check(disk, memory);
       long number = pending.sent().number();
-      if (number < 0 || number >= requestsMade || outstanding.put(number, pending) != null) {
+      if (number < 0 || number >= numbers.next || outstanding.put(number, pending) != null) {
         throw new IllegalArgumentException("disk request of impossible number: " + number);
       }
     }

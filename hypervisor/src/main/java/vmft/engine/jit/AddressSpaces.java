@@ -388,6 +388,13 @@ final class AddressSpaces {
     }
   }
 
+  /** What generated code does: the host address if the selected TLB has the page, else 0. */
+  long find(long address, Access type) {
+    int entry = entry((int) (hart.get(Hart.TLB) - hart.address), address);
+    boolean hit = hart.get(entry + (type == Access.STORE ? 8 : 0)) == (address & -PAGE);
+    return hit ? address + hart.get(entry + 16) : 0;
+  }
+
   private static int hostIndex(long host) {
     return (int) (host >>> 12) & 0xffff;
   }

@@ -29,6 +29,7 @@ final class Executor {
   private final Stubs stubs;
   private final CodeCache cache;
   private final CodeGenerator generator; // null to interpret everything
+  private final SimpleRun simple; // only without a generator
   private final Observer observer;
   private final Runnable atExit;
 
@@ -54,6 +55,7 @@ final class Executor {
       Stubs stubs,
       CodeCache cache,
       CodeGenerator generator,
+      SimpleRun simple,
       Observer observer,
       Runnable atExit) {
     this.hart = hart;
@@ -66,6 +68,7 @@ final class Executor {
     this.stubs = stubs;
     this.cache = cache;
     this.generator = generator;
+    this.simple = simple;
     this.observer = observer;
     this.atExit = atExit;
     hart.set(Hart.JAVA_MXCSR, RoundingCode.mxcsr(0));
@@ -115,7 +118,10 @@ final class Executor {
     }
     continuation = NONE;
     try {
-      if (observer.isSlow()) {
+      while (generator == null && position != NONE) {
+        position = interpretNext();
+      }
+      if (position != NONE && observer.isSlow()) {
         position = lookup();
       }
       while (position != NONE) {
@@ -126,6 +132,32 @@ final class Executor {
       trap(raised);
       return outcome;
     }
+  }
+
+  /** Without generated code, which would look into the same table of pages. */
+  private int interpretNext() {
+    atExit.run();
+    long pc = hart.pc();
+    int fetch = fetchEntry(pc);
+    boolean known =
+        hart.get(fetch) == (pc & -4096) && hart.get(fetch + 24) == hart.get(Hart.CONTEXT);
+    if (!known) {
+      return lookup();
+    }
+    long physical = ram.physical((int) (pc - hart.get(fetch + 8)));
+    return simple.run(physical) ? jumpToPc() : interpret(physical, true);
+  }
+
+  private static int fetchEntry(long pc) {
+    return Hart.FETCHES + ((int) (pc >>> 12) & Hart.FETCH_ENTRIES - 1) * 32;
+  }
+
+  private void rememberPage(long pc, long delta, long table) {
+    int fetch = fetchEntry(pc);
+    hart.set(fetch, pc & -4096);
+    hart.set(fetch + 8, delta);
+    hart.set(fetch + 16, table);
+    hart.set(fetch + 24, hart.get(Hart.CONTEXT));
   }
 
   /** The instruction at the pc raises an exception. */
@@ -319,11 +351,15 @@ final class Executor {
     if (physical < 0) {
       return fault(physical, pc);
     }
-    int position = mmu.translatable(physical) ? translated(physical, pc) : NONE;
-    if (position == NONE) {
-      return interpret(physical);
-    }
+    boolean translatable = mmu.translatable(physical);
     long delta = pc - (int) (physical - ram.base);
+    if (generator == null && translatable) {
+      rememberPage(pc, delta, 0);
+    }
+    int position = translatable ? translated(physical, pc) : NONE;
+    if (position == NONE) {
+      return interpret(physical, translatable);
+    }
     long context = hart.get(Hart.CONTEXT);
     hart.set(Hart.DELTA, delta);
     int jump = Hart.JUMPS + ((int) (pc >>> 1 ^ pc >>> 13) & Hart.JUMP_ENTRIES - 1) * 32;
@@ -331,11 +367,7 @@ final class Executor {
     hart.set(jump + 8, code.address() + position);
     hart.set(jump + 16, delta);
     hart.set(jump + 24, context);
-    int fetch = Hart.FETCHES + ((int) (pc >>> 12) & Hart.FETCH_ENTRIES - 1) * 32;
-    hart.set(fetch, pc & -4096);
-    hart.set(fetch + 8, delta);
-    hart.set(fetch + 16, cache.tableAddress(physical));
-    hart.set(fetch + 24, context);
+    rememberPage(pc, delta, cache.tableAddress(physical));
     return position;
   }
 
@@ -358,12 +390,16 @@ final class Executor {
 
   /** Executes the instruction at the pc. */
   private int interpret(long physical) {
+    return interpret(physical, mmu.translatable(physical));
+  }
+
+  private int interpret(long physical, boolean translatable) {
     if (observer.breaksAt(hart.pc())) {
       outcome = Next.OBSERVED;
       return NONE;
     }
     int word;
-    if (cache.crosses(physical) || !mmu.translatable(physical) && cache.isLong(physical)) {
+    if (cache.crosses(physical) || !translatable && cache.isLong(physical)) {
       long rest = mmu.fetch(hart.pc() + 2);
       if (rest < 0) {
         return fault(rest, hart.pc() + 2);
@@ -375,7 +411,7 @@ final class Executor {
     if (word == Interpreter.ECALL && hart.privilege() == Csrs.USER) {
       return trap(new Trap(Trap.ECALL, 0)); // to throw it takes longer than most system calls
     }
-    Instruction instruction = cache.decode(word);
+    Instruction instruction = simple == null ? cache.decode(word) : simple.decode(word);
     long following = hart.pc() + instruction.length();
     long page = hart.pc() & -4096;
     outcome = interpreter.execute(instruction);

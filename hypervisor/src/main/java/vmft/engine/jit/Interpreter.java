@@ -87,7 +87,7 @@ final class Interpreter {
       case SB, SH, SW, SD, FSH ->
           mmu.store(hart.x(i.rs1()) + i.imm(), i.op().accessSize(), hart.x(i.rs2()));
       case BEQ, BNE, BLT, BGE, BLTU, BGEU -> {
-        if (taken(i)) {
+        if (taken(i, hart.x(i.rs1()), hart.x(i.rs2()))) {
           target = pc + i.imm();
         }
       }
@@ -131,22 +131,22 @@ final class Interpreter {
   }
 
   private void load(Instruction i) {
-    long value = mmu.load(hart.x(i.rs1()) + i.imm(), i.op().accessSize());
-    hart.setX(
-        i.rd(),
-        switch (i.op()) {
-          case LB -> (byte) value;
-          case LH -> (short) value;
-          case LW -> (int) value;
-          case FLH -> value | FloatingPoint.HALF_BOX;
-          case FLW -> value | FloatingPoint.BOX;
-          default -> value;
-        });
+    hart.setX(i.rd(), loaded(i, mmu.load(hart.x(i.rs1()) + i.imm(), i.op().accessSize())));
   }
 
-  private boolean taken(Instruction i) {
-    long a = hart.x(i.rs1());
-    long b = hart.x(i.rs2());
+  /** What a load makes of the zero-extended bytes. */
+  static long loaded(Instruction i, long value) {
+    return switch (i.op()) {
+      case LB -> (byte) value;
+      case LH -> (short) value;
+      case LW -> (int) value;
+      case FLH -> value | FloatingPoint.HALF_BOX;
+      case FLW -> value | FloatingPoint.BOX;
+      default -> value;
+    };
+  }
+
+  static boolean taken(Instruction i, long a, long b) {
     return switch (i.op()) {
       case BEQ -> a == b;
       case BNE -> a != b;
@@ -158,7 +158,7 @@ final class Interpreter {
   }
 
   /** The result of an integer operation. */
-  private static long compute(Instruction i, long a, long b) {
+  static long compute(Instruction i, long a, long b) {
     int imm = i.imm();
     return switch (i.op()) {
       case LUI -> imm;

@@ -25,7 +25,7 @@ import vmft.engine.jit.Interpreter.Next;
 /** {@link CpuEngine} that translates guest code to x86-64; see the package for an overview. */
 public final class JitEngine implements CpuEngine {
   /** The number changes whenever replicas of the old and the new engine could differ. */
-  private static final String IDENTITY = "jit 7";
+  private static final int VERSION = 7;
 
   /** Svvptc: no TLB remembers an invalid page, so Linux need not flush those that it adds. */
   private static final String EXTENSIONS =
@@ -95,7 +95,7 @@ public final class JitEngine implements CpuEngine {
     this.bus = bus;
     this.slice = slice;
     ram = new Ram(ramBase, ramBytes);
-    code = NativeMemory.code(codeBytes);
+    code = generating ? NativeMemory.code(codeBytes) : NativeMemory.data(codeBytes);
     X86Assembler assembler = new X86Assembler(code.bytes());
     stubs = new Stubs(assembler);
     cache = new CodeCache(hart, ram, contexts, code, assembler, stubs, observer);
@@ -124,7 +124,7 @@ public final class JitEngine implements CpuEngine {
     own.set(Hart.RESERVATION, -1);
     cache.add(ownSpaces);
     ownSpaces.reset(0);
-    Mmu mmu = new Mmu(own, ram, ownCsrs, ownSpaces, cache, bus, observer);
+    Mmu mmu = new Mmu(own, ram, ownCsrs, ownSpaces, cache, bus, observer, generator == null);
     Executor ownExecutor =
         new Executor(
             own,
@@ -137,6 +137,7 @@ public final class JitEngine implements CpuEngine {
             stubs,
             cache,
             generator,
+            generator == null ? new SimpleRun(own, ram, ownSpaces, cache, observer) : null,
             observer,
             this::noticeRequest);
     return new Core(own, ownSpaces, ownCsrs, ownTraps, ownExecutor);
@@ -157,7 +158,7 @@ public final class JitEngine implements CpuEngine {
     return create(ramBase, ramBytes, bus, CODE_BYTES);
   }
 
-  /** Creates an engine that interprets every instruction, as a reference for generated code. */
+  /** Creates an engine that interprets every instruction. It runs on any processor. */
   public static JitEngine interpreter(long ramBase, long ramBytes, Bus bus) {
     return create(ramBase, ramBytes, bus, 4 << 20, false, SLICE);
   }
@@ -176,16 +177,18 @@ public final class JitEngine implements CpuEngine {
 
   private static JitEngine create(
       long ramBase, long ramBytes, Bus bus, int codeBytes, boolean generating, int slice) {
-    if (!isSupported()) {
+    if (generating && !isSupported()) {
       throw new EngineUnavailableException(
           "engine jit: needs an x86-64 processor, found "
               + System.getProperty("os.arch")
-              + "; use --engine unicorn");
+              + "; use --engine interpreter");
     }
-    checkProcessor(processorFlags());
+    if (generating) {
+      checkProcessor(processorFlags());
+      NativeCall.bind();
+    }
     checkAligned("RAM", new AddressRange(ramBase, ramBytes));
     bus.windows().forEach(window -> checkAligned("device window", window));
-    NativeCall.bind();
     return new JitEngine(ramBase, ramBytes, bus, codeBytes, generating, slice);
   }
 
@@ -207,7 +210,7 @@ public final class JitEngine implements CpuEngine {
     if (!flags.contains(" fma ")) {
       throw new EngineUnavailableException(
           "engine jit: needs a processor with FMA (x86-64-v3), found none; on a virtual host,"
-              + " choose its CPU model 'host', or use --engine unicorn");
+              + " choose its CPU model 'host', or use --engine interpreter");
     }
   }
 
@@ -226,7 +229,7 @@ public final class JitEngine implements CpuEngine {
 
   @Override
   public String identity() {
-    return IDENTITY;
+    return (generator == null ? "interpreter " : "jit ") + VERSION;
   }
 
   @Override

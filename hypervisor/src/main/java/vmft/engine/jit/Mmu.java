@@ -35,6 +35,10 @@ final class Mmu {
   private final Bus bus;
   private final Observer observer;
   private final List<AddressRange> windows;
+
+  /** Whether there is no generated code, which would have looked into the TLB before. */
+  private final boolean usesTlb;
+
   private boolean dirty; // whether the page translated last may be written without a walk
 
   /** Where the last access was that the interpreter had to perform. The next one saves a walk. */
@@ -47,7 +51,9 @@ final class Mmu {
       AddressSpaces spaces,
       CodeCache code,
       Bus bus,
-      Observer observer) {
+      Observer observer,
+      boolean usesTlb) {
+    this.usesTlb = usesTlb;
     this.hart = hart;
     this.ram = ram;
     this.csrs = csrs;
@@ -184,6 +190,13 @@ final class Mmu {
 
   /** As {@link #find}, but throws a {@link Trap} instead of returning a fault. */
   private long locate(long virtual, int size, Access type) {
+    if (usesTlb && type == Access.STORE) {
+      unprotectPage(virtual);
+    }
+    long host = usesTlb ? spaces.find(virtual, type) : 0;
+    if (host != 0) {
+      return host - ram.address + ram.base;
+    }
     long physical = find(virtual, size, type);
     if (physical < 0) {
       throw new Trap((int) ~physical, virtual);

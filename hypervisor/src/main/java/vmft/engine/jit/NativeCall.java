@@ -91,6 +91,6 @@ final class NativeCall {
 
   private static EngineUnavailableException unavailable(String why) {
     return new EngineUnavailableException(
-        "engine jit: cannot call generated code: " + why + "; use --engine unicorn");
+        "engine jit: cannot call generated code: " + why + "; use --engine interpreter");
   }
 }

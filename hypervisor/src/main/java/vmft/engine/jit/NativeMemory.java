@@ -116,7 +116,8 @@ record NativeMemory(ByteBuffer bytes, long address) {
   private static EngineUnavailableException unavailable(String what) {
     return new EngineUnavailableException(
         String.format(
-            "engine jit: cannot %s (error %d); use --engine unicorn", what, Native.getLastError()));
+            "engine jit: cannot %s (error %d); use --engine interpreter",
+            what, Native.getLastError()));
   }
 
   private static void unmap(long address, long size) {

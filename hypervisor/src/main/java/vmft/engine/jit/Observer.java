@@ -73,6 +73,10 @@ final class Observer {
     return stops.step() || isTouched() || breaksAt(pc);
   }
 
+  boolean hasBreakpoints() {
+    return !stops.breakpoints().isEmpty();
+  }
+
   boolean breaksAt(long pc) {
     return !stops.breakpoints().isEmpty() // Set.contains() allocates a Long, for each instruction
         && stops.breakpoints().contains(pc);

@@ -79,6 +79,11 @@ final class Ram {
 
   void write(long physical, int width, long value) {
     changing(physical, width);
+    put(physical, width, value);
+  }
+
+  /** Writes to a page that a TLB has as writable. */
+  void put(long physical, int width, long value) {
     ByteBuffer part = bytes.part(physical - base);
     int at = LargeBuffer.index(physical - base);
     switch (width) {

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import vmft.device.RoundTrip;
 import vmft.device.StateWriter;
+import vmft.device.disk.DiskConfig;
 import vmft.device.disk.DiskRequest;
 import vmft.device.disk.DiskRequest.Operation;
 import vmft.device.disk.RemoteDisk;
@@ -78,6 +79,33 @@ class VirtioRemoteDiskTest {
     forged.putLong(idle.length - Long.BYTES - Integer.BYTES, 0); // the number of requests made
     VirtioRemoteDisk fresh = newBlock(true);
     assertThatThrownBy(() -> fresh.restore(forged)).hasMessageContaining("impossible number: 0");
+  }
+
+  @Test
+  void secondDiskLiesBehindTheFirstAndEndsWhereItDoes() {
+    List<RemoteDisk.Part> parts =
+        List.of(new RemoteDisk.Part(8 * SECTOR, false), new RemoteDisk.Part(4 * SECTOR, true));
+    RemoteDisk whole = new RemoteDisk(Use.SHARED, 12 * SECTOR, true, "test", parts);
+    driver = new FakeDriver();
+    RemoteDisks disks =
+        new RemoteDisks(
+            whole,
+            (number, create) -> block = create.apply(new Slot(high -> {}, driver.dma, false)),
+            this::produce);
+    driver.drive(block);
+    driver.start(1);
+
+    ask(0, VirtioBlock.OUT, 3, SECTOR);
+    ask(3, VirtioBlock.OUT, 4, SECTOR);
+
+    assertThat(outputs).singleElement().extracting(DiskRequest::offset).isEqualTo(11L * SECTOR);
+    assertThat(disks.outstanding())
+        .singleElement()
+        .extracting(DiskRequest::offset)
+        .isEqualTo(11L * SECTOR);
+    assertThat(disks.awaiting(0)).isSameAs(block);
+    assertThat(status(SECOND)).isEqualTo(IO_ERROR);
+    assertThat(DiskConfig.parse(whole.canonicalText())).isEqualTo(whole);
   }
 
   @Test

@@ -177,7 +177,7 @@ class JitEngineTest {
     assertThatThrownBy(() -> JitEngine.checkProcessor("flags : fpu sse2 avx \n"))
         .isInstanceOf(EngineUnavailableException.class)
         .hasMessageContaining("needs a processor with FMA")
-        .hasMessageContaining("--engine unicorn");
+        .hasMessageContaining("--engine interpreter");
   }
 
   @Test
@@ -186,7 +186,8 @@ class JitEngineTest {
     try {
       assertThatThrownBy(() -> JitEngine.create(RAM, 4096, NO_DEVICES))
           .isInstanceOf(EngineUnavailableException.class)
-          .hasMessage("engine jit: needs an x86-64 processor, found aarch64; use --engine unicorn");
+          .hasMessage(
+              "engine jit: needs an x86-64 processor, found aarch64; use --engine interpreter");
     } finally {
       System.setProperty("os.arch", processor);
     }

@@ -1,0 +1,74 @@
+package vmft.cli;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import vmft.core.VmftException;
+import vmft.device.disk.RemoteDisk;
+import vmft.nbd.NbdUri;
+import vmft.nbd.store.BlockStore;
+import vmft.nbd.store.DiskCopy;
+import vmft.nbd.store.FileStore;
+import vmft.nbd.store.JoinedStore;
+import vmft.run.Disks;
+
+/**
+ * The image files of a machine with more than one disk. All of them are outside the machine, as one
+ * with {@code mode=rw} is, so the log has what the guest reads.
+ */
+record SeveralDisks(RemoteDisk config, BlockStore store) {
+  static final String SYNTAX = "FILE[,mode=ro|cow|rw]";
+
+  private static final Pattern ARGUMENT = Pattern.compile("([^,]+)(?:,mode=(ro|cow|rw))?");
+
+  static SeveralDisks open(List<String> arguments) {
+    List<BlockStore> files = new ArrayList<>();
+    try {
+      arguments.forEach(argument -> files.add(openOne(argument)));
+      BlockStore store = new JoinedStore(files);
+      List<RemoteDisk.Part> parts =
+          files.stream().map(it -> new RemoteDisk.Part(it.bytes(), !it.readOnly())).toList();
+      return new SeveralDisks(
+          new RemoteDisk(RemoteDisk.Use.SHARED, store.bytes(), !store.readOnly(), "files", parts),
+          store);
+    } catch (RuntimeException e) {
+      try {
+        new JoinedStore(files).close();
+      } catch (IOException also) {
+        e.addSuppressed(also);
+      }
+      throw e;
+    }
+  }
+
+  private static BlockStore openOne(String argument) {
+    Matcher match = ARGUMENT.matcher(argument);
+    if (!match.matches() || NbdUri.looksLikeOne(argument)) {
+      throw VmftException.badInput(
+          "with several disks, expected %s for each, found %s", SYNTAX, argument);
+    }
+    Path file = Path.of(match.group(1));
+    String mode = Objects.requireNonNullElse(match.group(2), "cow");
+    return Disks.open(
+        () -> mode.equals("cow") ? copyOf(file) : FileStore.open(file, mode.equals("ro")));
+  }
+
+  /** The copy has no name, so it is gone with the process. */
+  private static BlockStore copyOf(Path file) throws IOException {
+    Path folder = Files.createTempDirectory("vmft-disk");
+    Path copy = folder.resolve("copy");
+    try (BlockStore original = FileStore.open(file, true)) {
+      BlockStore store = FileStore.create(copy, original.bytes());
+      DiskCopy.copy(original, store, DiskCopy.Progress.NONE);
+      return store;
+    } finally {
+      Files.deleteIfExists(copy);
+      Files.delete(folder);
+    }
+  }
+}
