@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import vmft.log.Entries;
 import vmft.log.LogEntry;
 import vmft.log.LogPosition;
 import vmft.machine.MachineCheckpoint;

@@ -1,5 +1,6 @@
 package vmft.inspect;
 
+import org.junit.jupiter.api.Test;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.Map.entry;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -75,7 +76,21 @@ class PrivilegedGuestsTest {
     recordAndReplay(guest, JitEngine::create, Set.of());
   }
 
+  /** The guests named torture look for what the TLB has, in which the two differ. */
+  @Test
+  void interpreterReplaysWhatGeneratedCodeHasRecorded() throws IOException {
+    for (String guest : guests().filter(it -> !it.startsWith("torture")).toList()) {
+      recordAndReplay(guest, JitEngine::create, JitEngine::interpreter, Set.of());
+    }
+  }
+
   private void recordAndReplay(String guest, CpuEngine.Factory engine, Set<String> known)
+      throws IOException {
+    recordAndReplay(guest, engine, engine, known);
+  }
+
+  private void recordAndReplay(
+      String guest, CpuEngine.Factory engine, CpuEngine.Factory replaying, Set<String> known)
       throws IOException {
     Path image = TestGuests.path(guest);
     Path trace = Recordings.record(image, engine, DIGESTS, folder.resolve(guest));
@@ -83,7 +98,7 @@ class PrivilegedGuestsTest {
     ReplayResult result;
     try (TraceReader reader = TraceReader.open(trace);
         OfflineReplay replay =
-            new OfflineReplay(TestGuests.machine(image, engine), reader)
+            new OfflineReplay(TestGuests.machine(image, replaying), reader)
                 .onOutput(output -> console.writeBytes(output.data()))
                 .shake(OptionalLong.of(1))) {
       result = replay.run();
