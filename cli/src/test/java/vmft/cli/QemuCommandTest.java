@@ -225,6 +225,18 @@ class QemuCommandTest {
     assertThat(translate("-cpu rv64")).noneMatch(option -> option.startsWith("--cpu"));
   }
 
+  @Test
+  void commandLineOfPicolibcWorks() {
+    assertThat(
+            translate(
+                "-chardev stdio,mux=on,id=stdio0 -semihosting-config enable=on,chardev=stdio0,arg=hi"
+                    + " -monitor none -serial none -machine virt,accel=tcg -cpu"
+                    + " rv64,mmu=false,pmp=false,h=false,i=true,e=false,g=false,m=true,a=true,f=true,d=true,c=true,s=false,u=false"
+                    + " -kernel test -nographic -bios none"))
+        .contains("--semihosting", "--append=hi");
+    assertThat(notes).containsExactly("-cpu: the processor keeps mmu, pmp, g, s, u");
+  }
+
   @ParameterizedTest
   @CsvSource({"-M, ?, virt", "--machine, help, virt", "-cpu, ?, rv64", "-device, help, virtio-blk"})
   void questionsAreAnswered(String option, String question, String answer) {

@@ -38,6 +38,12 @@ public final class QemuTranslation {
   private static final Set<String> ALWAYS =
       Set.of("i m a f d c s u g zicsr zifencei zicntr zihpm mmu pmp sv39 sv48".split(" "));
 
+  /**
+   * Of those, what test runners switch off because their programs stay in machine mode and never
+   * set it up. "g" is only an abbreviation of other letters.
+   */
+  private static final Set<String> UNUSED = Set.of("mmu", "pmp", "s", "u", "g");
+
   /** Extensions that {@code --cpu rv64gc} leaves out. */
   private static final Set<String> MORE =
       Set.of(JitEngine.FULL_ISA.substring(CpuEngine.RV64GC.length() + 1).split("_"));
@@ -215,12 +221,17 @@ public final class QemuTranslation {
     value.allow("model", "rv64", "max");
     boolean with = false;
     boolean without = false;
+    List<String> kept = new ArrayList<>();
     for (String name : value.names()) {
       String extension = name.toLowerCase(Locale.ROOT);
       if (MORE.contains(extension)) {
         boolean wanted = value.takeSwitch(name);
         with |= wanted;
         without |= !wanted;
+      } else if (UNUSED.contains(extension)) {
+        if (!value.takeSwitch(name)) {
+          kept.add(name);
+        }
       } else if (ALWAYS.contains(extension)) {
         value.allow(name, "on", "true");
       } else {
@@ -230,6 +241,9 @@ public final class QemuTranslation {
     value.finish();
     if (with && without) {
       throw QemuValue.unsupported("-cpu " + value);
+    }
+    if (!kept.isEmpty()) {
+      notes.accept("-cpu: the processor keeps " + String.join(", ", kept));
     }
     if (without) {
       run.add("--cpu=rv64gc");
