@@ -59,7 +59,7 @@ public interface MachineBuilder {
   /**
    * Limits the memory for what the guest writes to its disk. Further writes fail in the guest.
    *
-   * @param size counts towards the JVM's limit for direct buffers (default 128)
+   * @param size 1 to 65536; counts towards the JVM's limit for direct buffers (default 128)
    * @return this builder
    */
   MachineBuilder diskLimitMiB(int size);

@@ -74,7 +74,7 @@ public interface VirtualMachine extends MachineView, AutoCloseable {
   /**
    * Lets time pass, also for a guest that is idle.
    *
-   * @param time how long to run
+   * @param time how long to run; at most a century passes
    * @return {@link Stop#TIME_PASSED}, unless the machine is off
    */
   Stop runFor(Duration time);
@@ -118,7 +118,7 @@ public interface VirtualMachine extends MachineView, AutoCloseable {
    * Saves the machine for {@link MachineLoader#restore} and {@code vmft run --from}. The machine
    * can run on. Input that the guest has not taken yet is not saved.
    *
-   * @param file replaced if it is a snapshot or empty
+   * @param file replaced if it is a snapshot or empty; of a symbolic link, the link is replaced
    * @throws MachineException if the file cannot be written, has other content, or belongs to the
    *     guest or to a recording that goes on
    * @throws IllegalStateException if the machine is off

@@ -2,6 +2,8 @@ package vmft.library;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.FileSystems;
+import java.nio.file.Path;
 import vmft.api.MachineException;
 import vmft.api.MachineException.Reason;
 import vmft.core.Failure;
@@ -34,10 +36,17 @@ public final class Failures {
     } catch (OtherRelease e) {
       String advice = "; replay it with that release, or with 'vmft replay'";
       throw new MachineException(Reason.UNAVAILABLE, e.getMessage() + advice, e);
+    } catch (ExceptionInInitializerError | NoClassDefFoundError e) {
+      throw new MachineException(
+          Reason.UNAVAILABLE,
+          "cannot load a library: expected all jars, on the module path with --add-modules"
+              + " ALL-MODULE-PATH, and a folder %s that allows native code: %s"
+                  .formatted(System.getProperty("java.io.tmpdir"), e),
+          e);
     } catch (EngineUnavailableException | UnsatisfiedLinkError e) {
       throw new MachineException(
           Reason.UNAVAILABLE,
-          "cannot run machines here; the library needs Linux on x86-64, and a java.io.tmpdir that"
+          "cannot run machines here; the library needs Linux, and a java.io.tmpdir that"
               + " allows native code: "
               + e.getMessage(),
           e);
@@ -61,6 +70,13 @@ public final class Failures {
 
   static MachineException badInput(String message, Object... values) {
     return new MachineException(Reason.BAD_INPUT, message.formatted(values), null);
+  }
+
+  /** Snapshots and traces are locked, synced, and named in other files. */
+  static void requireOnDisk(Path file) {
+    if (!file.getFileSystem().equals(FileSystems.getDefault())) {
+      throw badInput("%s: expected a path of the default file system; copy the file", file.toUri());
+    }
   }
 
   static void requireNoInterrupt() {

@@ -60,6 +60,9 @@ public final class LiveMachine extends View implements VirtualMachine {
   private boolean hasEvents;
   private boolean switchedOff;
 
+  /** Whether the trace ends with an output. A replay only reaches one that a stop follows. */
+  private boolean endsWithOutput;
+
   /** Commands replace whatever file their user names; programs do not. */
   private boolean protectsFiles;
 
@@ -115,6 +118,9 @@ public final class LiveMachine extends View implements VirtualMachine {
     hasEvents = true;
     if (trace != null) {
       trace.append(entry);
+      endsWithOutput =
+          entry instanceof LogEntry.OutputProduced
+              || endsWithOutput && entry instanceof LogEntry.Answer;
     }
     return LogPosition.START; // no output waits for its entry
   }
@@ -163,6 +169,14 @@ public final class LiveMachine extends View implements VirtualMachine {
 
   /** Returns {@link Stop#COUNT_REACHED} also if the goal is reached. */
   private Stop run(long count, long endTicks, BooleanSupplier goal) {
+    Stop stop = runTurns(count, endTicks, goal);
+    if (trace != null && endsWithOutput && !machine().dead()) {
+      recorder.recordDigest(machine()); // the process may be killed before the next call
+    }
+    return stop;
+  }
+
+  private Stop runTurns(long count, long endTicks, BooleanSupplier goal) {
     Machine machine = machine();
     while (!goal.getAsBoolean()) {
       Failures.requireNoInterrupt();
@@ -294,7 +308,7 @@ public final class LiveMachine extends View implements VirtualMachine {
 
   @Override
   public void type(String text) {
-    byte[] bytes = text.getBytes(UTF_8);
+    byte[] bytes = Objects.requireNonNull(text, "text").getBytes(UTF_8);
     requireRoom(inputs.hasRoomForConsoleBytes(bytes), "64 KiB of text");
     inputs.addConsoleBytes(bytes);
   }
@@ -352,8 +366,8 @@ public final class LiveMachine extends View implements VirtualMachine {
     machine().apply(checkpoint);
     recorder.settle(machine(), this::take);
     try (MachineSnapshot state = machine().snapshot(0)) {
-      return origin.save(
-          file, new Checkpoint(count(), ticks(), consoleTaken + loop.consoleTaken()), state);
+      Checkpoint at = new Checkpoint(count(), ticks(), consoleTaken + loop.consoleTaken());
+      return Failures.translating(() -> origin.save(file, at, state));
     }
   }
 

@@ -2,6 +2,7 @@ package vmft.library;
 
 import static java.util.Objects.requireNonNull;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import vmft.api.Device;
 import vmft.api.MachineLoader;
@@ -84,6 +85,7 @@ public final class Loader implements MachineLoader {
 
   @Override
   public VirtualMachine restore() {
+    Failures.requireOnDisk(source);
     setup.requireOneClock();
     if (TraceReader.isTrace(source)) {
       throw Failures.badInput("%s: expected a snapshot, found a trace; call replay", source);
@@ -111,6 +113,7 @@ public final class Loader implements MachineLoader {
 
   @Override
   public Replay replay() {
+    Failures.requireOnDisk(source);
     if (setup.realTime || setup.seed != null) {
       throw Failures.badInput(
           "a replay takes times and random numbers from its trace; leave out seed and realTime");
@@ -132,7 +135,7 @@ public final class Loader implements MachineLoader {
             }
             return OneCall.into(
                 Replay.class, new TraceReplay(machine, trace, traced.disk(), setup.deviceNames()));
-          } catch (RuntimeException e) {
+          } catch (IOException | RuntimeException e) {
             Failures.closeAll(trace);
             throw e;
           }

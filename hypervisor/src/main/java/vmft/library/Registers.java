@@ -16,6 +16,7 @@ record Registers(int number, HartState state) implements Hart {
   private static final int MIDELEG = 0x303;
   private static final int MIE = 0x304;
   private static final int MIP = 0x344;
+  private static final int MHARTID = 0xf14;
 
   /** What {@code sstatus} shows of {@code mstatus}. */
   private static final long SUPERVISOR_STATUS = 0x8000_0003_000d_e762L;
@@ -36,12 +37,19 @@ record Registers(int number, HartState state) implements Hart {
 
   @Override
   public long x(int register) {
-    return state.x()[register];
+    return state.x()[checked(register)];
   }
 
   @Override
   public long f(int register) {
-    return state.f()[register];
+    return state.f()[checked(register)];
+  }
+
+  private static int checked(int register) {
+    if (register < 0 || register > 31) {
+      throw new IndexOutOfBoundsException("expected a register from 0 to 31, found " + register);
+    }
+    return register;
   }
 
   @Override
@@ -52,6 +60,7 @@ record Registers(int number, HartState state) implements Hart {
       case SSTATUS -> OptionalLong.of(stored(MSTATUS) & SUPERVISOR_STATUS);
       case SIE -> OptionalLong.of(stored(MIE) & stored(MIDELEG));
       case SIP -> OptionalLong.of(stored(MIP) & stored(MIDELEG));
+      case MHARTID -> OptionalLong.of(number);
       default ->
           state.csrs().containsKey(address)
               ? OptionalLong.of(stored(address))

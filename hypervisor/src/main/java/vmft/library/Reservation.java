@@ -10,8 +10,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Predicate;
 import vmft.api.MachineException;
 import vmft.api.MachineException.Reason;
@@ -30,6 +32,9 @@ final class Reservation {
   /** Real paths of what the machines in this JVM are writing, or need for their recordings. */
   private static final Set<Path> RESERVED = ConcurrentHashMap.newKeySet();
 
+  /** Real paths of traces, once for each open replay. */
+  private static final Queue<Path> REPLAYED = new ConcurrentLinkedQueue<>();
+
   private final GuestFiles guest;
   private final List<Path> paths = new ArrayList<>();
 
@@ -39,6 +44,13 @@ final class Reservation {
   /** Holds nothing yet. Call {@link #release} in the end, also after a refusal. */
   Reservation(GuestFiles guest) {
     this.guest = guest;
+  }
+
+  /** Keeps recordings from replacing a trace until the result is closed. */
+  static AutoCloseable forReplay(Path trace) throws IOException {
+    Path real = realPath(trace);
+    REPLAYED.add(real);
+    return () -> REPLAYED.remove(real);
   }
 
   void addSnapshot(Path file) {
@@ -70,8 +82,12 @@ final class Reservation {
   }
 
   private void add(String what, Path file, Predicate<Path> replaceable, String expected) {
+    Failures.requireOnDisk(file);
     try {
       Path real = realPath(file);
+      if (REPLAYED.contains(real)) {
+        throw refusal(what, file, "a replay that is not closed reads it");
+      }
       if (!RESERVED.add(real)) {
         throw inUse(what, file);
       }

@@ -46,7 +46,10 @@ final class Setup {
     } else if (guest != null && !Files.isRegularFile(guest)) {
       throw Failures.badInput(
           "guest %s: expected a kernel file or a folder with a guest.properties, found %s",
-          guest.toAbsolutePath(), Files.exists(guest) ? "a folder without one" : "nothing");
+          guest.toAbsolutePath(),
+          Files.isDirectory(guest)
+              ? "a folder without one"
+              : Files.exists(guest) ? "a pipe or a device" : "nothing");
     } else if (guest != null && (SnapshotFile.isSnapshot(guest) || TraceReader.isTrace(guest))) {
       throw Failures.badInput(
           "guest %s: expected a kernel, found a %s; open it with VirtualMachine.from",

@@ -2,6 +2,7 @@ package vmft.library;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.IOException;
 import java.util.List;
 import vmft.api.MachineException;
 import vmft.api.Replay;
@@ -20,6 +21,7 @@ final class TraceReplay extends View implements Replay {
 
   private final TraceReader trace;
   private final AutoCloseable disk;
+  private final AutoCloseable reservation;
   private final List<String> devices;
   private final OfflineReplay replay;
   private final Console console = new Console();
@@ -29,12 +31,14 @@ final class TraceReplay extends View implements Replay {
   private MachineException failure;
 
   /** Machine, trace and disk are closed with this. The disk may be null. */
-  TraceReplay(Machine machine, TraceReader trace, AutoCloseable disk, List<String> devices) {
+  TraceReplay(Machine machine, TraceReader trace, AutoCloseable disk, List<String> devices)
+      throws IOException {
     super(machine);
     this.trace = trace;
     this.disk = disk;
     this.devices = devices;
     replay = new OfflineReplay(machine, trace).onOutput(this::take);
+    reservation = Reservation.forReplay(trace.path());
   }
 
   private void take(Output output) {
@@ -98,7 +102,7 @@ final class TraceReplay extends View implements Replay {
   @Override
   public void close() {
     if (!isClosed()) {
-      free(trace, disk);
+      free(trace, disk, reservation);
     }
   }
 }

@@ -9,6 +9,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.UUID;
 import vmft.core.Checksum;
 import vmft.core.DurableFile;
@@ -151,7 +152,7 @@ public final class SnapshotFile {
 
   /** Whether a file begins like a snapshot. */
   public static boolean isSnapshot(Path path) {
-    try (DataInputStream in = new DataInputStream(Files.newInputStream(path))) {
+    try (DataInputStream in = input(path)) {
       return in.readLong() == MAGIC;
     } catch (IOException e) {
       return false;
@@ -170,6 +171,9 @@ public final class SnapshotFile {
   }
 
   private static DataInputStream input(Path path) throws IOException {
+    if (Files.readAttributes(path, BasicFileAttributes.class).isOther()) { // it might wait forever
+      throw new IOException("expected a file, found a pipe or a device");
+    }
     return new DataInputStream(new BufferedInputStream(Files.newInputStream(path), BUFFER_BYTES));
   }
 

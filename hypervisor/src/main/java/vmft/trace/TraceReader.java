@@ -8,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SeekableByteChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -46,6 +47,9 @@ public final class TraceReader implements AutoCloseable {
 
   /** Whether a file begins like a trace. */
   public static boolean isTrace(Path path) {
+    if (!Files.isRegularFile(path)) { // opening a pipe would wait for a writer
+      return false;
+    }
     try (InputStream in = Files.newInputStream(path)) {
       return Arrays.equals(in.readNBytes(TraceHeader.MAGIC.length), TraceHeader.MAGIC);
     } catch (IOException e) {
@@ -56,6 +60,9 @@ public final class TraceReader implements AutoCloseable {
   public static TraceReader open(Path path) throws TraceException {
     SeekableByteChannel file = null;
     try {
+      if (Files.readAttributes(path, BasicFileAttributes.class).isOther()) {
+        throw new IOException("expected a file, found a pipe or a device");
+      }
       file = Files.newByteChannel(path);
       return new TraceReader(path, file);
     } catch (IOException | MalformedDataException e) {

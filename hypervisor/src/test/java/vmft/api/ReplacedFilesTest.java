@@ -6,10 +6,14 @@ import static vmft.api.Machines.assertFails;
 import static vmft.api.Machines.guest;
 
 import java.io.IOException;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.api.MachineException.Reason;
 import vmft.setup.TestGuests;
@@ -59,6 +63,57 @@ class ReplacedFilesTest {
       vm.runUntilOff(SECOND);
     }
     assertThat(replayed(trace)).doesNotContain("tick 2").endsWith("hello: done\n");
+  }
+
+  @Test
+  void openReplayKeepsItsTrace() {
+    Path trace = folder.resolve("trace");
+    try (VirtualMachine vm = guest("hello").start()) {
+      vm.record(trace);
+      vm.runUntil("tick 1", SECOND);
+      vm.stopRecording();
+      try (Replay replay = VirtualMachine.from(trace).replay()) {
+        assertFails(Reason.BAD_INPUT, () -> vm.record(trace)).hasMessageContaining("a replay");
+        replay.runToEnd();
+      }
+      vm.record(trace);
+    }
+  }
+
+  @Test
+  @Timeout(30)
+  void traceThatIsNeverClosedHasTheLastAnswer() {
+    Path trace = folder.resolve("trace");
+    try (VirtualMachine vm = guest("echo").start()) {
+      vm.runUntil("echo: type", SECOND);
+      vm.record(trace);
+      vm.type("last\n");
+      vm.runUntil("1: last\n", SECOND);
+      String seen = "";
+      while (!seen.contains("1: last\n")) { // a thread writes the file
+        try (Replay replay = VirtualMachine.from(trace).replay()) {
+          assertFails(Reason.BAD_INPUT, replay::runToEnd).hasMessageContaining("breaks off");
+          seen = replay.console();
+        }
+      }
+    }
+  }
+
+  @Test
+  @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void pipesAndArchivesAreRefused() throws Exception {
+    Path pipe = folder.resolve("pipe");
+    assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();
+    assertFails(Reason.BAD_INPUT, VirtualMachine.from(pipe)::restore)
+        .hasMessageContaining("a pipe");
+    assertFails(Reason.BAD_INPUT, VirtualMachine.from(pipe)::replay).hasMessageContaining("a pipe");
+    try (FileSystem zip =
+            FileSystems.newFileSystem(folder.resolve("a.zip"), Map.of("create", "true"));
+        VirtualMachine vm = guest("hello").start()) {
+      assertFails(Reason.BAD_INPUT, () -> vm.snapshot(zip.getPath("/a.vm")))
+          .hasMessageContaining("default file system");
+      assertThat(zip.getPath("/a.vm")).doesNotExist();
+    }
   }
 
   @Test
