@@ -43,6 +43,7 @@ abstract class ReplicaCommand implements Callable<Integer> {
    * @param console where remote consoles attach unless an option says so; supplies null for nowhere
    */
   final ReplicaSetup setup(boolean verbose, Supplier<HostAndPort> console) {
+    OutputFiles.requireOwn(spec.commandLine().getParseResult());
     Audience operator = verbose ? Audience.VERBOSE_OPERATOR : Audience.OPERATOR;
     return new ReplicaSetup(
         options.tls(),

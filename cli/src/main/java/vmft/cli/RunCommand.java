@@ -3,6 +3,7 @@ package vmft.cli;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -120,6 +121,12 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
   private DigestSchedule digests;
   private boolean outputLost;
 
+  /** Null without {@code --gdb}. */
+  private MachineDebugger debugger;
+
+  /** Keeps other machines from recording into the trace; null for none. */
+  private FileChannel traceLock;
+
   @Override
   public Integer call() throws InterruptedException {
 
@@ -127,10 +134,17 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
       options().writeDeviceTree(deviceTree);
       return ExitStatus.OK.code();
     }
+    OutputFiles.requireOwn(spec().commandLine().getParseResult()); // before the pid file
     watchStdin();
     digests = digests();
     writePidFile();
-    int code = exitCode(setup(false).run(from == null ? described(null) : restored(), this));
+    int code;
+    try {
+      code = exitCode(setup(false).run(from == null ? described(null) : restored(), this));
+    } finally {
+      OutputFiles.unlock(traceLock);
+    }
+    code = debugger != null && debugger.wasCutShort() ? ExitStatus.OK.code() : code;
     return outputLost && code == 0 ? ExitStatus.FAILED.code() : code;
   }
 
@@ -157,6 +171,9 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
     }
     PreparedMachine machine = with.prepared();
     MachineIdentity self = machine.self();
+    // Whatever else can fail comes before an old trace is replaced.
+    debugger = gdb == null ? null : new MachineDebugger(gdb, stopped, with.events());
+    traceLock = OutputFiles.lockTrace(tracePath());
     Consumer<LogEntry> log = with.tracing().begin(self, Role.UNPROTECTED, machine.guestFiles());
     machine.disk().begin(self);
     World world =
@@ -164,7 +181,6 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
     if (gdb == null) {
       return start(with, world, log, digests);
     }
-    MachineDebugger debugger = new MachineDebugger(gdb, stopped, with.events());
     RunningReplica replica =
         start(with, world.tiedTo(debugger), log.andThen(debugger::record), digests);
     debugger.serve(replica, machine, with.tracing()::dropLast);
@@ -269,9 +285,6 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
   /** The new machine's own trace, if there is one, starts from the state saved here. */
   private PreparedMachine leaveRecording() throws InterruptedException {
     Path own = tracePath();
-    if (own != null && from.toAbsolutePath().normalize().equals(own.toAbsolutePath().normalize())) {
-      throw VmftException.badInput("--trace would replace the recording; choose another file");
-    }
     try (TraceFolder temporary = TraceFolder.of(null)) {
       Path state = own == null ? temporary.file("state") : SnapshotFile.startOf(own);
       TraceCommand.read(

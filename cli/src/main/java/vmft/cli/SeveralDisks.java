@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import vmft.core.VmftException;
+import vmft.device.disk.DiskConfig;
 import vmft.device.disk.RemoteDisk;
 import vmft.nbd.NbdUri;
 import vmft.nbd.store.BlockStore;
@@ -54,6 +55,12 @@ record SeveralDisks(RemoteDisk config, BlockStore store) {
     }
     Path file = Path.of(match.group(1));
     String mode = Objects.requireNonNullElse(match.group(2), "cow");
+    long bytes = file.toFile().length();
+    if (Files.isRegularFile(file) && bytes % DiskConfig.SECTOR_BYTES != 0) {
+      throw VmftException.badInput(
+          "disk %s: expected a multiple of 512 bytes, found %d; pad it with: truncate --size=%%512 %s",
+          file, bytes, file);
+    }
     return Disks.open(
         () -> mode.equals("cow") ? copyOf(file) : FileStore.open(file, mode.equals("ro")));
   }

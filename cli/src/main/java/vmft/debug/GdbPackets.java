@@ -20,6 +20,7 @@ final class GdbPackets {
 
   private final InputStream in;
   private final OutputStream out;
+  private boolean lostInMove;
   private boolean acknowledges = true;
   private byte[] sent = {};
 
@@ -141,7 +142,13 @@ final class GdbPackets {
       }
       return next != '+';
     } catch (IOException e) {
+      lostInMove = true;
       return true; // the next read fails as well
     }
+  }
+
+  /** Whether the connection has ended while gdb waited for a stop. */
+  boolean wasLostInMove() {
+    return lostInMove;
   }
 }

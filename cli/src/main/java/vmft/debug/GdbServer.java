@@ -56,6 +56,7 @@ public final class GdbServer {
   private int moved = ANY; // the hart that gdb moves
   private boolean atEnd; // whether gdb knows that the guest has ended here
   private boolean killed;
+  private boolean attached; // from gdb's first packet until it says that it leaves
   private String lastRefusal = "";
 
   /**
@@ -78,15 +79,21 @@ public final class GdbServer {
   boolean serve() throws IOException {
     for (String packet = packets.read(); packet != null; packet = packets.read()) {
       String answer = answer(packet);
+      attached = !killed && !packet.startsWith("D") && !answer.startsWith("W");
       packets.write(answer);
       if (packet.equals("QStartNoAckMode")) {
         packets.stopAcknowledging();
       }
-      if (killed || packet.startsWith("D") || answer.startsWith("W")) {
+      if (!attached) {
         break;
       }
     }
     return !killed;
+  }
+
+  /** Whether gdb has gone without letting the guest run: killed, or with {@code disconnect}. */
+  boolean hasLeftGuestStanding() {
+    return attached && !packets.wasLostInMove() && !machine.poweredOff();
   }
 
   /** For any thread: the answer of the monitor, unless the copy is moving. */
@@ -410,7 +417,7 @@ public final class GdbServer {
     if (command.matches("goto\\s.*")) {
       try {
         destination = Moment.parse(command.substring("goto".length()).strip());
-        return "'continue' goes there.\n";
+        return "'continue' goes there, or as near as the recording reaches.\n";
       } catch (IllegalArgumentException e) {
         return e.getMessage() + "\n";
       }

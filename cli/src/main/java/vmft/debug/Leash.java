@@ -113,6 +113,7 @@ final class Leash implements Tether {
 
   @Override
   public void onPowerOff() {
+    setGate();
     poweringOff = true;
   }
 
@@ -140,7 +141,17 @@ final class Leash implements Tether {
     lastTurnEnd = machine.count();
   }
 
+  /** Whether the machine has done something that nobody has been shown yet. */
+  boolean isAheadOfCopy() {
+    return replica.state() == ReplicaState.UNPROTECTED
+        && !isFree()
+        && machine.count() > copy.count();
+  }
+
   private void setGate() {
+    if (poweringOff) {
+      return; // what gdb has not seen never leaves
+    }
     if (replica.state() == ReplicaState.UNPROTECTED && !isFree()) {
       gate.close(machine.outputTotals());
       gate.follow(copy);
@@ -209,7 +220,7 @@ final class Leash implements Tether {
       why = "its disk has mode=separate, and does not wait for gdb";
     } else if (gate.isDiskAheadOf(at)) {
       why =
-          "it has written to its disk since this moment. A disk with mode=cow, or QEMU's -snapshot, goes back with it";
+          "it has written to its disk since this moment. Only a single disk with mode=cow, or QEMU's -snapshot, goes back with it";
     }
     return Optional.ofNullable(why).map(RefusedChange::new);
   }

@@ -12,12 +12,14 @@ import vmft.log.LogEntry;
 import vmft.log.LogEntry.Command;
 import vmft.machine.Machine;
 import vmft.playback.TracedMachine;
+import vmft.protocol.ReplicaState;
 import vmft.replay.Output;
 import vmft.replica.Input;
 import vmft.replica.LiveReplica;
 import vmft.replica.Tether;
 import vmft.replica.runtime.RunningReplica;
 import vmft.run.PreparedMachine;
+import vmft.store.ImageIdentity;
 import vmft.trace.TraceHeader;
 import vmft.trace.TraceHeader.Role;
 
@@ -38,6 +40,11 @@ public final class MachineDebugger implements Tether {
 
   /** Null unless gdb has its copy. */
   private volatile GdbServer server;
+
+  /** The copy, which may outlast a gdb; null for none. Only for gdb's thread. */
+  private Debugger standing;
+
+  private volatile boolean cutShort;
 
   /**
    * @param held whether the guest must not start before gdb lets it
@@ -111,7 +118,13 @@ public final class MachineDebugger implements Tether {
 
   @Override
   public void onPowerOff() {
+    cutShort |= leash != null && leash.isAheadOfCopy();
     present.onPowerOff();
+  }
+
+  /** Whether the machine was switched off before gdb had seen what the guest did last. */
+  public boolean wasCutShort() {
+    return cutShort;
   }
 
   /**
@@ -131,7 +144,7 @@ public final class MachineDebugger implements Tether {
       TraceHeader header =
           new TraceHeader(
               Version.ofTheBuild(),
-              prepared.self(),
+              ImageIdentity.startingFrom(null, prepared.self()), // copies start from checkpoints
               Role.UNPROTECTED,
               System.currentTimeMillis(),
               prepared.guestFiles());
@@ -139,8 +152,18 @@ public final class MachineDebugger implements Tether {
           TracedMachine.of(Path.of("the running machine"), header, GuestFiles.NONE);
       while (!replica.hasEnded()) {
         try (GdbListener.Connection gdb = listener.accept()) {
-          Leash attached = replica.call(live -> attach(live, prepared.machine(), dropFromTrace));
-          serveOne(gdb, replica, attached, copies);
+          if (standing != null && leash.hasOverflowed()) { // a backup has joined meanwhile
+            detach(replica);
+          }
+          if (standing == null) {
+            Leash attached = replica.call(live -> attach(live, prepared.machine(), dropFromTrace));
+            if (attached == null) {
+              continue;
+            }
+            LiveHistory history = new LiveHistory(replica, attached, events::note);
+            standing = new Debugger(history, copies.blank(copies.forDebugger()));
+          }
+          serveOne(gdb, replica);
         }
       }
     } catch (IOException | RuntimeException e) {
@@ -161,26 +184,20 @@ public final class MachineDebugger implements Tether {
     return leash;
   }
 
-  private void serveOne(
-      GdbListener.Connection gdb, ReplicaThread replica, Leash attached, TracedMachine copies)
-      throws IOException {
-    if (attached == null) {
+  private void serveOne(GdbListener.Connection gdb, ReplicaThread replica) throws IOException {
+    if (!gdb.serve(standing, events::note, it -> server = it)) {
+      replica.replica().input(new Input.Operator(Command.POWER_OFF));
+    } else if (server != null
+        && server.hasLeftGuestStanding()
+        && replica.call(live -> live.state() == ReplicaState.UNPROTECTED)) {
+      events.note("gdb has left without 'detach', so the machine stands until the next one comes");
       return;
     }
-    LiveHistory history = new LiveHistory(replica, attached, events::note);
-    try (Debugger debugger = new Debugger(history, copies.blank(copies.forDebugger()))) {
-      try {
-        if (!gdb.serve(debugger, events::note, it -> server = it)) {
-          replica.replica().input(new Input.Operator(Command.POWER_OFF));
-        }
-      } finally {
-        server = null;
-        detach(replica); // also waits for a command of the monitor
-      }
-    }
+    detach(replica);
   }
 
   private void detach(ReplicaThread replica) {
+    server = null;
     try {
       replica.call(
           live -> {
@@ -190,9 +207,13 @@ public final class MachineDebugger implements Tether {
             leash = null;
             present = Tether.NONE;
             return null;
-          });
+          }); // also waits for a command of the monitor
     } catch (IOException e) {
       // the machine has ended
+    }
+    if (standing != null) {
+      standing.close();
+      standing = null;
     }
   }
 }

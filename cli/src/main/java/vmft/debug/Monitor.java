@@ -49,6 +49,9 @@ final class Monitor {
     if (examine.matches()) {
       return examine(examine, machine, hart);
     }
+    if (command.matches("xp?([ /].*)?")) {
+      return "expected x /FORMAT ADDR, with a count up to 9999, a size b, h, w or g, and a format x, d, u or c. gdb's own x/i shows instructions\n";
+    }
     if (command.matches("cpu \\d{1,4}")) {
       int wanted = Integer.parseInt(command.substring("cpu ".length()));
       selected = wanted < harts ? wanted : selected;

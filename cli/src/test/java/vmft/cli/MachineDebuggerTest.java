@@ -6,6 +6,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -84,6 +85,93 @@ class MachineDebuggerTest {
 
     assertThat(output).contains("killed");
     assertThat(Files.readString(console())).endsWith("one hart\ntick 1\n");
+  }
+
+  /** Ctrl-A X ends the machine while gdb is connected. */
+  @Test
+  void whatGdbHasNotSeenNeverLeaves() throws Exception {
+    Path image = TestGuests.path("hello");
+    int port = freePort();
+    Process machine =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-cp",
+                System.getProperty("java.class.path"),
+                Main.class.getName(),
+                "run",
+                "" + image,
+                "--interactive",
+                "--gdb=" + port,
+                "--stopped",
+                "--console=" + console())
+            .redirectErrorStream(true)
+            .start();
+    try {
+      Gdb.run(
+          image,
+          port,
+          List.of(
+              "break print",
+              "ignore 1 1",
+              "continue",
+              "finish",
+              "shell printf '\\001x' >/proc/%d/fd/0".formatted(machine.pid()),
+              "shell timeout 30 tail -s 0.1 --pid=%d -f /dev/null".formatted(machine.pid())));
+
+      assertThat(machine.waitFor(30, TimeUnit.SECONDS)).isTrue();
+      assertThat(machine.exitValue()).isZero();
+      assertThat(Files.readString(console())).endsWith("one hart\ntick 1\n");
+    } finally {
+      machine.destroyForcibly();
+    }
+  }
+
+  @Test
+  void machineStandsForTheNextGdbAndResumedOneCanBeChanged() throws Exception {
+    Path image = TestGuests.path("hello");
+    Path trace = folder.resolve("trace");
+    assertThat(vmft("run", "" + image, "--trace=" + trace, "--console=/dev/null")).isZero();
+    int port = freePort();
+    CompletableFuture<Integer> machine =
+        CompletableFuture.supplyAsync(
+            () ->
+                vmft(
+                    "run",
+                    "--from=" + trace,
+                    "--at=100",
+                    "--gdb=" + port,
+                    "--stopped",
+                    "--console=" + console()));
+
+    Gdb.run(image, port, List.of("break power_off", "continue", "disconnect"));
+    String output =
+        Gdb.run(image, port, List.of("reverse-stepi", "stepi", "set var $a0 = 7", "detach"));
+
+    assertThat(output).contains("in power_off");
+    assertThat(machine.get(30, TimeUnit.SECONDS)).isEqualTo(7);
+  }
+
+  @Test
+  void startThatFailsReplacesNoFile() throws Exception {
+    Path image = Files.copy(TestGuests.path("hello"), folder.resolve("kernel"));
+    Path disk = Files.write(folder.resolve("disk"), new byte[4096]);
+    Path trace = Files.writeString(folder.resolve("trace"), "old");
+    try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      assertThat(vmft("run", "" + image, "--trace=" + trace, "--gdb=" + taken.getLocalPort()))
+          .isEqualTo(2);
+    }
+    try (FileChannel other = OutputFiles.lockTrace(trace)) {
+      assertThat(vmft("run", "" + image, "--trace=" + trace)).isEqualTo(2);
+    }
+    assertThat(vmft("run", "" + image, "--trace=" + image)).isEqualTo(2);
+    assertThat(vmft("run", "" + image, "--disk=" + disk + ",mode=rw", "--console=" + disk))
+        .isEqualTo(2);
+
+    assertThat(err.toString())
+        .contains("another machine records", "--console would replace the file of --disk");
+    assertThat(trace).hasContent("old");
+    assertThat(image).hasSameBinaryContentAs(TestGuests.path("hello"));
+    assertThat(disk).hasBinaryContent(new byte[4096]);
   }
 
   @Test

@@ -145,7 +145,7 @@ class QemuCommandTest {
             translate(
                 "-bios none -semihosting -machine virt -nographic -monitor null"
                     + " -serial mon:stdio -kernel firmware.elf"))
-        .contains("--bios=none", "--kernel=firmware.elf", "--semihosting");
+        .contains("--bios=none", "--kernel=firmware.elf", "--semihosting", "--append=firmware.elf");
   }
 
   @Test
@@ -186,6 +186,11 @@ class QemuCommandTest {
         .startsWith("explore", "--after", "$ ", "--disk=fs.img,mode=cow")
         .doesNotContain("--interactive");
     assertThatThrownBy(() -> AddedOptions.apply(run, "--after '$")).hasMessageContaining("quote");
+    assertThat(AddedOptions.apply(run, "--trace=~/a '~/b'"))
+        .anyMatch(option -> option.matches("--trace=/(.*/)?a"))
+        .endsWith("~/b");
+    assertThatThrownBy(() -> AddedOptions.apply(translate("-s"), "explore"))
+        .hasMessageContaining("without gdb");
   }
 
   @Test

@@ -216,7 +216,9 @@ public final class TracedMachine {
       Machine machine = replay.machine();
       replay.runTo(count);
       if (machine.hasRemoteDisk()) {
-        throw failure(Failure.BAD_INPUT, "its disk is on a server, and has changed since then");
+        throw failure(
+            Failure.BAD_INPUT,
+            "its disk has changed since then: it is on a server, has mode=rw, or is one of several; record with one disk with mode=cow, or QEMU's -snapshot");
       }
       if (machine.poweredOff()) {
         throw failure(

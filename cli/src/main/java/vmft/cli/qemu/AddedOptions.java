@@ -15,6 +15,8 @@ public final class AddedOptions {
       Pattern.compile("\\G\\s*((?:[^\\s'\"]++|'[^']*+'|\"[^\"]*+\")++)");
   private static final Pattern QUOTED = Pattern.compile("'([^']*)'|\"([^\"]*)\"");
 
+  private static final Pattern HOME = Pattern.compile("((?:--[\\w-]+=)?)~(?=/)");
+
   private AddedOptions() {}
 
   /**
@@ -27,6 +29,10 @@ public final class AddedOptions {
     if (words.isEmpty() || !words.get(0).equals("explore")) {
       return Stream.concat(run.stream(), words.stream()).toList();
     }
+    if (run.stream().anyMatch(option -> option.startsWith("--gdb="))) {
+      throw VmftException.badInput(
+          "%s: explore runs without gdb; leave out -gdb and -S, as 'make qemu' does", VARIABLE);
+    }
     // Each run has its own console, and starts with the same disk.
     Stream<String> machine =
         run.stream()
@@ -36,12 +42,19 @@ public final class AddedOptions {
     return Stream.concat(words.stream(), machine).toList();
   }
 
+  private static String home() {
+    return System.getenv().getOrDefault("HOME", System.getProperty("user.home"));
+  }
+
   private static List<String> words(String text) {
     List<String> words = new ArrayList<>();
     Matcher word = WORD.matcher(text);
     int end = 0;
     for (; word.find(); end = word.end()) {
-      words.add(QUOTED.matcher(word.group(1)).replaceAll("$1$2"));
+      Matcher home = HOME.matcher(word.group(1));
+      String start = home.lookingAt() ? home.group(1) + home() : "";
+      String rest = word.group(1).substring(start.isEmpty() ? 0 : home.end());
+      words.add(start + QUOTED.matcher(rest).replaceAll("$1$2"));
     }
     if (!text.substring(end).isBlank()) {
       throw VmftException.badInput("%s: expected an end for each quote, found %s", VARIABLE, text);

@@ -61,6 +61,11 @@ final class QemuConsole {
     semihosting = true;
   }
 
+  /** Whether the guest's command line is the kernel's name and what {@code -append} has. */
+  boolean passesKernelName() {
+    return semihosting && arguments.isEmpty();
+  }
+
   /** The options of {@code vmft run}, once all of QEMU's are known. */
   List<String> options() {
     for (String id : monitors) {

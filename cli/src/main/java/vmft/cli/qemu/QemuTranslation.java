@@ -63,6 +63,7 @@ public final class QemuTranslation {
   private String memory = DEFAULT_MEMORY;
   private String bios = GuestFiles.DEFAULT_BIOS;
   private String kernel;
+  private String append;
   private boolean legacy = true;
   private boolean snapshot;
 
@@ -101,6 +102,12 @@ public final class QemuTranslation {
     disks.forEach(
         (slot, disk) ->
             run.add((slot.equals(disks.firstKey()) ? "--disk=" : "--add-disk=") + disk));
+    if (kernel != null && console.passesKernelName() && GuestFiles.NO_BIOS.equals(bios)) {
+      append = kernel.replaceAll("[^ -~]", "?") + (append == null ? "" : " " + append);
+    }
+    if (append != null) {
+      run.add("--append=" + append);
+    }
     if (kernel != null) {
       run.add("--kernel=" + kernel);
       run.add("--entry=lowest");
@@ -163,7 +170,8 @@ public final class QemuTranslation {
       case "-smp" -> processors(new QemuValue(option, text, "cpus"));
       case "-bios" -> bios = text;
       case "-kernel" -> kernel = text;
-      case "-initrd", "-append", "-dtb" -> run.add("-" + option + "=" + text);
+      case "-append" -> append = text;
+      case "-initrd", "-dtb" -> run.add("-" + option + "=" + text);
       case "-drive" -> define(drives, new QemuValue(option, text, ""));
       case "-netdev" -> define(networks, new QemuValue(option, text, "type").allow("type", "user"));
       case "-device" -> devices.add(new QemuValue(option, text, "driver"));
