@@ -57,9 +57,6 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
   /** Guests that end earlier are small programs, and start faster without a listener. */
   private static final Duration TIME_WITHOUT_LISTENER = Duration.ofSeconds(1);
 
-  /** gdb's copy of the machine can follow it up to the last event or digest: some 2 ms. */
-  private static final long DIGESTS_FOR_GDB = 1_000_000;
-
   @Mixin private UplinkOptions uplinks;
 
   @Option(
@@ -321,7 +318,7 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
       throw VmftException.badInput("--stopped needs --gdb: nothing else can start the guest");
     }
     if (gdb != null) {
-      return DigestSchedule.every(DIGESTS_FOR_GDB);
+      return MachineDebugger.DIGESTS;
     }
     return isGiven("--trace")
         ? DigestSchedule.growingFrom(digestEvery)

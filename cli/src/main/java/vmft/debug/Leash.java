@@ -3,6 +3,7 @@ package vmft.debug;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
 import vmft.debug.OutputGate.Progress;
 import vmft.device.disk.RemoteDisk;
@@ -12,6 +13,7 @@ import vmft.machine.Machine;
 import vmft.machine.MachineCheckpoint;
 import vmft.machine.OutputTotals;
 import vmft.protocol.ReplicaState;
+import vmft.replay.DigestSchedule;
 import vmft.replay.Output;
 import vmft.replica.LiveReplica;
 import vmft.replica.Tether;
@@ -26,8 +28,14 @@ final class Leash implements Tether {
   /** Instructions between two checkpoints: some 30 ms. */
   private static final long INTERVAL = 1 << 25;
 
+  /** The copy can follow the machine up to the last event or digest: some 2 ms. */
+  private static final DigestSchedule CLOSELY = DigestSchedule.every(1_000_000);
+
   /** The guest runs so many times as long as its last checkpoint has taken. */
   private static final int RUN_PER_CHECKPOINT = 20;
+
+  /** The least time between checkpoints while gdb waits for nothing but the user's interrupt. */
+  private static final long FREE_RUN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   final GrowingLog log = new GrowingLog();
   final LiveCheckpoints checkpoints;
@@ -47,7 +55,9 @@ final class Leash implements Tether {
   private volatile boolean overflowed;
   private boolean poweringOff;
   private long lastTurnEnd;
-  private long checkpointDue = System.nanoTime();
+  private boolean behindRun; // before the events at this count
+  private long checkpointAt = System.nanoTime();
+  private long checkpointNanos;
   private long logBytesAtCheckpoint;
 
   /**
@@ -119,6 +129,7 @@ final class Leash implements Tether {
 
   /** gdb has gone. */
   void letGo() {
+    replica.useDigests(MachineDebugger.DIGESTS);
     if (!poweringOff) {
       gate.open();
     }
@@ -138,6 +149,7 @@ final class Leash implements Tether {
       }
       limitLog();
     }
+    behindRun = machine.count() > lastTurnEnd && !machine.poweredOff() && !machine.waiting();
     lastTurnEnd = machine.count();
   }
 
@@ -152,6 +164,7 @@ final class Leash implements Tether {
     if (poweringOff) {
       return; // what gdb has not seen never leaves
     }
+    replica.useDigests(isFree() ? MachineDebugger.DIGESTS : CLOSELY);
     if (replica.state() == ReplicaState.UNPROTECTED && !isFree()) {
       gate.close(machine.outputTotals());
       gate.follow(copy);
@@ -172,21 +185,25 @@ final class Leash implements Tether {
   long catchUp() {
     lead = 0;
     setGate();
+    if (behindRun && !overflowed && log.horizon() < machine.count() && isCheckpointDue()) {
+      keepCheckpoint(); // saves the copy a second of replay
+    }
     return showPresent();
   }
 
   private boolean isCheckpointDue() {
+    long pause = Math.max(checkpointNanos * RUN_PER_CHECKPOINT, isFree() ? FREE_RUN_NANOS : 0);
     return log.bytes() - logBytesAtCheckpoint > logLimit / 8
         || machine.count() - checkpoints.last().count() >= INTERVAL
-            && System.nanoTime() - checkpointDue >= 0;
+            && System.nanoTime() - checkpointAt >= pause;
   }
 
   /** Only right behind a run, before the events at this count. */
   private void keepCheckpoint() {
     if (machine.trapsTaken() == 0 && machine.count() > checkpoints.last().count()) {
-      long start = System.nanoTime();
+      checkpointAt = System.nanoTime();
       checkpoints.add(machine.checkpoint(checkpoints.last()));
-      checkpointDue = start + (System.nanoTime() - start) * RUN_PER_CHECKPOINT;
+      checkpointNanos = System.nanoTime() - checkpointAt;
       logBytesAtCheckpoint = log.bytes();
     }
   }
@@ -260,11 +277,13 @@ final class Leash implements Tether {
     List<LogEntry> undone = old.stream().filter(it -> it.count() > seenEnd).toList();
     replica.setBack(fork.way(), unlogged, undone, machine.guestTicks(), System.nanoTime());
     keepCheckpoint();
+    behindRun = false;
     lastTurnEnd = machine.count();
     fork.arrived().forEach(replica::apply);
   }
 
   void apply(List<Edit> edits) {
+    behindRun = false;
     edits.forEach(replica::apply);
   }
 }

@@ -13,6 +13,7 @@ import vmft.log.LogEntry.Command;
 import vmft.machine.Machine;
 import vmft.playback.TracedMachine;
 import vmft.protocol.ReplicaState;
+import vmft.replay.DigestSchedule;
 import vmft.replay.Output;
 import vmft.replica.Input;
 import vmft.replica.LiveReplica;
@@ -29,6 +30,9 @@ import vmft.trace.TraceHeader.Role;
  * connected.
  */
 public final class MachineDebugger implements Tether {
+  /** For a machine that no copy follows closely. */
+  public static final DigestSchedule DIGESTS = DigestSchedule.every(1 << 25);
+
   private final GdbListener listener;
   private final EventSink events;
 

@@ -74,6 +74,13 @@ public final class Recorder implements EventSource {
     }
   }
 
+  /** Records digests as often as this from now on. */
+  public void useDigests(DigestSchedule schedule, long count) {
+    if (!digests.schedule.equals(schedule)) {
+      digests = new Digests(schedule, count);
+    }
+  }
+
   /** The machine has been set back to this count. */
   public void setBack(long count) {
     digests = new Digests(digests.schedule, count);

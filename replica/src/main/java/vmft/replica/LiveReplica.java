@@ -696,6 +696,11 @@ public final class LiveReplica extends Replica {
     recorder.recordDigest(machine);
   }
 
+  /** Chooses how far apart such points are at most. */
+  public void useDigests(DigestSchedule schedule) {
+    recorder.useDigests(schedule, machine.count());
+  }
+
   /** Number of disk requests whose answers have not arrived. */
   public int unansweredDiskRequests() {
     return machine.diskRequests().size() - inputs.diskAnswersWaiting();
