@@ -44,7 +44,7 @@ class ExecutorTest {
   private final Stubs stubs = new Stubs(x);
   private final Observer observer = new Observer();
   private final CodeCache cache = new CodeCache(hart, ram, contexts, code, x, stubs, observer);
-  private final Mmu mmu = new Mmu(hart, ram, csrs, spaces, cache, NO_DEVICES, observer);
+  private final Mmu mmu = new Mmu(hart, ram, csrs, spaces, cache, NO_DEVICES, observer, false);
   private final Executor executor;
 
   ExecutorTest() {
@@ -64,6 +64,7 @@ class ExecutorTest {
             stubs,
             cache,
             new CodeGenerator(ram, cache, x, stubs),
+            null,
             observer,
             () -> {});
     spaces.reset(0);
