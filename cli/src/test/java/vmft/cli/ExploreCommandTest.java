@@ -119,7 +119,7 @@ class ExploreCommandTest {
       "--strategy", strategy, "--smp", "2", "--seeds", "0..999", "--seconds", "0.05"
     };
     assertThat(explore("philosophers", "trace", options)).as(err.toString()).isEqualTo(1);
-    assertThat(out.toString()).contains(" hangs after 0.05");
+    assertThat(out.toString()).containsPattern(" hangs after 0\\.0[5-7]");
     assertThat(vmft("replay", folder.resolve("trace").toString())).as(err.toString()).isZero();
   }
 

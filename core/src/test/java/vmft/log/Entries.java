@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.Arrays;
 import java.util.List;
 import vmft.log.LogEntry.DiskData;
+import vmft.log.LogEntry.Edit;
 import vmft.log.LogEntry.FrameReceived;
 import vmft.log.LogEntry.RandomBytes;
 
@@ -32,6 +33,12 @@ public final class Entries {
     }
     if (a instanceof DiskData one && b instanceof DiskData other) {
       return one.withoutBytes().equals(other.withoutBytes())
+          && Arrays.equals(one.bytes(), other.bytes());
+    }
+    if (a instanceof Edit one && b instanceof Edit other) {
+      return one.count() == other.count()
+          && one.kind() == other.kind()
+          && one.where() == other.where()
           && Arrays.equals(one.bytes(), other.bytes());
     }
     return a.equals(b);

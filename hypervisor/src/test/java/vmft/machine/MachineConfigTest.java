@@ -123,7 +123,7 @@ class MachineConfigTest {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {"", "disk,", "disk,disk", "sound", "none,none,none,none,none,none,none,none,rng"})
+      strings = {"", "disk,", "net,net", "sound", "none,none,none,none,none,none,none,none,rng"})
   void rejectsImpossibleVirtioSlots(String text) {
     assertThatThrownBy(() -> VirtioSlots.parse(text)).hasMessageStartingWith("virtio slots: ");
   }
