@@ -23,13 +23,14 @@ class OperatingGuideTest {
 
   /**
    * The manual, from empty hosts to the replacement of a dead one, and a machine in the network of
-   * its hosts, and a host that the others do not reach.
+   * its hosts, maintenance in the wrong order, and a host that the others do not reach.
    */
   @ParameterizedTest
   @ValueSource(
       strings = {
         "../docs/OPERATING.md",
         "src/test/resources/bridges.md",
+        "src/test/resources/maintenance.md",
         "src/test/resources/unreachable.md"
       })
   void everyCommandWorksAndPrintsWhatTheGuideSays(String guide) throws Exception {

@@ -269,6 +269,9 @@ final class Truth {
   /** A host has lost its files, or has been removed. */
   void afterWipe() {
     mishaps++;
+    if (saved != null && holder.node.folders.isEmpty()) {
+      holder.crashed = true; // the stop was orderly, but then a failure has taken the saved memory
+    }
     if (ledger != null && world.nodes.stream().noneMatch(this::hasCurrentCopy)) {
       ledger.acknowledged = Long.MAX_VALUE; // no copy may start
       ledger.hosts.clear();

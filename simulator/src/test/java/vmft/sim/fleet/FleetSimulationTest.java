@@ -37,10 +37,13 @@ class FleetSimulationTest {
         .allMatch(FleetSimulation.Result::passed);
   }
 
-  /** A dead host under a new leader; starts whose machine or host is removed at that moment. */
+  /**
+   * A dead host under a new leader; a host that loses its files right after it has saved a machine;
+   * starts whose machine or host is removed at that moment.
+   */
   @Test
   void rareSeedsPass() {
-    assertThat(LongStream.of(1228, 29809, 50916).mapToObj(FleetSimulation::run))
+    assertThat(LongStream.of(1228, 29646, 29809, 50916).mapToObj(FleetSimulation::run))
         .allMatch(FleetSimulation.Result::passed);
   }
 
