@@ -159,6 +159,11 @@ final class Command extends Task {
           case FRESH -> Optional.of("c" + world.nextNumber());
         };
     Disk seeded = seed.map(id -> life.copies.computeIfAbsent(id, it -> new Disk())).orElse(null);
+    if (seeded != null && !seeded.synced) {
+      world.tell(node, "refuses its incomplete copy of", truth.name); // as vmft.up.Seeding does
+      exit();
+      return;
+    }
     List<Copy> copies = seed.map(id -> List.of(new Copy(node.name, id))).orElse(boot.copies());
     Holder holder = Holder.booting("o" + world.nextNumber(), boot.next().version(), copies);
     Write claim = world.arbiter.records.claim(machine, holder.text(), boot.reliance());

@@ -39,11 +39,11 @@ class FleetSimulationTest {
 
   /**
    * A dead host under a new leader; a host that loses its files right after it has saved a machine;
-   * starts whose machine or host is removed at that moment.
+   * starts whose machine or host is removed at that moment; a boot from an incomplete copy.
    */
   @Test
   void rareSeedsPass() {
-    assertThat(LongStream.of(1228, 29646, 29809, 50916).mapToObj(FleetSimulation::run))
+    assertThat(LongStream.of(1228, 29646, 29809, 45492, 50916).mapToObj(FleetSimulation::run))
         .allMatch(FleetSimulation.Result::passed);
   }
 
