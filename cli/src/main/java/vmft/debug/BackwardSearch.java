@@ -58,7 +58,7 @@ final class BackwardSearch {
     return touched >= 0 && touched <= (offset + range.length() - 1) / GuestAddresses.PAGE_BYTES;
   }
 
-  /** The last stop that applies behind a checkpoint and before a position, or null. */
+  /** The last stop that applies after a checkpoint and before a position, or null. */
   Hit lastHit(MachineCheckpoint from, Position end) throws IOException {
     Hit only = scan(from, end, FEW);
     if (!Hit.MANY.equals(only)) {

@@ -323,7 +323,7 @@ public final class Debugger implements AutoCloseable {
 
   @FunctionalInterface
   private interface Search {
-    /** The last hit behind a checkpoint and up to a position, or null. */
+    /** The last hit after a checkpoint and up to a position, or null. */
     Hit between(MachineCheckpoint from, Position end) throws IOException;
   }
 

@@ -8,7 +8,7 @@ import java.util.Set;
  *
  * @param step behind each instruction, and where a trap handler begins
  * @param breakpoints virtual addresses of instructions to stop before
- * @param watchpoints the hart stops behind an instruction that touches one
+ * @param watchpoints the hart stops after an instruction that touches one
  */
 public record DebugStops(boolean step, Set<Long> breakpoints, List<Watchpoint> watchpoints) {
   public static final DebugStops NONE = new DebugStops(false, Set.of(), List.of());
