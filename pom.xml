@@ -31,6 +31,7 @@
     <module>network</module>
     <module>replica</module>
     <module>host</module>
+    <module>service</module>
     <module>simulator</module>
     <module>cli</module>
     <module>demo</module>
@@ -49,6 +50,8 @@
     <uplot.version>1.6.30</uplot.version>
     <picocli.version>4.7.7</picocli.version>
     <zstd.version>1.6.0-1</zstd.version>
+    <snakeyaml.version>3.2</snakeyaml.version>
+    <commons-compress.version>1.28.0</commons-compress.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <prometheus.version>1.10.0</prometheus.version>
     <pgjdbc.version>42.7.15</pgjdbc.version>
@@ -115,6 +118,11 @@
       <dependency>
         <groupId>vmft</groupId>
         <artifactId>vmft-host</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>vmft</groupId>
+        <artifactId>vmft-service</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -227,6 +235,16 @@
         <groupId>com.github.luben</groupId>
         <artifactId>zstd-jni</artifactId>
         <version>${zstd.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.snakeyaml</groupId>
+        <artifactId>snakeyaml-engine</artifactId>
+        <version>${snakeyaml.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.commons</groupId>
+        <artifactId>commons-compress</artifactId>
+        <version>${commons-compress.version}</version>
       </dependency>
       <dependency>
         <groupId>io.prometheus</groupId>

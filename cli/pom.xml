@@ -18,6 +18,10 @@
       <artifactId>vmft-host</artifactId>
     </dependency>
     <dependency>
+      <groupId>vmft</groupId>
+      <artifactId>vmft-service</artifactId>
+    </dependency>
+    <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
     </dependency>

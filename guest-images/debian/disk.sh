@@ -30,6 +30,7 @@ unpack_disk() {
   say "unpacking $(wc -l <"$PLAN") packages"
   mkdir "$work/unpacked"
   write_settings "$work/settings"
+  add_own_files_to "$work/settings/usr/lib/vmft"
   while read -r name version; do
     if [[ $name == "$KERNEL_PACKAGE" ]]; then
       kernel=$(package_file "$name" "$version")
@@ -60,6 +61,42 @@ write_settings() {
     "$PUBLIC_MIRROR" "$LINUX_SUITE $LINUX_SUITE-updates" "$PUBLIC_SECURITY_MIRROR" "$LINUX_SUITE-security" \
     >"$etc/apt/sources.list.d/debian.sources"
   [[ -z $IMAGE_KEYS ]] || install -m 600 /dev/stdin "$1/root/.ssh/authorized_keys" <<<"$IMAGE_KEYS"
+}
+
+# --- --copy and --unit ---
+
+check_own_files() {
+  local copy unit
+  for copy in "${IMAGE_COPIES[@]}"; do
+    [[ $copy == ?*:/* ]] || fail 2 "--copy: expected FROM:TO with an absolute TO, such as ./shop:/opt/shop, found '$copy'"
+    [[ -r ${copy%%:/*} ]] || fail 2 "--copy: cannot read ${copy%%:/*}"
+  done
+  for unit in "${IMAGE_UNITS[@]}"; do
+    [[ $unit =~ \.(service|socket|timer|path|mount)$ ]] || fail 2 "--unit: expected a file such as shop.service, found '$unit'"
+    [[ -f $unit && -r $unit ]] || fail 2 "--unit: cannot read $unit"
+  done
+}
+
+own_files_inputs() {
+  local copy
+  printf '%s\n' "${IMAGE_COPIES[@]}" "${IMAGE_UNITS[@]}"
+  for copy in "${IMAGE_COPIES[@]%%:/*}" "${IMAGE_UNITS[@]}"; do
+    find -H "$(realpath -- "$copy")" -printf '%P %m %l\n' -type f -exec sha256sum {} + | LC_ALL=C sort
+  done
+}
+
+# add_own_files_to FOLDER: 'configure' moves them to their places after the packages, and inside the guest, where links are harmless.
+add_own_files_to() {
+  local number=1000 copy from unit
+  mkdir "$1/copies" "$1/units"
+  for copy in "${IMAGE_COPIES[@]}"; do
+    from=$(realpath -- "${copy%%:/*}") number=$((number + 1))
+    mkdir "$1/copies/$number"
+    cp -R --preserve=mode,timestamps "$from" "$1/copies/$number/content" || fail 2 "--copy: cannot copy $from"
+    [[ -d $from || $copy != */ ]] || copy+=${from##*/}
+    echo "/${copy#*:/}" >"$1/copies/$number/target"
+  done
+  for unit in "${IMAGE_UNITS[@]}"; do install -m 644 -- "$unit" "$1/units/"; done
 }
 
 configure_disk() {

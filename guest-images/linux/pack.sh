@@ -11,7 +11,7 @@ pack_image() {
   mv "$work/Image" "$guest/Image"
   run_logged "$log" pack_initramfs "$work/tree" "$guest/initramfs.cpio" || fail_for_step "pack the initramfs" "$log"
   choose_memory "$guest/initramfs.cpio"
-  [[ $IMAGE_KIND == linux ]] || make_disk "$work"
+  [[ $IMAGE_KIND != debian ]] || make_disk "$work"
   write_properties >"$guest/guest.properties"
   (cd "$guest" && sha256sum Image initramfs.cpio guest.properties >SHA256SUMS)
   chmod -R u=rwX,go=rX "$guest"
@@ -41,10 +41,10 @@ write_properties() {
 # Built by './vmft image $IMAGE_KIND' from packages of Debian $LINUX_SUITE.
 kernel=Image
 initrd=initramfs.cpio
-append=$(kernel_arguments)$([[ $IMAGE_KIND == linux ]] || printf ' root=/dev/vda\ndisk=disk.img')
+append=$(kernel_arguments)$([[ $IMAGE_KIND != debian ]] || printf ' root=/dev/vda\ndisk=disk.img')
 memory-mib=$IMAGE_MEMORY
 service=$IMAGE_SERVICE
-understands=address$([[ $IMAGE_KIND != linux ]] || echo ,volume)
+understands=address$([[ $IMAGE_KIND == debian ]] || echo ,volume)
 kernel-version=${KERNEL_PACKAGE#linux-image-}
 inputs=$IMAGE_INPUTS
 TEXT

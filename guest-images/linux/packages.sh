@@ -5,6 +5,8 @@
 LINUX_SUITE=trixie
 # Creates and grows the file system of a volume. Of this package and its dependencies, tree.sh takes only a few files.
 VOLUME_PACKAGE=e2fsprogs
+# Further packages of that kind.
+TOOL_PACKAGES=()
 
 # busybox_for PACKAGE...: the static busybox starts faster, but it prefers its own programs to those of packages, whatever the PATH says.
 busybox_for() {
@@ -32,16 +34,17 @@ prepare_apt() {
   local cache
   cache=$(image_cache)
   mkdir -p "$cache/lists/partial" "$cache/archives/partial" "$cache/debs"
-  : >"$cache/status"
+  [[ -e $cache/status ]] || : >"$cache/status" # apt reads all lists again if its time changes
   write_sources "$(debian_mirror Debian-Security) $LINUX_SUITE-security"
 }
 
 # write_sources [SOURCE]...: besides the release and its updates.
 write_sources() {
-  local mirror
-  mirror=$(debian_mirror)
+  local mirror list
+  mirror=$(debian_mirror) list=$(image_cache)/sources.list
   printf "deb [arch=riscv64 signed-by=$DEBIAN_KEYRING] %s main\n" "$mirror $LINUX_SUITE" "$mirror $LINUX_SUITE-updates" "$@" \
-    >"$(image_cache)/sources.list"
+    >"$list.new"
+  cmp -s "$list.new" "$list" || mv "$list.new" "$list" # see the status file
 }
 
 riscv64_apt() {
@@ -77,7 +80,7 @@ resolve_packages() {
   shift
   simulate_install "$@" >"$plan.asked" || return
   {
-    simulate_install linux-image-riscv64 | grep '^linux-image-[0-9]' && simulate_install "$@" "$VOLUME_PACKAGE"
+    simulate_install linux-image-riscv64 | grep '^linux-image-[0-9]' && simulate_install "$@" "$VOLUME_PACKAGE" "${TOOL_PACKAGES[@]}"
   } >"$plan.new" && LC_ALL=C sort -u "$plan.new" >"$plan"
 }
 

@@ -19,6 +19,7 @@ lay_out_image() {
   take_kernel "$tree" "$kernel"
   take_volume_files "$tree"
   add_own_files "$tree"
+  [[ $IMAGE_KIND != runtime ]] || add_runtime_files "$tree"
   run_logged "$log" build_programs "$tree/usr/share/vmft" || fail_for_step "build the guest's programs" "$log"
 }
 
@@ -95,6 +96,7 @@ take_volume_files() (
 # The list in the file modules: "STAGE MODULE" per line.
 wanted_modules() {
   sed -e '/^#/d' "$LINUX/modules"
+  [[ $IMAGE_KIND != runtime ]] || sed -e '/^#/d' "$RUNTIME/modules"
 }
 
 # take_kernel TREE KERNEL: moves the kernel to KERNEL and the wanted modules to /lib/modules, and deletes the others.
@@ -116,10 +118,10 @@ take_kernel() {
   rm -rf "$tree/kernel"
 }
 
-# Prints the module's file name in the image.
+# Prints the module's file name in the image. The runtime deletes its modules once they are loaded, so they cost no memory.
 add_module() {
   local file=$1 folder=$2 stage=$3
-  if [[ $stage == boot && $file == *.xz ]]; then
+  if [[ ($stage == boot || $IMAGE_KIND == runtime) && $file == *.xz ]]; then
     xz -dc "$file" >"$folder/$(basename "$file" .xz)"
     basename "$file" .xz
   else
@@ -152,12 +154,17 @@ add_own_files() {
   add_settings "$tree/etc"
 }
 
-# root is the only user. Files from packages take precedence.
 add_settings() {
   local etc=$1
   echo "$IMAGE_NAME" >"$etc/hostname"
   printf '127.0.0.1 localhost\n10.0.2.15 %s\n10.0.2.2 gateway\n' "$IMAGE_NAME" >"$etc/hosts"
   echo 'nameserver 10.0.2.3' >"$etc/resolv.conf"
+  add_accounts "$etc"
+}
+
+# root is the only user. Files from packages take precedence.
+add_accounts() {
+  local etc=$1
   [[ -e $etc/passwd ]] || printf 'root::0:0:root:/root:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n' >"$etc/passwd"
   [[ -e $etc/group ]] || printf 'root:x:0:\nnogroup:x:65534:\n' >"$etc/group"
 }

@@ -1,15 +1,20 @@
 # shellcheck shell=bash
 # vmft image: builds Linux guests from Debian packages. This part reads the options, allows one build at a time and skips the work
 # if nothing changed. The rest is in guest-images/linux: packages.sh downloads, tree.sh lays out the root file system, pack.sh
-# packs it. guest-images/debian/disk.sh adds a disk with an installed Debian.
+# packs it. guest-images/debian/disk.sh adds a disk with an installed Debian, and guest-images/runtime/parts.sh builds the parts of
+# a guest with services.
 
 LINUX=$VMFT_HOME/guest-images/linux
 DEBIAN=$VMFT_HOME/guest-images/debian
+RUNTIME=$VMFT_HOME/guest-images/runtime
 
 image_usage() {
   cat <<TEXT
 Usage: ./vmft image linux [--package NAME]... [OPTIONS]
        ./vmft image debian [--package NAME]... [OPTIONS]
+       ./vmft image NAME [--package NAME]... [--copy FROM:TO]... [OPTIONS] -- COMMAND...
+       ./vmft image NAME --container IMAGE [OPTIONS]
+       ./vmft image NAME --file compose.yaml
        ./vmft image symbols GUEST
 
 Builds a guest from Debian's riscv64 packages. Needs no root.
@@ -17,6 +22,7 @@ Builds a guest from Debian's riscv64 packages. Needs no root.
   linux   Kernel, busybox and the packages you name, in memory. Boots in seconds. Takes seconds to build,
           after a first download of 120 MB.
   debian  Debian with systemd, ssh and the packages you name, installed on a disk. Takes some minutes to build.
+  NAME    A guest for your own service; ./vmft image NAME --help has its options. 'up' and 'run' also take them directly.
   symbols Debug information and source code of a guest's kernel, for gdb. Downloads 1.2 GB.
 
   --package NAME   Add a Debian package and its dependencies. Repeat for more packages.
@@ -30,6 +36,8 @@ Only for linux:
 Only for debian:
   --size SIZE      Size of the disk, 1G to 999G (default: 4G). The image file has only what is in use.
   --ssh-key FILE   Public key that may log in as root (default: all in ~/.ssh).
+  --copy FROM:TO   Copy a file or folder of this computer to the disk, such as ./shop:/opt/shop. Repeatable.
+  --unit FILE      Install and enable a unit of systemd, such as shop.service. Repeatable.
 
 Packages with a ready-made service for linux; debian starts the services of all packages:
 $(list_services)
@@ -52,8 +60,13 @@ list_services() {
 }
 
 image_command() {
+  if describes_service "$@"; then
+    prepare_command image "$@"
+    run_java image "$@"
+  fi
   case ${1-} in
     linux | debian) build_image "$@" ;;
+    --parts) shift && source_image_parts && build_parts_of_service "$@" ;;
     symbols) shift && fetch_symbols "$@" ;;
     -h | --help) image_usage ;;
     '')
@@ -61,6 +74,15 @@ image_command() {
       exit 2
       ;;
     *) fail 2 "unknown image type '$1'; usage: ./vmft image linux|debian [--package NAME]..., or ./vmft image symbols GUEST" ;;
+  esac
+}
+
+# describes_service KIND [OPTION]...
+describes_service() {
+  case ${1-} in
+    '' | debian | symbols | --parts | -h | --help) return 1 ;;
+    linux) [[ " $* " =~ \ (--(container|file|copy|env)[\ =]|--\ ) ]] ;;
+    *) (($# > 1)) ;;
   esac
 }
 
@@ -142,34 +164,45 @@ ensure_guest() {
 
 # --- Options ---
 
-# choose_image KIND [OPTION]...
-choose_image() {
+source_image_parts() {
   local part
-  IMAGE_KIND=$1
-  shift
-  for part in "$LINUX"/{packages,tree,pack}.sh "$DEBIAN/disk.sh"; do
+  for part in "$LINUX"/{packages,tree,pack}.sh "$DEBIAN/disk.sh" "$RUNTIME/parts.sh"; do
     # shellcheck source=/dev/null
     source "$part"
   done
+}
+
+# choose_image KIND [OPTION]...
+choose_image() {
+  IMAGE_KIND=$1
+  shift
+  source_image_parts
   read_image_options "$@"
   if [[ $IMAGE_KIND == debian ]]; then
     IMAGE_NAME=${IMAGE_NAME:-debian} IMAGE_SERVICE=none IMAGE_MEMORY=${IMAGE_MEMORY:-512} IMAGE_SIZE=${IMAGE_SIZE:-4G}
     read_ssh_keys
+    check_own_files
   fi
   [[ -n $IMAGE_NAME ]] || IMAGE_NAME=linux${IMAGE_PACKAGES[0]:+-${IMAGE_PACKAGES[0]}}
   [[ -n $IMAGE_SERVICE ]] || IMAGE_SERVICE=$(service_of_packages)
   IMAGE_FOLDER=${GUESTS%%:*}/$IMAGE_NAME
+  if [[ $IMAGE_KIND == runtime ]]; then
+    # shellcheck disable=SC2034  # for packages.sh
+    TOOL_PACKAGES=("${RUNTIME_PACKAGES[@]}") VOLUME_FILES+=("${RUNTIME_FILES[@]}")
+    IMAGE_FOLDER=$(cache_dir)/services/runtimes/$(image_inputs)
+  fi
   check_image_options
   IMAGE_INPUTS=$(image_inputs)
 }
 
 read_image_options() {
   IMAGE_PACKAGES=() IMAGE_SERVICE='' IMAGE_NAME='' IMAGE_MEMORY='' IMAGE_REFRESH='' IMAGE_SIZE='' IMAGE_KEYS=''
+  IMAGE_COPIES=() IMAGE_UNITS=()
   while (($# > 0)); do
     case "$IMAGE_KIND $1" in
       *" --refresh") IMAGE_REFRESH=yes && shift && continue ;;
       *" --"*=*) set -- "${1%%=*}" "${1#*=}" "${@:2}" && continue ;;
-      *" --package" | *" --name" | *" --memory" | "linux --service" | "debian --size" | "debian --ssh-key")
+      *" --package" | *" --name" | *" --memory" | "linux --service" | "debian --size" | "debian --ssh-key" | "debian --copy" | "debian --unit")
         (($# > 1)) || fail 2 "$1 needs a value; see ./vmft image --help"
         ;;
       *) fail 2 "unknown option '$1' of 'image $IMAGE_KIND'; see ./vmft image --help" ;;
@@ -181,6 +214,8 @@ read_image_options() {
       --memory) IMAGE_MEMORY=$2 ;;
       --size) IMAGE_SIZE=$2 ;;
       --ssh-key) IMAGE_KEYS=$2 ;;
+      --copy) IMAGE_COPIES+=("$2") ;;
+      --unit) IMAGE_UNITS+=("$2") ;;
     esac
     shift 2
   done
@@ -253,7 +288,8 @@ refuse_to_replace_used_disk() {
 image_inputs() {
   {
     printf '%s\n' "$LINUX_SUITE" "$IMAGE_NAME" "$IMAGE_SERVICE" "$IMAGE_MEMORY" "$IMAGE_SIZE" "$IMAGE_KEYS" "${IMAGE_PACKAGES[@]}"
-    [[ $IMAGE_KIND == linux ]] || sha256sum "$DEBIAN"/*
+    [[ $IMAGE_KIND != debian ]] || { sha256sum "$DEBIAN"/* && own_files_inputs; }
+    [[ $IMAGE_KIND != runtime ]] || (cd "$RUNTIME" && sha256sum ./*)
     cd "$LINUX" && find . -type f ! -name '*.md' ! -name compare-with-qemu -print0 | LC_ALL=C sort -z | xargs -0 sha256sum
   } | sha256sum | cut -c 1-64
 }

@@ -16,6 +16,7 @@ run_java() {
   export_java_command "$@"
   export VMFT_NATIVE=$VMFT_HOME/hypervisor/target/native
   export VMFT_GUESTS=$GUESTS
+  [[ $GUESTS == *:* ]] || VMFT_GUESTS+=:$(data_dir)/guests # guests with services are never in a clone
   # A test-and-set replica is idle until clients wait for its answer. Compile its code quickly and after a few calls.
   [[ ${1-} != tas ]] || VMFT_JAVA_OPTS+=" -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=0.1"
   # shellcheck disable=SC2086  # options are words
@@ -27,7 +28,7 @@ export_java_command() {
   java_options "$CLASS_ARCHIVE"
   class_path
   case ${1-} in
-    run | up | qemu | protect | primary | backup | host | tas | switch | disk | console | status) ;;
+    run | up | image | exec | qemu | protect | primary | backup | host | tas | switch | disk | console | status) ;;
     *) CLASS_PATH+=$WORKSHOP ;;
   esac
   export VMFT_JAVA_OPTS=$JAVA_OPTIONS

@@ -22,6 +22,10 @@ why() {
     passt) echo "passt: connects the guest to the network without root" ;;
     fakeroot) echo "fakeroot: makes the files of a disk image belong to root" ;;
     e2fsprogs) echo "e2fsprogs: creates and checks ext4 file systems" ;;
+    sqfstar) echo "squashfs-tools 4.5 or later: packs the images of services into a disk" ;;
+    skopeo) echo "skopeo: fetches container images" ;;
+    umoci) echo "umoci: builds the container images of demos and tests" ;;
+    docker-registry) echo "Docker's registry: serves container images to tests" ;;
     nbdinfo) echo "libnbd tools: read and copy served disks" ;;
     nbdkit) echo "nbdkit: the disk server that tests and benchmarks compare with" ;;
     qemu-io) echo "QEMU disk tools: exercise served disks" ;;
@@ -55,6 +59,8 @@ packages_of() {
     ssh) echo openssh-client ;;
     dtc) echo device-tree-compiler ;;
     chromedriver) echo chromium-driver ;;
+    sqfstar) echo squashfs-tools ;;
+    skopeo | umoci | docker-registry) echo "$1" ;;
     dpkg | cpio | fakeroot | passt | e2fsprogs | nbdkit | fio | gdb-multiarch | postgresql | shellcheck | asciidoctor | zip) echo "$1" ;;
   esac
 }
@@ -98,6 +104,7 @@ needs_unicorn() {
 # extra_needs COMMAND ARGUMENT...: what only this command needs.
 extra_needs() {
   ! needs_unicorn "$@" || echo unicorn
+  service_needs "$@"
   case "$* " in
     "switch "*--passt* | "switch "*--publish* | "run "*--passt* | "run "*--publish* | "qemu "*-netdev* | "protect "*--publish* | \
       "demo linux "* | "soak power "*) echo passt ;;
@@ -110,9 +117,21 @@ extra_needs() {
     "demo linux-disk "*) echo passt e2fsprogs cpio ;;
     "demo debian "* | "soak compilers "*) echo passt e2fsprogs ssh ;;
     # Without apt-get the tests that want these tools are skipped.
-    "test "*) on_debian && echo passt e2fsprogs nbdinfo nbdkit qemu-io fio wirefilter dtc chromedriver gdb-multiarch postgresql ;;
+    "test "*) on_debian && echo passt e2fsprogs nbdinfo nbdkit qemu-io fio wirefilter dtc chromedriver gdb-multiarch postgresql sqfstar skopeo umoci docker-registry ;;
+    "demo shop "*) echo passt e2fsprogs sqfstar skopeo umoci ;;
     "bench "*[nN][bB][dD]*) echo nbdkit fio ;;
   esac
+}
+
+# service_needs COMMAND ARGUMENT...: for a guest with services.
+service_needs() {
+  local options=" $* "
+  [[ $1 =~ ^(up|run|image)$ && ! ${options%% -- *}\  =~ \ (-h|--help)\  ]] || return 0
+  if [[ ${options%% -- *} =~ \ (--container|--file|-f)[\ =] ]]; then
+    echo sqfstar skopeo passt
+  elif [[ $options =~ \ --(package|copy)[\ =] ]]; then
+    echo sqfstar
+  fi
 }
 
 on_debian() {

@@ -7,8 +7,10 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.RejectedExecutionException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 import vmft.cli.terminal.Terminal;
 import vmft.console.netty.ConsoleClient;
 import vmft.core.Daemon;
@@ -29,8 +31,7 @@ final class ConsoleCommand implements Callable<Integer> {
       arity = "1..*",
       split = ",",
       paramLabel = "NAME|HOST:PORT",
-      description =
-          "A machine of the list of hosts, or the --console-listen address of each replica.")
+      description = "The name of a machine, or the --console-listen address of each replica.")
   private List<String> target;
 
   @Option(
@@ -53,10 +54,11 @@ final class ConsoleCommand implements Callable<Integer> {
   private Long parent;
 
   @Mixin private TlsOptions tls;
+  @Spec private CommandSpec spec;
 
   @Override
   public Integer call() throws InterruptedException {
-    try (ConsoleTarget replicas = ConsoleTarget.find(target, tls.settings());
+    try (ConsoleTarget replicas = ConsoleTarget.find(target, tls.settings(), spec);
         Terminal terminal = Terminal.raw()) {
       ConsoleScreen session = new ConsoleScreen(terminal.isTerminal(), true);
       if (terminal.isTerminal()) {

@@ -10,12 +10,14 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import picocli.CommandLine.Model.CommandSpec;
 import vmft.channel.HostAndPort;
 import vmft.console.netty.ConsoleClient;
 import vmft.control.Registry;
 import vmft.control.ReplicaReport;
 import vmft.control.ThisHost;
 import vmft.core.Daemon;
+import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.fleet.Holder;
 import vmft.fleet.MachineRecord;
@@ -44,7 +46,7 @@ final class ConsoleTarget implements AutoCloseable {
   /**
    * @param words the name of a machine, or addresses
    */
-  static ConsoleTarget find(List<String> words, TlsSettings tls) {
+  static ConsoleTarget find(List<String> words, TlsSettings tls, CommandSpec command) {
     if (words.size() == 1 && !words.get(0).contains(":") && ThisHost.list(tls).isPresent()) {
       Checkup machine = ListedMachines.ask(tls, words.get(0)).one(words.get(0));
       if (ListedMachines.live(machine).console() == null) {
@@ -53,13 +55,31 @@ final class ConsoleTarget implements AutoCloseable {
       }
       return new ConsoleTarget(tls, consoles(machine), Optional.of(machine));
     }
+    if (words.size() == 1 && !words.get(0).contains(":")) {
+      return new ConsoleTarget(tls, onThisComputer(words.get(0), command), Optional.empty());
+    }
     try {
       return new ConsoleTarget(
           tls, words.stream().map(HostAndPort::parse).toList(), Optional.empty());
     } catch (IllegalArgumentException e) {
-      throw VmftException.badInput(
-          "%s; the name of a machine needs a list of hosts", e.getMessage());
+      throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
     }
+  }
+
+  /** A new backup takes the address of the replica that it replaces. */
+  private static List<HostAndPort> onThisComputer(String name, CommandSpec command) {
+    List<HostAndPort> consoles =
+        StatusCommand.findOne(name, command).stream()
+            .map(ReplicaReport::console)
+            .filter(Objects::nonNull)
+            .map(HostAndPort::parse)
+            .toList();
+    if (consoles.isEmpty()) {
+      throw VmftException.badInput(
+          "the console of %s is the terminal of its command; start that with --console-listen 127.0.0.1:0",
+          name);
+    }
+    return consoles;
   }
 
   private static List<HostAndPort> consoles(Checkup machine) {

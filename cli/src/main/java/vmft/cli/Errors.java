@@ -13,6 +13,7 @@ import vmft.core.Spelling;
 import vmft.core.VmftException;
 import vmft.engine.EngineUnavailableException;
 import vmft.playback.OtherRelease;
+import vmft.service.guest.DebianParts;
 import vmft.tls.TlsException;
 
 /** Turns every exception into one line on stderr and an exit status. */
@@ -38,7 +39,11 @@ final class Errors implements IParameterExceptionHandler, IExecutionExceptionHan
     String name = command.qualifiedName();
     if (argument.startsWith("-")) {
       return "unknown option '%s'.%s See ./%s --help"
-          .formatted(argument, Spelling.didYouMean(argument, command.optionsMap().keySet()), name);
+          .formatted(
+              argument.replaceFirst("(?s)=.*", ""), // its value may be a secret
+              Spelling.didYouMean(
+                  argument.replaceFirst("(?s)=.*", ""), command.optionsMap().keySet()),
+              name);
     }
     return command.subcommands().isEmpty()
         ? "unexpected argument '%s'; see ./%s --help".formatted(argument, name)
@@ -56,6 +61,9 @@ final class Errors implements IParameterExceptionHandler, IExecutionExceptionHan
         return report(
             commandLine, e, ExitStatus.of(unavailable.failure()), unavailable.getMessage());
       }
+    }
+    if (e instanceof DebianParts.Explained failed) {
+      return failed.exitCode();
     }
     if (e instanceof VmftException expected) {
       return report(commandLine, e, ExitStatus.of(expected.failure()), expected.getMessage());

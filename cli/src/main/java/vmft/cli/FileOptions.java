@@ -48,6 +48,6 @@ final class FileOptions {
       throw VmftException.badInput("--entry: expected header or lowest, found '" + entry + "'");
     }
     String lowest = GuestFiles.LOWEST_ENTRY.equals(entry) ? entry : null;
-    return new GuestFiles(kernel, initrd, bios, deviceTree, null, null, lowest);
+    return new GuestFiles(kernel, initrd, bios, deviceTree, null, null, lowest, null);
   }
 }

@@ -4,8 +4,10 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 import vmft.console.netty.ConsoleClient;
 
 /** Prints what a guest has written to its console. */
@@ -29,11 +31,12 @@ final class LogsCommand implements Callable<Integer> {
   private boolean follow;
 
   @Mixin private TlsOptions tls;
+  @Spec private CommandSpec spec;
 
   @Override
   public Integer call() throws InterruptedException {
     ConsoleScreen screen = new ConsoleScreen(false, follow);
-    try (ConsoleTarget replicas = ConsoleTarget.find(List.of(name), tls.settings());
+    try (ConsoleTarget replicas = ConsoleTarget.find(List.of(name), tls.settings(), spec);
         ConsoleClient client = replicas.attach(screen)) {
       screen.awaitEnd(client, replicas.addresses(), PATIENCE_SECONDS);
     }

@@ -45,7 +45,7 @@ public final class MachineOptions {
       paramLabel = "GUEST",
       description =
           "The name of a guest, such as hello, kv or linux-redis-server; a folder with a"
-              + " guest.properties; or a kernel file (Linux Image, ELF or flat binary).")
+              + " guest.properties; or a kernel file (Linux Image, ELF or flat binary). With --package, --container or --file, a new name.")
   private String guest;
 
   @Mixin private FileOptions fileOptions;
@@ -116,6 +116,30 @@ public final class MachineOptions {
   /** Name or file of the guest; null if options name its files. */
   public String guest() {
     return guest;
+  }
+
+  /** The guest has just been built. Its folder has the name that was typed. */
+  void useGuest(Path built) {
+    guest = built.toString();
+  }
+
+  /** Empty unless the guest has services. */
+  Optional<ServiceGuest> services() {
+    Optional<ServiceGuest> found =
+        Optional.ofNullable(guest).map(Guests::resolve).flatMap(ServiceGuest::in);
+    found.ifPresent(it -> ServiceGuest.requireMemory(memory));
+    return found;
+  }
+
+  /** Returns all boot arguments. */
+  String addBootArguments(String more) {
+    append = bootArguments() + " " + more;
+    return append;
+  }
+
+  /** Lets the guest change this image, unless an option names a disk. */
+  void useDisk(Path image) {
+    devices.useDisk(image);
   }
 
   /** Whether an option describes the machine, which keeps it for life. */

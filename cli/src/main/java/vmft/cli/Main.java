@@ -6,6 +6,7 @@ import static java.util.Map.entry;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.util.List;
 import java.util.Map;
 import java.util.ServiceLoader;
 import java.util.concurrent.Callable;
@@ -45,6 +46,8 @@ public final class Main implements Callable<Integer> {
           entry("backup", BackupCommand.class),
           entry("console", ConsoleCommand.class),
           entry("logs", LogsCommand.class),
+          entry("exec", ExecCommand.class),
+          entry("image", ImageCommand.class),
           entry("status", StatusCommand.class),
           entry("suspend", ChangeCommand.Suspend.class),
           entry("snapshot", ChangeCommand.Snapshot.class),
@@ -90,7 +93,10 @@ public final class Main implements Callable<Integer> {
     }
     return command == null || command == HelpCommand.class
         ? commandLine()
-        : configured(new CommandLine(new Main()).addSubcommand(name, command));
+        : configured(new CommandLine(new Main()).addSubcommand(name, command))
+            .setExpandAtFiles(
+                !List.of(args)
+                    .contains("--")); // a guest's command may have arguments such as @file
   }
 
   /** The complete command, with the subcommands of every {@link CommandProvider}. */

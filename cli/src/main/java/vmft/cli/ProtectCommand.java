@@ -1,13 +1,17 @@
 package vmft.cli;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -22,6 +26,8 @@ import vmft.cluster.Pair;
 import vmft.cluster.VmftProcess;
 import vmft.core.Failure;
 import vmft.core.VmftException;
+import vmft.fleet.VolumeSetting;
+import vmft.net.Publication;
 import vmft.replica.ReplicaStatus;
 
 /** {@code vmft protect}: any guest on a primary and a backup, with its console in this terminal. */
@@ -33,7 +39,7 @@ import vmft.replica.ReplicaStatus;
     },
     footer = {
       "",
-      "Ends when the guest powers off, or at Ctrl-].",
+      "Ends when the guest powers off, or at Ctrl-]; with services, at Ctrl-C.",
       "",
       "Example: ./vmft protect linux-nginx --publish 8080:80"
     },
@@ -45,7 +51,7 @@ final class ProtectCommand implements Callable<Integer> {
   private static final String PUBLISH = "--publish";
   private static final String DIR = "--dir";
   private static final String TRACE = "--trace";
-  private static final Set<String> OWN = Set.of(PUBLISH, DIR, TRACE);
+  private static final Set<String> OWN = Set.of(PUBLISH, DIR, TRACE, "--volume");
 
   /** They are passed on to both replicas. */
   @Mixin private MachineOptions machine;
@@ -72,32 +78,95 @@ final class ProtectCommand implements Callable<Integer> {
           "Record the log of the first replica to FILE, and those of later ones to FILE.2, FILE.3 and so on.")
   private Path trace;
 
+  @Option(
+      names = "--volume",
+      paramLabel = "PATH:SIZE",
+      converter = WishOptions.VolumeConverter.class,
+      description =
+          "Keep this folder of a guest with services, such as /data:2G, for later commands with its name.")
+  private VolumeSetting volume;
+
   @Spec private CommandSpec spec;
   private boolean reportedProtected;
+
+  /** Then the terminal only shows their output, and Ctrl-C lets them end. */
+  private boolean hasServices;
 
   @Override
   public Integer call() throws InterruptedException {
     var unused = machine.files(); // refuses a missing guest before anything starts
     var unusedSettings = protocol.settings();
-    Path folder = RunFolder.create(spec, directory);
+    List<String> options =
+        new ArrayList<>(typed(spec, option -> !OWN.contains(option.longestName())));
+    Optional<ServiceGuest> services = machine.services();
+    if (volume != null && (services.isEmpty() || isGiven(DISK))) {
+      throw VmftException.badInput(
+          "--volume needs a guest with services, and cannot be combined with --disk");
+    }
+    if (services.isEmpty()) {
+      return protect(options, machine.files().disk(), directory);
+    }
+    String name = machine.guestName();
+    services.get().check(volume);
+    LocalMachine.checkVolume(name, volume);
+    hasServices = true;
+    publications = publications.isEmpty() ? services.get().ports() : publications;
+    publications.forEach(ProtectCommand::requirePublication);
+    String all =
+        Stream.of(machine.image().sha256(), options, publications, volume).toList().toString();
+    try (LocalMachine local = LocalMachine.take(name, Optional.of(all), spec)) {
+      if (!isGiven(DISK)) {
+        options.removeIf(it -> it.startsWith("--append="));
+        options.add(
+            "--append="
+                + machine.addBootArguments(local.prepareVolume(volume, services.get().volume())));
+        print("Its volume is " + local.image());
+      }
+      return protect(
+          options, local.image(), directory == null ? local.emptyLogFolder() : directory);
+    } catch (IOException e) {
+      throw LocalMachine.failure(name, e);
+    }
+  }
+
+  private static void requirePublication(String text) {
+    try {
+      var unused = Publication.parse(text);
+    } catch (IllegalArgumentException e) {
+      throw new VmftException(Failure.BAD_INPUT, PUBLISH + ": " + e.getMessage(), e);
+    }
+  }
+
+  /**
+   * @param image of a disk that the guest changes, unless an option names another one; may be null
+   * @param logs null for the usual folder
+   */
+  private int protect(List<String> options, Path image, Path logs) throws InterruptedException {
+    Path folder = RunFolder.create(spec, logs);
     print("Starting the processes. Logs go to " + folder);
     if (trace != null) {
       print("Each replica records to a file of its own: %s, %1$s.2 and so on".formatted(trace));
     }
     try (Cluster cluster = new Cluster(folder)) {
       publications.forEach(cluster::publish);
+      if (hasServices) {
+        cluster.ignoreInterrupts();
+      }
       if (isGiven("--certs")
           || isGiven("--insecure")) { // they would replace the hosts' own folders
         cluster.startServices(false);
       } else {
         cluster.startHosts(false, TlsOptions.usual());
       }
-      Pair pair = cluster.startPair(folder, pairSettings(cluster));
+      Pair pair = cluster.startPair(folder, pairSettings(cluster, options, image));
       cluster.awaitServices(ready -> {});
       pair.awaitFirst();
       // Attached before the guest starts, so that it misses no output.
       Process console = startConsole(pair);
       pair.protect();
+      if (hasServices) {
+        CleanStop.onSignals(new LocalRoute(machine.guestName(), spec), this::print);
+      }
       reportProtected(pair);
       while (!console.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
         reportProtection(pair);
@@ -118,9 +187,8 @@ final class ProtectCommand implements Callable<Integer> {
   }
 
   /** Both replicas use the disk that a guest comes with through a server. */
-  private Pair.Settings pairSettings(Cluster cluster) throws IOException, InterruptedException {
-    List<String> options = machineOptions();
-    Path image = machine.files().disk();
+  private Pair.Settings pairSettings(Cluster cluster, List<String> options, Path image)
+      throws IOException, InterruptedException {
     if (image != null && !isGiven(DISK)) {
       DiskServer disk = cluster.startDiskServer("disk", image);
       disk.awaitReady();
@@ -133,23 +201,27 @@ final class ProtectCommand implements Callable<Integer> {
     return spec.commandLine().getParseResult().hasMatchedOption(option);
   }
 
-  private List<String> machineOptions() {
-    List<String> options = new ArrayList<>();
-    for (OptionSpec option : spec.commandLine().getParseResult().matchedOptions()) {
-      if (!OWN.contains(option.longestName())) {
-        option.stringValues().forEach(it -> options.add(option.longestName() + "=" + it));
-      }
-    }
-    return options;
+  /** Some options of a command, for another one. */
+  static List<String> typed(CommandSpec command, Predicate<OptionSpec> wanted) {
+    return command.commandLine().getParseResult().matchedOptions().stream()
+        .distinct()
+        .filter(wanted)
+        .flatMap(
+            option -> option.stringValues().stream().map(it -> option.longestName() + "=" + it))
+        .toList();
   }
 
-  private static Process startConsole(Pair pair) throws IOException {
+  private Process startConsole(Pair pair) throws IOException {
     String replicas =
         pair.consoles().stream().map(HostAndPort::toString).collect(Collectors.joining(","));
     List<String> arguments =
         List.of("console", replicas, "--stop-with=" + ProcessHandle.current().pid());
-    Process console =
-        new ProcessBuilder(VmftProcess.commandLine(List.of(), arguments)).inheritIO().start();
+    ProcessBuilder builder =
+        new ProcessBuilder(VmftProcess.commandLine(Cluster.SMALL_JVM, arguments)).inheritIO();
+    if (hasServices) {
+      builder.redirectInput(new File("/dev/null")).command().addAll(0, Cluster.WITHOUT_INTERRUPTS);
+    }
+    Process console = builder.start();
     Runtime.getRuntime().addShutdownHook(new Thread(() -> end(console), "console-end"));
     return console;
   }

@@ -7,17 +7,20 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 import vmft.channel.HostAndPort;
 import vmft.core.Failure;
 import vmft.core.MachineId;
 import vmft.core.VmftException;
 import vmft.debug.MachineDebugger;
 import vmft.event.EventSink;
+import vmft.fleet.VolumeSetting;
 import vmft.log.LogEntry;
 import vmft.log.MachineIdentity;
 import vmft.machine.Machine;
@@ -58,6 +61,19 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
   private static final Duration TIME_WITHOUT_LISTENER = Duration.ofSeconds(1);
 
   @Mixin private UplinkOptions uplinks;
+  @Mixin private ServiceOptions service;
+
+  @Parameters(index = "1..*", paramLabel = "-- COMMAND", description = ServiceOptions.COMMAND)
+  @SuppressWarnings("UnusedVariable") // read by the mixin
+  private List<String> command;
+
+  @Option(
+      names = "--volume",
+      paramLabel = "PATH:SIZE",
+      converter = WishOptions.VolumeConverter.class,
+      description =
+          "Keep this folder of a service, such as /data:2G, for later commands with its name.")
+  private VolumeSetting volume;
 
   @Option(
       names = "--listen",
@@ -117,6 +133,7 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
 
   private DigestSchedule digests;
   private boolean outputLost;
+  private boolean hasServices;
 
   /** Null without {@code --gdb}. */
   private MachineDebugger debugger;
@@ -127,6 +144,47 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
   @Override
   public Integer call() throws InterruptedException {
 
+    if (from != null) {
+      refuse(
+          option -> ServiceOptions.isOne(option) || option.longestName().equals("--volume"),
+          " cannot be combined with --from: the machine keeps its guest");
+    }
+    service.buildFor(options());
+    Optional<ServiceGuest> services = from == null ? options().services() : Optional.empty();
+    if (services.isEmpty() && volume != null) {
+      throw VmftException.badInput(
+          "--volume needs a service, or ./vmft up with a list of hosts; for other guests, use --disk FILE,mode=rw");
+    }
+    return services.isPresent() ? runServices(services.get()) : runMachine();
+  }
+
+  private int runServices(ServiceGuest guest) throws InterruptedException {
+    String name = options().guestName();
+    guest.check(volume);
+    if (isGiven("--switch") || isGiven("--bridge")) {
+      guest.requireNoPrivatePorts();
+    } else {
+      uplinks.usePorts(guest.ports());
+    }
+    hasServices = true;
+    if (isGiven("--disk")) {
+      refuse(
+          option -> option.longestName().equals("--volume"),
+          " cannot be combined with --disk; the guest has one disk");
+      options().addBootArguments("vmft.once vmft.volume=" + guest.volume().path());
+      return runMachine();
+    }
+    LocalMachine.checkVolume(name, volume);
+    try (LocalMachine local = LocalMachine.take(name, Optional.empty(), spec())) {
+      options().addBootArguments("vmft.once " + local.prepareVolume(volume, guest.volume()));
+      options().useDisk(local.image());
+      return runMachine();
+    } catch (IOException e) {
+      throw LocalMachine.failure(name, e);
+    }
+  }
+
+  private int runMachine() throws InterruptedException {
     if (deviceTree != null && from == null) {
       options().writeDeviceTree(deviceTree);
       return ExitStatus.OK.code();
@@ -206,6 +264,9 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
 
   @Override
   public void started(RunningReplica replica, Surroundings with) throws InterruptedException {
+    if (hasServices && gdb == null) {
+      CleanStop.onSignals(with.control()::mail, with.events()::note);
+    }
     if (gdb == null) { // it may set the machine back to before a checkpoint
       with.tracing().saveCheckpoints(replica);
     }

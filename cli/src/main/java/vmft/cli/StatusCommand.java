@@ -8,10 +8,12 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -25,7 +27,9 @@ import vmft.control.ReplicaReport;
 import vmft.core.Failure;
 import vmft.core.MachineId;
 import vmft.core.VmftException;
+import vmft.fleet.Setting;
 import vmft.json.Json;
+import vmft.mail.ServicesReport;
 import vmft.protocol.ReplicaState;
 import vmft.replica.ReplicaStatus;
 import vmft.replica.ReplicaStatus.Tolerance;
@@ -85,6 +89,19 @@ final class StatusCommand implements Callable<Integer> {
       out.println(checkup.sentence());
       if (checkup.holder().isPresent()) {
         out.println("  " + listed.places(checkup));
+      }
+      Optional<String> images =
+          checkup.machine().described().flatMap(it -> it.blueprint().get(Setting.SERVICES));
+      images.stream()
+          .flatMap(it -> Stream.of(it.split(" ")))
+          .forEach(
+              it ->
+                  out.println(
+                      "  image of "
+                          + it.replaceFirst("^" + ServicesReport.ONLY + "=", "its service=")
+                              .replaceFirst("=", ": ")));
+      if (images.isPresent() && checkup.holder().filter(it -> it.services() == null).isPresent()) {
+        out.println("  the state of its services is UNKNOWN: its guest has not reported yet");
       }
       checkup
           .report()
@@ -209,6 +226,9 @@ final class StatusCommand implements Callable<Integer> {
   private static void printReplicas(
       MachineReport machine, Map<Long, Long> logRates, PrintWriter out) {
     ReplicaReport first = machine.first();
+    if (first.services() != null) {
+      first.services().lines().forEach(line -> out.println("  " + line));
+    }
     for (ReplicaReport replica : machine.replicas()) {
       out.println("  " + describe(replica, partnerOf(replica, machine)));
     }

@@ -39,6 +39,13 @@ final class UplinkOptions {
               + " an interface created for this user.")
   private String tap;
 
+  /** Publishes a guest's own ports, unless options name some. */
+  void usePorts(List<String> ports) {
+    if (publications.isEmpty()) {
+      publications = ports.stream().map(Publication::parse).toList();
+    }
+  }
+
   /** Whether any option is given. */
   boolean any() {
     return usesPasst() || tap != null;

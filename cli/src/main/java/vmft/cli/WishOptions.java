@@ -83,7 +83,7 @@ final class WishOptions {
       converter = VolumeConverter.class,
       description =
           "Add a disk that is a file on the host of each replica, such as /data:2G. A small Linux"
-              + " guest mounts it at PATH. A Debian guest boots from its volume; /:8G enlarges that.")
+              + " guest mounts it at PATH. A Debian guest boots from its volume; /:8G enlarges that. A machine with services always has one: /volume:4G.")
   private VolumeSetting volume;
 
   @Option(
@@ -139,6 +139,7 @@ final class WishOptions {
     return detach;
   }
 
+  /** After {@link #order}, which adds the ports of the guest. */
   void refusePortsOf(Hosts hosts) {
     for (Publication port : ports) {
       if (port.protocol() != Publication.Protocol.UDP && Ports.isOfHosts(port.port(), hosts)) {
@@ -157,7 +158,10 @@ final class WishOptions {
    * @param isGiven whether the command has an option
    */
   Order order(MachineOptions machine, Services network, Predicate<String> isGiven) {
+    Optional<ServiceGuest> services = machine.services();
+    services.ifPresent(it -> adopt(it, network));
     check(network, isGiven);
+
     Map<Setting, String> settings =
         Blueprints.settings(machine.configWithoutOutsideDisk(), machine.engine());
     settings.putAll(machine.outsideDisk());
@@ -174,6 +178,9 @@ final class WishOptions {
     }
     Map<Setting, String> given = new TreeMap<>(settings);
     given.keySet().removeIf(setting -> !isGiven.test(setting.option()));
+    if (!ports.isEmpty()) {
+      given.put(Setting.PUBLISH, settings.get(Setting.PUBLISH));
+    }
     if (isGiven.test(Setting.DISK_READS.option()) && !given.containsKey(Setting.DISK_READS)) {
       throw VmftException.badInput("--disk-reads needs a shared disk; name it with --disk");
     }
@@ -196,7 +203,14 @@ final class WishOptions {
       machine.requireUnderstood("address");
     }
     settings.put(Setting.GUEST, machine.image().sha256());
-    if (name != null || !machine.namesOnlyItsGuest()) {
+    services.ifPresent(
+        it -> {
+          settings.put(Setting.SERVICES, it.images());
+          if (!settings.containsKey(Setting.DISK)) {
+            settings.putIfAbsent(Setting.VOLUME, it.volume().toString());
+          }
+        });
+    if (name != null || !machine.namesOnlyItsGuest() || services.isPresent()) {
       given.put(Setting.GUEST, settings.get(Setting.GUEST));
     }
     String names = files.withDisk(null).map(Path::toAbsolutePath).text();
@@ -222,6 +236,16 @@ final class WishOptions {
             Set.copyOf(discardedDisks),
             content != null),
         new Operator.Sources(files, image, machine.separateDisk()));
+  }
+
+  private void adopt(ServiceGuest guest, Services network) {
+    guest.check(volume);
+    if (network.bridge() != null) {
+      guest.requireNoPrivatePorts();
+    }
+    if (ports.isEmpty() && !network.hasNetwork()) {
+      ports = guest.ports().stream().map(new PublicationConverter()::convert).toList();
+    }
   }
 
   private VolumeSetting rootVolume(Path image) {

@@ -44,6 +44,9 @@ public final class Cluster implements AutoCloseable {
   public static final List<String> SMALL_JVM =
       List.of("-Xmx128m", "-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=0.1");
 
+  /** Begins the command line of a process that Ctrl-C in the terminal does not end. */
+  public static final List<String> WITHOUT_INTERRUPTS = List.of("env", "--ignore-signal=INT");
+
   private static final int ARBITER_REPLICAS = 3;
 
   /** Replicas run on the first two. */
@@ -74,6 +77,7 @@ public final class Cluster implements AutoCloseable {
   private final AtomicInteger pairs = new AtomicInteger();
   private VmftProcess networkSwitch;
   private volatile boolean hasHosts;
+  private volatile boolean ignoresInterrupts;
 
   /**
    * Prepares a cluster without starting anything.
@@ -166,6 +170,11 @@ public final class Cluster implements AutoCloseable {
       arbiter.add(startOn(host, "host-" + host, folder, SMALL_JVM, List.of("host")));
     }
     startSwitch(capture);
+  }
+
+  /** Leaves Ctrl-C to this process. Call it before any other starts. */
+  public void ignoreInterrupts() {
+    ignoresInterrupts = true;
   }
 
   boolean hasHosts() {
@@ -314,6 +323,9 @@ public final class Cluster implements AutoCloseable {
     List<String> line = VmftProcess.commandLine(jvmOptions, all);
     if (hasHosts) {
       line.addAll(0, List.of("env", "VMFT_CERTS=" + home(host), "XDG_DATA_HOME=" + home(host)));
+    }
+    if (ignoresInterrupts) {
+      line.addAll(0, WITHOUT_INTERRUPTS);
     }
     if (LAB != null) {
       line.addAll(0, List.of(LAB, "on", host));

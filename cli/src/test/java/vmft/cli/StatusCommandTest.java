@@ -194,7 +194,8 @@ class StatusCommandTest {
   private ControlSocket listen(String machine) throws IOException {
     ControlSocket socket =
         new ControlSocket(
-            request -> report(machine, request.equals(Request.STATUS) ? null : "not now"));
+            request -> report(machine, request.equals(Request.STATUS) ? null : "not now"),
+            mail -> mail);
     socket.start();
     long deadline = System.nanoTime() + PATIENCE.toNanos();
     while (ControlSocket.findReplicas(PATIENCE, silent -> {}).stream()
@@ -234,6 +235,7 @@ class StatusCommandTest {
         0,
         null,
         status,
+        null,
         null,
         null);
   }

@@ -14,6 +14,7 @@ import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.channels.WritableByteChannel;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -33,7 +34,11 @@ public final class DurableFile {
   public static final FileAttribute<?> PRIVATE =
       PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
 
-  /** The same for a folder. */
+  /** Only this user may read the file, and its content is final. */
+  public static final FileAttribute<?> FROZEN =
+      PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("r--------"));
+
+  /** Only this user may enter the folder. */
   public static final FileAttribute<?> PRIVATE_FOLDER =
       PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
 
@@ -145,7 +150,18 @@ public final class DurableFile {
     return folder;
   }
 
-  /** Gives a durable file or folder another name in the same folder, durably. */
+  /**
+   * Gives a file that never changes a second name: a hard link where that is possible, else a copy.
+   */
+  public static void share(Path frozen, Path name) throws IOException {
+    try {
+      adopt(Files.createLink(name, frozen.toRealPath()));
+    } catch (FileSystemException e) { // another file system, another owner, or the name exists
+      replace(name, copy -> Files.copy(frozen, copy), FROZEN);
+    }
+  }
+
+  /** Gives a durable file or folder another name in the same file system, durably. */
   public static void rename(Path from, Path to) throws IOException {
     Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
     syncName(to);

@@ -22,6 +22,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.nio.file.attribute.UserPrincipal;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.Scanner;
@@ -37,6 +38,8 @@ import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 import vmft.core.Daemon;
 import vmft.json.Json;
+import vmft.mail.GuestCommand;
+import vmft.mail.Mailbox;
 
 /**
  * Answers commands of the same user on the same host. The socket is a file in a folder that only
@@ -85,12 +88,16 @@ public final class ControlSocket implements AutoCloseable {
   private static final long CLOSE_SECONDS = 2;
 
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
-  private static final int MAX_ANSWER_BYTES = 1 << 16;
+  private static final int MAX_ANSWER_BYTES = 1 << 17;
   private static final String SUFFIX = ".sock";
   private static final Set<PosixFilePermission> PRIVATE =
       PosixFilePermissions.fromString("rwx------");
 
+  /** Instead of a request and a report: mail in Base64, or why there is no answer. */
+  private record Letter(String mail, String obstacle) {}
+
   private final Function<Request, ReplicaReport> replica;
+  private final GuestCommand.Route guest;
   private final CountDownLatch closing = new CountDownLatch(1);
   private final ExecutorService threads = Executors.newCachedThreadPool(Daemon.threads("control"));
   private ServerSocketChannel server;
@@ -98,8 +105,9 @@ public final class ControlSocket implements AutoCloseable {
   /**
    * @param replica answers requests, each on its own thread
    */
-  public ControlSocket(Function<Request, ReplicaReport> replica) {
+  public ControlSocket(Function<Request, ReplicaReport> replica, GuestCommand.Route guest) {
     this.replica = replica;
+    this.guest = guest;
   }
 
   /** Starts to listen soon. A failure only means that commands do not find this replica. */
@@ -171,14 +179,27 @@ public final class ControlSocket implements AutoCloseable {
   private void answer(SocketChannel command) {
     try (command;
         Scanner lines = new Scanner(command, UTF_8)) {
-      Optional<Request> request =
-          lines.hasNextLine() ? Json.read(lines.nextLine(), Request.class) : Optional.empty();
-      if (request.isPresent()) {
-        String line = Json.line(replica.apply(request.get())) + "\n";
-        Channels.newOutputStream(command).write(line.getBytes(UTF_8));
+      String line = lines.hasNextLine() ? lines.nextLine() : "";
+      Optional<Record> answer =
+          Json.read(line, Letter.class)
+              .map(Letter::mail)
+              .<Record>map(this::deliver)
+              .or(() -> Json.read(line, Request.class).map(replica));
+      if (answer.isPresent()) {
+        Channels.newOutputStream(command).write((Json.line(answer.get()) + "\n").getBytes(UTF_8));
       }
     } catch (IOException e) {
       // the command has ended
+    }
+  }
+
+  private Letter deliver(String mail) {
+    try {
+      return new Letter(
+          Base64.getEncoder().encodeToString(guest.exchange(Base64.getDecoder().decode(mail))),
+          null);
+    } catch (IOException e) {
+      return new Letter(null, e.getMessage());
     }
   }
 
@@ -281,11 +302,30 @@ public final class ControlSocket implements AutoCloseable {
    */
   public static ReplicaReport ask(long process, Request request, Duration patience)
       throws IOException {
+    return ask(process, request, ReplicaReport.class, patience);
+  }
+
+  /** See {@link Mailbox#exchange}. */
+  public static byte[] mail(long process, byte[] request) throws IOException {
+    Letter answer =
+        ask(
+            process,
+            new Letter(Base64.getEncoder().encodeToString(request), null),
+            Letter.class,
+            Mailbox.PATIENCE.plusSeconds(1));
+    if (answer.mail == null) {
+      throw new IOException(answer.obstacle);
+    }
+    return Base64.getDecoder().decode(answer.mail);
+  }
+
+  private static <T> T ask(long process, Record request, Class<T> type, Duration patience)
+      throws IOException {
     long deadline = System.nanoTime() + patience.toNanos();
     while (System.nanoTime() < deadline) {
       for (Path socket : Files.exists(folder()) ? sockets(folder()) : List.<Path>of()) {
         if (socket.getFileName().toString().startsWith(process + "-")) {
-          return ask(socket, request, patience)
+          return ask(socket, request, type, patience)
               .orElseThrow(() -> new IOException("process " + process + " does not answer"));
         }
       }
@@ -296,10 +336,10 @@ public final class ControlSocket implements AutoCloseable {
 
   /** Asks the replica behind a socket; returns empty if there is no answer in time. */
   public static Optional<ReplicaReport> status(Path socket, Duration patience) throws IOException {
-    return ask(socket, Request.STATUS, patience);
+    return ask(socket, Request.STATUS, ReplicaReport.class, patience);
   }
 
-  private static Optional<ReplicaReport> ask(Path socket, Request request, Duration patience)
+  private static <T> Optional<T> ask(Path socket, Record request, Class<T> type, Duration patience)
       throws IOException {
     Optional<SocketChannel> connection = connect(socket);
     if (connection.isEmpty()) {
@@ -318,7 +358,7 @@ public final class ControlSocket implements AutoCloseable {
         left = deadline - System.nanoTime();
       }
       String line = new String(answer.array(), 0, answer.position(), UTF_8);
-      return Json.read(line, ReplicaReport.class);
+      return Json.read(line, type);
     } catch (IOException e) {
       return Optional.empty(); // the process has just ended
     }

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import vmft.event.Event;
 import vmft.fleet.Reach;
+import vmft.mail.ServicesReport;
 import vmft.replica.ReplicaStatus;
 
 /**
@@ -23,6 +24,7 @@ import vmft.replica.ReplicaStatus;
  *     the other one; null if it did not
  * @param reach null if its release does not say
  * @param console where {@code vmft console} attaches; null if it does not listen
+ * @param services null if the guest has not reported any to this replica
  */
 public record ReplicaReport(
     String obstacle,
@@ -37,7 +39,8 @@ public record ReplicaReport(
     List<Event> takeover,
     ReplicaStatus status,
     Reach reach,
-    String console) {
+    String console,
+    ServicesReport services) {
   /** The process that means a replica of another host. */
   private static final long ELSEWHERE = 0;
 
@@ -58,7 +61,8 @@ public record ReplicaReport(
         takeover,
         status,
         reach,
-        console);
+        console,
+        services);
   }
 
   public boolean isHere() {

@@ -94,6 +94,11 @@ public record Blueprint(
     return get(Setting.VOLUME).map(VolumeSetting::parse);
   }
 
+  /** Such a machine stops by powering off, and {@code vmft up} may replace its guest. */
+  public boolean hasServices() {
+    return settings.containsKey(Setting.SERVICES);
+  }
+
   public boolean hasSeparateDisks() {
     return Setting.SEPARATE_DISKS.equals(settings.get(Setting.DISK));
   }

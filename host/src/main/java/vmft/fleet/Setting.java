@@ -25,7 +25,9 @@ public enum Setting {
   ADDRESS("--address"),
   GATEWAY("--gateway"),
   DNS("--dns"),
-  SEMIHOSTING("--semihosting");
+  SEMIHOSTING("--semihosting"),
+  /** What the guest runs, with the digest of each image; only for a guest with services. */
+  SERVICES("the services");
 
   /** Each host names a disk server of its own. */
   public static final String SEPARATE_DISKS = "separate";

@@ -172,11 +172,16 @@ public record Up(
       return new Refuse(Advice.replacedDisk(machine));
     }
     boolean newGuest = !next.get(Setting.GUEST).equals(old.get(Setting.GUEST));
-    if (newGuest && !kept.isEmpty() && here.currentCopy(machine).filter(kept::contains).isEmpty()) {
+    if (newGuest
+        && !kept.isEmpty()
+        && kept.stream().map(Copy::host).noneMatch(wish.stocked()::contains)
+        && here.currentCopy(machine).filter(kept::contains).isEmpty()) {
       return new Refuse(
-          "this host has another guest than %s, and not its disk; type this command on %s"
+          "this host has another guest than %s, and not its disk; type this command on %s%s"
               .formatted(
-                  name(), kept.stream().map(Copy::host).collect(Collectors.joining(" or "))));
+                  name(),
+                  kept.stream().map(Copy::host).collect(Collectors.joining(" or ")),
+                  old.hasServices() && detached ? ", or here after ./vmft start " + name() : ""));
     }
     Seed seed = Seed.NONE;
     if (next.storage() == Storage.COPIES && kept.isEmpty()) {

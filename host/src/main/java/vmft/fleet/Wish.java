@@ -16,6 +16,7 @@ import java.util.TreeSet;
  * @param discardsMemory whether saved memory may be given up
  * @param discardedDisks the hosts whose copies of the disk may be given up
  * @param restores whether a file replaces the content of the volume
+ * @param stocked other hosts that have been given the guest
  */
 public record Wish(
     Map<Setting, String> given,
@@ -24,7 +25,25 @@ public record Wish(
     boolean anew,
     boolean discardsMemory,
     Set<String> discardedDisks,
-    boolean restores) {
+    boolean restores,
+    Set<String> stocked) {
+  /** As it is typed. */
+  public Wish(
+      Map<Setting, String> given,
+      Optional<Blueprint> guest,
+      boolean detach,
+      boolean anew,
+      boolean discardsMemory,
+      Set<String> discardedDisks,
+      boolean restores) {
+    this(given, guest, detach, anew, discardsMemory, discardedDisks, restores, Set.of());
+  }
+
+  /** The same wish for a machine that has powered off, after these hosts have got the guest. */
+  public Wish booting(Set<String> hosts) {
+    return new Wish(given, guest, detach, true, discardsMemory, discardedDisks, restores, hosts);
+  }
+
   /** The same wish once the run that {@code --new} meant has been replaced or continued. */
   public Wish lapsed() {
     return new Wish(given, guest, detach, false, false, Set.of(), false);
@@ -38,7 +57,7 @@ public record Wish(
   }
 
   /** The given settings that a machine does not have. */
-  List<Setting> differences(Blueprint blueprint) {
+  public List<Setting> differences(Blueprint blueprint) {
     return given.keySet().stream()
         .filter(setting -> !isLocal(setting, blueprint))
         .filter(setting -> !given.get(setting).equals(blueprint.settings().get(setting)))

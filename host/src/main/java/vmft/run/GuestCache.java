@@ -16,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import vmft.core.DurableFile;
+import vmft.core.FileDigest;
 import vmft.core.Sha256;
 import vmft.core.UserFolders;
 
@@ -57,13 +58,28 @@ public record GuestCache(Path folder, long maxBytes, LongSupplier freeBytes) {
   public Path get(GuestFile wanted, Source source) throws IOException {
     Path cached = folder.resolve(wanted.sha256());
     if (wanted.equalsContentOf(cached)) {
-      Files.setLastModifiedTime(cached, FileTime.fromMillis(System.currentTimeMillis()));
+      if (maxBytes != Long.MAX_VALUE) { // else nothing is pruned by age
+        Files.setLastModifiedTime(cached, FileTime.fromMillis(System.currentTimeMillis()));
+      }
       return cached;
     }
     DurableFile.createFolders(folder);
     requireRoom(wanted, wanted.minBytes());
-    DurableFile.replace(cached, file -> copy(wanted, source, file), DurableFile.PRIVATE);
+    DurableFile.replace(cached, file -> copy(wanted, source, file), DurableFile.FROZEN);
     return cached;
+  }
+
+  /**
+   * Adds a file of this host. One that cannot change is not copied, if its file system allows that.
+   *
+   * @param original has the wanted content
+   */
+  public Path add(GuestFile wanted, Path original) throws IOException {
+    Path cached = folder.resolve(wanted.sha256());
+    if (FileDigest.isFrozen(original) && Files.notExists(cached)) {
+      DurableFile.share(original, DurableFile.createFolders(folder).resolve(wanted.sha256()));
+    }
+    return get(wanted, copy -> Files.copy(original, copy));
   }
 
   private void copy(GuestFile wanted, Source source, OutputStream file) throws IOException {

@@ -1,19 +1,14 @@
 package vmft.run;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.DigestInputStream;
-import java.security.MessageDigest;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import vmft.core.Sha256;
+import vmft.core.FileDigest;
 import vmft.device.disk.ImageDisk;
 import vmft.image.GuestFiles;
 import vmft.log.MachineIdentity;
@@ -42,6 +37,12 @@ public record GuestFile(Path path, String sha256, long minBytes, long maxBytes) 
     add(found, files.kernel(), digests.get("kernel"), 0, config.memoryBytes());
     add(found, files.initrd(), digests.get("initrd"), 0, config.memoryBytes());
     add(found, files.deviceTree(), digests.get("device-tree"), 0, config.memoryBytes());
+    add(
+        found,
+        files.containerDisk(),
+        digests.get(GuestFiles.CONTAINER_DISK),
+        0,
+        GuestFiles.MAX_CONTAINER_DISK_BYTES);
     String bios = files.bios();
     if (bios != null && !bios.equals(digests.get("firmware"))) { // else it is no file
       add(found, Path.of(bios), digests.get("firmware"), 0, config.memoryBytes());
@@ -64,7 +65,7 @@ public record GuestFile(Path path, String sha256, long minBytes, long maxBytes) 
     }
   }
 
-  private static boolean isDigest(String text) {
+  public static boolean isDigest(String text) {
     return text != null && text.matches("[0-9a-f]{64}");
   }
 
@@ -83,17 +84,9 @@ public record GuestFile(Path path, String sha256, long minBytes, long maxBytes) 
     try {
       return Files.isRegularFile(other)
           && Files.size(other) <= maxBytes
-          && digest(other).equals(sha256);
+          && FileDigest.of(other).equals(sha256);
     } catch (IOException | UncheckedIOException e) {
       return false; // unreadable
     }
-  }
-
-  private static String digest(Path file) throws IOException {
-    MessageDigest sha = Sha256.create();
-    try (InputStream content = new DigestInputStream(Files.newInputStream(file), sha)) {
-      content.transferTo(OutputStream.nullOutputStream());
-    }
-    return HexFormat.of().formatHex(sha.digest());
   }
 }

@@ -12,10 +12,10 @@ import java.util.Map;
  * The files of a running guest, for new backups. They stay open, so replacing or deleting one does
  * no harm.
  */
-final class GuestShelf implements AutoCloseable {
+public final class GuestShelf implements AutoCloseable {
   private final Map<String, FileChannel> files = new HashMap<>();
 
-  GuestShelf(List<GuestFile> guest) {
+  public GuestShelf(List<GuestFile> guest) {
     for (GuestFile file : guest) {
       try {
         files.put(file.sha256(), FileChannel.open(file.path()));
@@ -26,7 +26,7 @@ final class GuestShelf implements AutoCloseable {
   }
 
   /** Reads a file from its beginning. Thread-safe. */
-  InputStream read(String sha256) throws IOException {
+  public InputStream read(String sha256) throws IOException {
     FileChannel file = files.get(sha256);
     if (file == null) {
       throw new IOException("expected a word or the digest of a guest's file, found " + sha256);

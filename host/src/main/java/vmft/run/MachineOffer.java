@@ -33,7 +33,7 @@ public record MachineOffer(
   static final String QUESTION = "offer";
 
   /** A very busy host needs seconds to begin its first answer. */
-  static final Duration SILENCE = Duration.ofSeconds(30);
+  public static final Duration SILENCE = Duration.ofSeconds(30);
 
   /**
    * What the machine uses on other hosts.

@@ -9,6 +9,7 @@ import vmft.console.GuestConsole;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.fleet.Reach;
+import vmft.mail.Mailbox;
 import vmft.net.netty.SwitchClient;
 import vmft.net.tap.BridgePort;
 import vmft.packet.FrameSink;
@@ -35,8 +36,8 @@ public record Network(FrameSink cable, Runnable unplug, Supplier<List<Reach.Gate
         disk.fault().map(DiskAttachment.Fault::text).orElse(null));
   }
 
-  World world(GuestConsole console) {
-    return cable == null ? World.withoutNetwork(console) : new World(cable, console);
+  World world(GuestConsole console, Mailbox mail) {
+    return new World(mail.before(cable == null ? frame -> false : cable), console);
   }
 
   @Override

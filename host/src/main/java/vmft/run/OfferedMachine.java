@@ -2,7 +2,6 @@ package vmft.run;
 
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -115,22 +114,17 @@ public record OfferedMachine(
     GuestCache shelf = new GuestCache(folder, Long.MAX_VALUE);
     Map<Path, Path> copies = new HashMap<>();
     for (GuestFile file : offer.contents()) {
-      GuestCache.Source content =
-          copy -> {
-            Optional<Path> local =
-                Stream.concat(
-                        file.likelyPlaces(),
-                        Stream.of(
-                            GuestCache.ofUser(System.getenv()).folder().resolve(file.sha256())))
-                    .filter(file::equalsContentOf)
-                    .findFirst();
-            if (local.isPresent()) {
-              Files.copy(local.get(), copy);
-            } else {
-              source.write(file, copy);
-            }
-          };
-      copies.put(file.path(), shelf.get(file, content));
+      Path usual = GuestCache.ofUser(System.getenv()).folder().resolve(file.sha256());
+      Optional<Path> local =
+          Stream.of(Stream.of(folder.resolve(file.sha256())), file.likelyPlaces(), Stream.of(usual))
+              .flatMap(places -> places)
+              .filter(file::equalsContentOf)
+              .findFirst();
+      copies.put(
+          file.path(),
+          local.isPresent()
+              ? shelf.add(file, local.get())
+              : shelf.get(file, copy -> source.write(file, copy)));
     }
     return copies;
   }

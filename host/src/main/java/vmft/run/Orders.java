@@ -2,6 +2,7 @@ package vmft.run;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.MessageDigest;
@@ -19,6 +20,7 @@ import vmft.control.ReplicaReport;
 import vmft.core.DurableFile;
 import vmft.core.MachineId;
 import vmft.core.MachineId.Reader;
+import vmft.mail.Mailbox;
 import vmft.tls.TlsSettings;
 
 /**
@@ -33,7 +35,42 @@ public final class Orders {
   /** The replica runs already, so it accepts a connection at once or never. */
   private static final Duration CONNECTION = Duration.ofSeconds(3);
 
+  /** Errands are repeated, at another replica after a takeover. */
+  private static final Duration ERRAND_CONNECTION = Duration.ofSeconds(1);
+
+  private static final int MAX_ANSWER_BYTES = 64 << 10;
+
+  /** Orders that have an argument, and whose answer is no report. */
+  public enum Errand {
+    /** Save the machine. The argument says where the asking host has the guest. */
+    SNAPSHOT,
+    /** Pass a request on to the guest. */
+    MAIL,
+    /** Fetch a file of the machine's next guest. */
+    STOCK
+  }
+
   private Orders() {}
+
+  /**
+   * Sends a replica on an errand, and returns its short answer.
+   *
+   * @throws IOException with one line if the replica refuses or does not answer
+   */
+  public static byte[] send(
+      HostAndPort replica, TlsSettings tls, MachineId machine, Errand errand, byte[] argument)
+      throws IOException {
+    ByteArrayOutputStream answer = new ByteArrayOutputStream();
+    Inquiry.ask(
+        replica,
+        tls,
+        subject(machine, errand, argument),
+        ERRAND_CONNECTION,
+        Mailbox.PATIENCE.plus(ERRAND_CONNECTION),
+        MAX_ANSWER_BYTES,
+        answer);
+    return answer.toByteArray();
+  }
 
   /**
    * Gives a replica an order, and waits for the outcome.
@@ -57,10 +94,7 @@ public final class Orders {
       HostAndPort replica, TlsSettings tls, MachineId machine, Path file, Duration patience)
       throws IOException {
     String guest = OfferedMachine.fetch(replica, tls, CONNECTION, null).files().text();
-    String subject =
-        subject(machine, Kind.SNAPSHOT)
-            + " "
-            + Base64.getEncoder().encodeToString(guest.getBytes(UTF_8));
+    String subject = subject(machine, Errand.SNAPSHOT, guest.getBytes(UTF_8));
     var unused =
         DurableFile.replace(
             file,
@@ -68,20 +102,24 @@ public final class Orders {
             DurableFile.PRIVATE);
   }
 
-  /** Where the other host has the guest, if the subject orders a snapshot of this machine. */
-  static Optional<String> guestOfSnapshot(String subject, MachineId machine) {
+  /** Empty unless the subject is this errand for this machine. */
+  static Optional<byte[]> argumentOf(String subject, MachineId machine, Errand errand) {
     int blank = subject.lastIndexOf(' ');
-    return matches(subject.substring(0, blank), machine, Kind.SNAPSHOT)
-        ? Optional.of(new String(Base64.getDecoder().decode(subject.substring(blank + 1)), UTF_8))
+    return matches(subject.substring(0, blank), machine, errand)
+        ? Optional.of(Base64.getDecoder().decode(subject.substring(blank + 1)))
         : Optional.empty();
   }
 
-  private static boolean matches(String subject, MachineId machine, Kind kind) {
+  private static String subject(MachineId machine, Errand errand, byte[] argument) {
+    return subject(machine, errand) + " " + Base64.getEncoder().encodeToString(argument);
+  }
+
+  private static boolean matches(String subject, MachineId machine, Enum<?> kind) {
     return machine.hasKey()
         && MessageDigest.isEqual(subject(machine, kind).getBytes(UTF_8), subject.getBytes(UTF_8));
   }
 
-  private static String subject(MachineId machine, Kind kind) {
+  private static String subject(MachineId machine, Enum<?> kind) {
     return PREFIX + kind + " " + HexFormat.of().formatHex(machine.keyFor(Reader.REPLICA));
   }
 

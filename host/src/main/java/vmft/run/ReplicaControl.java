@@ -32,6 +32,7 @@ import vmft.fleet.Reach;
 import vmft.image.GuestFiles;
 import vmft.json.Json;
 import vmft.log.MachineIdentity;
+import vmft.mail.Mailbox;
 import vmft.protocol.Objection;
 import vmft.protocol.ReplicaState;
 import vmft.replay.MachineSnapshot;
@@ -61,11 +62,13 @@ public final class ReplicaControl implements Responder, AutoCloseable {
   private final ReplicaWatch watch;
   private final boolean supervised;
   private final GuestShelf shelf;
+  private final Mailbox mail;
 
   /** Null before {@link #serve}. */
   private volatile RunningReplica replica;
 
   private volatile Runnable look = () -> {};
+  private volatile Responder stock = Responder.NONE;
   private volatile Supplier<Reach> reach = () -> null;
   private volatile String console;
 
@@ -79,7 +82,12 @@ public final class ReplicaControl implements Responder, AutoCloseable {
    * @param supervised see {@link ReplicaReport#supervised}
    */
   ReplicaControl(
-      PreparedMachine prepared, String connectionOptions, ReplicaWatch watch, boolean supervised) {
+      PreparedMachine prepared,
+      String connectionOptions,
+      ReplicaWatch watch,
+      boolean supervised,
+      Mailbox mail) {
+    this.mail = mail;
     this.watch = watch;
     this.machine = prepared.self();
     this.guestFiles = prepared.guestFiles();
@@ -97,6 +105,24 @@ public final class ReplicaControl implements Responder, AutoCloseable {
   }
 
   /**
+   * @param handler gets the argument of each {@link Orders.Errand#STOCK}
+   */
+  public void onStock(Responder handler) {
+    stock = handler;
+  }
+
+  /**
+   * See {@link Mailbox#exchange}. Only a live replica takes mail: a backup would keep it for its
+   * takeover.
+   */
+  public byte[] mail(byte[] request) throws IOException {
+    if (!replica.status().state().isLive()) {
+      throw new IOException("this replica does not run the machine");
+    }
+    return mail.exchange(request);
+  }
+
+  /**
    * @param listening the address of the replica's console; null if it has none
    */
   void describe(Supplier<Reach> surroundings, HostAndPort listening) {
@@ -107,7 +133,7 @@ public final class ReplicaControl implements Responder, AutoCloseable {
   /** Starts to answer. The caller closes the result before the replica. */
   public ControlSocket serve(RunningReplica running) {
     replica = running;
-    ControlSocket socket = new ControlSocket(this::answer);
+    ControlSocket socket = new ControlSocket(this::answer, this::mail);
     socket.start();
     return socket;
   }
@@ -132,7 +158,17 @@ public final class ReplicaControl implements Responder, AutoCloseable {
   }
 
   private InputStream obey(String order) throws IOException {
-    Optional<String> guest = Orders.guestOfSnapshot(order, machine.machine());
+    Optional<byte[]> letter = Orders.argumentOf(order, machine.machine(), Orders.Errand.MAIL);
+    if (letter.isPresent()) {
+      return new ByteArrayInputStream(mail(letter.get()));
+    }
+    Optional<byte[]> wanted = Orders.argumentOf(order, machine.machine(), Orders.Errand.STOCK);
+    if (wanted.isPresent()) {
+      return stock.to(new String(wanted.get(), UTF_8));
+    }
+    Optional<String> guest =
+        Orders.argumentOf(order, machine.machine(), Orders.Errand.SNAPSHOT)
+            .map(it -> new String(it, UTF_8));
     if (guest.isEmpty()) {
       return text(Json.line(answer(Orders.parse(order, machine.machine()))));
     }
@@ -314,7 +350,8 @@ public final class ReplicaControl implements Responder, AutoCloseable {
         watch.takeover(),
         status,
         reach.get(),
-        console);
+        console,
+        mail.services().orElse(null));
   }
 
   /** The pair may not have agreed on a name yet. */

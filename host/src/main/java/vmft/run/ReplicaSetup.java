@@ -5,6 +5,7 @@ import java.util.function.Function;
 import vmft.control.ControlSocket;
 import vmft.event.EventSink;
 import vmft.machine.Machine;
+import vmft.mail.Mailbox;
 import vmft.replica.ReplicaStatus;
 import vmft.replica.runtime.NetworkInput;
 import vmft.replica.runtime.RunningReplica;
@@ -74,7 +75,8 @@ public record ReplicaSetup(
    * @param prepared closed afterwards
    */
   public ReplicaEnd run(PreparedMachine prepared, Steps steps) throws InterruptedException {
-    NetworkInput input = new NetworkInput();
+    NetworkInput input = new NetworkInput(Mailbox::isForged);
+    Mailbox mail = new Mailbox(input::fromHost);
     boolean supervised = audience == Audience.PROGRAM;
     try (Machine machine = prepared.machine();
         ReplicaWatch watch =
@@ -84,9 +86,9 @@ public record ReplicaSetup(
         ReplicaConsole opened = console.apply(watch.sink());
         Tracing tracing = Tracing.to(trace, watch.sink());
         ReplicaControl control =
-            new ReplicaControl(prepared, connectionOptions, watch, supervised)) {
+            new ReplicaControl(prepared, connectionOptions, watch, supervised, mail)) {
       control.describe(() -> network.reach(disk), opened.address());
-      World world = disk.addTo(network.world(opened)).answering(control);
+      World world = disk.addTo(network.world(opened, mail)).answering(control);
       Surroundings with = new Surroundings(prepared, world, input, opened, tracing, control, watch);
       try (RunningReplica replica = steps.start(with);
           ControlSocket socket = control.serve(replica)) {

@@ -144,7 +144,14 @@ public final class Blueprints {
             blueprint.get(Setting.ADDRESS).map(it -> "vmft.address=" + it),
             blueprint.get(Setting.GATEWAY).map(it -> "vmft.gateway=" + it),
             blueprint.get(Setting.DNS).map(it -> "vmft.dns=" + it),
-            blueprint.volume().filter(it -> !it.isRoot()).map(it -> "vmft.volume=" + it.path()))
+            blueprint.volume().filter(it -> !it.isRoot()).map(it -> "vmft.volume=" + it.path()),
+            blueprint
+                .sharedDisk()
+                .filter(
+                    it ->
+                        blueprint.hasServices()
+                            && !text(blueprint, Setting.APPEND).contains("vmft.volume="))
+                .map(it -> "vmft.volume=/volume"))
         .flatMap(Optional::stream)
         .collect(Collectors.joining(" "));
   }

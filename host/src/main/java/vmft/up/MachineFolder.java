@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.toSet;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -18,6 +17,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import vmft.core.DurableFile;
+import vmft.core.Folders;
 import vmft.core.UserFolders;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Copy;
@@ -199,7 +199,7 @@ public record MachineFolder(String host, Path path) {
   }
 
   void deleteCopy(Blueprint blueprint, Copy copy) throws IOException {
-    delete(copy(blueprint, copy.id()));
+    Folders.delete(copy(blueprint, copy.id()));
   }
 
   // ---- saved memory ----------------------------------------------------------------------------
@@ -223,7 +223,7 @@ public record MachineFolder(String host, Path path) {
     }
     for (String id : names(blueprint, COPY, "")) {
       if (!used.equals(Optional.of(new Copy(host, id)))) {
-        delete(copy(blueprint, id));
+        Folders.delete(copy(blueprint, id));
       }
     }
     new GuestCache(guest(blueprint), 0)
@@ -238,7 +238,7 @@ public record MachineFolder(String host, Path path) {
       lives.add(blueprint.life());
     }
     for (String life : lives) {
-      delete(path.resolve(life));
+      Folders.delete(path.resolve(life));
     }
     if (remembered().filter(it -> lives.contains(it.life())).isPresent()) {
       Files.delete(blueprintFile());
@@ -246,19 +246,7 @@ public record MachineFolder(String host, Path path) {
   }
 
   void deleteLife(Blueprint blueprint) throws IOException {
-    delete(life(blueprint));
-  }
-
-  private static void delete(Path folder) throws IOException {
-    try (Stream<Path> files = Files.walk(folder)) {
-      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-        Files.deleteIfExists(file);
-      }
-    } catch (NoSuchFileException e) {
-      // there is nothing, or another process is deleting it
-    } catch (UncheckedIOException e) {
-      throw e.getCause();
-    }
+    Folders.delete(life(blueprint));
   }
 
   // ---- the blueprint ---------------------------------------------------------------------------

@@ -1,7 +1,6 @@
 package vmft.up;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,7 +52,7 @@ record Seeding(MachineFolder folder, TlsSettings tls, Blueprint blueprint, Sourc
     }
   }
 
-  private void checkSettings() {
+  void checkSettings() {
     if (sources.volumeContent() != null && blueprint.storage() != Blueprint.Storage.COPIES) {
       throw VmftException.badInput("--volume-from needs a --volume");
     }
@@ -95,7 +94,7 @@ record Seeding(MachineFolder folder, TlsSettings tls, Blueprint blueprint, Sourc
     for (GuestFile file : Blueprints.guestFiles(blueprint)) {
       Optional<Path> original = originals.stream().filter(file::equalsContentOf).findFirst();
       if (original.isPresent()) {
-        shelf.get(file, copy -> Files.copy(original.get(), copy));
+        shelf.add(file, original.get());
       }
     }
   }

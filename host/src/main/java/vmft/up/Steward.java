@@ -124,6 +124,7 @@ final class Steward implements AutoCloseable {
 
   void start() {
     charge.with().control().onLook(() -> hasNews.set(true));
+    charge.with().control().onStock(new Delivery.Receiver(folder.guest(blueprint), tls, threads));
     hasNews.set(true);
     threads.execute(() -> untilClosed(this::keepRecords));
     threads.execute(() -> untilClosed(this::doDuties));

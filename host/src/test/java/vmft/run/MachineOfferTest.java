@@ -18,6 +18,7 @@ import vmft.json.Json;
 import vmft.log.MachineIdentity;
 import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
+import vmft.mail.Mailbox;
 import vmft.protocol.ReplicaState;
 import vmft.replay.DigestSchedule;
 import vmft.replica.runtime.NetworkInput;
@@ -59,7 +60,8 @@ class MachineOfferTest {
                     null),
                 " --insecure",
                 new ReplicaWatch(event -> {}, false, false),
-                false);
+                false,
+                new Mailbox(frame -> {}));
         RunningReplica replica =
             RunningReplica.unprotected(
                 machine,

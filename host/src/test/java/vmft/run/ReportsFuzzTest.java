@@ -90,7 +90,7 @@ final class ReportsFuzzTest implements FuzzTarget {
     return Json.line(
             new ReplicaReport(
                 null, atMicros, "m", 1, address, "c:1", null, false, 0, takeover, status, null,
-                null))
+                null, null))
         .replaceAll("\\d{16}", "1000"); // events carry the present time
   }
 

@@ -8,12 +8,10 @@ import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.MessageDigest;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import vmft.core.FileDigest;
 import vmft.core.RawImage;
-import vmft.core.Sha256;
 import vmft.device.disk.DiskConfig;
 import vmft.device.disk.DiskImage;
 
@@ -23,7 +21,6 @@ import vmft.device.disk.DiskImage;
  * <p>It is not read through a mapping, because truncating a mapped file crashes the process.
  */
 public final class DiskFile implements DiskImage, AutoCloseable {
-  private static final int DIGEST_CHUNK_BYTES = 1 << 20;
 
   private final Path path;
   private final FileChannel channel;
@@ -36,7 +33,7 @@ public final class DiskFile implements DiskImage, AutoCloseable {
     this.channel = channel;
     this.cache = new PageCache(channel, Files.isWritable(path));
     this.bytes = channel.size();
-    this.sha256 = computeDigest();
+    this.sha256 = FileDigest.of(path, channel);
   }
 
   /**
@@ -90,17 +87,6 @@ public final class DiskFile implements DiskImage, AutoCloseable {
                   + " truncate --size=%%512 %s",
               size, path));
     }
-  }
-
-  private String computeDigest() {
-    MessageDigest digest = Sha256.create();
-    byte[] chunk = new byte[DIGEST_CHUNK_BYTES];
-    for (long done = 0; done < bytes; done += chunk.length) {
-      int length = (int) Math.min(chunk.length, bytes - done);
-      read(done, chunk, length);
-      digest.update(chunk, 0, length);
-    }
-    return HexFormat.of().formatHex(digest.digest());
   }
 
   @Override

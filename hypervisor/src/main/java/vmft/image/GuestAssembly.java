@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import vmft.engine.AddressRange;
 import vmft.image.GuestImage.Boot;
@@ -33,6 +34,7 @@ final class GuestAssembly {
   private AddressRange initrd = AddressRange.EMPTY;
   private ByteBuffer deviceTree = Boot.MACHINE.deviceTree();
   private long firmwareInfo;
+  private Optional<DiskFile> containerDisk = Optional.empty();
 
   // Kernel and firmware fill RAM from the bottom, everything else from the top.
   private long bottom;
@@ -164,6 +166,11 @@ final class GuestAssembly {
     }
   }
 
+  void containerDisk(DiskFile file) {
+    containerDisk = Optional.of(file);
+    digests.put(GuestFiles.CONTAINER_DISK, file.sha256());
+  }
+
   GuestImage image() throws BadImageException {
     if (firmware != null) {
       ByteBuffer info = firmwareInfo(kernel == null ? 0 : kernel.entry());
@@ -177,7 +184,7 @@ final class GuestAssembly {
             .map(part -> part.getKey() + "=" + part.getValue())
             .collect(Collectors.joining(","));
     Boot boot = new Boot(supervisor, initrd, deviceTree, firmwareInfo);
-    return new GuestImage(name, entry, segments, digest, boot);
+    return new GuestImage(name, entry, segments, digest, boot, containerDisk);
   }
 
   /**

@@ -23,6 +23,8 @@ import vmft.engine.AddressRange;
  * @param snapshot the state in which the machine starts, instead of power-on
  * @param entry {@link #LOWEST_ENTRY} to start an ELF kernel at its lowest address, or null for the
  *     entry point in its header
+ * @param containerDisk a further disk with the images of containers. It is read-only and belongs to
+ *     the guest like its kernel, so the machine can also have a disk outside itself
  */
 public record GuestFiles(
     Path kernel,
@@ -31,18 +33,24 @@ public record GuestFiles(
     Path deviceTree,
     Path disk,
     Path snapshot,
-    String entry) {
+    String entry,
+    Path containerDisk) {
   public static final String DEFAULT_BIOS = "default";
   public static final String NO_BIOS = "none";
 
   public static final String LOWEST_ENTRY = "lowest";
+
+  /** In texts, digests and {@code guest.properties}. */
+  public static final String CONTAINER_DISK = "container-disk";
+
+  public static final long MAX_CONTAINER_DISK_BYTES = 32L << 30;
 
   public static final GuestFiles NONE = new GuestFiles(null, null, null, null, null, null);
 
   /** Files whose kernel starts at its usual entry point. */
   public GuestFiles(
       Path kernel, Path initrd, String bios, Path deviceTree, Path disk, Path snapshot) {
-    this(kernel, initrd, bios, deviceTree, disk, snapshot, null);
+    this(kernel, initrd, bios, deviceTree, disk, snapshot, null, null);
   }
 
   public static GuestFiles of(Path kernel) {
@@ -56,7 +64,11 @@ public record GuestFiles(
   }
 
   private boolean isOneFile() {
-    return initrd == null && bios == null && deviceTree == null && entry == null;
+    return initrd == null
+        && bios == null
+        && deviceTree == null
+        && entry == null
+        && containerDisk == null;
   }
 
   /** Whether the files include something to run, and a kernel if they include an initrd. */
@@ -64,26 +76,26 @@ public record GuestFiles(
     return kernel != null || biosFile() != null && initrd == null;
   }
 
-  /** Whether all files that are loaded into RAM exist. */
+  /** Whether all files exist that {@link #load} needs. */
   public boolean exist() {
-    return Stream.of(kernel, initrd, biosFile(), deviceTree)
+    return Stream.of(kernel, initrd, biosFile(), deviceTree, containerDisk)
         .filter(Objects::nonNull)
         .allMatch(Files::isRegularFile);
   }
 
   /** The files that the guest consists of. A snapshot is not one of them. */
   public List<Path> parts() {
-    return Stream.of(kernel, initrd, biosFile(), deviceTree, disk)
+    return Stream.of(kernel, initrd, biosFile(), deviceTree, disk, containerDisk)
         .filter(Objects::nonNull)
         .toList();
   }
 
   public GuestFiles withDisk(Path path) {
-    return new GuestFiles(kernel, initrd, bios, deviceTree, path, snapshot, entry);
+    return new GuestFiles(kernel, initrd, bios, deviceTree, path, snapshot, entry, containerDisk);
   }
 
   public GuestFiles withSnapshot(Path path) {
-    return new GuestFiles(kernel, initrd, bios, deviceTree, disk, path, entry);
+    return new GuestFiles(kernel, initrd, bios, deviceTree, disk, path, entry, containerDisk);
   }
 
   /** Merges two sets of files. Those in {@code other} take precedence. */
@@ -95,7 +107,8 @@ public record GuestFiles(
         other.deviceTree == null ? deviceTree : other.deviceTree,
         other.disk == null ? disk : other.disk,
         other.snapshot == null ? snapshot : other.snapshot,
-        other.entry == null ? entry : other.entry);
+        other.entry == null ? entry : other.entry,
+        other.containerDisk == null ? containerDisk : other.containerDisk);
   }
 
   /** Applies a function to every path. */
@@ -107,7 +120,8 @@ public record GuestFiles(
         deviceTree == null ? null : change.apply(deviceTree),
         disk == null ? null : change.apply(disk),
         snapshot == null ? null : change.apply(snapshot),
-        entry);
+        entry,
+        containerDisk == null ? null : change.apply(containerDisk));
   }
 
   /**
@@ -134,6 +148,9 @@ public record GuestFiles(
     if (deviceTree != null) {
       assembly.deviceTree(deviceTree.toString(), GuestImage.read(deviceTree, ram));
     }
+    if (containerDisk != null) {
+      assembly.containerDisk(DiskFile.reopen(containerDisk));
+    }
     return assembly.image();
   }
 
@@ -150,6 +167,7 @@ public record GuestFiles(
     append(text, "disk", disk);
     append(text, "snapshot", snapshot);
     append(text, "entry", entry);
+    append(text, CONTAINER_DISK, containerDisk);
     return text.toString().stripTrailing();
   }
 
@@ -179,7 +197,8 @@ public record GuestFiles(
             path(values.get("dtb")),
             path(values.get("disk")),
             path(values.get("snapshot")),
-            values.get("entry"))
+            values.get("entry"),
+            path(values.get(CONTAINER_DISK)))
         : of(Path.of(text));
   }
 

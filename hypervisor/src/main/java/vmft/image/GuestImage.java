@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import vmft.core.Sha256;
 import vmft.engine.AddressRange;
 
@@ -18,14 +19,24 @@ import vmft.engine.AddressRange;
  * @param segments in loading order, all within RAM
  * @param sha256 digest of the file, or {@code part=digest} pairs if there are several. Replicas
  *     compare it when they pair
+ * @param containerDisk see {@link GuestFiles#containerDisk}
  */
 public record GuestImage(
-    String name, long entry, List<Segment> segments, String sha256, Boot boot) {
+    String name,
+    long entry,
+    List<Segment> segments,
+    String sha256,
+    Boot boot,
+    Optional<DiskFile> containerDisk) {
   /** No guest, for a machine that is not switched on. */
   public static final GuestImage EMPTY = new GuestImage("none", 0, List.of(), "", Boot.SUPERVISOR);
 
   public GuestImage {
     segments = List.copyOf(segments);
+  }
+
+  public GuestImage(String name, long entry, List<Segment> segments, String sha256, Boot boot) {
+    this(name, entry, segments, sha256, boot, Optional.empty());
   }
 
   /**
@@ -68,7 +79,7 @@ public record GuestImage(
   }
 
   GuestImage startingAt(long address) {
-    return new GuestImage(name, address, segments, sha256, boot);
+    return new GuestImage(name, address, segments, sha256, boot, containerDisk);
   }
 
   /**

@@ -14,6 +14,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import vmft.core.Note;
+import vmft.core.VmftException;
 import vmft.device.Clint;
 import vmft.device.Device;
 import vmft.device.Device.ConsoleInput;
@@ -131,6 +132,18 @@ final class Board implements Bus {
         devices.computeIfAbsent(place, empty -> new VirtioDevice.EmptySlot(slots.legacy()));
       }
     }
+  }
+
+  /** Plugs a disk into the slot after those of the configuration. */
+  void addReadOnlyDisk(DiskImage image, String sha256) {
+    if (slots.devices().size() == VirtioSlots.COUNT) {
+      throw VmftException.badInput(
+          "--virtio: the guest needs a slot for its container disk; name at most %d",
+          VirtioSlots.COUNT - 1);
+    }
+    OverlayDisk disk =
+        new OverlayDisk(image, new ImageDisk(ImageDisk.Mode.READ_ONLY, image.bytes(), 0, sha256));
+    plug(slots.devices().size(), slot -> new VirtioImageDisk(slot, disk));
   }
 
   /** Creates a virtio device. Without a slot, no guest can see it. */

@@ -151,6 +151,7 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
         disk);
     boolean supervisor = image.boot().supervisor();
     board = new Board(config, engines, disk, plugs, this::produce, products::add);
+    image.containerDisk().ifPresent(file -> board.addReadOnlyDisk(file, file.sha256()));
     mac = config.mac();
     engine = board.engine;
     harts = board.harts;

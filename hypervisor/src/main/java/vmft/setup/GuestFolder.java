@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
 import vmft.core.Spelling;
@@ -15,8 +16,8 @@ import vmft.image.GuestFiles;
 /**
  * A folder with a {@code guest.properties}. The file names the guest's parts and how to start it:
  * {@code kernel}, {@code initrd}, {@code bios}, {@code dtb}, {@code append}, {@code memory-mib},
- * and {@code disk}, an image that the guest changes. Paths are relative to the folder. Other names
- * belong to demos and tests.
+ * {@code container-disk}, and {@code disk}, an image that the guest changes. Paths are relative to
+ * the folder. Other names belong to services, demos and tests.
  *
  * @param append boot arguments, or null
  * @param memoryMiB size of RAM, or null
@@ -25,7 +26,15 @@ public record GuestFolder(GuestFiles files, String append, Integer memoryMiB) {
   private static final String PROPERTIES = "guest.properties";
 
   private static final Set<String> NAMES =
-      Set.of("kernel", "initrd", "bios", "dtb", "append", "memory-mib", "disk");
+      Set.of(
+          "kernel",
+          "initrd",
+          "bios",
+          "dtb",
+          "append",
+          "memory-mib",
+          "disk",
+          GuestFiles.CONTAINER_DISK);
 
   /** Shorter ones resemble too many others. */
   private static final int SHORTEST_MISTAKE = 5;
@@ -50,7 +59,9 @@ public record GuestFolder(GuestFiles files, String append, Integer memoryMiB) {
               properties.getProperty("bios"),
               path(properties.getProperty("dtb")),
               path(properties.getProperty("disk")),
-              null)
+              null,
+              null,
+              path(properties.getProperty(GuestFiles.CONTAINER_DISK)))
           .map(file::resolveSibling);
     } catch (InvalidPathException e) {
       throw bad(file, "expected paths of files: " + e.getReason());
@@ -85,8 +96,14 @@ public record GuestFolder(GuestFiles files, String append, Integer memoryMiB) {
 
   /** The kernel arguments {@code vmft.NAME} that a folder's guest says it reads. */
   public static Set<String> understood(Path folder) {
-    Properties properties = load(folder.resolve(PROPERTIES));
-    return Set.copyOf(List.of(properties.getProperty("understands", "").strip().split(",", -1)));
+    return Set.copyOf(List.of(property(folder, "understands").orElse("").split(",", -1)));
+  }
+
+  /** One of the other names; empty if it has no value. */
+  public static Optional<String> property(Path folder, String name) {
+    return Optional.ofNullable(load(folder.resolve(PROPERTIES)).getProperty(name))
+        .map(String::strip)
+        .filter(it -> !it.isEmpty());
   }
 
   private static Properties load(Path file) {

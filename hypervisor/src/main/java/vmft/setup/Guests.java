@@ -65,7 +65,7 @@ public final class Guests {
         .filter(file -> file.toString().endsWith(".elf") || GuestFolder.isOne(file))
         .map(file -> file.getFileName().toString().replace(".elf", ""))
         .filter(
-            name -> !name.contains("-") || name.matches("(linux|debian).*")) // variants for tests
+            name -> !name.contains("-") || GuestFolder.isOne(resolve(name))) // variants for tests
         .sorted()
         .toList();
   }

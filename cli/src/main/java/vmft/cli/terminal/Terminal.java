@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import vmft.mail.GuestCommand;
 
 /** The terminal at stdin, in raw mode until closed or until the process exits. */
 public final class Terminal implements AutoCloseable {
@@ -45,6 +46,16 @@ public final class Terminal implements AutoCloseable {
     } catch (IOException | UnsupportedOperationException e) {
       return false;
     }
+  }
+
+  /** The size of the terminal at stdin, or the usual one if it has none. */
+  public static GuestCommand.Window window() {
+    String[] size =
+        run("stty", "size")
+            .filter(it -> it.matches("[1-9]\\d{0,3} [1-9]\\d{0,3}"))
+            .orElse("24 80")
+            .split(" ", 2);
+    return new GuestCommand.Window(Integer.parseInt(size[0]), Integer.parseInt(size[1]));
   }
 
   public boolean isTerminal() {

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import vmft.replay.InputQueue;
 import vmft.replica.Input;
 
@@ -18,6 +19,18 @@ public final class NetworkInput implements Consumer<byte[]> {
 
   private final List<ReplicaAgent.Deposit> early = new ArrayList<>();
   private Consumer<ReplicaAgent.Deposit> replica = early::add;
+  private final Predicate<byte[]> isForged;
+
+  public NetworkInput() {
+    this(frame -> false);
+  }
+
+  /**
+   * @param isForged whether a frame is one that only this host may send; see {@link #fromHost}
+   */
+  public NetworkInput(Predicate<byte[]> isForged) {
+    this.isForged = isForged;
+  }
 
   synchronized void connect(Consumer<ReplicaAgent.Deposit> deposits) {
     replica = deposits;
@@ -26,7 +39,14 @@ public final class NetworkInput implements Consumer<byte[]> {
   }
 
   @Override
-  public synchronized void accept(byte[] frame) {
+  public void accept(byte[] frame) {
+    if (!isForged.test(frame)) {
+      fromHost(frame);
+    }
+  }
+
+  /** Takes a frame that does not come from the network. */
+  public synchronized void fromHost(byte[] frame) {
     if (waiting.get() >= InputQueue.MAX_FRAME_BYTES) {
       return;
     }

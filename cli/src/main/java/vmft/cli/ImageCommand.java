@@ -1,0 +1,111 @@
+package vmft.cli;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+import vmft.core.Failure;
+import vmft.core.UserFolders;
+import vmft.core.VmftException;
+import vmft.fleet.VolumeSetting;
+import vmft.net.Publication;
+import vmft.service.FileProblem;
+import vmft.service.guest.GuestBuilder;
+import vmft.setup.GuestFolder;
+import vmft.setup.Guests;
+
+/** Builds a guest for an operator's own service. The launcher builds the other kinds. */
+@Command(
+    name = "image",
+    description = {
+      "Build a guest: a small Linux, Debian on a disk, or your own service.",
+      "",
+      "These are the options for a service, which 'up NAME' and 'run NAME' then start.",
+      "./vmft image --help has the other kinds of guest."
+    },
+    mixinStandardHelpOptions = true)
+final class ImageCommand implements Callable<Integer> {
+  @Parameters(index = "0", paramLabel = "NAME", description = "Name of the guest.")
+  private String name;
+
+  /** As in {@code vmft image linux --name NAME}. */
+  @Option(names = "--name", hidden = true)
+  private String otherName;
+
+  @Mixin private ServiceOptions services;
+
+  @Parameters(index = "1..*", paramLabel = "-- COMMAND", description = ServiceOptions.COMMAND)
+  @SuppressWarnings("UnusedVariable") // read by the mixin
+  private List<String> command;
+
+  @Option(
+      names = {"--memory", "-m"},
+      paramLabel = "SIZE",
+      converter = MemorySizeConverter.class,
+      description = "The memory of its machines (default: 256 MiB, and 256 for each service).")
+  private Integer memory;
+
+  @Option(
+      names = "--volume",
+      paramLabel = "PATH:SIZE",
+      converter = WishOptions.VolumeConverter.class,
+      description = "The volume of its machines.")
+  private VolumeSetting volume;
+
+  @Option(
+      names = "--publish",
+      paramLabel = "[HOST:]PORT:GUESTPORT[/udp]",
+      description = "A port of its machines. Repeatable.")
+  private List<String> ports = List.of();
+
+  @Spec private CommandSpec spec;
+
+  @Override
+  public Integer call() throws InterruptedException {
+    if (!services.areGiven()) {
+      throw VmftException.badInput(
+          "expected --package, --copy, --container or --file; see ./vmft image --help");
+    }
+    try {
+      ports.forEach(Publication::parse);
+    } catch (IllegalArgumentException e) {
+      throw new VmftException(Failure.BAD_INPUT, "--publish: " + e.getMessage(), e);
+    }
+    String own = Objects.requireNonNullElse(otherName, name);
+    Path place = UserFolders.data(System.getenv()).resolve("guests").resolve(own);
+    Path taken = Guests.resolve(own);
+    if ((GuestFolder.isOne(taken) || Files.isRegularFile(taken))
+        && ServiceGuest.in(taken).isEmpty()) {
+      throw VmftException.badInput("the name %s is taken by %s; choose another one", own, taken);
+    }
+    Path guest =
+        services.build(
+            own,
+            new GuestBuilder.Defaults(
+                Optional.ofNullable(memory),
+                Optional.ofNullable(volume).map(Object::toString),
+                ports));
+    ServiceGuest built = ServiceGuest.in(guest).orElseThrow();
+    built.check(volume);
+    try {
+      GuestBuilder.install(guest, place);
+    } catch (IOException e) {
+      throw new VmftException(
+          Failure.FAILED, "cannot write %s: %s".formatted(place, FileProblem.of(e)), e);
+    }
+    spec.commandLine()
+        .getErr()
+        .printf("vmft: %s has %s. To start it: ./vmft up %1$s%n", own, built.images());
+    spec.commandLine().getOut().println(place);
+    return ExitStatus.OK.code();
+  }
+}

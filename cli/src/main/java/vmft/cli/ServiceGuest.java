@@ -1,0 +1,97 @@
+package vmft.cli;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import vmft.core.Failure;
+import vmft.core.VmftException;
+import vmft.fleet.VolumeSetting;
+import vmft.machine.MachineConfig;
+import vmft.service.Mount;
+import vmft.service.guest.GuestBuilder;
+import vmft.setup.GuestFolder;
+
+/**
+ * What a guest with services says about its machine; see {@link GuestBuilder}.
+ *
+ * @param images of its services, with their digests
+ * @param routed whether it comes from a Compose file
+ * @param volume unless an option or an existing machine has another one
+ * @param ports as {@code --publish} takes them, unless an option names another network
+ */
+record ServiceGuest(String images, boolean routed, VolumeSetting volume, List<String> ports) {
+  /** A volume with this path appears in no container. Its file has only what is in use. */
+  private static final VolumeSetting USUAL_VOLUME = VolumeSetting.parse("/volume:4G");
+
+  /** Empty for other guests. */
+  static Optional<ServiceGuest> in(Path folder) {
+    if (!GuestFolder.isOne(folder)) {
+      return Optional.empty();
+    }
+    try {
+      return GuestFolder.property(folder, "service.images")
+          .map(
+              images ->
+                  new ServiceGuest(
+                      images,
+                      GuestFolder.property(folder, "service.routed")
+                          .filter("true"::equals)
+                          .isPresent(),
+                      GuestFolder.property(folder, "service.volume")
+                          .map(VolumeSetting::parse)
+                          .orElse(USUAL_VOLUME),
+                      GuestFolder.property(folder, "service.publish")
+                          .map(it -> List.of(it.split(" ")))
+                          .orElse(List.of())));
+    } catch (IllegalArgumentException e) {
+      throw new VmftException(Failure.BAD_INPUT, folder + ": " + e.getMessage(), e);
+    }
+  }
+
+  /**
+   * @param mib null if no option names it
+   */
+  static void requireMemory(Integer mib) {
+    if (mib != null && (mib < GuestBuilder.MIN_MEMORY_MIB || mib > MachineConfig.MAX_MEMORY_MIB)) {
+      throw VmftException.badInput(
+          "--memory: a machine with services needs %d to %d MiB, not %d",
+          GuestBuilder.MIN_MEMORY_MIB, MachineConfig.MAX_MEMORY_MIB, mib);
+    }
+  }
+
+  /**
+   * @param given null without the option
+   */
+  void check(VolumeSetting given) {
+    if (given == null || given.path().equals(USUAL_VOLUME.path())) {
+      return;
+    }
+    if (routed || given.isRoot()) {
+      throw VmftException.badInput(
+          "--volume: %sto set the size of all that the machine writes: --volume %s",
+          routed ? "the Compose file names the paths; " : "name a folder, or ",
+          new VolumeSetting(USUAL_VOLUME.path(), given.bytes()));
+    }
+    try {
+      if (!Mount.requireTarget(given.path()).equals(given.path().replaceFirst("/$", ""))) {
+        throw new IllegalArgumentException(
+            "expected a plain path such as /data, found " + given.path());
+      }
+    } catch (IllegalArgumentException e) {
+      throw new VmftException(Failure.BAD_INPUT, "--volume: " + e.getMessage(), e);
+    }
+  }
+
+  /** On a bridge or switch, everyone reaches the machine's ports. */
+  void requireNoPrivatePorts() {
+    ports.stream()
+        .filter(it -> routed && it.matches("(?!0\\.0\\.0\\.0).*:.*:.*"))
+        .findFirst()
+        .ifPresent(
+            port -> {
+              throw VmftException.badInput(
+                  "the port %s would be open to the whole network of the machine; leave out its address, or --bridge and --switch",
+                  port);
+            });
+  }
+}

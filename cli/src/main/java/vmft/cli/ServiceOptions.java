@@ -1,0 +1,289 @@
+package vmft.cli;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.UnaryOperator;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.Spec;
+import vmft.core.Failure;
+import vmft.core.UserFolders;
+import vmft.core.VmftException;
+import vmft.fleet.VolumeSetting;
+import vmft.service.Application;
+import vmft.service.FileProblem;
+import vmft.service.Launch;
+import vmft.service.Mount;
+import vmft.service.Progress;
+import vmft.service.Service;
+import vmft.service.compose.ComposeFile;
+import vmft.service.compose.EnvFile;
+import vmft.service.guest.BuildCache;
+import vmft.service.guest.GuestBuilder;
+
+/** An operator's own service: a folder with packages, a container image, or a Compose file. */
+final class ServiceOptions {
+  /**
+   * Each command declares this parameter itself, because a mixin's parameters must begin with the
+   * first one.
+   */
+  static final String COMMAND = "What the service runs (default: the command of its image).";
+
+  @Option(
+      names = "--package",
+      paramLabel = "NAME",
+      description = "Give the service this Debian package and its dependencies. Repeatable.")
+  private List<String> packages = List.of();
+
+  @Option(
+      names = "--container",
+      paramLabel = "IMAGE",
+      description =
+          "Run this container image for linux/riscv64: a name in a registry, such as redis:8, an OCI folder (./images:TAG) or a saved archive (./app.tar).")
+  private String container;
+
+  @Option(
+      names = {"--file", "-f"},
+      paramLabel = "FILE",
+      description = "Run the services of this Compose file.")
+  private Path file;
+
+  @Option(
+      names = "--copy",
+      paramLabel = "FROM:TO",
+      description =
+          "Copy a file or folder of this host into the service, such as ./shop:/shop. Repeatable.")
+  private List<String> copies = List.of();
+
+  @Option(
+      names = {"--env", "-e"},
+      paramLabel = "KEY[=VALUE]",
+      description =
+          "Set a variable of the service; without a value, to the one that it has here. Repeatable.")
+  private List<String> variables = List.of();
+
+  @Option(
+      names = "--env-file",
+      paramLabel = "FILE",
+      description = "Set the variables of this file. Repeatable.")
+  private List<Path> variableFiles = List.of();
+
+  @Option(
+      names = "--user",
+      paramLabel = "USER[:GROUP]",
+      description = "Run the service as this user (default: that of its image, else root).")
+  private String user;
+
+  @Option(
+      names = "--workdir",
+      paramLabel = "PATH",
+      description = "Run the service in this folder (default: that of its image, else /).")
+  private String workdir;
+
+  @Option(names = "--refresh", description = "Look for newer Debian packages, and a newer kernel.")
+  private boolean refresh;
+
+  @Spec(Spec.Target.MIXEE)
+  private CommandSpec spec;
+
+  private List<String> command() {
+    return spec.commandLine().getParseResult().matchedPositionalValue(1, List.of());
+  }
+
+  static boolean isOne(OptionSpec option) {
+    return MachineOptions.belongsTo(ServiceOptions.class, option);
+  }
+
+  /** Whether the command describes a service, so that its first argument is a name and no guest. */
+  boolean areGiven() {
+    ParseResult typed = spec.commandLine().getParseResult();
+    List<String> arguments = typed.originalArgs();
+    if (!command().isEmpty()
+        && (!arguments.contains("--")
+            || arguments.size() - arguments.indexOf("--") <= command().size())) {
+      // It may be the second half of a secret.
+      String what =
+          variables.isEmpty()
+              ? " '" + command().get(0) + "'"
+              : "; put a value with blanks in quotes";
+      throw VmftException.badInput(
+          "unexpected argument%s; see ./%s --help", what, spec.qualifiedName());
+    }
+    return !command().isEmpty() || typed.matchedOptions().stream().anyMatch(ServiceOptions::isOne);
+  }
+
+  /** Builds the guest, if the command describes a service, and lets the machine use it. */
+  void buildFor(MachineOptions machine) throws InterruptedException {
+    if (areGiven()) {
+      spec.commandLine().getParseResult().matchedOptions().stream()
+          .filter(MachineOptions::isFile)
+          .findFirst()
+          .ifPresent(
+              it ->
+                  refuse(
+                      it.longestName()
+                          + " cannot be combined with a service, which brings its own Linux"));
+      machine.useGuest(build(machine.guest(), GuestBuilder.Defaults.USUAL));
+    }
+  }
+
+  /** Returns the folder of the guest. */
+  Path build(String name, GuestBuilder.Defaults defaults) throws InterruptedException {
+    if (name == null || !name.matches("\\w[\\w.-]{0,62}")) {
+      refuse(
+          "expected a name of up to 63 letters, digits and _.- first, as in ./%s shop --container IMAGE"
+              .formatted(spec.qualifiedName()));
+    }
+    ServiceGuest.requireMemory(
+        spec.commandLine().getParseResult().matchedOptionValue("--memory", null));
+    Path folder = UserFolders.cache(System.getenv()).resolve("services");
+    Progress progress = new Screen(spec.commandLine().getErr());
+    Application application = application(progress);
+    try (BuildCache cache = new BuildCache(folder, progress)) {
+      return new GuestBuilder(cache, progress).build(name, application, defaults, refresh);
+    } catch (IOException e) {
+      throw new VmftException(
+          Failure.FAILED,
+          "cannot build the guest in %s: %s".formatted(folder, FileProblem.of(e)),
+          e);
+    }
+  }
+
+  Application application(Progress progress) {
+    if (file != null) {
+      for (OptionSpec option : spec.commandLine().getParseResult().matchedOptions()) {
+        if (option.longestName().equals("--publish")
+            || (isOne(option) && !option.longestName().matches("--file|--refresh"))) {
+          refuse(
+              option.longestName()
+                  + " cannot be combined with --file; write it into the Compose file, or its variables into .env");
+        }
+      }
+      if (!command().isEmpty()) {
+        refuse("a command cannot be combined with --file; write it into the Compose file");
+      }
+      return ComposeFile.read(file, System.getenv(), progress);
+    }
+    if (container != null && !packages.isEmpty()) {
+      refuse("choose one of --container and --package; to add files to an image, use --copy");
+    }
+    if (container == null && command().isEmpty()) {
+      refuse(
+          "the service needs a command at the end, as in: --package python3 --copy ./shop:/shop -- python3 /shop/app.py");
+    }
+    Launch launch =
+        new Launch(
+            Optional.empty(),
+            Optional.of(command()).filter(it -> !it.isEmpty()),
+            environment(progress),
+            Optional.ofNullable(user).map(it -> checked("--user", it, Launch::requireUser)),
+            Optional.ofNullable(workdir).map(it -> checked("--workdir", it, Mount::requirePath)),
+            Optional.empty(),
+            container == null,
+            false);
+    return Application.of(
+        container == null
+            ? new Service.Packages(packages)
+            : new Service.Container(container, Path.of(""), "--container"),
+        launch,
+        mounts());
+  }
+
+  private Map<String, String> environment(Progress progress) {
+    Map<String, String> environment = new TreeMap<>();
+    variableFiles.forEach(it -> environment.putAll(EnvFile.read(it, System.getenv(), progress)));
+    for (String variable : variables) {
+      String[] pair = variable.split("=", 2);
+      String value = pair.length == 2 ? pair[1] : System.getenv(variable);
+      if (pair[0].isEmpty() || value == null) {
+        refuse("--env: expected KEY=VALUE, or the name of a variable that is exported here");
+      }
+      environment.put(pair[0], value);
+    }
+    return environment;
+  }
+
+  private List<Mount> mounts() {
+    VolumeSetting volume = spec.commandLine().getParseResult().matchedOptionValue("--volume", null);
+    Set<String> taken =
+        new HashSet<>(volume == null ? Set.of() : Set.of(Mount.requirePath(volume.path())));
+    List<Mount> mounts = new ArrayList<>();
+    for (String copy : copies) {
+      int colon = copy.lastIndexOf(":/");
+      if (colon <= 0 || copy.matches(".*:r[ow]")) {
+        refuse(
+            "--copy: expected FROM:TO with an absolute TO, such as ./shop:/shop, found '%s'"
+                .formatted(copy));
+      }
+      Path source = Path.of(copy.substring(0, colon)).toAbsolutePath().normalize();
+      if (Files.notExists(source)) {
+        refuse("--copy: there is no file or folder " + source);
+      }
+      String to =
+          copy.substring(colon + 1)
+              + (copy.endsWith("/") && !Files.isDirectory(source) ? source.getFileName() : "");
+      String target = checked("--copy", to, Mount::requireTarget);
+      if (!taken.add(target)) {
+        refuse(
+            "--copy: %s is already the place of another copy or of the volume; choose a path inside or beside it"
+                .formatted(target));
+      }
+      mounts.add(
+          new Mount.Copy(target, source, Mount.nameOf(Application.ONLY + target), false, true));
+    }
+    return mounts;
+  }
+
+  private static String checked(String option, String value, UnaryOperator<String> check) {
+    try {
+      return check.apply(value);
+    } catch (IllegalArgumentException e) {
+      throw new VmftException(Failure.BAD_INPUT, option + ": " + e.getMessage(), e);
+    }
+  }
+
+  private static void refuse(String why) {
+    throw VmftException.badInput(why);
+  }
+
+  private static final class Screen implements Progress {
+    private final PrintWriter out;
+
+    /** Null until packing begins. */
+    private DiskProgress bar;
+
+    Screen(PrintWriter out) {
+      this.out = out;
+    }
+
+    @Override
+    public void note(String line) {
+      out.println("vmft: " + line);
+      out.flush();
+    }
+
+    @Override
+    public void packed(long done, long total) {
+      if (bar == null) {
+        note("Packing the files of the guest");
+        bar = DiskProgress.on(out);
+      }
+      if (done < total) {
+        bar.at(done, total, "");
+      } else {
+        bar.close();
+      }
+    }
+  }
+}

@@ -1,0 +1,380 @@
+// The guest's end of the mailbox: reports the state of the services to the live replica, and runs commands for
+// 'vmft exec' and 'vmft stop'. docs/WIRE.md has the messages. Every request may be repeated, so a takeover loses nothing.
+
+#include "io.h"
+
+enum {
+  SYS_dup3 = 24,
+  SYS_fcntl = 25,
+  SYS_ioctl = 29,
+  SYS_statfs = 43,
+  SYS_pipe2 = 59,
+  SYS_ppoll = 73,
+  SYS_clock_gettime = 113,
+  SYS_kill = 129,
+  SYS_rt_sigprocmask = 135,
+  SYS_setsid = 157,
+  SYS_socket = 198,
+  SYS_bind = 200,
+  SYS_execve = 221,
+  SYS_pidfd_open = 434,
+};
+enum { O_NOCTTY = 0400, O_NONBLOCK = 04000, O_CLOEXEC = 02000000, F_SETFL = 4, F_DUPFD_CLOEXEC = 1030 };
+enum { TIOCSCTTY = 0x540e, TIOCSWINSZ = 0x5414, TIOCSPTLCK = 0x40045431, TIOCGPTPEER = 0x5441, SIOCGIFINDEX = 0x8933 };
+enum { SIGHUP = 1, SIGPIPE = 13, SIG_SETMASK = 2, WNOHANG = 1, EAGAIN = 11, POLLIN = 1 };
+enum { AF_PACKET = 17, SOCK_RAW = 3, CLOCK_MONOTONIC = 1 };
+
+enum { START = 1, WRITE, READ, CLOSE };
+enum { DONE, UNKNOWN_COMMAND, BUSY };
+enum { STDOUT = 1, STDERR, EXIT };
+
+enum {
+  ETHER_TYPE = 0xb588, // 0x88b5 in network order
+  PART_BYTES = 1400,
+  MAX_DATA_BYTES = 16 << 10,
+  OUTPUT_BYTES = 60 << 10,
+  RECORD_HEADER_BYTES = 3,
+  MAX_COMMANDS = 16,
+  MAX_ARGUMENTS = 4096,
+  // A read without output is answered with the next report. A client that has died has its command ended.
+  REPORT_MILLIS = 1000,
+  ABANDONED_MILLIS = 120000,
+};
+
+static const uint8_t MAILBOX[6] = {0x02, 'v', 'm', 'f', 't', 0};
+
+struct __attribute__((packed)) header {
+  uint8_t to[6], from[6];
+  uint16_t type;
+  uint64_t id; // 0 for a report
+  uint16_t length;
+  uint8_t more;
+};
+
+struct __attribute__((packed)) message {
+  uint8_t kind; // or the result, in an answer
+  uint64_t command;
+  uint64_t offset;
+  char data[OUTPUT_BYTES];
+};
+
+enum { MESSAGE_HEADER_BYTES = offsetof(struct message, data) };
+
+// Descriptors are 0 when they are closed.
+static struct command {
+  uint64_t id; // 0 for a free slot
+  long process, heard_at;
+  int input, outputs[2], ended; // 'ended' becomes readable when the process has exited
+  int is_terminal, has_exited, status, is_complete;
+  uint64_t input_end, output_start, reader; // 'reader' is the request that waits for output
+  size_t output_bytes;
+  char output[OUTPUT_BYTES];
+} commands[MAX_COMMANDS];
+
+static int card;
+
+static long call(long number, long a, long b, long c) {
+  return system_call(number, a, b, c, 0, 0, 0);
+}
+
+// Forwards, so the ranges may overlap if 'to' comes first.
+static void copy(void *to, const void *from, size_t bytes) {
+  for (size_t i = 0; i < bytes; i++) ((volatile char *)to)[i] = ((const char *)from)[i];
+}
+
+static void close_if_open(int *file) {
+  if (*file > 0) call(SYS_close, *file, 0, 0);
+  *file = 0;
+}
+
+static long now_millis(void) {
+  long time[2];
+  call(SYS_clock_gettime, CLOCK_MONOTONIC, (long)time, 0);
+  return time[0] * 1000 + time[1] / 1000000;
+}
+
+static void send(uint64_t id, const char *bytes, size_t length) {
+  static struct __attribute__((packed)) {
+    struct header header;
+    char part[PART_BYTES];
+  } frame;
+  copy(frame.header.to, MAILBOX, sizeof MAILBOX);
+  frame.header.type = ETHER_TYPE;
+  frame.header.id = id;
+  do {
+    size_t part = length < PART_BYTES ? length : PART_BYTES;
+    frame.header.length = part;
+    frame.header.more = part < length;
+    copy(frame.part, bytes, part);
+    // The rest would have a gap. The client repeats a request without a complete answer.
+    if (call(SYS_write, card, (long)&frame, sizeof frame.header + part) < 0) return;
+    bytes += part;
+    length -= part;
+  } while (length > 0);
+}
+
+static void answer(uint64_t id, int result, uint64_t offset, const char *data, size_t length) {
+  static struct message message;
+  message.kind = result;
+  message.offset = offset;
+  copy(message.data, data, length);
+  send(id, (char *)&message, MESSAGE_HEADER_BYTES + length);
+}
+
+// The size of the volume, its free bytes, and the lines that the supervisor has written.
+static void report(void) {
+  static struct {
+    uint64_t bytes, free_bytes;
+    char lines[8192];
+  } state;
+  static struct {
+    uint64_t type, block_bytes, blocks, free_blocks, available_blocks, files, free_files, rest[8];
+  } volume;
+  if (call(SYS_statfs, (long)"/volume", (long)&volume, 0) == 0) {
+    state.bytes = volume.blocks * volume.block_bytes;
+    state.free_bytes = volume.free_files == 0 ? 0 : volume.available_blocks * volume.block_bytes;
+  }
+  long file = call(SYS_openat, AT_FDCWD, (long)"/run/report", O_RDONLY);
+  if (file < 0) return;
+  long length = call(SYS_read, file, (long)state.lines, sizeof state.lines);
+  call(SYS_close, file, 0, 0);
+  if (length > 0) send(0, (char *)&state, sizeof state - sizeof state.lines + length);
+}
+
+// --- Commands ---
+
+static void block_signals(uint64_t set) {
+  system_call(SYS_rt_sigprocmask, SIG_SETMASK, (long)&set, 0, sizeof set, 0, 0);
+}
+
+// Creates the command's three streams, and returns their other ends in 'theirs'.
+static int open_streams(struct command *command, const uint16_t size[4], int theirs[3]) {
+  int unlocked = 0, ends[2];
+  command->is_terminal = size[0] != 0;
+  if (command->is_terminal) {
+    command->input = call(SYS_openat, AT_FDCWD, (long)"/dev/ptmx", O_RDWR | O_NOCTTY | O_CLOEXEC | O_NONBLOCK);
+    call(SYS_ioctl, command->input, TIOCSPTLCK, (long)&unlocked);
+    call(SYS_ioctl, command->input, TIOCSWINSZ, (long)size);
+    command->outputs[0] = call(SYS_fcntl, command->input, F_DUPFD_CLOEXEC, 3);
+    for (int i = 0; i < 3; i++) theirs[i] = call(SYS_ioctl, command->input, TIOCGPTPEER, O_RDWR | O_NOCTTY | O_CLOEXEC);
+    return theirs[2] > 0;
+  }
+  for (int i = 0; i < 3; i++) {
+    int *ours = i == 0 ? &command->input : &command->outputs[i - 1];
+    if (call(SYS_pipe2, (long)ends, O_CLOEXEC, 0) < 0) return 0;
+    *ours = ends[i == 0];
+    theirs[i] = ends[i != 0];
+    call(SYS_fcntl, *ours, F_SETFL, O_NONBLOCK);
+  }
+  return 1;
+}
+
+static void become(const struct command *command, const int streams[3], char *words, const char *end) {
+  static char *arguments[MAX_ARGUMENTS + 2], *environment[1];
+  int count = 0;
+  arguments[count++] = "/usr/lib/vmft/request";
+  while (words < end && count <= MAX_ARGUMENTS) {
+    arguments[count++] = words;
+    while (*words++) continue;
+  }
+  if (words < end) exit_with(126);
+  call(SYS_setsid, 0, 0, 0);
+  for (int i = 0; i < 3; i++) call(SYS_dup3, streams[i], i, 0);
+  if (command->is_terminal) call(SYS_ioctl, 0, TIOCSCTTY, 0);
+  block_signals(0);
+  call(SYS_execve, (long)arguments[0], (long)arguments, (long)environment);
+  exit_with(126);
+}
+
+static void forget(struct command *command) {
+  if (command->process > 0 && !command->has_exited) call(SYS_kill, -command->process, SIGHUP, 0);
+  close_if_open(&command->input);
+  close_if_open(&command->outputs[0]);
+  close_if_open(&command->outputs[1]);
+  close_if_open(&command->ended);
+  for (size_t i = 0; i < offsetof(struct command, output); i++) ((volatile char *)command)[i] = 0;
+}
+
+static struct command *find(uint64_t id) {
+  for (int i = 0; i < MAX_COMMANDS; i++) {
+    if (commands[i].id == id) return &commands[i];
+  }
+  return NULL;
+}
+
+// The data has the rows and columns of a terminal, or zeros for pipes, and then the arguments.
+static struct command *start(struct message *request, size_t length) {
+  static uint16_t size[4];
+  int theirs[3] = {0, 0, 0};
+  struct command *command = find(0);
+  if (!command) return NULL;
+  copy(size, request->data, 4);
+  request->data[length] = 0;
+  if (open_streams(command, size, theirs)) {
+    command->process = call(SYS_clone, SIGCHLD, 0, 0);
+    if (command->process == 0) become(command, theirs, request->data + 4, request->data + length);
+  }
+  for (int i = 0; i < 3; i++) close_if_open(&theirs[i]);
+  if (command->process <= 0) {
+    forget(command);
+    return NULL;
+  }
+  command->ended = call(SYS_pidfd_open, command->process, 0, 0);
+  command->id = request->command;
+  return command;
+}
+
+// No data is the end of the input. Input that the command no longer reads is discarded.
+static void write_input(struct command *command, const struct message *request, size_t length) {
+  if (request->offset != command->input_end) return;
+  if (length == 0) {
+    close_if_open(&command->input);
+    return;
+  }
+  long written = command->input ? call(SYS_write, command->input, (long)request->data, length) : -1;
+  if (written != -EAGAIN) command->input_end += written < 0 ? length : (size_t)written;
+}
+
+static long room_of(const struct command *command) {
+  return OUTPUT_BYTES - RECORD_HEADER_BYTES - (long)command->output_bytes;
+}
+
+static void add_record(struct command *command, int stream, size_t length) {
+  char *record = command->output + command->output_bytes;
+  record[0] = stream;
+  record[1] = length;
+  record[2] = length >> 8;
+  command->output_bytes += RECORD_HEADER_BYTES + length;
+}
+
+// Programs that the command has left running do not delay its end.
+static void collect_output(struct command *command) {
+  for (int i = 0; i < 2; i++) {
+    while (command->outputs[i] && room_of(command) > 0) {
+      char *into = command->output + command->output_bytes + RECORD_HEADER_BYTES;
+      long length = call(SYS_read, command->outputs[i], (long)into, room_of(command));
+      if (length == -EAGAIN && !command->has_exited) break;
+      if (length > 0) add_record(command, STDOUT + i, length);
+      else close_if_open(&command->outputs[i]);
+    }
+  }
+  if (command->has_exited && !command->is_complete && room_of(command) > 0) {
+    int signal = command->status & 0x7f;
+    command->output[command->output_bytes + RECORD_HEADER_BYTES] = signal ? 128 + signal : command->status >> 8;
+    add_record(command, EXIT, 1);
+    command->is_complete = 1;
+  }
+}
+
+static void answer_reader(struct command *command) {
+  if (command->reader) answer(command->reader, DONE, command->output_start, command->output, command->output_bytes);
+  command->reader = 0;
+}
+
+// The client has everything before the offset.
+static void await_output(struct command *command, uint64_t id, uint64_t offset) {
+  uint64_t received = offset - command->output_start;
+  if (received > command->output_bytes) return;
+  command->output_bytes -= received;
+  command->output_start = offset;
+  copy(command->output, command->output + received, command->output_bytes);
+  command->reader = id;
+}
+
+static void serve(uint64_t id, struct message *request, size_t length) {
+  struct command *command = find(request->command);
+  if (!command && request->kind == START && length >= 4) command = start(request, length);
+  if (!command) {
+    answer(id, request->kind == START ? BUSY : UNKNOWN_COMMAND, 0, NULL, 0);
+    return;
+  }
+  command->heard_at = now_millis();
+  if (request->kind == READ) {
+    await_output(command, id, request->offset);
+    return;
+  }
+  if (request->kind == WRITE) write_input(command, request, length);
+  answer(id, DONE, command->input_end, NULL, 0);
+  if (request->kind == CLOSE) forget(command);
+}
+
+// The replica lets no frame from the network have the mailbox's address.
+static void receive(void) {
+  static struct __attribute__((packed)) {
+    struct header header;
+    struct message request;
+  } frame;
+  long length = call(SYS_read, card, (long)&frame, sizeof frame.header + MESSAGE_HEADER_BYTES + MAX_DATA_BYTES);
+  if (length < (long)sizeof frame.header + frame.header.length || frame.header.length < MESSAGE_HEADER_BYTES) return;
+  for (size_t i = 0; i < sizeof MAILBOX; i++) {
+    if (frame.header.from[i] != MAILBOX[i]) return;
+  }
+  if (frame.request.command != 0) serve(frame.header.id, &frame.request, frame.header.length - MESSAGE_HEADER_BYTES);
+}
+
+static void reap(void) {
+  int status;
+  for (long process; (process = call(SYS_wait4, -1, (long)&status, WNOHANG)) > 0;) {
+    for (struct command *command = commands; command < commands + MAX_COMMANDS; command++) {
+      if (command->process != process || command->has_exited) continue;
+      command->has_exited = 1;
+      command->status = status;
+      close_if_open(&command->ended);
+    }
+  }
+}
+
+// Returns whether a frame has arrived.
+static int wait_for_work(long millis) {
+  static struct {
+    int file;
+    short events, found;
+  } files[1 + 3 * MAX_COMMANDS];
+  long time[2] = {millis / 1000, millis % 1000 * 1000000};
+  int count = 0;
+  files[count++].file = card;
+  for (struct command *command = commands; command < commands + MAX_COMMANDS; command++) {
+    if (command->ended > 0) files[count++].file = command->ended;
+    for (int i = 0; i < 2; i++) {
+      if (command->outputs[i] && room_of(command) > 0) files[count++].file = command->outputs[i];
+    }
+  }
+  for (int i = 0; i < count; i++) files[i].events = POLLIN;
+  return call(SYS_ppoll, (long)files, count, (long)time) > 0 && files[0].found;
+}
+
+static void open_card(void) {
+  static struct {
+    char name[16];
+    int index, rest[5];
+  } interface = {.name = "eth0"};
+  static struct {
+    uint16_t family, type;
+    int index, rest[3];
+  } address = {.family = AF_PACKET, .type = ETHER_TYPE};
+  card = checked("socket", call(SYS_socket, AF_PACKET, SOCK_RAW | O_CLOEXEC, 0));
+  checked("eth0", call(SYS_ioctl, card, SIOCGIFINDEX, (long)&interface));
+  address.index = interface.index;
+  checked("bind", call(SYS_bind, card, (long)&address, sizeof address));
+}
+
+int main(void) {
+  block_signals(1 << (SIGPIPE - 1));
+  open_card();
+  for (long report_at = 0;;) {
+    long now = now_millis();
+    int is_due = now >= report_at;
+    if (is_due) {
+      report();
+      report_at = now + REPORT_MILLIS;
+    }
+    reap();
+    for (struct command *command = commands; command < commands + MAX_COMMANDS; command++) {
+      if (command->id == 0) continue;
+      collect_output(command);
+      if (is_due || command->output_bytes > 0) answer_reader(command);
+      if (now - command->heard_at > ABANDONED_MILLIS) forget(command);
+    }
+    if (wait_for_work(report_at - now)) receive();
+  }
+}

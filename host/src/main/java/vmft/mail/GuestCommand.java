@@ -1,0 +1,203 @@
+package vmft.mail;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import vmft.core.VmftException;
+
+/**
+ * A command that runs in a guest. Each request is repeated until it is answered, and has its effect
+ * once, so a takeover changes nothing. One thread may write while another one reads.
+ */
+public final class GuestCommand {
+  /** Bounds a request, and so the length of a command line. */
+  public static final int MAX_DATA_BYTES = 16 << 10;
+
+  /** Longer than any takeover. */
+  private static final Duration PATIENCE = Duration.ofSeconds(45);
+
+  private static final long RETRY_MILLIS = 50;
+  private static final int HEADER_BYTES = 1 + 2 * Long.BYTES;
+  private static final int RECORD_HEADER_BYTES = 3;
+
+  private static final int START = 1;
+  private static final int WRITE = 2;
+  private static final int READ = 3;
+  private static final int CLOSE = 4;
+  private static final int DONE = 0;
+  private static final int BUSY = 2;
+  private static final int STDERR = 2;
+  private static final int EXIT = 3;
+
+  private final Route route;
+  private final long id = ThreadLocalRandom.current().nextLong() | 1;
+  private long written;
+
+  /** The way to the {@link Mailbox} of a machine's live replica. */
+  @FunctionalInterface
+  public interface Route {
+    /**
+     * @throws IOException with one line if this attempt has failed
+     * @throws VmftException if no later one can succeed
+     */
+    byte[] exchange(byte[] request) throws IOException;
+  }
+
+  /** The size of a command's terminal. */
+  public record Window(int rows, int columns) {
+    /** The command has pipes. */
+    public static final Window NONE = new Window(0, 0);
+  }
+
+  private record Answer(long offset, ByteBuffer data) {}
+
+  private GuestCommand(Route route) {
+    this.route = route;
+  }
+
+  /**
+   * @param words the arguments of {@code guest-images/runtime/request}
+   */
+  public static GuestCommand start(Route route, Window terminal, List<String> words)
+      throws IOException, InterruptedException {
+    GuestCommand command = new GuestCommand(route);
+    var unused = command.ask(command.starting(terminal, words));
+    return command;
+  }
+
+  /**
+   * Lets a guest stop its services and power off. It makes one attempt, which may be repeated.
+   *
+   * @throws IOException with one line if there is no answer, also if the guest was faster
+   */
+  public static void stopServices(Route route) throws IOException {
+    var unused =
+        answerOf(route.exchange(new GuestCommand(route).starting(Window.NONE, List.of("stop"))));
+  }
+
+  private byte[] starting(Window terminal, List<String> words) {
+    byte[] line = (String.join("\0", words) + "\0").getBytes(UTF_8);
+    if (line.length + Integer.BYTES > MAX_DATA_BYTES) {
+      throw VmftException.badInput(
+          "expected a command of less than %d bytes, found %d; pass the rest on stdin",
+          MAX_DATA_BYTES, line.length);
+    }
+    ByteBuffer data =
+        ByteBuffer.allocate(Integer.BYTES + line.length).order(ByteOrder.LITTLE_ENDIAN);
+    return request(
+        START,
+        0,
+        data.putShort((short) terminal.rows).putShort((short) terminal.columns).put(line).array());
+  }
+
+  /** Passes on everything, and then the end of the input. */
+  public void writeFrom(InputStream input) throws IOException, InterruptedException {
+    byte[] chunk = new byte[MAX_DATA_BYTES];
+    for (int length = input.read(chunk); length >= 0; length = input.read(chunk)) {
+      long start = written;
+      while (written < start + length) {
+        long accepted =
+            ask(request(WRITE, written, Arrays.copyOfRange(chunk, (int) (written - start), length)))
+                .offset;
+        if (accepted < written || accepted > start + length) {
+          throw new IOException("its guest has lost count of the input");
+        }
+        if (accepted == written) { // the command does not read
+          TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
+        }
+        written = accepted;
+      }
+    }
+    var unused = ask(request(WRITE, written, new byte[0]));
+  }
+
+  /** Copies the command's output until it has ended, and returns its exit code. */
+  public int readInto(OutputStream out, OutputStream err) throws IOException, InterruptedException {
+    long received = 0;
+    while (true) {
+      ByteBuffer records = ask(request(READ, received, new byte[0])).data;
+      received += records.remaining();
+      while (records.hasRemaining()) {
+        if (records.remaining() < RECORD_HEADER_BYTES + Math.max(1, lengthOfNext(records))) {
+          throw new IOException("its guest has sent an incomplete answer");
+        }
+        byte[] bytes = new byte[lengthOfNext(records)];
+        int stream = records.get();
+        records.position(records.position() + Short.BYTES);
+        if (stream == EXIT) {
+          return Byte.toUnsignedInt(records.get());
+        }
+        records.get(bytes);
+        (stream == STDERR ? err : out).write(bytes);
+      }
+    }
+  }
+
+  private static int lengthOfNext(ByteBuffer records) {
+    return records.remaining() < RECORD_HEADER_BYTES
+        ? 0
+        : Short.toUnsignedInt(records.getShort(records.position() + 1));
+  }
+
+  /**
+   * Sends SIGHUP to a command that still runs. If this gets lost, the guest does it two minutes
+   * later.
+   */
+  public void close() {
+    try {
+      var unused = route.exchange(request(CLOSE, 0, new byte[0]));
+    } catch (IOException | VmftException e) {
+      // see above
+    }
+  }
+
+  private byte[] request(int kind, long offset, byte[] data) {
+    return ByteBuffer.allocate(HEADER_BYTES + data.length)
+        .order(ByteOrder.LITTLE_ENDIAN)
+        .put((byte) kind)
+        .putLong(id)
+        .putLong(offset)
+        .put(data)
+        .array();
+  }
+
+  private Answer ask(byte[] request) throws IOException, InterruptedException {
+    long deadline = System.nanoTime() + PATIENCE.toNanos();
+    while (true) {
+      byte[] answer;
+      try {
+        answer = route.exchange(request);
+      } catch (IOException e) {
+        if (System.nanoTime() > deadline) {
+          throw e;
+        }
+        TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
+        continue;
+      }
+      return answerOf(answer);
+    }
+  }
+
+  private static Answer answerOf(byte[] answer) throws IOException {
+    if (answer.length < HEADER_BYTES) {
+      throw new IOException("its guest has sent an incomplete answer");
+    }
+    if (answer[0] != DONE) {
+      throw new IOException(
+          answer[0] == BUSY
+              ? "its guest runs too many commands, or has no memory for another; try again later"
+              : "its guest no longer knows the command: it has been booted again, or this process was paused for minutes");
+    }
+    ByteBuffer bytes = ByteBuffer.wrap(answer).order(ByteOrder.LITTLE_ENDIAN);
+    return new Answer(bytes.getLong(1 + Long.BYTES), bytes.position(HEADER_BYTES));
+  }
+}

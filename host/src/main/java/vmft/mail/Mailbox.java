@@ -1,0 +1,137 @@
+package vmft.mail;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import vmft.core.Term;
+import vmft.packet.CableFault;
+import vmft.packet.FrameSink;
+
+/** A replica's end of the mail. It stands between the machine and its cable. Thread-safe. */
+public final class Mailbox {
+  /** The longest message in either direction. */
+  static final int MAX_BYTES = 62 << 10;
+
+  /** The guest answers within a second, unless it or its outputs are paused. */
+  public static final Duration PATIENCE = Duration.ofSeconds(3);
+
+  /** Leaves threads for the other questions that a replica answers. */
+  private static final int MAX_WAITING = 10;
+
+  private final Consumer<byte[]> guest;
+  private final Map<Long, Arrival> waiting = new HashMap<>();
+  private final ByteArrayOutputStream nextReport = new ByteArrayOutputStream();
+
+  /** Null before the first one. */
+  private byte[] report;
+
+  private long reportedAt;
+
+  private record Arrival(ByteArrayOutputStream parts, CompletableFuture<byte[]> answer) {}
+
+  /**
+   * @param guest takes frames for the machine
+   */
+  public Mailbox(Consumer<byte[]> guest) {
+    this.guest = guest;
+  }
+
+  /** Only the mailbox may send such frames: the guest obeys them. */
+  public static boolean isForged(byte[] frameFromNetwork) {
+    return MailFrame.isFromMailbox(frameFromNetwork);
+  }
+
+  /** Takes the mail out of what the machine transmits. */
+  public FrameSink before(FrameSink cable) {
+    return new FrameSink() {
+      @Override
+      public boolean send(byte[] frame) {
+        if (!MailFrame.isToMailbox(frame)) {
+          return cable.send(frame);
+        }
+        MailFrame.parse(frame).ifPresent(Mailbox.this::receive);
+        return true;
+      }
+
+      @Override
+      public boolean isConnected() {
+        return cable.isConnected();
+      }
+
+      @Override
+      public Optional<CableFault> fault() {
+        return cable.fault();
+      }
+
+      @Override
+      public void showTerm(Term term) {
+        cable.showTerm(term);
+      }
+    };
+  }
+
+  private synchronized void receive(MailFrame frame) {
+    Arrival arrival = waiting.get(frame.id());
+    if (frame.id() == MailFrame.REPORT && completes(nextReport, frame)) {
+      report = nextReport.toByteArray();
+      reportedAt = System.nanoTime();
+      nextReport.reset();
+    } else if (arrival != null && completes(arrival.parts, frame)) {
+      arrival.answer.complete(arrival.parts.toByteArray());
+    }
+  }
+
+  private static boolean completes(ByteArrayOutputStream message, MailFrame frame) {
+    byte[] part = new byte[Math.min(frame.part().remaining(), MAX_BYTES - message.size())];
+    frame.part().get(part);
+    message.writeBytes(part);
+    return !frame.more();
+  }
+
+  /**
+   * What the guest has last said about its services; empty if it has said nothing to this replica.
+   */
+  public synchronized Optional<ServicesReport> services() {
+    return Optional.ofNullable(report)
+        .flatMap(it -> ServicesReport.parse(it, Duration.ofNanos(System.nanoTime() - reportedAt)));
+  }
+
+  /**
+   * Sends a request to the guest, and waits for its answer.
+   *
+   * @throws IOException with one line if none arrives; the request may have taken effect
+   */
+  public byte[] exchange(byte[] request) throws IOException {
+    long id = ThreadLocalRandom.current().nextLong() | 1;
+    Arrival arrival = new Arrival(new ByteArrayOutputStream(), new CompletableFuture<>());
+    synchronized (this) {
+      if (request.length > MAX_BYTES || waiting.size() == MAX_WAITING) {
+        throw new IOException("too many commands wait for the guest");
+      }
+      waiting.put(id, arrival);
+    }
+    try {
+      guest.accept(MailFrame.toGuest(id, request));
+      return arrival.answer.get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (ExecutionException | TimeoutException e) {
+      throw new IOException("its guest does not answer", e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("the process ends");
+    } finally {
+      synchronized (this) {
+        waiting.remove(id);
+      }
+    }
+  }
+}

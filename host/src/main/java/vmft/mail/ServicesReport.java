@@ -1,0 +1,123 @@
+package vmft.mail;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * What a guest says about its services and its volume, once a second.
+ *
+ * @param ageMillis since the replica got it
+ */
+public record ServicesReport(
+    long ageMillis, long volumeBytes, long volumeFreeBytes, List<Service> services) {
+  /** The name of the service of a folder or of a single container. */
+  public static final String ONLY = "main";
+
+  private static final long STALE_MILLIS = 10_000;
+
+  /** ext4 refuses writes a little before its last block. */
+  private static final long FULL_BYTES = 1 << 20;
+
+  private static final Pattern LINE =
+      Pattern.compile("([\\w.-]{1,64}) ([a-z]{1,16})(?: (.{0,300}).*)?");
+
+  /**
+   * One service.
+   *
+   * @param state waiting, starting, running, healthy, unhealthy, restarting, completed or failed
+   * @param detail for people; may be empty
+   */
+  public record Service(String name, String state, String detail) {
+    /** Whether it has a container to run commands in. */
+    public boolean runs() {
+      return Set.of("starting", "running", "healthy", "unhealthy").contains(state);
+    }
+
+    public boolean isPending() {
+      return state.equals("waiting") || state.equals("starting");
+    }
+
+    public boolean hasProblem() {
+      return Set.of("unhealthy", "restarting", "failed").contains(state);
+    }
+
+    /** Problems are in capitals, like those of a machine. */
+    public String sentence() {
+      String word = hasProblem() ? state.toUpperCase(Locale.ROOT) : state;
+      return "%s %s %s%s"
+          .formatted(
+              name.equals(ONLY) ? "its service" : "service " + name,
+              state.equals("completed") || state.equals("failed") ? "has" : "is",
+              word,
+              detail.isEmpty() ? "" : (state.equals("waiting") ? " " : ": ") + detail);
+    }
+  }
+
+  /** Reports also come from other hosts. */
+  public ServicesReport {
+    services =
+        services == null
+            ? List.of()
+            : services.stream()
+                .filter(
+                    it -> it != null && it.name != null && it.state != null && it.detail != null)
+                .toList();
+  }
+
+  /** Skips lines that it does not understand. */
+  static Optional<ServicesReport> parse(byte[] message, Duration age) {
+    ByteBuffer bytes = ByteBuffer.wrap(message).order(ByteOrder.LITTLE_ENDIAN);
+    if (bytes.remaining() < 2 * Long.BYTES) {
+      return Optional.empty();
+    }
+    long size = bytes.getLong();
+    long free = bytes.getLong();
+    List<Service> services =
+        ISO_8859_1
+            .decode(bytes)
+            .toString()
+            .replaceAll("[^\n -~]", "?")
+            .lines()
+            .map(LINE::matcher)
+            .filter(Matcher::matches)
+            .map(it -> new Service(it.group(1), it.group(2), Objects.toString(it.group(3), "")))
+            .toList();
+    return Optional.of(new ServicesReport(age.toMillis(), size, free, services));
+  }
+
+  public boolean isStale() {
+    return ageMillis > STALE_MILLIS;
+  }
+
+  public boolean isVolumeFull() {
+    return volumeBytes > 0 && volumeFreeBytes < FULL_BYTES;
+  }
+
+  /** For {@code vmft status}. */
+  public List<String> lines() {
+    if (isStale()) {
+      return List.of(
+          "the state of its services is UNKNOWN: its guest has been silent for %d s"
+              .formatted(ageMillis / 1000));
+    }
+    return Stream.concat(services.stream().map(Service::sentence), Stream.of(volumeSentence()))
+        .toList();
+  }
+
+  public String volumeSentence() {
+    return isVolumeFull()
+        ? "its volume is FULL; to enlarge it, repeat ./vmft up with a larger --volume"
+        : "its volume has %,d of %,d MiB free".formatted(volumeFreeBytes >> 20, volumeBytes >> 20);
+  }
+}

@@ -1,0 +1,264 @@
+package vmft.up;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import vmft.channel.HostAndPort;
+import vmft.control.Registry;
+import vmft.control.ReplicaReport;
+import vmft.control.ThisHost;
+import vmft.core.Failure;
+import vmft.core.VmftException;
+import vmft.fleet.Blueprint;
+import vmft.fleet.Change;
+import vmft.fleet.Description;
+import vmft.fleet.Holder;
+import vmft.fleet.Holder.Phase;
+import vmft.fleet.MachineRecord;
+import vmft.fleet.Setting;
+import vmft.fleet.Up;
+import vmft.fleet.Wish;
+import vmft.mail.GuestCommand;
+import vmft.mail.ServicesReport;
+import vmft.mail.ServicesReport.Service;
+import vmft.run.GuestFile;
+import vmft.tls.TlsSettings;
+import vmft.up.Lookout.Sight;
+
+/**
+ * What {@code up}, {@code start} and {@code stop} do in addition for a machine with services. To
+ * the hosts, each step is a guest that powers off, or an {@code up --new}. So a command that is
+ * killed leaves a machine that runs or is off, and can be repeated.
+ *
+ * @param progress receives lines for the operator
+ */
+public record ServiceOperator(
+    Registry registry, TlsSettings tls, String name, Consumer<String> progress) {
+  private static final long POLL_MILLIS = 250;
+
+  /** A guest that boots on a busy host reports its services within this time. */
+  private static final Duration BOOT = Duration.ofSeconds(60);
+
+  /** For the services to start or to end. The first start of a database can take minutes. */
+  private static final Duration SERVICES = Duration.ofMinutes(10);
+
+  /** A service that fails at once does so within this time. */
+  private static final Duration SETTLED = Duration.ofSeconds(2);
+
+  /**
+   * Ends the run of a machine with services if a wish would change it.
+   *
+   * @return the wish that boots it; for other machines, the same one
+   * @throws VmftException if that boot would be refused; the machine then runs on
+   */
+  public Wish makeWayFor(Wish wish, Operator.Sources sources) throws InterruptedException {
+    Sight sight;
+    try {
+      sight = new Lookout(registry, tls, name).look(true, Lookout.PATIENCE);
+    } catch (IOException e) {
+      return wish; // the operator waits for a majority
+    }
+    MachineRecord machine = sight.machine();
+    Optional<Blueprint> old =
+        machine.described().map(Description::blueprint).filter(Blueprint::hasServices);
+    if (old.isEmpty()
+        || (wish.given().containsKey(Setting.GUEST) && !wish.guest().orElseThrow().hasServices())) {
+      return wish;
+    }
+    if (machine.phase() == Phase.OFF) {
+      return wish.booting(Set.of());
+    }
+    if (sight.holder().isEmpty() || wish.differences(old.get()).isEmpty()) {
+      return wish;
+    }
+    try {
+      return replace(sight, old.get(), wish, sources);
+    } catch (IOException e) {
+      throw new VmftException(
+          Failure.UNREACHABLE, "%s was not replaced: %s".formatted(name, e.getMessage()), e);
+    }
+  }
+
+  private Wish replace(Sight sight, Blueprint old, Wish wish, Operator.Sources sources)
+      throws IOException, InterruptedException {
+    MachineRecord machine = sight.machine();
+    MachineFolder folder = MachineFolder.of(registry.hosts(), name);
+    if (!wish.detach()
+        && !machine.described().orElseThrow().detached()
+        && !machine.holder().host().equals(folder.host())) {
+      throw VmftException.badInput(
+          "%s runs on %s, and this command would change it; type it there, or add --detach",
+          name, machine.holder().host());
+    }
+    MachineRecord off = machine.claimed(machine.term() + 1, Holder.off(machine.holder().copies()));
+    Wish booting = wish.booting(Set.of(machine.holder().host()));
+    Change change =
+        new Up(
+                sight.fleet(),
+                off,
+                sight.watched(),
+                false,
+                Optional.empty(),
+                folder.here(old, Optional.empty()),
+                booting)
+            .change();
+    if (!(change instanceof Change.Boot boot)) {
+      throw VmftException.badInput(
+          change instanceof Change.Refuse refusal
+              ? refusal.why()
+              : name + " cannot be replaced now; repeat the command");
+    }
+    Blueprint next = boot.next().blueprint();
+    new Seeding(folder, tls, next, sources).checkSettings();
+    String what =
+        wish.differences(old).stream()
+            .map(it -> it == Setting.GUEST ? "its program" : it.option())
+            .collect(Collectors.joining(", "));
+    progress.accept(
+        "%s boots again to change %s. Its connections will close; its volume stays."
+            .formatted(name, what));
+    Set<String> stocked = wish.hasOtherGuestThan(old) ? deliver(machine, next, sources) : Set.of();
+    if (!powerOff()) {
+      throw new IOException(
+          "its guest does not answer. To boot it anyway: ./vmft stop %s, then repeat this command with --new --discard-memory"
+              .formatted(name));
+    }
+    return wish.booting(stocked);
+  }
+
+  /** The backup gets the guest too, because it may take over before the machine is off. */
+  private Set<String> deliver(MachineRecord machine, Blueprint next, Operator.Sources sources)
+      throws IOException, InterruptedException {
+    List<GuestFile> files = new ArrayList<>();
+    for (GuestFile file : Blueprints.guestFiles(next)) {
+      sources.guest().parts().stream()
+          .filter(file::equalsContentOf)
+          .findFirst()
+          .ifPresent(
+              path ->
+                  files.add(new GuestFile(path, file.sha256(), file.minBytes(), file.maxBytes())));
+    }
+    Map<String, HostAndPort> replicas = new LinkedHashMap<>();
+    replicas.put(machine.holder().host(), machine.holder().address().orElseThrow());
+    machine
+        .backup()
+        .ifPresent(backup -> backup.address().ifPresent(at -> replicas.put(backup.host(), at)));
+    Set<String> stocked = new TreeSet<>();
+    for (Map.Entry<String, HostAndPort> replica : replicas.entrySet()) {
+      if (!replica.getKey().equals(registry.hosts().self())) {
+        progress.accept("Copying the new guest to " + replica.getKey());
+        try {
+          Delivery.send(
+              files,
+              replica.getValue(),
+              registry.hosts().machine(name),
+              ThisHost.address(registry.hosts()),
+              tls);
+          stocked.add(replica.getKey());
+        } catch (IOException e) {
+          if (replica.getKey().equals(machine.holder().host())) {
+            throw e;
+          }
+          progress.accept("%s will fetch it later: %s".formatted(replica.getKey(), e.getMessage()));
+        }
+      }
+    }
+    return stocked;
+  }
+
+  /**
+   * Lets the services of a running machine end, and waits until it is off.
+   *
+   * @return false if it has services and still runs
+   */
+  public boolean powerOff() throws IOException, InterruptedException {
+    Notes notes = new Notes(progress);
+    ListedRoute route = new ListedRoute(registry, tls, name);
+    long deadline = System.nanoTime() + BOOT.toNanos();
+    boolean obeys = false;
+    while (true) {
+      MachineRecord machine = registry.read(name).machine(name);
+      if (machine.phase() != Phase.RUNNING
+          || machine.described().filter(it -> it.blueprint().hasServices()).isEmpty()) {
+        return true;
+      }
+      if (System.nanoTime() > deadline || machine.isLost(Duration.ZERO)) {
+        return false;
+      }
+      if (!obeys) {
+        try {
+          GuestCommand.stopServices(route);
+          obeys = true;
+          deadline = System.nanoTime() + SERVICES.toNanos();
+        } catch (IOException | VmftException e) {
+          // it is booting, being taken over, or off already
+        }
+      }
+      notes.onceItLasts(
+          "WAITING for %s: %s"
+              .formatted(name, obeys ? "its services are ending" : "its guest does not answer"));
+      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+    }
+  }
+
+  /**
+   * Waits until the services of the machine have started, if it has any.
+   *
+   * @throws VmftException if one of them fails
+   */
+  public void awaitServices() throws IOException, InterruptedException {
+    Notes notes = new Notes(progress);
+    Lookout lookout = new Lookout(registry, tls, name);
+    long began = System.nanoTime();
+    long pendingAt = began;
+    while (System.nanoTime() - pendingAt < SETTLED.toNanos()) {
+      Sight sight = lookout.look(false, Lookout.PATIENCE);
+      if (sight.machine().described().filter(it -> it.blueprint().hasServices()).isEmpty()) {
+        return;
+      }
+      Optional<ServicesReport> report =
+          sight.holder().map(ReplicaReport::services).filter(it -> !it.isStale());
+      report.ifPresent(this::refuseProblems);
+      Optional<String> pending =
+          report.isEmpty()
+              ? Optional.of("its guest is booting")
+              : report.get().services().stream()
+                  .filter(Service::isPending)
+                  .findFirst()
+                  .map(Service::sentence);
+      if (pending.isPresent()) {
+        pendingAt = System.nanoTime();
+        if (pendingAt - began > (report.isEmpty() ? BOOT : SERVICES).toNanos()
+            || sight.machine().phase() != Phase.RUNNING) {
+          throw failure(report.isEmpty() ? "its guest reports no services" : pending.get());
+        }
+        notes.onceItLasts("WAITING for %s: %s".formatted(name, pending.get()));
+      }
+      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+    }
+  }
+
+  private void refuseProblems(ServicesReport report) {
+    Optional<Service> failing = report.services().stream().filter(Service::hasProblem).findFirst();
+    if (failing.isPresent()) {
+      throw failure(
+          failing.get().sentence()
+              + (report.isVolumeFull() ? ", and " + report.volumeSentence() : ""));
+    }
+  }
+
+  private VmftException failure(String why) {
+    return new VmftException(
+        Failure.FAILED,
+        "%s has started, but %s. To see why: ./vmft logs %1$s".formatted(name, why));
+  }
+}

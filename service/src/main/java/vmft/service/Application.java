@@ -1,0 +1,46 @@
+package vmft.service;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The services of one machine.
+ *
+ * @param services each after those that it depends on
+ * @param ports only of a Compose file
+ * @param routed whether each service has an address of its own, instead of the machine's
+ */
+public record Application(List<Service> services, List<Port> ports, boolean routed) {
+  public static final int MAX_SERVICES = 16;
+
+  /** The name of the service of a folder or of a single container. */
+  public static final String ONLY = "main";
+
+  /**
+   * A port of the hosts and of the machine that leads to a service.
+   *
+   * @param host the address that the hosts listen on; empty for their usual ones
+   * @param protocol tcp or udp
+   */
+  public record Port(
+      Optional<String> host, int published, String service, int target, String protocol) {
+    /** As {@code --publish} takes it. */
+    public String publication() {
+      return host.map(it -> it + ":").orElse("") + published + ":" + published + "/" + protocol;
+    }
+  }
+
+  public Application {
+    services = List.copyOf(services);
+    ports = List.copyOf(ports);
+  }
+
+  /** One service that has the machine's address and all its ports. */
+  public static Application of(Service.Source source, Launch launch, List<Mount> mounts) {
+    return new Application(
+        List.of(new Service(ONLY, source, launch, mounts, Lifecycle.USUAL, Map.of())),
+        List.of(),
+        false);
+  }
+}

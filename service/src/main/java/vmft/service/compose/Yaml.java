@@ -1,0 +1,124 @@
+package vmft.service.compose;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+import org.snakeyaml.engine.v2.api.lowlevel.Compose;
+import org.snakeyaml.engine.v2.exceptions.Mark;
+import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
+import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
+import org.snakeyaml.engine.v2.nodes.MappingNode;
+import org.snakeyaml.engine.v2.nodes.Node;
+import org.snakeyaml.engine.v2.nodes.NodeTuple;
+import org.snakeyaml.engine.v2.nodes.ScalarNode;
+import org.snakeyaml.engine.v2.nodes.SequenceNode;
+import org.snakeyaml.engine.v2.nodes.Tag;
+import org.snakeyaml.engine.v2.schema.FailsafeSchema;
+import vmft.core.VmftException;
+import vmft.service.Names;
+
+/** Reads a YAML document into {@link Value}s, with its anchors and merges resolved. */
+final class Yaml {
+  /** Aliases can make a small file huge, or endless. */
+  private static final int MAX_VALUES = 100_000;
+
+  private static final int MAX_DEPTH = 30;
+
+  private final Path file;
+  private final Variables variables;
+  private int values;
+
+  private Yaml(Path file, Variables variables) {
+    this.file = file;
+    this.variables = variables;
+  }
+
+  static Value read(Path file, Variables variables) {
+    LoadSettings settings =
+        LoadSettings.builder()
+            .setSchema(new FailsafeSchema())
+            .setMaxAliasesForCollections(MAX_VALUES)
+            .build();
+    Optional<Node> root;
+    try {
+      root = new Compose(settings).composeString(TextFile.read(file));
+    } catch (MarkedYamlEngineException e) { // its message quotes the file, which may have secrets
+      throw VmftException.badInput(
+          "%s:%d: this is not valid YAML: %s",
+          file,
+          lineOf(e.getProblemMark()),
+          Names.printable(
+              Stream.of(e.getContext(), e.getProblem())
+                  .filter(it -> it != null && !it.isEmpty())
+                  .collect(Collectors.joining(", "))));
+    } catch (YamlEngineException | IllegalArgumentException | StackOverflowError e) {
+      throw VmftException.badInput(
+          "%s: this is not valid YAML; it has control characters or wrong escapes, or is nested too deeply",
+          file);
+    }
+    Node top =
+        root.orElseThrow(
+            () ->
+                VmftException.badInput(
+                    "%s: expected a section 'services', found an empty file", file));
+    return new Yaml(file, variables).value(top, "", top, 0);
+  }
+
+  private static int lineOf(Optional<Mark> mark) {
+    return mark.map(it -> it.getLine() + 1).orElse(1);
+  }
+
+  /**
+   * @param place the node whose line messages name
+   */
+  private Value value(Node node, String path, Node place, int depth) {
+    Value nothing = new Value(file + ":" + lineOf(place.getStartMark()), path, null, variables);
+    if (++values > MAX_VALUES || depth > MAX_DEPTH) {
+      throw nothing.refuse("with its aliases, the file is too large or endless");
+    }
+    if (!node.getTag().getValue().startsWith(Tag.PREFIX) || node.getTag().equals(Tag.BINARY)) {
+      throw nothing.refuse("vmft does not support the tag %s", node.getTag().getValue());
+    }
+    if (node instanceof SequenceNode list) {
+      return nothing.with(
+          new Value.Items(
+              list.getValue().stream().map(it -> value(it, path, it, depth + 1)).toList()));
+    }
+    if (node instanceof MappingNode map) {
+      return nothing.with(new Value.Entries(entries(map, nothing, depth)));
+    }
+    ScalarNode scalar = (ScalarNode) node;
+    boolean isNull = scalar.isPlain() && scalar.getValue().matches("|~|null|Null|NULL");
+    return isNull ? nothing : nothing.with(new Value.Text(scalar.getValue()));
+  }
+
+  /** A mapping's own entries win over merged ones, and earlier merged ones over later ones. */
+  private Map<String, Value> entries(MappingNode map, Value parent, int depth) {
+    Map<String, Value> own = new LinkedHashMap<>();
+    List<Value> merged = new ArrayList<>();
+    for (NodeTuple entry : map.getValue()) {
+      if (!(entry.getKeyNode() instanceof ScalarNode key)) {
+        throw parent.refuse("expected a name before the colon");
+      }
+      boolean merges = key.isPlain() && key.getValue().equals("<<");
+      String path =
+          merges
+              ? parent.path()
+              : (parent.path().isEmpty() ? "" : parent.path() + ".") + key.getValue();
+      Value value = value(entry.getValueNode(), path, key, depth + 1);
+      if (merges) {
+        merged.addAll(value.oneOrList());
+      } else if (own.put(key.getValue(), value) != null) {
+        throw value.refuse("it appears twice; delete one");
+      }
+    }
+    merged.forEach(other -> other.entries().forEach(own::putIfAbsent));
+    return own;
+  }
+}

@@ -1,0 +1,64 @@
+package vmft.service.guest;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import vmft.core.Failure;
+import vmft.core.VmftException;
+
+/**
+ * What the launcher builds from Debian's packages; see {@code guest-images/runtime/parts.sh}.
+ *
+ * @param runtime the folder of a small Linux guest that runs containers
+ * @param layer the packages of a service; empty if it names none
+ */
+public record DebianParts(Path runtime, Optional<Path> layer) {
+  /**
+   * The launcher prints its progress and its failures itself.
+   *
+   * @param refresh whether to look for newer packages
+   */
+  public static DebianParts build(List<String> packages, boolean refresh)
+      throws IOException, InterruptedException {
+    String home = System.getenv("VMFT_HOME");
+    if (home == null) {
+      throw new VmftException(
+          Failure.MISSING, "building a guest needs vmft's launcher; type ./vmft instead of java");
+    }
+    List<String> line =
+        new ArrayList<>(List.of(Path.of(home, "vmft").toString(), "image", "--parts"));
+    packages.forEach(name -> line.add("--package=" + name));
+    if (refresh) {
+      line.add("--refresh");
+    }
+    Process launcher =
+        new ProcessBuilder(line).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+    launcher.getOutputStream().close();
+    List<Path> paths =
+        new String(launcher.getInputStream().readAllBytes(), UTF_8).lines().map(Path::of).toList();
+    if (launcher.waitFor() != 0) {
+      throw new Explained(launcher.exitValue());
+    }
+    return new DebianParts(paths.get(0), paths.stream().skip(1).findFirst());
+  }
+
+  /** The launcher has failed, and has said why. */
+  public static final class Explained extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    private final int exitCode;
+
+    Explained(int exitCode) {
+      super("the launcher has exited with " + exitCode);
+      this.exitCode = exitCode;
+    }
+
+    public int exitCode() {
+      return exitCode;
+    }
+  }
+}

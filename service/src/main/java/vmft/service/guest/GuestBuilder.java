@@ -1,0 +1,261 @@
+package vmft.service.guest;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.StringReader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.commons.compress.archivers.cpio.CpioArchiveEntry;
+import org.apache.commons.compress.archivers.cpio.CpioArchiveOutputStream;
+import org.apache.commons.compress.archivers.cpio.CpioConstants;
+import vmft.core.DurableFile;
+import vmft.core.Failure;
+import vmft.core.FileDigest;
+import vmft.core.Folders;
+import vmft.core.VmftException;
+import vmft.service.Application;
+import vmft.service.Names;
+import vmft.service.Progress;
+import vmft.service.Service;
+import vmft.service.image.ContainerDisk;
+import vmft.service.image.Image;
+import vmft.service.image.ImageStore;
+import vmft.service.image.Layer;
+
+/**
+ * Builds the guest of an application: the runtime's kernel, its initramfs with the settings
+ * appended, and the container disk. So a change of settings leaves the large disk as it is. Equal
+ * inputs give equal files, on every host.
+ */
+public record GuestBuilder(BuildCache cache, Progress progress) {
+  /** Linux, the runtime and a small program. */
+  public static final int MIN_MEMORY_MIB = 192;
+
+  private static final String KERNEL = "Image";
+  private static final String INITRD = "initramfs.cpio";
+  private static final String DISK = "containers.img";
+  private static final String PROPERTIES = "guest.properties";
+  private static final List<String> FILES = List.of(KERNEL, INITRD, DISK, PROPERTIES);
+
+  /** Python would keep its output from the logs. */
+  private static final List<String> PACKAGE_ENVIRONMENT =
+      List.of("LANG=C.UTF-8", "PYTHONUNBUFFERED=1");
+
+  /**
+   * What the machine of a guest gets unless options say otherwise.
+   *
+   * @param volume as {@code --volume} takes it
+   * @param ports as {@code --publish} takes them
+   */
+  public record Defaults(Optional<Integer> memoryMiB, Optional<String> volume, List<String> ports) {
+    public static final Defaults USUAL =
+        new Defaults(Optional.empty(), Optional.empty(), List.of());
+  }
+
+  /**
+   * Fetches the images first, because most mistakes are there.
+   *
+   * @param name becomes the host name
+   * @param refresh whether to look for newer packages
+   * @return a folder with a {@code guest.properties}, which never changes
+   * @throws VmftException with one line for wrong input
+   */
+  public Path build(String name, Application application, Defaults defaults, boolean refresh)
+      throws IOException, InterruptedException {
+    Map<String, Image> images = new HashMap<>();
+    ImageStore store = new ImageStore(cache.folder(), cache.work(), progress);
+    List<String> packages = new ArrayList<>();
+    for (Service service : application.services()) {
+      if (service.source() instanceof Service.Container container) {
+        images.put(service.name(), store.fetch(container));
+      } else {
+        List<String> names = ((Service.Packages) service.source()).names();
+        packages.addAll(names);
+        packages.add(names.contains("busybox-static") ? "busybox-static" : "busybox");
+      }
+    }
+    DebianParts parts = DebianParts.build(packages, refresh);
+    if (parts.layer().isPresent()) {
+      Layer layer = new Layer("sha256:" + FileDigest.of(parts.layer().get()), parts.layer().get());
+      Image image =
+          new Image(layer.key(), List.of(layer), Image.Config.withEnvironment(PACKAGE_ENVIRONMENT));
+      application.services().forEach(service -> images.putIfAbsent(service.name(), image));
+    }
+    return assemble(name, application, images, parts.runtime(), defaults);
+  }
+
+  private Path assemble(
+      String name,
+      Application application,
+      Map<String, Image> images,
+      Path runtime,
+      Defaults defaults)
+      throws IOException, InterruptedException {
+    ContainerDisk disk = new ContainerDisk();
+    byte[] settings = archive(name, new Settings(application, images, disk, progress).files());
+    String properties = properties(application, images, runtime, defaults);
+    String key =
+        Names.digest(
+            String.join(
+                "\n",
+                name,
+                Files.readString(runtime.resolve("SHA256SUMS")),
+                disk.key(),
+                properties,
+                HexFormat.of().formatHex(settings)));
+    Path guest = cache.guest(key, name);
+    if (!FILES.stream().map(guest::resolve).allMatch(Files::exists)) {
+      Path unfinished = Files.createDirectory(cache.work().resolve("guest"));
+      DurableFile.share(packed(disk), unfinished.resolve(DISK));
+      DurableFile.replace(
+          unfinished.resolve(KERNEL),
+          out -> Files.copy(runtime.resolve(KERNEL), out),
+          DurableFile.FROZEN);
+      DurableFile.replace(
+          unfinished.resolve(INITRD),
+          out -> {
+            Files.copy(runtime.resolve(INITRD), out);
+            out.write(settings);
+          },
+          DurableFile.FROZEN);
+      DurableFile.replace(
+          unfinished.resolve(PROPERTIES), properties.getBytes(UTF_8), DurableFile.FROZEN);
+      Folders.delete(guest);
+      DurableFile.createFolders(guest.getParent());
+      DurableFile.rename(unfinished, guest);
+    }
+    cache.pruneAfterUsing(guest);
+    return guest;
+  }
+
+  private Path packed(ContainerDisk disk) throws IOException, InterruptedException {
+    Path file = cache.disk(disk.key());
+    if (Files.notExists(file)) {
+      Path unfinished = cache.work().resolve(DISK);
+      try {
+        disk.write(unfinished, progress);
+      } catch (IOException e) {
+        throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
+      }
+      Files.setPosixFilePermissions(unfinished, PosixFilePermissions.fromString("r--------"));
+      DurableFile.adopt(unfinished);
+      DurableFile.rename(unfinished, file);
+    }
+    return file;
+  }
+
+  /** Linux unpacks one archive after the other. */
+  private static byte[] archive(String name, Map<String, String> services) throws IOException {
+    Map<String, String> entries =
+        new TreeMap<>(
+            Map.of("etc/hostname", name.substring(0, Math.min(name.length(), 63)) + "\n"));
+    services.forEach(
+        (path, text) -> {
+          entries.put("services/" + path, text);
+          entries.put(("services/" + path).replaceFirst("/[^/]*$", ""), null);
+        });
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (CpioArchiveOutputStream cpio =
+        new CpioArchiveOutputStream(bytes, CpioConstants.FORMAT_NEW)) {
+      for (Map.Entry<String, String> each : entries.entrySet()) {
+        byte[] content = Objects.toString(each.getValue(), "").getBytes(UTF_8);
+        CpioArchiveEntry entry =
+            new CpioArchiveEntry(CpioConstants.FORMAT_NEW, each.getKey(), content.length);
+        entry.setMode(
+            each.getValue() == null ? CpioConstants.C_ISDIR | 0700 : CpioConstants.C_ISREG | 0644);
+        entry.setTime(1); // else it would be the present one
+        cpio.putArchiveEntry(entry);
+        cpio.write(content);
+        cpio.closeArchiveEntry();
+      }
+    }
+    return bytes.toByteArray();
+  }
+
+  private static String properties(
+      Application application, Map<String, Image> images, Path runtime, Defaults defaults)
+      throws IOException {
+    Properties ofRuntime = new Properties();
+    ofRuntime.load(new StringReader(Files.readString(runtime.resolve(PROPERTIES))));
+    int memory =
+        defaults.memoryMiB().orElse(Math.min(2048, 256 + 256 * application.services().size()));
+    Stream<String> ports =
+        Stream.concat(
+            application.ports().stream().map(Application.Port::publication),
+            defaults.ports().stream());
+    return """
+        kernel=%s
+        initrd=%s
+        container-disk=%s
+        append=%s quiet
+        memory-mib=%d
+        understands=address,volume
+        kernel-version=%s
+        service.images=%s
+        service.routed=%s
+        service.volume=%s
+        service.publish=%s
+        """
+        .formatted(
+            KERNEL,
+            INITRD,
+            DISK,
+            ofRuntime.getProperty("append").replace(" earlycon=sbi", ""),
+            memory,
+            ofRuntime.getProperty("kernel-version"),
+            application.services().stream()
+                .map(it -> pinned(it, images.get(it.name())))
+                .collect(Collectors.joining(" ")),
+            application.routed(),
+            defaults.volume().orElse(""),
+            ports.collect(Collectors.joining(" ")));
+  }
+
+  private static String pinned(Service service, Image image) {
+    String source =
+        service.source() instanceof Service.Container container
+            ? container.reference().replaceFirst("@sha256:.*", "").replaceAll("[^\\w./:-]", "_")
+            : "debian:" + String.join(",", ((Service.Packages) service.source()).names());
+    return service.name() + "=" + source + "@" + image.digest();
+  }
+
+  /**
+   * Gives a built guest a place of its own, instead of an earlier one of that name.
+   *
+   * @throws VmftException if something else has that name
+   */
+  public static void install(Path guest, Path place) throws IOException {
+    if (Files.exists(place) && Files.notExists(place.resolve(DISK))) {
+      throw VmftException.badInput(
+          "the name %s is taken by %s; choose another one", place.getFileName(), place);
+    }
+    Path next =
+        DurableFile.createFolders(place.getParent()).resolve("." + place.getFileName() + ".new");
+    Folders.delete(next);
+    DurableFile.createFolders(next, DurableFile.PRIVATE_FOLDER);
+    for (String file : FILES) {
+      DurableFile.share(guest.resolve(file), next.resolve(file));
+    }
+    Path old = next.resolveSibling("." + place.getFileName() + ".old");
+    Folders.delete(old);
+    if (Files.exists(place)) {
+      DurableFile.rename(place, old);
+    }
+    DurableFile.rename(next, place);
+    Folders.delete(old);
+  }
+}

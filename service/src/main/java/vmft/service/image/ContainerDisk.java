@@ -1,0 +1,161 @@
+package vmft.service.image;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
+import vmft.service.Names;
+import vmft.service.Progress;
+
+/**
+ * A read-only file system with a numbered folder for each layer and each copy. The guest stacks the
+ * layers with overlayfs, as Docker does. They pass through a pipe into {@code sqfstar}, so no name
+ * from an image ever becomes a file of this host.
+ */
+public final class ContainerDisk {
+  /** Of all files together. */
+  static final long MAX_BYTES = 24L << 30;
+
+  static final int MAX_ENTRIES = 1_000_000;
+
+  /** Bounds memory: a million names of usual length. */
+  private static final long MAX_NAME_BYTES = 128L << 20;
+
+  /** Stays free on this host. */
+  static final long RESERVE_BYTES = 256L << 20;
+
+  static final String TOO_LARGE =
+      "expected at most %d GiB of files in a guest, found more".formatted(MAX_BYTES >> 30);
+  static final String TOO_MANY =
+      "expected at most %d files in a guest, with %d MiB of names, found more"
+          .formatted(MAX_ENTRIES, MAX_NAME_BYTES >> 20);
+
+  /** Part of the key, so that a release that packs differently packs again. */
+  private static final int FORMAT = 1;
+
+  private final Map<String, Part> parts = new LinkedHashMap<>();
+
+  /** Returns the number of the part's folder. Equal parts share one. */
+  public int add(Part part) {
+    String key = part.key();
+    parts.putIfAbsent(key, part);
+    return List.copyOf(parts.keySet()).indexOf(key);
+  }
+
+  /** Equal for disks with equal content, on this host. */
+  public String key() {
+    return Names.digest(FORMAT + " " + parts.keySet());
+  }
+
+  static String noRoom(Path folder) {
+    return "%s is full; make room, or set XDG_CACHE_HOME to a larger file system".formatted(folder);
+  }
+
+  /**
+   * Equal parts give equal bytes. Nothing is compressed: the guest would spend more time on that
+   * than the hosts save.
+   *
+   * @throws IOException with one line
+   */
+  public void write(Path file, Progress progress) throws IOException, InterruptedException {
+    Path log = file.resolveSibling(file.getFileName() + ".log");
+    Process packer =
+        Tools.start(
+            new ProcessBuilder(
+                    "sqfstar",
+                    "-noI",
+                    "-noD",
+                    "-noF",
+                    "-noX",
+                    "-no-fragments",
+                    "-no-duplicates",
+                    "-exit-on-error",
+                    "-quiet",
+                    "-no-progress",
+                    "-mem",
+                    "128M",
+                    "-mkfs-time",
+                    "0",
+                    "-root-time",
+                    "0",
+                    "-root-mode",
+                    "755",
+                    "-root-uid",
+                    "0",
+                    "-root-gid",
+                    "0",
+                    file.toString())
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile()),
+            "squashfs-tools");
+    try {
+      OutputStream pipe = new BufferedOutputStream(packer.getOutputStream(), 1 << 16);
+      try {
+        writeTar(pipe, new Limits(file.getParent()), progress);
+        pipe.close();
+      } catch (IOException e) {
+        if (!packer.waitFor(100, TimeUnit.MILLISECONDS)
+            || packer.exitValue() == 0) { // else its end has broken the pipe
+          throw e;
+        }
+      }
+      if (packer.waitFor() != 0) {
+        throw new IOException("sqfstar says: " + Names.printable(Tools.lastLine(log)));
+      }
+    } finally {
+      packer.destroyForcibly().waitFor();
+    }
+  }
+
+  void writeTar(OutputStream out, DiskFolder.Budget budget, Progress progress) throws IOException {
+    TarArchiveOutputStream tar = new TarArchiveOutputStream(out, UTF_8.name());
+    tar.setLongFileMode(TarArchiveOutputStream.LONGFILE_POSIX);
+    tar.setBigNumberMode(TarArchiveOutputStream.BIGNUMBER_POSIX);
+    long total = 1 + parts.values().stream().mapToLong(Part::bytes).sum();
+    AtomicLong done = new AtomicLong();
+    int number = 0;
+    try {
+      for (Part part : parts.values()) {
+        part.writeTo(
+            new DiskFolder(tar, Integer.toString(number++), budget),
+            bytes -> progress.packed(done.addAndGet(bytes), total));
+      }
+    } finally {
+      progress.packed(total, total);
+    }
+    tar.finish();
+  }
+
+  static final class Limits implements DiskFolder.Budget {
+    private final Path folder;
+    private final long room;
+    private long bytes;
+    private long nameBytes;
+    private int entries;
+
+    Limits(Path folder) {
+      this.folder = folder;
+      this.room = folder.toFile().getUsableSpace() - RESERVE_BYTES;
+    }
+
+    @Override
+    public void spend(String path, long size) throws IOException {
+      bytes += size;
+      nameBytes += path.length();
+      if (++entries > MAX_ENTRIES || nameBytes > MAX_NAME_BYTES) {
+        throw new IOException(TOO_MANY);
+      }
+      if (bytes > Math.min(MAX_BYTES, room)) {
+        throw new IOException(bytes > MAX_BYTES ? TOO_LARGE : noRoom(folder));
+      }
+    }
+  }
+}

@@ -1,0 +1,179 @@
+package vmft.service.image;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import vmft.core.DurableFile;
+import vmft.core.Failure;
+import vmft.core.Sha256;
+import vmft.core.VmftException;
+import vmft.json.Json;
+import vmft.service.FileProblem;
+import vmft.service.Names;
+import vmft.service.Progress;
+import vmft.service.Service;
+
+/**
+ * The images that this user has fetched. The caller has the lock of the folder.
+ *
+ * <pre>
+ * blobs/sha256/DIGEST   layers, which images share
+ * images/DIGEST         the configuration and the layers of an image
+ * images/KEY            the digest that a reference has had last
+ * </pre>
+ *
+ * @param work for temporary files, on the same file system
+ */
+public record ImageStore(Path folder, Path work, Progress progress) {
+  private static final String PLATFORM = "linux/riscv64";
+  private static final Pattern DIGEST = Pattern.compile("sha256:[0-9a-f]{64}");
+
+  private record Known(JsonNode config, List<String> layers) {}
+
+  /**
+   * Asks where the image is for its present digest, and fetches what is missing.
+   *
+   * @throws VmftException with one line if the image cannot be had, or cannot run here
+   */
+  public Image fetch(Service.Container wanted) throws InterruptedException {
+    String what = "%s: %s: ".formatted(wanted.origin(), Names.printable(wanted.reference()));
+    try {
+      return fetch(Reference.parse(wanted.reference(), wanted.folder()), wanted.reference());
+    } catch (IOException e) {
+      throw new VmftException(
+          e instanceof Skopeo.Unreachable ? Failure.UNREACHABLE : Failure.BAD_INPUT,
+          what + Names.printable(FileProblem.of(e)),
+          e);
+    } catch (IllegalArgumentException e) {
+      throw new VmftException(Failure.BAD_INPUT, what + Names.printable(e.getMessage()), e);
+    }
+  }
+
+  private Image fetch(Reference reference, String name) throws IOException, InterruptedException {
+    String version =
+        reference.archive().isEmpty()
+            ? ""
+            : Files.readAttributes(reference.archive().get(), "unix:size,ctime,ino").toString();
+    Path last =
+        DurableFile.createFolders(folder.resolve("images"))
+            .resolve(Names.digest(reference + version));
+    Optional<Image> before = Files.exists(last) ? known(Files.readString(last)) : Optional.empty();
+    if (before.isPresent()
+        && (reference.archive().isPresent() || reference.place().contains("@sha256:"))) {
+      return before.get();
+    }
+    byte[] manifest;
+    try {
+      manifest = skopeo(reference).manifest();
+    } catch (Skopeo.Unreachable e) {
+      if (before.isEmpty()) {
+        throw e;
+      }
+      progress.note(
+          "WARNING: %s: %s. Using the image that was fetched before"
+              .formatted(name, Names.printable(e.getMessage())));
+      return before.get();
+    }
+    String digest = "sha256:" + HexFormat.of().formatHex(Sha256.create().digest(manifest));
+    if (known(digest).isEmpty()) {
+      download(reference.pinned(digest), name, json(manifest), digest);
+    }
+    DurableFile.replace(last, digest.getBytes(UTF_8));
+    return known(digest).orElseThrow(() -> new IOException("skopeo has not stored all its layers"));
+  }
+
+  private Skopeo skopeo(Reference reference) throws IOException {
+    return new Skopeo(reference, Files.createTempDirectory(work, "skopeo"));
+  }
+
+  private void download(Reference reference, String name, JsonNode manifest, String digest)
+      throws IOException, InterruptedException {
+    requirePlatform(manifest.path("manifests").findValues("platform"));
+    JsonNode configuration = json(skopeo(reference).configuration());
+    requirePlatform(List.of(configuration));
+    var unused = Image.Config.of(configuration.path("config"));
+    int count = configuration.path("rootfs").path("diff_ids").size();
+    if (count > Image.MAX_LAYERS) {
+      throw new IOException(
+          "expected at most %d layers, found %d".formatted(Image.MAX_LAYERS, count));
+    }
+    progress.note("Fetching %s, %d layer%s".formatted(name, count, count == 1 ? "" : "s"));
+    Path index = skopeo(reference).copyTo(DurableFile.createFolders(folder.resolve("blobs")));
+    JsonNode copied =
+        json(
+            Files.readAllBytes(
+                blob(json(Files.readAllBytes(index)).at("/manifests/0/digest").asText())));
+    List<String> layers = new ArrayList<>();
+    for (JsonNode layer : copied.path("layers")) {
+      layers.add(layer.path("digest").asText());
+      DurableFile.adopt(blob(layer.path("digest").asText()));
+    }
+    if (layers.size() != count) {
+      throw new IOException(
+          "its configuration names %d layers, but it has %d".formatted(count, layers.size()));
+    }
+    DurableFile.replace(
+        recordOf(digest),
+        Json.line(new Known(configuration.path("config"), layers)).getBytes(UTF_8));
+  }
+
+  /** An index need not name platforms. Attestations have the platform {@code unknown}. */
+  private static void requirePlatform(List<JsonNode> platforms) throws IOException {
+    List<String> names =
+        platforms.stream()
+            .map(it -> it.path("os").asText() + "/" + it.path("architecture").asText())
+            .filter(it -> !it.startsWith("unknown/"))
+            .distinct()
+            .toList();
+    if (!platforms.isEmpty() && !names.contains(PLATFORM)) {
+      throw new IOException(
+          "it exists only for %s, and the machine needs %s; build it with: docker buildx build --platform %2$s"
+              .formatted(String.join(", ", names), PLATFORM));
+    }
+  }
+
+  private static JsonNode json(byte[] text) throws IOException {
+    return Json.read(new String(text, UTF_8), JsonNode.class)
+        .orElseThrow(() -> new IOException("its description is not valid JSON"));
+  }
+
+  private Path blob(String digest) throws IOException {
+    if (!DIGEST.matcher(digest).matches()) {
+      throw new IOException("expected a SHA-256 digest, found '" + digest + "'");
+    }
+    return folder.resolve("blobs").resolve(digest.replace(':', '/'));
+  }
+
+  private Path recordOf(String digest) throws IOException {
+    return folder.resolve("images").resolve(blob(digest).getFileName());
+  }
+
+  /** Empty unless all its layers are here. They count as used. */
+  private Optional<Image> known(String digest) throws IOException {
+    Optional<Known> known =
+        Files.exists(recordOf(digest))
+            ? Json.read(Files.readString(recordOf(digest)), Known.class)
+            : Optional.empty();
+    List<Layer> layers = new ArrayList<>();
+    for (String layer : known.map(Known::layers).orElse(List.of())) {
+      if (!blob(layer).toFile().setLastModified(System.currentTimeMillis())) {
+        return Optional.empty();
+      }
+      layers.add(new Layer(layer, blob(layer)));
+    }
+    return known.map(
+        it ->
+            new Image(
+                digest,
+                layers,
+                Image.Config.of(it.config == null ? Json.MAPPER.createObjectNode() : it.config)));
+  }
+}
