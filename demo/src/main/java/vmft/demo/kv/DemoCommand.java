@@ -13,6 +13,7 @@ import vmft.cluster.Cluster;
 import vmft.cluster.Pair;
 import vmft.demo.bank.DemoDiskCommand;
 import vmft.demo.harness.Relay;
+import vmft.demo.hosts.DemoShopCommand;
 import vmft.demo.linux.DemoDebianCommand;
 import vmft.demo.linux.DemoLinuxCommand;
 import vmft.demo.linux.DemoLinuxDiskCommand;
@@ -30,6 +31,7 @@ import vmft.demo.scenario.SwitchCapture;
       DemoLinuxCommand.class,
       DemoLinuxDiskCommand.class,
       DemoDebianCommand.class,
+      DemoShopCommand.class,
     },
     description = {
       "See a virtual machine survive the loss of its host. Starts a protected machine on this"

@@ -1,0 +1,147 @@
+package vmft.demo.hosts;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import vmft.demo.harness.Await;
+import vmft.demo.hosts.ShopConnection.Order;
+import vmft.demo.scenario.ClientThreads;
+import vmft.picture.PictureData.Check;
+
+/**
+ * The clients of {@code examples/shop}: one connection through each host, with a thread that keeps
+ * ordering. Each item is ordered only once. The methods are confined to one thread.
+ */
+final class Customers implements AutoCloseable {
+  private static final int PORT = 8080;
+
+  /** For each client. Leaves a small computer the time for a state transfer. */
+  private static final int ORDERS_PER_SECOND = 10;
+
+  /** A host may accept a connection while the shop still starts, and never answer on it. */
+  private static final Duration FIRST_ANSWER = Duration.ofSeconds(3);
+
+  private record Client(ShopConnection connection, ClientThreads thread) {}
+
+  private final LabHosts hosts;
+  private final Map<String, Client> clients = new TreeMap<>();
+  private final Set<Order> confirmed = ConcurrentHashMap.newKeySet();
+  private final AtomicLong items = new AtomicLong();
+  private final List<String> broken = new ArrayList<>();
+
+  Customers(LabHosts hosts) {
+    this.hosts = hosts;
+  }
+
+  /** Starts the client of a host, and returns when its first order is confirmed. */
+  void connect(String host) throws InterruptedException {
+    ShopConnection connection =
+        hosts.await("the shop did not answer through " + host, () -> Optional.of(open(host)));
+    ClientThreads thread = new ClientThreads();
+    thread.start(ORDERS_PER_SECOND, () -> order(connection));
+    clients.put(host, new Client(connection, thread));
+  }
+
+  private ShopConnection open(String host) throws IOException {
+    ShopConnection connection = new ShopConnection(new InetSocketAddress(host, PORT), FIRST_ANSWER);
+    try {
+      order(connection);
+      connection.setTimeout(LabHosts.PATIENCE);
+      return connection;
+    } catch (IOException e) {
+      connection.close();
+      throw e;
+    }
+  }
+
+  private void order(ShopConnection connection) throws IOException {
+    confirmed.add(connection.order("item-" + items.incrementAndGet()));
+  }
+
+  /** Ends the client of a host. Its last order may be stored without a confirmation. */
+  void disconnect(String host) throws IOException, InterruptedException {
+    Client client = clients.remove(host);
+    if (client != null) {
+      client.connection.close();
+      client.thread.stop(FIRST_ANSWER);
+    }
+  }
+
+  /** Waits until each client has placed so many more orders. Replaces and reports broken ones. */
+  void awaitOrders(int count) throws IOException, InterruptedException {
+    Map<String, Integer> wanted = new TreeMap<>();
+    clients.forEach((host, client) -> wanted.put(host, client.thread.answers() + count));
+    for (Map.Entry<String, Integer> goal : wanted.entrySet()) {
+      String host = goal.getKey();
+      ClientThreads thread = clients.get(host).thread;
+      Await.until(
+          () -> thread.answers() >= goal.getValue() || !thread.broken().isEmpty(),
+          LabHosts.PATIENCE,
+          () -> "the shop did not confirm orders through " + host);
+      if (!thread.broken().isEmpty()) {
+        broken.add("through " + host + ": " + thread.broken());
+        disconnect(host);
+        connect(host);
+      }
+    }
+  }
+
+  /** The longest wait for a confirmation since the last call, among the connected clients. */
+  double takePauseMillis() {
+    double longest = 0;
+    for (Client client : clients.values()) {
+      longest = Math.max(longest, client.thread.takeDelays().waitMillis());
+    }
+    return longest;
+  }
+
+  int confirmedOrders() {
+    return confirmed.size();
+  }
+
+  /** Ends the clients, and compares their confirmations with the shop's list. */
+  List<Check> audit(String host) throws IOException, InterruptedException {
+    close();
+    List<Order> stored = hosts.await("the shop did not list its orders", () -> list(host));
+    Set<Order> lost = new HashSet<>(confirmed);
+    stored.forEach(lost::remove);
+    long storedItems = stored.stream().map(Order::item).distinct().count();
+    return List.of(
+        new Check(
+            !confirmed.isEmpty() && lost.isEmpty(),
+            "no confirmed order was lost",
+            "%d confirmed, %d of them in the database"
+                .formatted(confirmed.size(), confirmed.size() - lost.size())),
+        new Check(
+            storedItems == stored.size(),
+            "no order was stored twice",
+            "%d orders for %d different items".formatted(stored.size(), storedItems)),
+        new Check(
+            broken.isEmpty(),
+            "no connection through a surviving host broke",
+            broken.isEmpty() ? "every order got its answer" : String.join("; ", broken)));
+  }
+
+  private static Optional<List<Order>> list(String host) throws IOException {
+    try (ShopConnection connection =
+        new ShopConnection(new InetSocketAddress(host, PORT), LabHosts.PATIENCE)) {
+      return Optional.of(connection.list());
+    }
+  }
+
+  @Override
+  public void close() throws IOException, InterruptedException {
+    for (String host : LabHosts.NAMES) {
+      disconnect(host);
+    }
+  }
+}

@@ -1,0 +1,259 @@
+package vmft.demo.hosts;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import vmft.core.Failure;
+import vmft.core.UserFolders;
+import vmft.core.VmftException;
+import vmft.demo.scenario.Demo;
+import vmft.demo.scenario.Proof;
+import vmft.fleet.MachineRecord;
+import vmft.json.Json;
+import vmft.picture.PictureData.Check;
+
+/** {@code vmft demo shop}: the services of a Compose file survive power cuts. */
+@Command(
+    name = "shop",
+    description = {
+      "See a Compose file with a web application and PostgreSQL survive power cuts. Three hosts"
+          + " lose power in turn, then all at once, while clients place orders. No confirmed order"
+          + " may be lost.",
+      ""
+    },
+    footer = {
+      "",
+      "A power cut loses what was not synced. Run the demo as root, in a lab. The lab",
+      "has no internet, so build the images first:",
+      "  examples/shop/build-images",
+      "  tools/lab up --fast ./vmft demo shop",
+      "",
+      "Exit codes: 0 proved; 1 not proved; 2 wrong usage; 3 no images."
+    },
+    mixinStandardHelpOptions = true)
+public final class DemoShopCommand extends Demo {
+  private static final String NAME = "shop";
+  private static final List<String> SERVICE = List.of("host");
+  private static final List<String> TAGS = List.of("postgres", "python");
+
+  /** About five seconds, in which the replicas connect to a host that has returned. */
+  private static final int ORDERS_BETWEEN_CUTS = 50;
+
+  /** More than the answers that can be in flight when a host fails. */
+  private static final int ORDERS_DURING_OUTAGE = 10;
+
+  @Option(
+      names = "--images",
+      paramLabel = "FOLDER",
+      description =
+          "Take the images from this OCI folder; build them if they are missing (default:"
+              + " examples/shop/images).")
+  private Path images;
+
+  private final Path example =
+      Path.of(System.getenv().getOrDefault("VMFT_HOME", "."), "examples", NAME)
+          .toAbsolutePath()
+          .normalize();
+
+  /**
+   * The power cut of one host.
+   *
+   * @param role what the host was for the machine
+   * @param pauseMillis the longest wait of a client of another host, until protection was restored
+   * @param secondsToProtection from the cut until the host was back and the machine was protected
+   */
+  private record Cut(String host, String role, double pauseMillis, double secondsToProtection) {}
+
+  /** The power cut of all hosts. Times count from the return of the power. */
+  private record Blackout(double secondsToAnswer, double secondsToProtection) {}
+
+  /** The outcome, also printed by {@code --json}. */
+  private record Results(
+      boolean verdict,
+      double secondsToStart,
+      List<Cut> cuts,
+      Blackout blackout,
+      int confirmedOrders,
+      List<Check> checks)
+      implements Result {}
+
+  @Override
+  protected void checkOptions() {
+    LabHosts.requireLab("demo shop");
+    if (!Files.isDirectory(example)) {
+      throw new VmftException(
+          Failure.MISSING, example + " is missing; run this demo from a clone of vmft");
+    }
+    images = images == null ? example.resolve("images") : images.toAbsolutePath();
+  }
+
+  @Override
+  protected Result run() throws IOException, InterruptedException {
+    if (!hasImages()) {
+      buildImages();
+    }
+    screen().line("Starting the hosts a, b and c. Their disks and logs go to " + folder());
+    try (LabHosts hosts = new LabHosts(folder(), false);
+        Customers customers = new Customers(hosts)) {
+      hosts.startAll(SERVICE);
+      double secondsToStart = up(hosts);
+      for (String host : LabHosts.NAMES) {
+        customers.connect(host);
+      }
+      printProtected(
+          String.format(
+              Locale.ROOT, "after %.0f s; clients order through a, b and c", secondsToStart));
+      customers.awaitOrders(ORDERS_BETWEEN_CUTS);
+
+      screen().heading("Each host loses power");
+      List<Cut> cuts = cutEach(hosts, customers);
+      screen().heading("All hosts lose power at once");
+      Blackout blackout = cutAll(hosts, customers);
+
+      Proof proof = new Proof();
+      customers.audit("a").forEach(proof::add);
+      screen().heading("Proof");
+      proof.checks().forEach(screen()::check);
+      int orders = customers.confirmedOrders();
+      printVerdict(proof.passed(), summary(orders, cuts, blackout));
+      return new Results(proof.passed(), secondsToStart, cuts, blackout, orders, proof.checks());
+    }
+  }
+
+  private boolean hasImages() throws IOException {
+    Path index = images.resolve("index.json");
+    return Files.exists(index)
+        && Json.MAPPER
+            .readTree(index.toFile())
+            .findValuesAsText("org.opencontainers.image.ref.name")
+            .containsAll(TAGS);
+  }
+
+  private void buildImages() throws InterruptedException {
+    screen().line("Building the images postgres and python in " + images + " (a few minutes)");
+    List<String> command = List.of(example.resolve("build-images").toString(), images.toString());
+    try {
+      var unused = Programs.output(new ProcessBuilder(command));
+    } catch (IOException e) {
+      throw new VmftException(
+          Failure.MISSING,
+          "Cannot build the images (%s). The lab has no internet; run this outside it: %s"
+              .formatted(e.getMessage(), String.join(" ", command)),
+          e);
+    }
+  }
+
+  /** Types the one command, and returns its duration in seconds. */
+  private double up(LabHosts hosts) throws IOException, InterruptedException {
+    List<String> arguments = List.of("up", NAME, "--file", "compose.yaml", "--detach");
+    screen().heading("On host a: vmft " + String.join(" ", arguments));
+    ProcessBuilder up =
+        hosts.command("a", LabHosts.THIS_RELEASE, arguments).directory(example.toFile());
+    up.environment().put("IMAGES", images.toString());
+    // The host's own cache is empty, and the lab cannot download Debian's packages.
+    Path cache = UserFolders.cache(System.getenv()).toAbsolutePath().getParent();
+    up.environment().put("XDG_CACHE_HOME", cache.toString());
+    long start = System.nanoTime();
+    Programs.output(up).lines().forEach(this::printProgress);
+    return secondsSince(start);
+  }
+
+  /** Cuts the primary whenever it has not had its turn, because a takeover is the hardest case. */
+  private List<Cut> cutEach(LabHosts hosts, Customers customers)
+      throws IOException, InterruptedException {
+    List<Cut> cuts = new ArrayList<>();
+    List<String> remaining = new ArrayList<>(LabHosts.NAMES);
+    while (!remaining.isEmpty()) {
+      MachineRecord machine = hosts.awaitProtection().machine();
+      String primary = machine.holder().host();
+      String host = remaining.contains(primary) ? primary : remaining.get(0);
+      remaining.remove(host);
+      cuts.add(cutOne(hosts, customers, host, roleOf(host, machine)));
+      customers.connect(host);
+      customers.awaitOrders(ORDERS_BETWEEN_CUTS);
+    }
+    return cuts;
+  }
+
+  private Cut cutOne(LabHosts hosts, Customers customers, String host, String role)
+      throws IOException, InterruptedException {
+    var unusedPause = customers.takePauseMillis();
+    long start = System.nanoTime();
+    hosts.cutPower(host);
+    customers.disconnect(host);
+    customers.awaitOrders(ORDERS_DURING_OUTAGE);
+    hosts.boot(host, SERVICE);
+    var unused = hosts.awaitProtection();
+    double seconds = secondsSince(start);
+    customers.awaitOrders(1); // an order that still waits belongs to this pause
+    Cut cut = new Cut(host, role, customers.takePauseMillis(), seconds);
+    printProgress(
+        String.format(
+            Locale.ROOT,
+            "%s (%s): clients wait at most %.2f s; protected again after %.0f s; %d orders so far",
+            host,
+            role,
+            cut.pauseMillis / 1e3,
+            seconds,
+            customers.confirmedOrders()));
+    return cut;
+  }
+
+  private Blackout cutAll(LabHosts hosts, Customers customers)
+      throws IOException, InterruptedException {
+    var unusedBefore = hosts.awaitProtection();
+    // A cut takes longer than a takeover, so all hosts stop first.
+    for (String host : LabHosts.NAMES) {
+      hosts.lab("freeze", host);
+    }
+    for (String host : LabHosts.NAMES) {
+      hosts.cutPower(host);
+      customers.disconnect(host);
+    }
+    printProgress("a, b and c are off after " + customers.confirmedOrders() + " orders");
+    long start = System.nanoTime();
+    for (String host : LabHosts.NAMES) {
+      hosts.boot(host, SERVICE);
+    }
+    for (String host : LabHosts.NAMES) {
+      customers.connect(host);
+    }
+    double secondsToAnswer = secondsSince(start);
+    var unused = hosts.awaitProtection();
+    Blackout blackout = new Blackout(secondsToAnswer, secondsSince(start));
+    printProgress(
+        String.format(
+            Locale.ROOT,
+            "the power returns: the shop takes orders after %.0f s, and is protected after %.0f s",
+            blackout.secondsToAnswer,
+            blackout.secondsToProtection));
+    customers.awaitOrders(ORDERS_DURING_OUTAGE);
+    return blackout;
+  }
+
+  private static String roleOf(String host, MachineRecord machine) {
+    if (machine.holder().host().equals(host)) {
+      return "primary";
+    }
+    return machine.backup().orElseThrow().host().equals(host) ? "backup" : "spare";
+  }
+
+  private static String summary(int orders, List<Cut> cuts, Blackout blackout) {
+    return String.format(
+        Locale.ROOT,
+        "none of %d confirmed orders was lost. Clients waited at most %.1f s when a host failed,"
+            + " and %.0f s after all had failed.",
+        orders,
+        cuts.stream().mapToDouble(Cut::pauseMillis).max().orElseThrow() / 1e3,
+        blackout.secondsToAnswer);
+  }
+
+  private static double secondsSince(long nanos) {
+    return (System.nanoTime() - nanos) / 1e9;
+  }
+}

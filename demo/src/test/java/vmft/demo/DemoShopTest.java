@@ -1,0 +1,45 @@
+package vmft.demo;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import vmft.cluster.VmftProcess;
+
+/** Runs {@code vmft demo shop} in tools/lab. */
+@Tag("slow")
+class DemoShopTest {
+  private static final Path HOME = Path.of("..").toAbsolutePath().normalize();
+
+  @TempDir private Path folder;
+
+  @Test
+  void composeFileKeepsEveryConfirmedOrderThroughPowerCuts() throws Exception {
+    Path log = folder.resolve("log");
+    List<String> probe = inLab(List.of(LabTest.LAB, "disk", "a", folder + "/probe"));
+    assumeTrue(LabTest.run(log, probe) == 0, () -> LabTest.text(log));
+    // The lab cannot reach Debian's mirrors, so the images are built before it starts.
+    String images = folder + "/images";
+    int built = LabTest.run(log, List.of(HOME + "/examples/shop/build-images", images));
+    assumeTrue(built != 3, () -> LabTest.text(log)); // a tool or the mirror is missing
+    assertThat(built).as(() -> LabTest.text(log)).isZero();
+
+    List<String> demo = List.of("demo", "shop", "--images", images, "--dir", folder + "/run");
+    int status = LabTest.run(log, inLab(VmftProcess.commandLine(List.of(), demo)));
+
+    assertThat(status).as(() -> LabTest.text(log)).isZero();
+    assertThat(LabTest.text(log)).contains("a (primary)", "a, b and c are off", "PROVED: none of");
+  }
+
+  private static List<String> inLab(List<String> command) {
+    List<String> line =
+        new ArrayList<>(List.of("env", "VMFT_HOME=" + HOME, LabTest.LAB, "up", "--fast"));
+    line.addAll(command);
+    return line;
+  }
+}

@@ -1,0 +1,39 @@
+# A web application and its database. They share one machine, so they fail over together.
+#
+#   examples/shop/build-images
+#   ./vmft up shop --file examples/shop/compose.yaml --detach
+#   curl --data teapot localhost:8080/orders
+#   curl localhost:8080/orders
+services:
+  web:
+    image: ${IMAGES:-./images}:python
+    command: python3 /shop/app.py
+    volumes:
+      - ./app.py:/shop/app.py:ro
+    environment:
+      PGHOST: db
+      PGUSER: postgres
+      PGPASSWORD: ${SHOP_PASSWORD:-example}
+    ports:
+      - "8080:8000"
+    depends_on:
+      db:
+        condition: service_healthy
+    restart: unless-stopped
+
+  db:
+    image: ${IMAGES:-./images}:postgres
+    environment:
+      POSTGRES_PASSWORD: ${SHOP_PASSWORD:-example}
+    volumes:
+      - orders:/var/lib/postgresql
+    healthcheck:
+      test: [CMD, pg_isready, --host=127.0.0.1, --username=postgres]
+      interval: 3s
+      timeout: 10s
+      retries: 10
+      start_period: 5m
+    restart: unless-stopped
+
+volumes:
+  orders:
