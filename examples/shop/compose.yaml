@@ -8,6 +8,7 @@ services:
   web:
     image: ${IMAGES:-./images}:python
     command: python3 /shop/app.py
+    init: true
     volumes:
       - ./app.py:/shop/app.py:ro
     environment:

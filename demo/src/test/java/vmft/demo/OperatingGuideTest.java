@@ -13,6 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import vmft.cluster.VmftProcess;
+import vmft.core.UserFolders;
 
 /** Follows guides word for word in tools/lab. */
 @Tag("slow")
@@ -23,7 +24,8 @@ class OperatingGuideTest {
 
   /**
    * The manual, from empty hosts to the replacement of a dead one, and a machine in the network of
-   * its hosts, maintenance in the wrong order, and a host that the others do not reach.
+   * its hosts, maintenance in the wrong order, a service of one's own, and a host that the others
+   * do not reach.
    */
   @ParameterizedTest
   @ValueSource(
@@ -31,6 +33,7 @@ class OperatingGuideTest {
         "../docs/OPERATING.md",
         "src/test/resources/bridges.md",
         "src/test/resources/maintenance.md",
+        "src/test/resources/services.md",
         "src/test/resources/unreachable.md"
       })
   void everyCommandWorksAndPrintsWhatTheGuideSays(String guide) throws Exception {
@@ -40,8 +43,13 @@ class OperatingGuideTest {
     assumeTrue(
         LabTest.run(log, List.of(VMFT, "image", "linux", "--package", "postgresql")) == 0,
         () -> LabTest.text(log));
+    assumeTrue(
+        LabTest.run(log, List.of(VMFT, "image", "--parts", "--package", "busybox")) == 0,
+        () -> LabTest.text(log));
     List<String> line =
         List.of(
+            "env",
+            "XDG_CACHE_HOME=" + UserFolders.cache(System.getenv()).getParent(),
             LabTest.LAB,
             "up",
             "--fast",

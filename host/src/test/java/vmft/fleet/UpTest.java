@@ -165,6 +165,16 @@ class UpTest {
     assertThat(off.up("b", false, other)).isInstanceOf(Change.Boot.class);
   }
 
+  @Test
+  void anotherGuestIsTakenAnywhereOnceAHostWithTheDiskHasIt() {
+    Situation off = Situation.protectedWith(Situation.VOLUME).passes(60);
+    Wish other = Situation.wish(Map.of(Setting.GUEST, "two"), false);
+    assertThat(refusal(off.up("c", false, other.booting(Set.of("w"))))).contains("on a or b");
+    Change.Boot boot = (Change.Boot) off.up("c", false, other.booting(Set.of("a")));
+    assertThat(boot.copies()).isEqualTo(off.machine().currentCopies());
+    assertThat(boot.seed()).isEqualTo(Change.Seed.NONE);
+  }
+
   private static Change undescribed(Situation at, Duration watched, Wish wish) {
     Blueprint separate = Situation.blueprint(Map.of(Setting.DISK, Setting.SEPARATE_DISKS));
     return new Up(

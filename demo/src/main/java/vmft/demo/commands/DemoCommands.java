@@ -7,7 +7,6 @@ import vmft.bench.BenchCommand;
 import vmft.cli.Main;
 import vmft.demo.bank.BankCommand;
 import vmft.demo.kv.ClientsCommand;
-import vmft.demo.kv.DemoCommand;
 import vmft.demo.soak.SoakCommand;
 
 /** The commands that this module adds to {@code vmft}. */

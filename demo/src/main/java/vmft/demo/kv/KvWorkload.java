@@ -199,7 +199,7 @@ public final class KvWorkload implements Workload {
   }
 
   /** Writes the history for {@code vmft check}. */
-  void save(Path file) throws IOException {
+  public void save(Path file) throws IOException {
     try (Writer out = Files.newBufferedWriter(file)) {
       HistoryFile.write(history, out);
     }

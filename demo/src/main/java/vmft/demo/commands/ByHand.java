@@ -1,4 +1,4 @@
-package vmft.demo.kv;
+package vmft.demo.commands;
 
 import java.io.IOException;
 import java.io.PrintStream;

@@ -1,4 +1,4 @@
-package vmft.demo.kv;
+package vmft.demo.commands;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -14,6 +14,7 @@ import vmft.cluster.Pair;
 import vmft.demo.bank.DemoDiskCommand;
 import vmft.demo.harness.Relay;
 import vmft.demo.hosts.DemoShopCommand;
+import vmft.demo.kv.KvWorkload;
 import vmft.demo.linux.DemoDebianCommand;
 import vmft.demo.linux.DemoLinuxCommand;
 import vmft.demo.linux.DemoLinuxDiskCommand;
