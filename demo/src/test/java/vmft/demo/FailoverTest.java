@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.check.HistoryChecker;
@@ -56,6 +57,7 @@ class FailoverTest {
   }
 
   @Test
+  @Tag("slow")
   void newBackupJoinsAfterEachFailure() throws Exception {
     try (Pair pair = cluster.startPair("kv");
         KvWorkload clients = cluster.attachClients(4, SEED)) {
@@ -78,6 +80,7 @@ class FailoverTest {
   }
 
   @Test
+  @Tag("slow")
   void machineMovesWhenItsPrimaryLosesTheClients() throws Exception {
     try (Pair pair =
         cluster.startFirst(new Pair.Settings("kv", Relay.linksIf(true), false, List.of()))) {
@@ -102,6 +105,7 @@ class FailoverTest {
 
   /** Without hosts, because the description of a machine names one engine. */
   @Test
+  @Tag("slow")
   void backupOnAnotherEngineTakesOver() throws Exception {
     try (TestCluster parts = new TestCluster(folder.resolve("engines"))) {
       for (List<String> engines : List.of(List.of("jit", "unicorn"), List.of("unicorn", "jit"))) {

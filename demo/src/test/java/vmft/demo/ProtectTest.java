@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.cli.Main;
@@ -67,6 +68,7 @@ class ProtectTest {
   }
 
   @Test
+  @Tag("slow")
   void upRecordsBothReplicasOnOneComputerAndLeavesNoProcessBehind() throws Exception {
     Map<String, String> withoutList = Map.of("VMFT_CERTS", folder.resolve("none").toString());
     String trace = folder.resolve("kv.trace").toString();

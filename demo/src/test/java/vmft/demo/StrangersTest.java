@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.channel.HostAndPort;
@@ -52,6 +53,7 @@ class StrangersTest {
 
   /** A host that may connect, and knows the machine's name, but is no replica. */
   @Test
+  @Tag("slow")
   void hostThatIsNoReplicaCannotActForAMachine() throws Exception {
     Cluster cluster = test.cluster();
     DiskServer disk =
@@ -130,6 +132,7 @@ class StrangersTest {
   }
 
   @Test
+  @Tag("slow")
   void machineThatPowersOffEndsBothReplicasWithoutAFailover() throws Exception {
     try (Pair pair = test.startPair("hello")) {
       for (VmftProcess replica : List.of(pair.primary(), pair.backup())) {

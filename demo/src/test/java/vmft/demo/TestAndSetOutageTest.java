@@ -7,6 +7,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.check.HistoryChecker;
@@ -68,6 +69,7 @@ class TestAndSetOutageTest {
   }
 
   @Test
+  @Tag("slow")
   void failoverWorksWithOneOfThreeDown() throws Exception {
     try (Pair pair = test.startPair("kv")) {
       test.cluster().arbiter().get(2).kill();
@@ -77,6 +79,7 @@ class TestAndSetOutageTest {
   }
 
   @Test
+  @Tag("slow")
   void frozenPrimaryStillLosesAfterTheWholeArbiterRestarted() throws Exception {
     try (Pair pair = test.startPair("kv");
         KvWorkload clients = test.attachClients(2, 2)) {

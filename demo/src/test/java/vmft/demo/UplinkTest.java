@@ -12,6 +12,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.channel.HostAndPort;
@@ -20,6 +21,7 @@ import vmft.cluster.Pair;
 import vmft.net.passt.PasstUplink;
 
 /** A program with an ordinary socket talks to a protected machine through passt. */
+@Tag("slow")
 class UplinkTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final int RETRY_AFTER_MILLIS = 200;

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.cluster.Pair;
@@ -54,6 +55,7 @@ class SharedDiskTest {
   }
 
   @Test
+  @Tag("slow")
   void bankWaitsForAKilledDiskServerAndLosesNothing() throws Exception {
     try (Pair pair =
         bank.startBackup(folder.resolve("restart"), false, "--silence-limit", "5000")) {
@@ -82,6 +84,7 @@ class SharedDiskTest {
   }
 
   @Test
+  @Tag("slow")
   void copyOfADiskInUseIsASnapshotOfOneMoment() throws Exception {
     Path copy = folder.resolve("copy.img");
     try (Pair pair = bank.startBackup(folder.resolve("copy"), false, "--silence-limit", "5000")) {
