@@ -213,8 +213,9 @@ test_all() {
   for part in guests shim java; do begin_stamp "$part"; done
   # Error Prone looks only at what is compiled, so nothing may remain from a quick build.
   (($# > 0)) || rm -rf "$VMFT_HOME"/*/target/classes
-  # It runs for minutes, mostly on one core; C2 can use the other. A small heap would be collected all the time.
-  MAVEN_OPTS="-XX:TieredStopAtLevel=4 -XX:InitialRAMPercentage=12 -XX:NewRatio=1 ${MAVEN_OPTS-}" \
+  # Two modules at a time leave no core to C2. Without C2, the JVM would shrink its room for code. A small heap would be
+  # collected all the time.
+  MAVEN_OPTS="-XX:ReservedCodeCacheSize=256m -XX:+UseTransparentHugePages -XX:InitialRAMPercentage=12 -XX:NewRatio=1 ${MAVEN_OPTS-}" \
     maven --no-transfer-progress -T 2 -DskipTests package "$@" 9<&- || return
   # With arguments Maven may have built only some modules.
   if (($# == 0)); then
