@@ -11,6 +11,11 @@
   <artifactId>vmft-network</artifactId>
   <name>vmft: virtual network</name>
 
+  <properties>
+    <!-- The longest tests here wait for timeouts, and all later modules wait for them. -->
+    <test.processes>4</test.processes>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>vmft</groupId>
