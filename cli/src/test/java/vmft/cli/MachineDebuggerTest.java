@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.cluster.VmftProcess;
 import vmft.debug.Gdb;
 import vmft.setup.TestGuests;
 
@@ -94,16 +95,15 @@ class MachineDebuggerTest {
     int port = freePort();
     Process machine =
         new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-cp",
-                System.getProperty("java.class.path"),
-                Main.class.getName(),
-                "run",
-                "" + image,
-                "--interactive",
-                "--gdb=" + port,
-                "--stopped",
-                "--console=" + console())
+                VmftProcess.commandLine(
+                    List.of(),
+                    List.of(
+                        "run",
+                        "" + image,
+                        "--interactive",
+                        "--gdb=" + port,
+                        "--stopped",
+                        "--console=" + console())))
             .redirectErrorStream(true)
             .start();
     try {

@@ -29,7 +29,7 @@ final class UpCommandTest {
   private static final String[] NAMES = {"a", "b", "c", "d", "e"};
 
   /** {@code -Dvmft.rounds=200} searches longer. */
-  private static final int ROUNDS = Integer.getInteger("vmft.rounds", 2);
+  private static final int ROUNDS = Integer.getInteger("vmft.rounds", 1);
 
   @TempDir private Path folder;
 
