@@ -37,6 +37,12 @@ final class Leash implements Tether {
   /** The least time between checkpoints while gdb waits for nothing but the user's interrupt. */
   private static final long FREE_RUN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  /** The longest that changed RAM extends that time. After an interrupt, the copy replays it. */
+  private static final long MAX_FREE_RUN_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /** Bytes that a checkpoint copies into fresh heap in a nanosecond, roughly. */
+  private static final long COPIED_PER_NANO = 1;
+
   final GrowingLog log = new GrowingLog();
   final LiveCheckpoints checkpoints;
 
@@ -59,6 +65,7 @@ final class Leash implements Tether {
   private long checkpointAt = System.nanoTime();
   private long checkpointNanos;
   private long logBytesAtCheckpoint;
+  private long freeRunNanos = FREE_RUN_NANOS;
 
   /**
    * @param dropFromTrace takes so many entries from the end of the machine's trace
@@ -192,10 +199,24 @@ final class Leash implements Tether {
   }
 
   private boolean isCheckpointDue() {
-    long pause = Math.max(checkpointNanos * RUN_PER_CHECKPOINT, isFree() ? FREE_RUN_NANOS : 0);
+    long elapsed = System.nanoTime() - checkpointAt;
     return log.bytes() - logBytesAtCheckpoint > logLimit / 8
         || machine.count() - checkpoints.last().count() >= INTERVAL
-            && System.nanoTime() - checkpointAt >= pause;
+            && elapsed >= checkpointNanos * RUN_PER_CHECKPOINT
+            && (!isFree() || hasPaidForCheckpoint(elapsed));
+  }
+
+  /**
+   * Whether a free run has been long enough for what the next checkpoint will cost. The last one
+   * does not tell: a kernel that boots may have filled all RAM since.
+   */
+  private boolean hasPaidForCheckpoint(long elapsedNanos) {
+    if (elapsedNanos >= freeRunNanos) { // counting the pages in each turn would be slow
+      long costNanos = machine.bytesToCheckpoint() / COPIED_PER_NANO;
+      freeRunNanos =
+          Math.max(FREE_RUN_NANOS, Math.min(MAX_FREE_RUN_NANOS, costNanos * RUN_PER_CHECKPOINT));
+    }
+    return elapsedNanos >= freeRunNanos;
   }
 
   /** Only right behind a run, before the events at this count. */
@@ -205,6 +226,7 @@ final class Leash implements Tether {
       checkpoints.add(machine.checkpoint(checkpoints.last()));
       checkpointNanos = System.nanoTime() - checkpointAt;
       logBytesAtCheckpoint = log.bytes();
+      freeRunNanos = FREE_RUN_NANOS;
     }
   }
 

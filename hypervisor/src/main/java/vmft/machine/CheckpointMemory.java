@@ -27,6 +27,10 @@ final class CheckpointMemory {
     changed.or(numbers);
   }
 
+  long changedBytes() {
+    return (long) changed.cardinality() * PAGE_BYTES;
+  }
+
   /** Memory is full of zeros again. */
   void clear() {
     changed.clear();

@@ -675,6 +675,12 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
         disk);
   }
 
+  /** The most RAM that a {@link #checkpoint} would copy now. Only between two runs. */
+  public long bytesToCheckpoint() {
+    collectChanges();
+    return checkpoints.changedBytes();
+  }
+
   /**
    * Returns to a checkpoint of this machine or an equal one. Page table walks may then set other
    * accessed bits than they did the first time.
