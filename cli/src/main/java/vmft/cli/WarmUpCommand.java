@@ -2,8 +2,11 @@ package vmft.cli;
 
 import java.io.File;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -15,6 +18,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import vmft.channel.HostAndPort;
@@ -28,7 +32,7 @@ import vmft.tas.raft.ArbiterServer;
 import vmft.tls.TlsSettings;
 
 /**
- * Runs a small guest, first alone and then through a failover, so that the launcher can record
+ * Runs a small guest, alone, under gdb and through a failover, so that the launcher can record
  * which classes vmft loads. Its class data archive makes starts and takeovers faster (see
  * tools/launcher/java.sh). All parts run in this process, unlike those of a {@link Cluster},
  * because the JVM records only its own classes.
@@ -37,6 +41,17 @@ import vmft.tls.TlsSettings;
 final class WarmUpCommand implements Callable<Integer> {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final String GUEST = "hello";
+  private static final List<String> GDB_PACKETS =
+      List.of(
+          "qSupported",
+          "qXfer:features:read:target.xml:0,1000",
+          "?",
+          "qfThreadInfo",
+          "g",
+          "m80000000,4",
+          "vCont;s",
+          "c",
+          "D");
 
   @Override
   public Integer call() throws Exception {
@@ -51,9 +66,12 @@ final class WarmUpCommand implements Callable<Integer> {
               .collect(Collectors.joining(","));
       List<ArbiterServer> arbiter = startArbiter(ArbiterGroup.parse(group), folder);
       try {
-        return Math.max(
-            run("run", GUEST, "--json", "--console", folder.resolve("alone").toString()),
-            failOver(group, HostAndPort.of(ethernet.address()).toString(), folder));
+        return IntStream.of(
+                run("run", GUEST, "--json", "--console", folder.resolve("alone").toString()),
+                debug(folder),
+                failOver(group, HostAndPort.of(ethernet.address()).toString(), folder))
+            .max()
+            .orElseThrow();
       } finally {
         arbiter.forEach(ArbiterServer::close);
       }
@@ -74,6 +92,41 @@ final class WarmUpCommand implements Callable<Integer> {
     MacAddress mac = new MacAddress(0x02_00_00_00_00_00L + number);
     Ipv4Address address = Ipv4Address.parse("10.0.2." + number);
     return AttachedHost.attach(ethernet.address(), TlsSettings.LOCAL_ONLY, mac, address, TIMEOUT);
+  }
+
+  /** Sends what gdb sends to look at a guest, step it and let it run to its end. */
+  private static int debug(Path folder) throws Exception {
+    int port = Cluster.freePort().port();
+    String console = folder.resolve("debugged").toString();
+    FutureTask<Integer> machine =
+        new FutureTask<>(
+            () -> run("run", GUEST, "--gdb", "" + port, "--stopped", "--console", console));
+    new Thread(machine, "debugged").start();
+    while (!machine.isDone()) {
+      try (Socket gdb = new Socket(InetAddress.getLoopbackAddress(), port)) {
+        for (String packet : GDB_PACKETS) {
+          ask(gdb, packet);
+        }
+        gdb.getInputStream().readAllBytes(); // until the machine closes the connection
+        break;
+      } catch (ConnectException e) {
+        TimeUnit.MILLISECONDS.sleep(10);
+      } catch (IOException e) {
+        machine.cancel(true); // it would wait for the next gdb
+        throw e;
+      }
+    }
+    return machine.get();
+  }
+
+  /** Sends a packet and skips the next one that arrives. */
+  private static void ask(Socket gdb, String packet) throws IOException {
+    String framed = "$%s#%02x".formatted(packet, packet.chars().sum() & 0xff);
+    gdb.getOutputStream().write(framed.getBytes(StandardCharsets.US_ASCII));
+    int next;
+    do {
+      next = gdb.getInputStream().read();
+    } while (next >= 0 && next != '#');
   }
 
   /** Ends the primary while the guest runs. */
