@@ -13,7 +13,7 @@ import vmft.service.Progress;
 /** A file of {@code NAME=value} lines, in Compose's syntax. Messages show no value. */
 public final class EnvFile {
   private static final Pattern NAME =
-      Pattern.compile("[ \\t]*(?:export[ \\t]+)?([\\w.\\[\\]-]+)[ \\t]*(?:([=:])[ \\t]*|(?=\\n))");
+      Pattern.compile("[ \\t]*(?:export[ \\t]+)?([\\w.\\[\\]-]+)[ \\t]*(?:([=:])[ \\t\\u00a0]*|(?=\\n))");
   private static final Pattern NOTHING = Pattern.compile("[ \\t]*(#[^\\n]*)?\\n");
   private static final String ESCAPES = "abfnrtv\\";
   private static final String ESCAPED = "\007\b\f\n\r\t\013\\";
@@ -98,9 +98,14 @@ public final class EnvFile {
       int end = text.indexOf('\n', at);
       found.put(
           name.group(1),
-          variables.replaceIn(text.substring(at, end).split(" #", 2)[0].stripTrailing()));
+          variables.replaceIn(withoutLastSpaces(text.substring(at, end).split(" #", 2)[0])));
       at = end;
     }
+  }
+
+  /** Also those that do not break, which come with text from web pages. */
+  private static String withoutLastSpaces(String value) {
+    return value.substring(0, value.replace('\u00a0', ' ').stripTrailing().length());
   }
 
   private String quoted(char quote) {
@@ -121,6 +126,10 @@ public final class EnvFile {
     }
     if (quote == '"' && ESCAPES.indexOf(next) >= 0) {
       return String.valueOf(ESCAPED.charAt(ESCAPES.indexOf(next)));
+    }
+    if (quote == '"' && next == '0') {
+      throw new IllegalArgumentException(
+          "vmft does not support the escape \\0; write the character, or use single quotes");
     }
     return quote == '"' && next == '$' ? "$$" : "\\" + next;
   }

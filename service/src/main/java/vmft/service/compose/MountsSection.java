@@ -55,7 +55,7 @@ record MountsSection(Value top, Path folder, String service, Progress progress) 
       }
     }
     String target = target(mount, parts[1]);
-    boolean readOnly = options.contains("ro");
+    boolean readOnly = options.lastIndexOf("ro") > options.lastIndexOf("rw");
     return parts[0].matches("[./~].*")
         ? copy(mount, parts[0], target, readOnly, !readOnly)
         : new Mount.Volume(
@@ -72,7 +72,7 @@ record MountsSection(Value top, Path folder, String service, Progress progress) 
       case "volume" ->
           new Mount.Volume(
               target,
-              source.isMissing()
+              source.isMissing() || source.text().isEmpty()
                   ? Mount.Volume.unnamed(service, target).name()
                   : declared(source, source.text()),
               readOnly,
@@ -118,6 +118,9 @@ record MountsSection(Value top, Path folder, String service, Progress progress) 
    */
   private Mount copy(
       Value place, String source, String target, boolean readOnly, boolean mayBeMissing) {
+    if (source.matches("~[^/].*")) { // Compose and a shell disagree on it
+      throw place.refuse("expected ~/FOLDER or a whole path, found '%s'", source);
+    }
     Path path =
         place.checked(
             () ->
@@ -173,10 +176,10 @@ record MountsSection(Value top, Path folder, String service, Progress progress) 
       options.add("size=" + size.text().replaceFirst("[bB]$", ""));
     }
     if (!mode.isMissing()) {
-      if (!mode.text().matches("0o?[0-7]{1,4}")) { // Compose takes other numbers as decimal
-        throw mode.refuse("expected an octal mode such as 01777, found '%s'", mode.text());
+      if (!mode.spelling().matches("0o?[0-7]{1,4}")) { // Compose takes other numbers as decimal
+        throw mode.refuse("expected an octal mode such as 01777, found '%s'", mode.spelling());
       }
-      options.add("mode=" + mode.text().replace("o", ""));
+      options.add("mode=" + mode.spelling().replace("o", ""));
     }
     return new Mount.Memory(target, options);
   }

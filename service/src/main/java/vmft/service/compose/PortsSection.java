@@ -48,7 +48,7 @@ final class PortsSection {
   }
 
   private static String optional(Value port, String key) {
-    return port.get(key).map(Value::text).orElse(null);
+    return port.get(key).map(Value::text).filter(it -> !it.isEmpty()).orElse(null);
   }
 
   /** All texts but the target may be null. */

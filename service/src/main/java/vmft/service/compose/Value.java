@@ -24,13 +24,27 @@ import vmft.service.Names;
  */
 record Value(String line, String path, Content content, Variables variables) {
   private static final Pattern TIME =
-      Pattern.compile("(\\d{1,9}(?:\\.\\d{0,9})?)(ns|us|ms|s|m|h|d)");
+      Pattern.compile("(\\d{1,9}(?:\\.\\d{0,9})?|\\.\\d{1,9})(ns|us|ms|s|m|h|d)");
   private static final Map<String, Double> NANOS =
       Map.of("ns", 1.0, "us", 1e3, "ms", 1e6, "s", 1e9, "m", 60e9, "h", 3600e9, "d", 86_400e9);
 
+  /** What Compose takes for a number or a date unless it has quotes. */
+  private static final Pattern NUMBER_OR_DATE =
+      Pattern.compile(
+          "(?=[-+.\\d])[-+]?(0[xX][\\p{XDigit}_]+|0[oO][0-7_]+|0[bB][01_]+"
+              + "|(\\d[\\d_]*+(\\.[\\d_]*+)?|\\.\\d++)([eE][-+]?\\d{1,3})?)"
+              + "|\\d{4}-\\d\\d?-\\d\\d?([Tt]\\d\\d?:\\d\\d?:[\\d.]+(Z|[-+]\\d\\d:\\d\\d)| +\\d\\d?:\\d\\d?:[\\d.]+)?");
+
+  /** The numbers that it passes on as they are written. */
+  private static final Pattern KEPT_NUMBER =
+      Pattern.compile("0|-?[1-9]\\d{0,17}|-?(0\\.(?!0000)|[1-9]\\d{0,5}\\.)\\d{0,8}[1-9]");
+
   sealed interface Content {}
 
-  record Text(String text) implements Content {}
+  /**
+   * @param isPlain whether it has neither quotes nor the tag of a text
+   */
+  record Text(String text, boolean isPlain) implements Content {}
 
   record Items(List<Value> items) implements Content {}
 
@@ -75,8 +89,25 @@ record Value(String line, String path, Content content, Variables variables) {
     return isMissing() ? Optional.empty() : Optional.of(reader.apply(this));
   }
 
-  /** With its variables replaced. */
+  /**
+   * With its variables replaced. Refuses what Compose would respell, such as 3.10 and 007: neither
+   * its reading nor the written one is safe to assume.
+   */
   String text() {
+    if (content instanceof Text scalar && scalar.isPlain) {
+      if (NUMBER_OR_DATE.matcher(scalar.text).matches()
+          && !KEPT_NUMBER.matcher(scalar.text).matches()) {
+        throw refuse("Docker takes this for a number or date and may respell it; put it in quotes");
+      }
+      if (scalar.text.matches("True|TRUE|False|FALSE")) {
+        return scalar.text.toLowerCase(Locale.ROOT);
+      }
+    }
+    return spelling();
+  }
+
+  /** Like {@link #text}, for a caller that knows what the spelling of a number means. */
+  String spelling() {
     if (!(content instanceof Text scalar)) {
       throw unexpected("a text");
     }

@@ -3,7 +3,7 @@ package vmft.service.compose;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Splits a command into arguments as a shell does, but runs no shell. */
+/** Splits a command into arguments as Compose does: much like a shell, but it runs none. */
 final class Words {
   private final List<String> words = new ArrayList<>();
 
@@ -21,14 +21,18 @@ final class Words {
     int at = 0;
     while (at < command.length()) {
       char next = command.charAt(at++);
-      if (next == '\\' && quote != '\'' && at < command.length()) {
-        result.word().append(command.charAt(at++));
+      if (next == '\\' && quote != '\'') {
+        if (at == command.length()) {
+          throw new IllegalArgumentException("expected a character after the last backslash");
+        }
+        char escaped = command.charAt(at++);
+        result.word().append(escaped == 'n' ? '\n' : escaped == 't' ? '\t' : escaped);
       } else if (next == quote) {
         quote = 0;
       } else if (quote == 0 && (next == '"' || next == '\'')) {
         quote = next;
         var unused = result.word();
-      } else if (quote == 0 && Character.isWhitespace(next)) {
+      } else if (quote == 0 && " \t\r\n".indexOf(next) >= 0) {
         result.endWord();
       } else if (quote == 0
           && ";&|<>`()".indexOf(next) >= 0) { // Compose would drop the rest, or fail

@@ -19,6 +19,7 @@ import org.snakeyaml.engine.v2.nodes.NodeTuple;
 import org.snakeyaml.engine.v2.nodes.ScalarNode;
 import org.snakeyaml.engine.v2.nodes.SequenceNode;
 import org.snakeyaml.engine.v2.nodes.Tag;
+import org.snakeyaml.engine.v2.resolver.ScalarResolver;
 import org.snakeyaml.engine.v2.schema.FailsafeSchema;
 import vmft.core.VmftException;
 import vmft.service.Names;
@@ -34,6 +35,14 @@ final class Yaml {
   private final Variables variables;
   private int values;
 
+  /** Tells scalars without quotes and tag from those that are texts for certain. */
+  private static final class MarksPlainScalars extends FailsafeSchema {
+    @Override
+    public ScalarResolver getScalarResolver() {
+      return (text, isPlain) -> isPlain ? new Tag(Tag.PREFIX + "plain") : Tag.STR;
+    }
+  }
+
   private Yaml(Path file, Variables variables) {
     this.file = file;
     this.variables = variables;
@@ -42,7 +51,7 @@ final class Yaml {
   static Value read(Path file, Variables variables) {
     LoadSettings settings =
         LoadSettings.builder()
-            .setSchema(new FailsafeSchema())
+            .setSchema(new MarksPlainScalars())
             .setMaxAliasesForCollections(MAX_VALUES)
             .build();
     Optional<Node> root;
@@ -56,6 +65,7 @@ final class Yaml {
           Names.printable(
               Stream.of(e.getContext(), e.getProblem())
                   .filter(it -> it != null && !it.isEmpty())
+                  .map(Yaml::withoutQuotation)
                   .collect(Collectors.joining(", "))));
     } catch (YamlEngineException | IllegalArgumentException | StackOverflowError e) {
       throw VmftException.badInput(
@@ -68,6 +78,13 @@ final class Yaml {
                 VmftException.badInput(
                     "%s: expected a section 'services', found an empty file", file));
     return new Yaml(file, variables).value(top, "", top, 0);
+  }
+
+  /** A password without quotes may look like an alias, a tag or an escape. */
+  private static String withoutQuotation(String problem) {
+    return problem.replaceFirst(
+        "(?s)(undefined alias|undefined tag handle|hexadecimal numbers).*",
+        "$1; if this is a text, put it in single quotes");
   }
 
   private static int lineOf(Optional<Mark> mark) {
@@ -83,7 +100,10 @@ final class Yaml {
       throw nothing.refuse("with its aliases, the file is too large or endless");
     }
     if (!node.getTag().getValue().startsWith(Tag.PREFIX) || node.getTag().equals(Tag.BINARY)) {
-      throw nothing.refuse("vmft does not support the tag %s", node.getTag().getValue());
+      String tag = node.getTag().getValue();
+      throw tag.matches("!reset|!override") // any other may be a password
+          ? nothing.refuse("vmft does not support the tag %s", tag)
+          : nothing.refuse("vmft does not support this tag; put a text with ! in quotes");
     }
     if (node instanceof SequenceNode list) {
       return nothing.with(
@@ -94,8 +114,9 @@ final class Yaml {
       return nothing.with(new Value.Entries(entries(map, nothing, depth)));
     }
     ScalarNode scalar = (ScalarNode) node;
-    boolean isNull = scalar.isPlain() && scalar.getValue().matches("|~|null|Null|NULL");
-    return isNull ? nothing : nothing.with(new Value.Text(scalar.getValue()));
+    boolean isPlain = !scalar.getTag().equals(Tag.STR);
+    boolean isNull = isPlain && scalar.getValue().matches("|~|null|Null|NULL");
+    return isNull ? nothing : nothing.with(new Value.Text(scalar.getValue(), isPlain));
   }
 
   /** A mapping's own entries win over merged ones, and earlier merged ones over later ones. */
@@ -107,10 +128,9 @@ final class Yaml {
         throw parent.refuse("expected a name before the colon");
       }
       boolean merges = key.isPlain() && key.getValue().equals("<<");
+      String shown = key.getValue().replaceFirst("(?s)=.*", "=…"); // NAME=value with a colon
       String path =
-          merges
-              ? parent.path()
-              : (parent.path().isEmpty() ? "" : parent.path() + ".") + key.getValue();
+          merges ? parent.path() : (parent.path().isEmpty() ? "" : parent.path() + ".") + shown;
       Value value = value(entry.getValueNode(), path, key, depth + 1);
       if (merges) {
         merged.addAll(value.oneOrList());

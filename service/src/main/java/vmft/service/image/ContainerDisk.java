@@ -39,7 +39,7 @@ public final class ContainerDisk {
           .formatted(MAX_ENTRIES, MAX_NAME_BYTES >> 20);
 
   /** Part of the key, so that a release that packs differently packs again. */
-  private static final int FORMAT = 1;
+  private static final int FORMAT = 2;
 
   private final Map<String, Part> parts = new LinkedHashMap<>();
 
@@ -117,7 +117,8 @@ public final class ContainerDisk {
 
   void writeTar(OutputStream out, DiskFolder.Budget budget, Progress progress) throws IOException {
     TarArchiveOutputStream tar = new TarArchiveOutputStream(out, UTF_8.name());
-    tar.setLongFileMode(TarArchiveOutputStream.LONGFILE_POSIX);
+    // In a POSIX header, sqfstar 4.5 would strip / and ../ from the target of a symbolic link.
+    tar.setLongFileMode(TarArchiveOutputStream.LONGFILE_GNU);
     tar.setBigNumberMode(TarArchiveOutputStream.BIGNUMBER_POSIX);
     long total = 1 + parts.values().stream().mapToLong(Part::bytes).sum();
     AtomicLong done = new AtomicLong();

@@ -23,30 +23,58 @@ final class HostileTar implements Closeable {
   private static final int MAX_HEADER_BYTES = 1 << 20;
 
   private static final int BUFFER_BYTES = 1 << 16;
+  private static final int BLOCK_BYTES = 512;
+  private static final String GZIP = "1f8b";
+  private static final String ZSTD = "28b52ffd";
+  private static final String DAMAGED_HEADER = "it has a damaged header";
+  private static final String HUGE_HEADERS =
+      "expected headers of at most %d bytes, found more".formatted(MAX_HEADER_BYTES);
 
+  private final Counting plain;
   private final TarArchiveInputStream tar;
   private long budget;
+  private long position;
 
-  private HostileTar(InputStream plain) {
-    tar = new TarArchiveInputStream(new Counting(plain, this::spend), UTF_8.name());
+  /** Also of entries that are left out: skipping them takes time, too. */
+  private long claimedBytes;
+
+  private HostileTar(InputStream uncompressed) {
+    plain = new Counting(uncompressed, this::spend);
+    tar = new TarArchiveInputStream(plain, UTF_8.name());
   }
 
   /**
    * @param read is told how many more bytes of the file have been read
    */
   static HostileTar open(Path file, LongConsumer read) throws IOException {
+    return new HostileTar(uncompressed(file, read));
+  }
+
+  static boolean isCompressed(Path file) throws IOException {
+    try (InputStream raw = Files.newInputStream(file)) {
+      String magic = magicOf(raw);
+      return magic.startsWith(GZIP) || magic.equals(ZSTD);
+    }
+  }
+
+  private static String magicOf(InputStream raw) throws IOException {
+    return HexFormat.of().formatHex(raw.readNBytes(Integer.BYTES));
+  }
+
+  /** The bytes of the tar file, without a limit. */
+  static InputStream uncompressed(Path file, LongConsumer read) throws IOException {
     InputStream raw =
         new BufferedInputStream(
             new Counting(Files.newInputStream(file), read::accept), BUFFER_BYTES);
     try {
       raw.mark(Integer.BYTES);
-      String magic = HexFormat.of().formatHex(raw.readNBytes(Integer.BYTES));
+      String magic = magicOf(raw);
       raw.reset();
       InputStream plain =
-          magic.startsWith("1f8b")
+          magic.startsWith(GZIP)
               ? new GZIPInputStream(raw, BUFFER_BYTES)
-              : magic.equals("28b52ffd") ? new ZstdInputStream(raw) : raw;
-      return new HostileTar(new BufferedInputStream(plain, BUFFER_BYTES));
+              : magic.equals(ZSTD) ? new ZstdInputStream(raw) : raw;
+      return new BufferedInputStream(plain, BUFFER_BYTES);
     } catch (IOException e) {
       raw.close();
       throw e;
@@ -54,10 +82,10 @@ final class HostileTar implements Closeable {
   }
 
   private void spend(int bytes) throws IOException {
+    position += bytes;
     budget -= bytes;
     if (budget < 0) {
-      throw new IOException(
-          "expected headers of at most %d bytes, found more".formatted(MAX_HEADER_BYTES));
+      throw new IOException(HUGE_HEADERS);
     }
   }
 
@@ -68,16 +96,53 @@ final class HostileTar implements Closeable {
         copyTo(OutputStream.nullOutputStream());
       }
       budget = MAX_HEADER_BYTES;
-      TarArchiveEntry entry = tar.getNextEntry();
-      if (entry != null
-          && (entry.getRealSize() > ContainerDisk.MAX_BYTES || !entry.isCheckSumOK())) {
-        throw new IOException(
-            entry.isCheckSumOK() ? ContainerDisk.TOO_LARGE : "it is no tar file, or a damaged one");
-      }
+      TarArchiveEntry entry = nextHeader();
       budget = Long.MAX_VALUE;
+      if (entry != null) {
+        check(entry);
+      }
       return entry;
     } catch (RuntimeException | StackOverflowError e) { // each of a row of headers is a call
-      throw new IOException("it has a damaged header", e);
+      throw new IOException(DAMAGED_HEADER, e);
+    }
+  }
+
+  /** As in Docker, a file may end right after the data of an entry, but not inside a header. */
+  private TarArchiveEntry nextHeader() throws IOException {
+    long dataEnd = position;
+    long headerStart = dataEnd + Math.floorMod(-dataEnd, BLOCK_BYTES);
+    TarArchiveEntry entry;
+    try {
+      entry = tar.getNextEntry();
+    } catch (IOException e) {
+      if (plain.hasEnded && position == dataEnd) {
+        return null;
+      }
+      throw e;
+    }
+    if (entry == null && position > headerStart && position < headerStart + BLOCK_BYTES) {
+      throw new IOException("it is cut off");
+    }
+    return entry;
+  }
+
+  private void check(TarArchiveEntry entry) throws IOException {
+    if (!entry.isCheckSumOK()) {
+      throw new IOException("it is no tar file, or a damaged one");
+    }
+    if (entry.getRealSize() < 0) {
+      throw new IOException(DAMAGED_HEADER);
+    }
+    if (entry.getRealSize() > ContainerDisk.MAX_BYTES - claimedBytes) {
+      throw new IOException(ContainerDisk.TOO_LARGE);
+    }
+    claimedBytes += entry.getRealSize() + BLOCK_BYTES;
+    long attributeBytes = // global headers add up from entry to entry
+        entry.getExtraPaxHeaders().entrySet().stream()
+            .mapToLong(it -> it.getKey().length() + it.getValue().length())
+            .sum();
+    if (attributeBytes > MAX_HEADER_BYTES) {
+      throw new IOException(HUGE_HEADERS);
     }
   }
 
@@ -97,6 +162,7 @@ final class HostileTar implements Closeable {
 
   private static final class Counting extends ProxyInputStream {
     private final Counter counter;
+    private boolean hasEnded;
 
     Counting(InputStream in, Counter counter) {
       super(in);
@@ -105,6 +171,7 @@ final class HostileTar implements Closeable {
 
     @Override
     protected void afterRead(int bytes) throws IOException {
+      hasEnded |= bytes < 0;
       counter.add(Math.max(0, bytes));
     }
   }

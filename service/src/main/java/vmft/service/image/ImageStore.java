@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -67,9 +69,41 @@ public record ImageStore(Path folder, Path work, Progress progress) {
             .resolve(Names.digest(reference + version));
     Optional<Image> before = Files.exists(last) ? known(Files.readString(last)) : Optional.empty();
     if (before.isPresent()
-        && (reference.archive().isPresent() || reference.place().contains("@sha256:"))) {
+        && (reference.archive().isPresent() || reference.digest().isPresent())) {
       return before.get();
     }
+    if (reference.archive().isEmpty() || !HostileTar.isCompressed(reference.archive().get())) {
+      return refresh(reference, name, last, before);
+    }
+    Path plain = Files.createTempFile(work, "archive", ".tar");
+    try {
+      uncompress(reference.archive().get(), plain);
+      return refresh(reference.in(plain), name, last, before);
+    } finally {
+      Files.delete(plain);
+    }
+  }
+
+  /** skopeo 1.9 cannot read what {@code docker save | gzip} writes. */
+  private void uncompress(Path archive, Path plain) throws IOException {
+    ContainerDisk.Limits limits = new ContainerDisk.Limits(work);
+    try (InputStream in = HostileTar.uncompressed(archive, bytes -> {});
+        OutputStream out = Files.newOutputStream(plain)) {
+      byte[] part = new byte[1 << 20];
+      int bytes;
+      while ((bytes = in.readNBytes(part, 0, part.length)) > 0) {
+        limits.spend("", bytes);
+        out.write(part, 0, bytes);
+      }
+    }
+  }
+
+  /**
+   * @param last gets the digest
+   * @param before serves if the registry does not answer
+   */
+  private Image refresh(Reference reference, String name, Path last, Optional<Image> before)
+      throws IOException, InterruptedException {
     byte[] manifest;
     try {
       manifest = skopeo(reference).manifest();
@@ -83,6 +117,9 @@ public record ImageStore(Path folder, Path work, Progress progress) {
       return before.get();
     }
     String digest = "sha256:" + HexFormat.of().formatHex(Sha256.create().digest(manifest));
+    if (!reference.digest().orElse(digest).equals(digest)) { // 'inspect --raw' does not check it
+      throw new IOException("its registry has sent another image, with the digest " + digest);
+    }
     if (known(digest).isEmpty()) {
       download(reference.pinned(digest), name, json(manifest), digest);
     }

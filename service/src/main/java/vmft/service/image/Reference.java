@@ -95,11 +95,24 @@ record Reference(String transport, String place, Optional<Path> archive) {
     return isInRegistry() && place.matches("//(localhost|127(\\.\\d+){3})(:\\d+)?/.*");
   }
 
+  /** Empty unless the name in a registry has one. */
+  Optional<String> digest() {
+    return isInRegistry() && place.contains("@")
+        ? Optional.of(place.substring(place.indexOf('@') + 1))
+        : Optional.empty();
+  }
+
   /** The same image, whatever becomes of its tag. */
   Reference pinned(String digest) {
     return isInRegistry()
         ? new Reference(transport, place.replaceFirst("(:[^:/@]+)?(@.*)?$", "@" + digest), archive)
         : this;
+  }
+
+  /** The same image in a copy of its archive. */
+  Reference in(Path copy) {
+    String tag = place.substring(archive.orElseThrow().toString().length());
+    return new Reference(transport, copy + tag, Optional.of(copy));
   }
 
   @Override

@@ -1,0 +1,234 @@
+package vmft.service.guest;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import vmft.core.VmftException;
+import vmft.json.Json;
+import vmft.service.Application;
+import vmft.service.HealthCheck;
+import vmft.service.Service;
+import vmft.service.compose.ComposeFile;
+import vmft.service.image.ContainerDisk;
+import vmft.service.image.Image;
+import vmft.service.image.Layer;
+
+/** What the guest's scripts get to read. A real shell runs the settings. */
+final class SettingsTest {
+  private static final Image.Config BARE = Image.Config.withEnvironment(List.of());
+  private static final Image.Config FULL =
+      new Image.Config(
+          List.of("start"),
+          List.of("serve"),
+          List.of("A=image", "B=image"),
+          Optional.of("70"),
+          Optional.of("/srv"),
+          List.of("/data"),
+          Optional.of("SIGINT"),
+          new HealthCheck(
+              List.of("CMD", "ready"),
+              Duration.ofSeconds(2),
+              Duration.ZERO,
+              Duration.ZERO,
+              Duration.ZERO,
+              4));
+
+  @TempDir Path folder;
+
+  private Map<String, String> files(String compose, Image.Config config) throws IOException {
+    Application application =
+        ComposeFile.read(
+            Files.writeString(folder.resolve("compose.yaml"), compose), Map.of(), line -> {});
+    List<Layer> layers =
+        List.of("low", "middle", "low").stream().map(it -> new Layer(it, folder)).toList();
+    Map<String, Image> images = new HashMap<>();
+    for (Service service : application.services()) {
+      images.put(service.name(), new Image("digest", layers, config));
+    }
+    return new Settings(application, images, new ContainerDisk(), line -> {}).files();
+  }
+
+  private Map<String, String> web(String keys) throws IOException {
+    return files("services:\n  web:\n    image: ./web\n" + keys.indent(4), FULL);
+  }
+
+  private static JsonNode process(Map<String, String> files) {
+    return Json.read("{" + files.get("web/process") + "}", JsonNode.class).orElseThrow();
+  }
+
+  /** Runs a line after the settings. What they call prints its arguments. */
+  private String shell(String settings, String line) throws Exception {
+    String script =
+        """
+        show() { printf '[%s]' "$@"; }
+        volume() { show volume "$@"; }
+        copied() { show copied "$@"; }
+        in_memory() { show in_memory "$@"; }
+        depends_on() { show "$@"; }
+        probe() { show "$@"; }
+        """;
+    Path file = Files.writeString(folder.resolve("script"), script + settings + line);
+    Process shell = new ProcessBuilder("sh", file.toString()).redirectErrorStream(true).start();
+    return new String(shell.getInputStream().readAllBytes(), UTF_8);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          user: a         | start serve
+          command: own    | start own
+          command: []     | start
+          entrypoint: own | own
+          init: true      | /dev/init -- start serve
+          """)
+  void entrypointAndCommandCombineAsInDocker(String key, String arguments) throws IOException {
+    assertThat(process(web(key)).path("args"))
+        .extracting(JsonNode::asText)
+        .containsExactly(arguments.split(" ", -1));
+  }
+
+  @Test
+  void refusesAServiceWithoutACommand() throws IOException {
+    assertThatThrownBy(() -> web("entrypoint: ''"))
+        .isInstanceOf(VmftException.class)
+        .hasMessageContaining(":3: services.web.image: the image has no command");
+    assertThat(process(web("entrypoint: ''\ncommand: own")).path("args"))
+        .hasToString("[\"own\"]");
+  }
+
+  @Test
+  void serviceWinsOverItsImage() throws Exception {
+    String line = "show $user $folder $stop_signal $interval $retries; check_health";
+    Map<String, String> own =
+        web(
+            """
+            user: anna
+            working_dir: /app
+            stop_signal: SIGQUIT
+            environment: [B=own, PATH=/own]
+            healthcheck: {interval: 500ms}
+            """);
+
+    assertThat(shell(web("").get("web/settings"), line))
+        .isEqualTo("[70][/srv][SIGINT][2.0][4][ready]");
+    assertThat(shell(own.get("web/settings"), line))
+        .isEqualTo("[anna][/app][SIGQUIT][0.5][4][ready]");
+    assertThat(process(own).path("env")).hasToString("[\"A=image\",\"B=own\",\"PATH=/own\"]");
+    assertThat(shell(web("healthcheck: {disable: true}").get("web/settings"), "check_health"))
+        .isEmpty();
+  }
+
+  @Test
+  void textsPassTheShellAndJsonUnchanged() throws Exception {
+    String text = "it's \"$(echo a)\" `echo b` \\ * é\n}'";
+    String written = Json.line(text.replace("$", "$$"));
+    Map<String, String> files =
+        web("environment: {A: %s}\ncommand: [%1$s]\nhealthcheck: {test: %1$s}".formatted(written));
+
+    assertThat(process(files).at("/args/1").asText()).isEqualTo(text);
+    assertThat(shell(files.get("web/settings"), "check_health; eval \"show $environment\""))
+        .startsWith("[/bin/sh][-c][%s][--env=A=%1$s]".formatted(text));
+  }
+
+  @Test
+  void layerThatRepeatsIsMountedOnlyAtItsHighestPlace() throws Exception {
+    assertThat(shell(web("").get("web/settings"), "show $layers"))
+        .isEqualTo("[/images/0:/images/1]");
+  }
+
+  @Test
+  void volumeOfTheImageGivesWayToAMount() throws Exception {
+    assertThat(shell(web("").get("web/settings"), "add_mounts"))
+        .isEqualTo("[volume][/data][rw][web%data][copy]");
+    assertThat(shell(web("tmpfs: /data").get("web/settings"), "add_mounts"))
+        .startsWith("[in_memory][/data]")
+        .doesNotContain("volume");
+  }
+
+  @Test
+  void folderAndAPartOfItShareOneCopy() throws Exception {
+    Files.createDirectories(folder.resolve("site/static"));
+    Map<String, String> files = web("volumes: [./site:/data, './site/static:/www:ro']");
+
+    assertThat(shell(files.get("web/settings"), "add_mounts"))
+        .isEqualTo("[copied][/data][rw][2][file%site][][copied][/www][ro][2][file%site][/static]");
+  }
+
+  @Test
+  void refusesDependenciesThatAreNeverMet() throws Exception {
+    String compose =
+        """
+        services:
+          db: {image: ./db, command: db, restart: always}
+          web: {image: ./web, command: web, depends_on: {db: {condition: service_%s}}}
+        """;
+
+    assertThatThrownBy(() -> files(compose.formatted("healthy"), BARE))
+        .hasMessageContaining(":3: services.web.depends_on.db: db has no health check");
+    assertThatThrownBy(() -> files(compose.formatted("completed_successfully"), BARE))
+        .hasMessageContaining(":3: services.web.depends_on.db: db always restarts");
+    assertThat(
+            shell(
+                files(compose.formatted("healthy"), FULL).get("web/settings"), "await_dependencies"))
+        .isEqualTo("[db][healthy]");
+  }
+
+  @Test
+  void servicesWithoutACommonNetworkNeitherKnowNorReachEachOther() throws IOException {
+    Map<String, String> files =
+        files(
+            """
+            services:
+              app: {image: ./app, networks: {front: {aliases: [api]}, back: }}
+              db: {image: ./db, networks: [back]}
+              proxy: {image: ./proxy, networks: [front], ports: [8080:80, 53:54/udp]}
+            networks: {front: , back: }
+            """,
+            FULL);
+
+    assertThat(files.get("proxy/hosts")).endsWith("localhost\n10.0.3.2 app api\n10.0.3.4 proxy\n");
+    assertThat(files.get("db/hosts")).endsWith("localhost\n10.0.3.2 app\n10.0.3.3 db\n");
+    assertThat(files.get(".routes").lines().map(String::strip))
+        .filteredOn(it -> it.startsWith("iifname service"))
+        .containsExactly(
+            "iifname service3 oifname service4 drop", "iifname service4 oifname service3 drop");
+    assertThat(files.get(".routes"))
+        .contains(
+            "tcp dport 8080 dnat to 10.0.3.4:80",
+            "udp dport 53 dnat to 10.0.3.4:54",
+            "iifname eth0 ip daddr 10.0.3.1-10.0.3.4 drop");
+  }
+
+  @Test
+  void singleServiceHasTheAddressOfTheMachine() throws IOException {
+    web("");
+    Service any =
+        ComposeFile.read(folder.resolve("compose.yaml"), Map.of(), line -> {}).services().get(0);
+    Map<String, String> files =
+        new Settings(
+                Application.of(any.source(), any.launch(), List.of()),
+                Map.of(Application.ONLY, new Image("digest", List.of(), FULL)),
+                new ContainerDisk(),
+                line -> {})
+            .files();
+
+    assertThat(files).doesNotContainKey(".routes");
+    assertThat(files.get("main/settings")).contains("\naddress=''\n");
+  }
+}

@@ -1,0 +1,263 @@
+package vmft.service.image;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.assertj.core.api.AbstractStringAssert;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import vmft.core.Failure;
+import vmft.core.VmftException;
+import vmft.service.HealthCheck;
+import vmft.service.Service;
+
+/** Fetches with the real skopeo, only from files and from a registry on 127.0.0.1. */
+final class ImageStoreTest {
+  private static final String RISCV = "riscv64";
+
+  private static LocalRegistry registry;
+
+  @TempDir Path folder;
+  private final List<String> notes = new ArrayList<>();
+
+  @BeforeAll
+  static void startRegistry(@TempDir Path storage) throws Exception {
+    registry = new LocalRegistry(storage, false);
+  }
+
+  @AfterAll
+  static void stopRegistry() {
+    registry.close();
+  }
+
+  private Image fetch(String reference) throws Exception {
+    assertThat(reference).as("a reference that stays here").matches("(\\./|127\\.0\\.0\\.1:).*");
+    return new ImageStore(
+            folder.resolve("store"), Files.createDirectories(folder.resolve("work")), notes::add)
+        .fetch(new Service.Container(reference, folder, "--container"));
+  }
+
+  private AbstractStringAssert<?> refusalOf(String reference) {
+    return assertThatThrownBy(() -> fetch(reference))
+        .isInstanceOf(VmftException.class)
+        .message()
+        .startsWith("--container: " + reference + ": ")
+        .doesNotContain("\n");
+  }
+
+  /** Has the layers and all settings of a {@link TinyImage}. */
+  private static void assertIs(Image image, String name) throws IOException {
+    List<String> files = new ArrayList<>();
+    for (Layer layer : image.layers()) {
+      try (HostileTar tar = HostileTar.open(layer.file(), bytes -> {})) {
+        files.add(tar.next().getName());
+      }
+    }
+    Duration unset = Duration.ZERO;
+    assertThat(files).containsExactly("base", name);
+    assertThat(image.config())
+        .isEqualTo(
+            new Image.Config(
+                List.of("/start"),
+                List.of(name),
+                List.of("A=1"),
+                Optional.of("70:70"),
+                Optional.of("/srv"),
+                List.of("/data"),
+                Optional.of("SIGINT"),
+                new HealthCheck(
+                    List.of("CMD", "ready"), Duration.ofSeconds(2), unset, unset, unset, 4)));
+  }
+
+  @Test
+  void ociFolderWithSeveralImagesNeedsATag() throws Exception {
+    TinyImage two = TinyImage.oci(RISCV, "two");
+    TinyImage.writeFolder(folder.resolve("oci"), Map.of("1", TinyImage.oci(RISCV, "one"), "2", two));
+    Image image = fetch("./oci:2");
+
+    assertIs(image, "two");
+    assertThat(image.digest()).isEqualTo(two.digest());
+    refusalOf("./oci").contains("append :TAG");
+    refusalOf("./oci:3").contains("there is no such image");
+  }
+
+  @Test
+  void readsSavedArchivesAndNoticesANewOne() throws Exception {
+    Path archive = Files.write(folder.resolve("a.tar"), TinyImage.dockerArchive(RISCV, "docker"));
+    assertIs(fetch("./a.tar"), "docker");
+
+    Files.write(archive, TinyImage.oci(RISCV, "oci").ociArchive());
+    assertIs(fetch("./a.tar"), "oci");
+  }
+
+  @Test
+  void readsACompressedArchive() throws Exception {
+    Files.write(folder.resolve("a.tar.gz"), Tar.gzip(TinyImage.dockerArchive(RISCV, "small")));
+
+    assertIs(fetch("./a.tar.gz"), "small");
+  }
+
+  @Test
+  void refusesFilesThatAreNoImage() throws Exception {
+    Files.write(folder.resolve("cut.tar"), Arrays.copyOf(TinyImage.dockerArchive(RISCV, "a"), 3000));
+    Files.write(folder.resolve("files.tar"), new Tar().file("app.py", "").bytes());
+    Files.createDirectory(folder.resolve("app"));
+
+    refusalOf("./absent.tar").contains("there is no file");
+    refusalOf("./cut.tar").contains("a complete archive");
+    refusalOf("./files.tar").contains("'docker save'");
+    refusalOf("./app").contains("use --copy");
+  }
+
+  @Test
+  void takesRiscVFromAnIndexAndPinsTheIndex() throws Exception {
+    TinyImage index = TinyImage.index(TinyImage.oci("amd64", "pc"), TinyImage.oci(RISCV, "ours"));
+    Image image = fetch(registry.put("many", "1", index));
+
+    assertIs(image, "ours");
+    assertThat(image.digest()).isEqualTo(index.digest());
+  }
+
+  @Test
+  void imageForOtherPlatformsNamesThemAndFetchesNoLayer() throws Exception {
+    TinyImage pc = TinyImage.oci("amd64", "pc");
+    TinyImage index =
+        TinyImage.index(pc, TinyImage.oci("arm64", "arm"), TinyImage.oci("unknown", "attestation"));
+
+    refusalOf(registry.put("foreign", "index", index))
+        .contains("only for linux/amd64, linux/arm64, and", "--platform linux/riscv64");
+    refusalOf(registry.put("foreign", "single", pc)).contains("only for linux/amd64, and");
+    assertThat(folder.resolve("store/blobs")).doesNotExist();
+  }
+
+  @Test
+  void unknownTagOrNameSaysSo() throws Exception {
+    refusalOf(registry.put("known", "1", TinyImage.oci(RISCV, "a")) + "0").contains("no such image");
+    refusalOf(registry.address() + "/unknown").contains("no such image");
+  }
+
+  @Test
+  void followsAMovedTagUnlessADigestPinsIt() throws Exception {
+    String tag = registry.put("moving", "1", TinyImage.docker(RISCV, "old"));
+    Image old = fetch(tag);
+    assertIs(old, "old");
+    assertThat(fetch(tag)).isEqualTo(old);
+    assertThat(notes).containsExactly("Fetching " + tag + ", 2 layers");
+
+    registry.put("moving", "1", TinyImage.docker(RISCV, "new"));
+    Image moved = fetch(tag);
+    assertIs(moved, "new");
+    assertThat(moved.layers().get(0)).isEqualTo(old.layers().get(0));
+    assertThat(fetch(tag + "@" + old.digest())).isEqualTo(old);
+  }
+
+  @Test
+  void refusesAnotherImageThanTheDigestNames() throws Exception {
+    TinyImage pinned = TinyImage.oci(RISCV, "pinned");
+    TinyImage other = TinyImage.oci(RISCV, "other");
+    String tag = registry.put("swapped", "1", pinned);
+    registry.put("swapped", "2", other);
+    Files.write(registry.fileOf(pinned.digest()), other.manifest());
+
+    refusalOf(tag + "@" + pinned.digest()).containsIgnoringCase("digest");
+  }
+
+  @Test
+  void refusesALayerThatDiffersFromItsDigest() throws Exception {
+    TinyImage image = TinyImage.oci(RISCV, "damaged");
+    String tag = registry.put("damaged", "1", image);
+    byte[] layer = Tar.gzip(new Tar().file("damaged", "").bytes());
+    for (Map.Entry<String, byte[]> blob : image.blobs().entrySet()) {
+      if (Arrays.equals(blob.getValue(), layer)) {
+        byte[] changed = layer.clone();
+        changed[4] ^= 1; // the time in the header of gzip
+        Files.write(registry.fileOf(blob.getKey()), changed);
+      }
+    }
+
+    refusalOf(tag).containsIgnoringCase("digest");
+  }
+
+  @Test
+  void withoutItsRegistryUsesTheEarlierImageAndWarns() throws Exception {
+    String tag;
+    Image image;
+    try (LocalRegistry leaving = new LocalRegistry(folder.resolve("registry"), false)) {
+      tag = leaving.put("app", "1", TinyImage.oci(RISCV, "app"));
+      image = fetch(tag);
+    }
+
+    assertThat(fetch(tag)).isEqualTo(image);
+    assertThat(notes).last().asString().startsWith("WARNING: ").contains("fetched before");
+    Files.delete(image.layers().get(1).file());
+    assertThatThrownBy(() -> fetch(tag))
+        .hasMessageContaining("cannot reach its registry")
+        .isInstanceOfSatisfying(
+            VmftException.class, it -> assertThat(it.failure()).isEqualTo(Failure.UNREACHABLE));
+  }
+
+  @Test
+  void usesTheLoginThatDockerHasStored() throws Exception {
+    try (LocalRegistry closed = new LocalRegistry(folder.resolve("registry"), true)) {
+      TinyImage image = TinyImage.docker(RISCV, "private");
+      String tag = closed.put("private", "1", image);
+      refusalOf(tag).contains("'docker login'");
+
+      String login = Base64.getEncoder().encodeToString(LocalRegistry.LOGIN.getBytes(UTF_8));
+      TinyImage.write(
+          folder.resolve(".docker/config.json"),
+          "{\"auths\": {\"%s\": {\"auth\": \"%s\"}}}"
+              .formatted(closed.address(), login)
+              .getBytes(UTF_8));
+      ProcessBuilder user =
+          new ProcessBuilder(
+                  Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                  "-XX:TieredStopAtLevel=1",
+                  "-cp",
+                  System.getProperty("java.class.path"),
+                  FetchAtHome.class.getName(),
+                  tag)
+              .redirectErrorStream(true);
+      user.environment().keySet().retainAll(List.of("PATH"));
+      user.environment().putAll(Map.of("HOME", folder.toString(), "XDG_RUNTIME_DIR", folder.toString()));
+
+      assertThat(new String(user.start().getInputStream().readAllBytes(), UTF_8))
+          .contains("fetched " + image.digest());
+    }
+  }
+
+  /** skopeo finds logins through the environment, which only a new process can have changed. */
+  static final class FetchAtHome {
+    private FetchAtHome() {}
+
+    public static void main(String[] arguments) throws InterruptedException {
+      Path home = Path.of(System.getenv("HOME"));
+      Image image =
+          new ImageStore(home.resolve("store"), home, line -> {})
+              .fetch(new Service.Container(arguments[0], home, "--container"));
+      System.out.println("fetched " + image.digest());
+    }
+  }
+
+  /** Only parses. */
+  @Test
+  void onlyThisComputerMayDoWithoutTls() {
+    assertThat(List.of("127.0.0.1:5000/a", "localhost/a:1"))
+        .allMatch(it -> Reference.parse(it, folder).isOnLoopback());
+    assertThat(List.of("127.0.0.1.example/a", "localhost.example/a", "localhost:5000"))
+        .noneMatch(it -> Reference.parse(it, folder).isOnLoopback());
+  }
+}
