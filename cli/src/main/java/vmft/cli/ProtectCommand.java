@@ -3,6 +3,7 @@ package vmft.cli;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -47,6 +48,11 @@ import vmft.replica.ReplicaStatus;
 final class ProtectCommand implements Callable<Integer> {
   private static final long POLL_MILLIS = 200;
   private static final long CONSOLE_END_SECONDS = 5;
+
+  /** The longest that services run without a backup while they start. */
+  private static final Duration HEAD_START = Duration.ofSeconds(15);
+
+  private static final int CALM_POLLS = 3;
   private static final String DISK = "--disk";
   private static final String PUBLISH = "--publish";
   private static final String DIR = "--dir";
@@ -152,7 +158,15 @@ final class ProtectCommand implements Callable<Integer> {
       if (hasServices) {
         cluster.ignoreInterrupts();
       }
-      if (isGiven("--certs")
+      // The arbiter's processes would take the cores from the services. Only 'primary' and 'up'
+      // take the options of the protocol.
+      boolean servesFirst =
+          hasServices
+              && typed(spec, option -> MachineOptions.belongsTo(ProtocolOptions.class, option))
+                  .isEmpty();
+      if (servesFirst) {
+        cluster.startSwitch(false);
+      } else if (isGiven("--certs")
           || isGiven("--insecure")) { // they would replace the hosts' own folders
         cluster.startServices(false);
       } else {
@@ -163,9 +177,15 @@ final class ProtectCommand implements Callable<Integer> {
       pair.awaitFirst();
       // Attached before the guest starts, so that it misses no output.
       Process console = startConsole(pair);
-      pair.protect();
       if (hasServices) {
         CleanStop.onSignals(new LocalRoute(machine.guestName(), spec), this::print);
+      }
+      if (servesFirst) {
+        print("NOT PROTECTED yet: the backup joins when the services have started.");
+        awaitStart(pair.primary());
+      }
+      if (!protect(cluster, pair, servesFirst)) {
+        return console.waitFor();
       }
       reportProtected(pair);
       while (!console.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
@@ -184,6 +204,47 @@ final class ProtectCommand implements Callable<Integer> {
     } catch (IOException e) {
       throw new VmftException(Failure.FAILED, e.getMessage(), e);
     }
+  }
+
+  /** Waits until the guest has booted and is no longer busy, but not for long. */
+  private static void awaitStart(VmftProcess replica) throws InterruptedException {
+    long deadline = System.nanoTime() + HEAD_START.toNanos();
+    for (int calm = 0; calm < CALM_POLLS && System.nanoTime() < deadline; ) {
+      long before = replica.cpuNanos();
+      if (replica.awaitExit(Duration.ofMillis(POLL_MILLIS)).isPresent()) {
+        return;
+      }
+      calm =
+          replica.cpuNanos() - before < TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS) / 4
+              ? calm + 1
+              : 0;
+    }
+  }
+
+  /**
+   * @return false if the machine has been stopped meanwhile
+   */
+  private static boolean protect(Cluster cluster, Pair pair, boolean lacksArbiter)
+      throws IOException, InterruptedException {
+    try {
+      if (lacksArbiter && pair.primary().isAlive()) {
+        cluster.startArbiter();
+        cluster.awaitArbiter();
+      }
+      if (!lacksArbiter || pair.primary().isAlive()) {
+        pair.protect();
+        return true;
+      }
+    } catch (ClusterException e) {
+      if (!lacksArbiter || pair.primary().awaitExit(Duration.ofSeconds(1)).isEmpty()) {
+        throw e;
+      }
+    }
+    if (pair.primary().hasFailed()) {
+      throw new ClusterException(
+          "the machine has ended before it had a backup: " + pair.primary().exitReason());
+    }
+    return false;
   }
 
   /** Both replicas use the disk that a guest comes with through a server. */

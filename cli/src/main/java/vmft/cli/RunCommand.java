@@ -171,7 +171,10 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
       refuse(
           option -> option.longestName().equals("--volume"),
           " cannot be combined with --disk; the guest has one disk");
-      options().addBootArguments("vmft.once vmft.volume=" + guest.volume().path());
+      if (!String.valueOf(value("--append"))
+          .contains("vmft.volume=")) { // else the caller has chosen all of them
+        options().addBootArguments("vmft.once vmft.volume=" + guest.volume().path());
+      }
       return runMachine();
     }
     LocalMachine.checkVolume(name, volume);
@@ -264,7 +267,7 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
 
   @Override
   public void started(RunningReplica replica, Surroundings with) throws InterruptedException {
-    if (hasServices && gdb == null) {
+    if (hasServices && gdb == null && !events().json()) {
       CleanStop.onSignals(with.control()::mail, with.events()::note);
     }
     if (gdb == null) { // it may set the machine back to before a checkpoint
@@ -291,7 +294,10 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
       throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
     }
     if (listen != null) {
-      with.events().note("To protect this machine: " + with.control().protectionCommand());
+      with.events()
+          .ready(
+              "To protect this machine: " + with.control().protectionCommand(),
+              replica.address().port());
     }
   }
 

@@ -24,6 +24,8 @@ public final class Pair implements AutoCloseable {
   /** A replica that has lost the claim ends much sooner, unless its process is frozen. */
   private static final long TIME_TO_END = TimeUnit.SECONDS.toNanos(5);
 
+  private static final String RUN = "run";
+
   private final Cluster cluster;
   private final Path folder;
   private final Settings settings;
@@ -102,7 +104,10 @@ public final class Pair implements AutoCloseable {
     }
   }
 
-  /** With hosts the primary starts first, and the backup joins it. Without, the backup waits. */
+  /**
+   * With hosts the primary starts first, and the backup joins it. With an arbiter alone, the backup
+   * waits. Without either, the guest runs at once; start the arbiter before {@link #protect()}.
+   */
   Pair(Cluster cluster, Path folder, Settings settings, int number) throws IOException {
     this.cluster = cluster;
     this.folder = folder;
@@ -111,19 +116,22 @@ public final class Pair implements AutoCloseable {
     this.cable = settings.links() == null ? null : settings.links().to(cluster.switchAddress());
     if (cluster.hasHosts()) {
       startPrimary(up(), settings.options());
+    } else if (cluster.arbiter().isEmpty()) {
+      startPrimary(
+          settings.command(RUN, "--listen", primaryAddress.toString()), settings.options());
     } else {
       startBackup(
           settings.command("backup", "--listen", backupAddress.toString()), settings.options());
     }
   }
 
-  /** Waits until the first replica accepts the second one. The guest has not started. */
+  /** Waits until the first replica accepts the second one. */
   public void awaitFirst() throws InterruptedException {
     first().awaitReady(Cluster.START_TIMEOUT);
   }
 
   private VmftProcess first() {
-    return cluster.hasHosts() ? primary : backup;
+    return primary != null ? primary : backup;
   }
 
   /**
@@ -137,6 +145,15 @@ public final class Pair implements AutoCloseable {
 
   /** The same with other options for the second replica. */
   public void protect(List<String> options) throws IOException, InterruptedException {
+    if (!cluster.hasHosts() && backup == null) {
+      startBackup(
+          settings.command(
+              "backup", "--join", primaryAddress.toString(), "--listen", backupAddress.toString()),
+          options);
+      backup.awaitReady(Cluster.START_TIMEOUT);
+      awaitPairing();
+      return;
+    }
     int port = first().awaitReady(Cluster.START_TIMEOUT).port();
     HostAndPort first =
         cluster.hasHosts() ? new HostAndPort(primaryAddress.host(), port) : backupAddress;
@@ -151,6 +168,10 @@ public final class Pair implements AutoCloseable {
           options);
       primary.awaitReady(Cluster.START_TIMEOUT);
     }
+    awaitPairing();
+  }
+
+  private void awaitPairing() throws InterruptedException {
     if (primary
         .await(event -> event.facts().to() == ReplicaState.PRIMARY, Cluster.START_TIMEOUT)
         .isEmpty()) {
@@ -248,7 +269,7 @@ public final class Pair implements AutoCloseable {
       List<String> options)
       throws IOException {
     List<String> arguments = new ArrayList<>(command);
-    if (!cluster.hasHosts()) {
+    if (!cluster.hasHosts() && !command.get(0).equals(RUN)) {
       arguments.addAll(List.of("--tas", cluster.arbiterGroup()));
     }
     if (!options.contains("--bridge")) {

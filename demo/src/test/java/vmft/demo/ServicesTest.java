@@ -119,6 +119,7 @@ class ServicesTest {
                 "-h",
                 "/www"))) {
       awaitOutput(up, "vmft: ready");
+      TestCluster.await("it is protected", () -> up.err().contains("kill -9"));
       TestCluster.await(
           "the service runs",
           () -> output("status", "folder-test").contains("its service is running"));

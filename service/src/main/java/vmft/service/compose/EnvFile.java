@@ -13,7 +13,8 @@ import vmft.service.Progress;
 /** A file of {@code NAME=value} lines, in Compose's syntax. Messages show no value. */
 public final class EnvFile {
   private static final Pattern NAME =
-      Pattern.compile("[ \\t]*(?:export[ \\t]+)?([\\w.\\[\\]-]+)[ \\t]*(?:([=:])[ \\t\\u00a0]*|(?=\\n))");
+      Pattern.compile(
+          "[ \\t]*(?:export[ \\t]+)?([\\w.\\[\\]-]+)[ \\t]*(?:([=:])[ \\t\\u00a0]*|(?=\\n))");
   private static final Pattern NOTHING = Pattern.compile("[ \\t]*(#[^\\n]*)?\\n");
   private static final String ESCAPES = "abfnrtv\\";
   private static final String ESCAPED = "\007\b\f\n\r\t\013\\";

@@ -83,9 +83,7 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
       if (service.source() instanceof Service.Container container) {
         images.put(service.name(), store.fetch(container));
       } else {
-        List<String> names = ((Service.Packages) service.source()).names();
-        packages.addAll(names);
-        packages.add(names.contains("busybox-static") ? "busybox-static" : "busybox");
+        packages.addAll(withTools(((Service.Packages) service.source()).names()));
       }
     }
     DebianParts parts = DebianParts.build(packages, refresh);
@@ -96,6 +94,14 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
       application.services().forEach(service -> images.putIfAbsent(service.name(), image));
     }
     return assemble(name, application, images, parts.runtime(), defaults);
+  }
+
+  private static List<String> withTools(List<String> packages) {
+    return Stream.concat(
+            packages.stream(),
+            Stream.of(packages.contains("busybox-static") ? "busybox-static" : "busybox"))
+        .distinct()
+        .toList();
   }
 
   private Path assemble(
@@ -229,7 +235,8 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
     String source =
         service.source() instanceof Service.Container container
             ? container.reference().replaceFirst("@sha256:.*", "").replaceAll("[^\\w./:-]", "_")
-            : "debian:" + String.join(",", ((Service.Packages) service.source()).names());
+            : "debian:"
+                + String.join(",", withTools(((Service.Packages) service.source()).names()));
     return service.name() + "=" + source + "@" + image.digest();
   }
 

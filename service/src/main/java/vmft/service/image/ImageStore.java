@@ -68,8 +68,7 @@ public record ImageStore(Path folder, Path work, Progress progress) {
         DurableFile.createFolders(folder.resolve("images"))
             .resolve(Names.digest(reference + version));
     Optional<Image> before = Files.exists(last) ? known(Files.readString(last)) : Optional.empty();
-    if (before.isPresent()
-        && (reference.archive().isPresent() || reference.digest().isPresent())) {
+    if (before.isPresent() && (reference.archive().isPresent() || reference.digest().isPresent())) {
       return before.get();
     }
     if (reference.archive().isEmpty() || !HostileTar.isCompressed(reference.archive().get())) {

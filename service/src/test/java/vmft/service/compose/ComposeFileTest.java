@@ -245,7 +245,13 @@ final class ComposeFileTest {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {"A=\"hunter2", "A='x'hunter2", "my hunter2", "A=${hunter2 x}", "A=\"hunter2\\0101\""})
+      strings = {
+        "A=\"hunter2",
+        "A='x'hunter2",
+        "my hunter2",
+        "A=${hunter2 x}",
+        "A=\"hunter2\\0101\""
+      })
   void mistakeInEnvFileNamesItsLineButNoValue(String line) throws IOException {
     write("a.env", "OK=1\n" + line + "\n");
 
@@ -444,7 +450,8 @@ final class ComposeFileTest {
         x-one: &one {user: one, restart: always, environment: &env {A: 1, B: 1}}
         x-two: &two {user: two, hostname: two, command: &run [a, b]}
         """;
-    String merged = "restart: 'no'\n<<: [*one, *two]\nentrypoint: *run\nenvironment: {<<: *env, B: 2}";
+    String merged =
+        "restart: 'no'\n<<: [*one, *two]\nentrypoint: *run\nenvironment: {<<: *env, B: 2}";
     String plain =
         """
         restart: 'no'

@@ -108,8 +108,7 @@ final class SettingsTest {
     assertThatThrownBy(() -> web("entrypoint: ''"))
         .isInstanceOf(VmftException.class)
         .hasMessageContaining(":3: services.web.image: the image has no command");
-    assertThat(process(web("entrypoint: ''\ncommand: own")).path("args"))
-        .hasToString("[\"own\"]");
+    assertThat(process(web("entrypoint: ''\ncommand: own")).path("args")).hasToString("[\"own\"]");
   }
 
   @Test
@@ -185,7 +184,8 @@ final class SettingsTest {
         .hasMessageContaining(":3: services.web.depends_on.db: db always restarts");
     assertThat(
             shell(
-                files(compose.formatted("healthy"), FULL).get("web/settings"), "await_dependencies"))
+                files(compose.formatted("healthy"), FULL).get("web/settings"),
+                "await_dependencies"))
         .isEqualTo("[db][healthy]");
   }
 

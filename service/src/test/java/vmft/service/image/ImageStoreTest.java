@@ -85,7 +85,8 @@ final class ImageStoreTest {
   @Test
   void ociFolderWithSeveralImagesNeedsATag() throws Exception {
     TinyImage two = TinyImage.oci(RISCV, "two");
-    TinyImage.writeFolder(folder.resolve("oci"), Map.of("1", TinyImage.oci(RISCV, "one"), "2", two));
+    TinyImage.writeFolder(
+        folder.resolve("oci"), Map.of("1", TinyImage.oci(RISCV, "one"), "2", two));
     Image image = fetch("./oci:2");
 
     assertIs(image, "two");
@@ -112,7 +113,8 @@ final class ImageStoreTest {
 
   @Test
   void refusesFilesThatAreNoImage() throws Exception {
-    Files.write(folder.resolve("cut.tar"), Arrays.copyOf(TinyImage.dockerArchive(RISCV, "a"), 3000));
+    Files.write(
+        folder.resolve("cut.tar"), Arrays.copyOf(TinyImage.dockerArchive(RISCV, "a"), 3000));
     Files.write(folder.resolve("files.tar"), new Tar().file("app.py", "").bytes());
     Files.createDirectory(folder.resolve("app"));
 
@@ -145,7 +147,8 @@ final class ImageStoreTest {
 
   @Test
   void unknownTagOrNameSaysSo() throws Exception {
-    refusalOf(registry.put("known", "1", TinyImage.oci(RISCV, "a")) + "0").contains("no such image");
+    refusalOf(registry.put("known", "1", TinyImage.oci(RISCV, "a")) + "0")
+        .contains("no such image");
     refusalOf(registry.address() + "/unknown").contains("no such image");
   }
 
@@ -232,7 +235,8 @@ final class ImageStoreTest {
                   tag)
               .redirectErrorStream(true);
       user.environment().keySet().retainAll(List.of("PATH"));
-      user.environment().putAll(Map.of("HOME", folder.toString(), "XDG_RUNTIME_DIR", folder.toString()));
+      user.environment()
+          .putAll(Map.of("HOME", folder.toString(), "XDG_RUNTIME_DIR", folder.toString()));
 
       assertThat(new String(user.start().getInputStream().readAllBytes(), UTF_8))
           .contains("fetched " + image.digest());
