@@ -17,6 +17,7 @@ import vmft.core.UserFolders;
 import vmft.core.VmftException;
 import vmft.fleet.VolumeSetting;
 import vmft.mail.GuestCommand;
+import vmft.nbd.store.FileStore;
 import vmft.service.FileProblem;
 import vmft.service.Names;
 import vmft.up.FolderLock;
@@ -139,6 +140,10 @@ final class LocalMachine implements AutoCloseable {
             : Files.exists(setting) ? VolumeSetting.parse(Files.readString(setting)) : usual;
     if (image().toFile().length() < volume.bytes()) {
       DurableFile.resize(image(), volume.bytes());
+    }
+    // No replica of the last command is left, so the disk's server need not wait for one.
+    try (FileStore locked = FileStore.open(image(), false)) {
+      Files.deleteIfExists(folder.resolve("volume.img.fence"));
     }
     DurableFile.replace(setting, volume.toString().getBytes(UTF_8));
     return "vmft.volume=" + volume.path();

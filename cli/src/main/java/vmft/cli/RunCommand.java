@@ -294,10 +294,8 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
       throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
     }
     if (listen != null) {
-      with.events()
-          .ready(
-              "To protect this machine: " + with.control().protectionCommand(),
-              replica.address().port());
+      with.events().note("To protect this machine: " + with.control().protectionCommand());
+      with.events().ready("", replica.address().port());
     }
   }
 
