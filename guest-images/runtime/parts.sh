@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2034  # image.sh and the scripts in ../linux read the variables
 # Builds what a guest with services needs of Debian: the runtime, which is a small Linux guest that runs containers, and a
 # layer with the packages of a service. The Java module 'service' makes the guest of them.
 

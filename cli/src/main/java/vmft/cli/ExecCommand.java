@@ -47,6 +47,9 @@ final class ExecCommand implements Callable<Integer> {
 
   private static final long POLL_MILLIS = 100;
 
+  /** As if SIGPIPE had ended it. */
+  private static final int BROKEN_PIPE = 128 + 13;
+
   @Parameters(index = "0", paramLabel = "NAME", description = "Name of the machine.")
   private String name;
 
@@ -181,6 +184,9 @@ final class ExecCommand implements Callable<Integer> {
         forget(hangUp);
       }
     } catch (IOException e) {
+      if ("Broken pipe".equals(e.getMessage())) {
+        return BROKEN_PIPE;
+      }
       throw new VmftException(Failure.UNREACHABLE, "%s: %s".formatted(name, e.getMessage()), e);
     }
   }

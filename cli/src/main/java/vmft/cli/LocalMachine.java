@@ -113,15 +113,30 @@ final class LocalMachine implements AutoCloseable {
   }
 
   /**
-   * Refuses a size that would cut the volume off.
+   * Refuses a setting that would cut the volume off, or hide its data.
    *
    * @param given null without the option
    */
-  static void checkVolume(String name, VolumeSetting given) {
+  static void checkVolume(String name, ServiceGuest guest, VolumeSetting given) {
+    guest.check(given);
     long bytes = folderOf(name).resolve("volume.img").toFile().length();
     if (given != null && given.bytes() < bytes) {
       throw VmftException.badInput(
           "%s has a volume of %d MiB, which can only grow", name, bytes >> 20);
+    }
+    if (given != null && !guest.routed()) {
+      volumeOf(name).ifPresent(it -> it.requireSameFolder(given, name));
+    }
+  }
+
+  private static Optional<VolumeSetting> volumeOf(String name) {
+    Path setting = folderOf(name).resolve("volume");
+    try {
+      return Files.exists(setting)
+          ? Optional.of(VolumeSetting.parse(Files.readString(setting)))
+          : Optional.empty();
+    } catch (IOException e) {
+      throw failure(name, e);
     }
   }
 
@@ -133,11 +148,7 @@ final class LocalMachine implements AutoCloseable {
    * @return the guest's kernel argument
    */
   String prepareVolume(VolumeSetting given, VolumeSetting usual) throws IOException {
-    Path setting = folder.resolve("volume");
-    VolumeSetting volume =
-        given != null
-            ? given
-            : Files.exists(setting) ? VolumeSetting.parse(Files.readString(setting)) : usual;
+    VolumeSetting volume = given != null ? given : volumeOf(name).orElse(usual);
     if (image().toFile().length() < volume.bytes()) {
       DurableFile.resize(image(), volume.bytes());
     }
@@ -145,7 +156,7 @@ final class LocalMachine implements AutoCloseable {
     try (FileStore locked = FileStore.open(image(), false)) {
       Files.deleteIfExists(folder.resolve("volume.img.fence"));
     }
-    DurableFile.replace(setting, volume.toString().getBytes(UTF_8));
+    DurableFile.replace(folder.resolve("volume"), volume.toString().getBytes(UTF_8));
     return "vmft.volume=" + volume.path();
   }
 

@@ -113,8 +113,7 @@ final class ProtectCommand implements Callable<Integer> {
       return protect(options, machine.files().disk(), directory);
     }
     String name = machine.guestName();
-    services.get().check(volume);
-    LocalMachine.checkVolume(name, volume);
+    LocalMachine.checkVolume(name, services.get(), volume);
     hasServices = true;
     publications = publications.isEmpty() ? services.get().ports() : publications;
     publications.forEach(ProtectCommand::requirePublication);
@@ -156,7 +155,7 @@ final class ProtectCommand implements Callable<Integer> {
     try (Cluster cluster = new Cluster(folder)) {
       publications.forEach(cluster::publish);
       if (hasServices) {
-        cluster.ignoreInterrupts();
+        cluster.keepSignals();
       }
       // The arbiter's processes would take the cores from the services. Only 'primary' and 'up'
       // take the options of the protocol.
@@ -181,7 +180,9 @@ final class ProtectCommand implements Callable<Integer> {
         CleanStop.onSignals(new LocalRoute(machine.guestName(), spec), this::print);
       }
       if (servesFirst) {
-        print("NOT PROTECTED yet: the backup joins when the services have started.");
+        print(
+            "NOT PROTECTED yet: the services get up to %d s to start, then the backup joins."
+                .formatted(HEAD_START.toSeconds()));
         awaitStart(pair.primary());
       }
       if (!protect(cluster, pair, servesFirst)) {
@@ -280,7 +281,7 @@ final class ProtectCommand implements Callable<Integer> {
     ProcessBuilder builder =
         new ProcessBuilder(VmftProcess.commandLine(Cluster.SMALL_JVM, arguments)).inheritIO();
     if (hasServices) {
-      builder.redirectInput(new File("/dev/null")).command().addAll(0, Cluster.WITHOUT_INTERRUPTS);
+      builder.redirectInput(new File("/dev/null")).command().add(0, Cluster.OWN_SESSION);
     }
     Process console = builder.start();
     Runtime.getRuntime().addShutdownHook(new Thread(() -> end(console), "console-end"));

@@ -160,7 +160,7 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
 
   private int runServices(ServiceGuest guest) throws InterruptedException {
     String name = options().guestName();
-    guest.check(volume);
+
     if (isGiven("--switch") || isGiven("--bridge")) {
       guest.requireNoPrivatePorts();
     } else {
@@ -177,7 +177,7 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
       }
       return runMachine();
     }
-    LocalMachine.checkVolume(name, volume);
+    LocalMachine.checkVolume(name, guest, volume);
     try (LocalMachine local = LocalMachine.take(name, Optional.empty(), spec())) {
       options().addBootArguments("vmft.once " + local.prepareVolume(volume, guest.volume()));
       options().useDisk(local.image());

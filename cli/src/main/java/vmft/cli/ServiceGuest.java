@@ -20,8 +20,9 @@ import vmft.setup.GuestFolder;
  * @param ports as {@code --publish} takes them, unless an option names another network
  */
 record ServiceGuest(String images, boolean routed, VolumeSetting volume, List<String> ports) {
-  /** A volume with this path appears in no container. Its file has only what is in use. */
-  private static final VolumeSetting USUAL_VOLUME = VolumeSetting.parse("/volume:4G");
+  /** Its file has only what is in use. */
+  private static final VolumeSetting USUAL_VOLUME =
+      new VolumeSetting(VolumeSetting.ONLY_SIZE, 4L << 30);
 
   /** Empty for other guests. */
   static Optional<ServiceGuest> in(Path folder) {

@@ -1,11 +1,14 @@
 package vmft.cli;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -39,6 +42,9 @@ final class ServiceOptions {
    * first one.
    */
   static final String COMMAND = "What the service runs (default: the command of its image).";
+
+  /** An ELF file's header, up to its processor. */
+  private static final int ELF_START_BYTES = 20;
 
   @Option(
       names = "--package",
@@ -178,6 +184,10 @@ final class ServiceOptions {
     if (container != null && !packages.isEmpty()) {
       refuse("choose one of --container and --package; to add files to an image, use --copy");
     }
+    if (container == null && packages.isEmpty() && copies.isEmpty()) {
+      refuse(
+          "a service needs --package, --copy, --container or --file. To change one, repeat all its options; to run a command in one: ./vmft exec");
+    }
     if (container == null && command().isEmpty()) {
       refuse(
           "the service needs a command at the end, as in: --package python3 --copy ./shop:/shop -- python3 /shop/app.py");
@@ -207,7 +217,10 @@ final class ServiceOptions {
       String[] pair = variable.split("=", 2);
       String value = pair.length == 2 ? pair[1] : System.getenv(variable);
       if (pair[0].isEmpty() || value == null) {
-        refuse("--env: expected KEY=VALUE, or the name of a variable that is exported here");
+        // Anything else may be a value.
+        refuse(
+            "--env%s: expected KEY=VALUE, or the name of a variable that is exported here"
+                .formatted(variable.matches("[A-Z_]+") ? " " + variable : ""));
       }
       environment.put(pair[0], value);
     }
@@ -239,10 +252,33 @@ final class ServiceOptions {
             "--copy: %s is already the place of another copy or of the volume; choose a path inside or beside it"
                 .formatted(target));
       }
+      if (container == null && Path.of(command().get(0)).startsWith(target)) {
+        checkProgram(source.resolve(Path.of(target).relativize(Path.of(command().get(0)))));
+      }
       mounts.add(
           new Mount.Copy(target, source, Mount.nameOf(Application.ONLY + target), false, true));
     }
     return mounts;
+  }
+
+  /** In the guest, these mistakes would give riddles. A missing program may come from a package. */
+  private static void checkProgram(Path program) {
+    if (!Files.isRegularFile(program)) {
+      return;
+    }
+    try (InputStream content = Files.newInputStream(program)) {
+      String start = HexFormat.of().formatHex(content.readNBytes(ELF_START_BYTES));
+      if (start.startsWith("7f454c46") && !start.matches("7f454c4602.*f300")) {
+        refuse(program + " is built for another processor; the machine needs linux/riscv64");
+      }
+      if (!PosixFilePermissions.toString(Files.getPosixFilePermissions(program)).contains("x")) {
+        refuse(
+            "%s is not executable; type chmod +x %1$s, or name its interpreter first"
+                .formatted(program));
+      }
+    } catch (IOException e) {
+      refuse("cannot read %s: %s".formatted(program, FileProblem.of(e)));
+    }
   }
 
   private static String checked(String option, String value, UnaryOperator<String> check) {

@@ -44,8 +44,11 @@ public final class Cluster implements AutoCloseable {
   public static final List<String> SMALL_JVM =
       List.of("-Xmx128m", "-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=0.1");
 
-  /** Begins the command line of a process that Ctrl-C in the terminal does not end. */
-  public static final List<String> WITHOUT_INTERRUPTS = List.of("env", "--ignore-signal=INT");
+  /**
+   * Begins the command line of a process that gets no signal of the terminal or of this process's
+   * group.
+   */
+  public static final String OWN_SESSION = "setsid";
 
   private static final int ARBITER_REPLICAS = 3;
 
@@ -77,7 +80,7 @@ public final class Cluster implements AutoCloseable {
   private final AtomicInteger pairs = new AtomicInteger();
   private VmftProcess networkSwitch;
   private volatile boolean hasHosts;
-  private volatile boolean ignoresInterrupts;
+  private volatile boolean keepsSignals;
 
   /**
    * Prepares a cluster without starting anything.
@@ -172,9 +175,9 @@ public final class Cluster implements AutoCloseable {
     startSwitch(capture);
   }
 
-  /** Leaves Ctrl-C to this process. Call it before any other starts. */
-  public void ignoreInterrupts() {
-    ignoresInterrupts = true;
+  /** Leaves Ctrl-C and other signals to this process. Call it before any other starts. */
+  public void keepSignals() {
+    keepsSignals = true;
   }
 
   boolean hasHosts() {
@@ -324,8 +327,8 @@ public final class Cluster implements AutoCloseable {
     if (hasHosts) {
       line.addAll(0, List.of("env", "VMFT_CERTS=" + home(host), "XDG_DATA_HOME=" + home(host)));
     }
-    if (ignoresInterrupts) {
-      line.addAll(0, WITHOUT_INTERRUPTS);
+    if (keepsSignals) {
+      line.add(0, OWN_SESSION);
     }
     if (LAB != null) {
       line.addAll(0, List.of(LAB, "on", host));

@@ -20,8 +20,8 @@ class ServiceOptionsTest {
       run shop --package python3 python3 app.py           | unexpected argument 'python3'
       run shop --env KEY=hush hush --package sl -- true   | put a value with blanks in quotes
       run shop --envv=KEY=hush -- true                    | unknown option '--envv'. Did you mean --env?
-      run shop --env hush-is-not-exported -- true         | --env: expected KEY=VALUE
-      run shop --env-file missing.env -- true             | cannot read missing.env: there is no such file
+      run shop --copy src:/s --env hush-hush -- true        | --env: expected KEY=VALUE
+      run shop --copy src:/s --env-file missing.env -- true            | cannot read missing.env: there is no such file
       run shop --copy missing:/shop -- true               | there is no file or folder
       run shop --copy src -- true                         | expected FROM:TO
       run shop --copy src:/ -- true                       | nothing can be mounted at /
@@ -32,6 +32,9 @@ class ServiceOptionsTest {
       run shop --file missing.yaml --publish 80:80        | --publish cannot be combined with --file
       run shop --file missing.yaml -- true                | a command cannot be combined with --file
       run shop --kernel pom.xml -- true                   | --kernel cannot be combined with a service
+      run shop --env KEY=hush -- true | repeat all its options
+      run shop --copy /bin:/b -- /b/true | built for another processor
+      run shop --copy .:/s -- /s/pom.xml | is not executable
       run hello --volume /data:1G                         | --volume needs a service
       image hello -- true                                 | the name hello is taken
       exec shop --machine --user root -- true             | --machine cannot be combined

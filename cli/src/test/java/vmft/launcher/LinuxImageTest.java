@@ -89,7 +89,8 @@ class LinuxImageTest {
     machine =
         new FakeMachine(folder)
             .copyIntoClone("guest-images/linux")
-            .copyIntoClone("guest-images/debian");
+            .copyIntoClone("guest-images/debian")
+            .copyIntoClone("guest-images/runtime");
     machine.tool("apt-get", APT).tool("dpkg-deb", DPKG_DEB).tool("cpio", CPIO).tool("make", MAKE);
     machine.tool("xz", "cat \"$2\"").tool("riscv64-unknown-elf-gcc", "");
     Files.createFile(folder.resolve("keyring"));
@@ -388,7 +389,11 @@ class LinuxImageTest {
             "wirefilter",
             "dtc",
             "chromedriver",
-            "gdb-multiarch")) {
+            "gdb-multiarch",
+            "sqfstar",
+            "skopeo",
+            "umoci",
+            "docker-registry")) {
       machine.tool(tool, "");
     }
   }

@@ -152,9 +152,37 @@ class ServicesTest {
       assertThat(type("stop", "folder-test").await()).isZero();
       assertThat(up.await()).as(up.err()).isZero();
     }
+    assertThat(type(line("run", service, "--volume", "/volume:64M", "--", "true")).err())
+        .contains("write --volume /data:64M");
     UserCommand next = type(line("run", service, "--", "sh", "-c", "cat /data/note; exit 3"));
     assertThat(next.out()).contains("hush-hush");
     assertThat(next.await()).isEqualTo(3);
+  }
+
+  @Test
+  void serviceWhoseDependencyHasFailedEndsTheRun() throws Exception {
+    shell(IMAGE);
+    Files.writeString(
+        folder.resolve("compose.yaml"),
+        """
+      services:
+        migrate: {image: "./images:box", command: [exit 3], restart: no}
+        web: {image: "./images:box", command: [echo too early], depends_on: {migrate: {condition: service_completed_successfully}}}
+      """);
+    try (UserCommand run =
+        start(
+            "run",
+            "failing-test",
+            "-f",
+            "compose.yaml",
+            "--memory",
+            "192",
+            "--volume",
+            "/volume:16M")) {
+      awaitOutput(run, "service web cannot start");
+      assertThat(run.await()).isEqualTo(3);
+      assertThat(run.out()).doesNotContain("too early");
+    }
   }
 
   private static String[] line(String command, String[] service, String... rest) {

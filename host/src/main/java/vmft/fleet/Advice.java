@@ -18,7 +18,7 @@ public final class Advice {
     String host = machine.holder().host();
     return switch (reason) {
       case NOT_DESCRIBED -> forgotten(name);
-      case OFF -> off(name);
+      case OFF -> off(machine);
       case STOPPED -> "%s is stopped. To continue it: ./vmft start %1$s".formatted(name);
       case NOT_THIS_HOST -> "this host takes no replica of " + name + " now";
       case SPARE ->
@@ -36,7 +36,12 @@ public final class Advice {
     };
   }
 
-  static String off(String name) {
+  static String off(MachineRecord machine) {
+    String name = machine.name();
+    if (machine.described().filter(it -> it.blueprint().hasServices()).isPresent()) {
+      return "%s has powered off, as it does during ./vmft stop and during an up that changes it. Repeat that command, or boot it as it was: ./vmft start %1$s"
+          .formatted(name);
+    }
     return "%s was switched off by its guest. To start it again: ./vmft up %1$s --new"
         .formatted(name);
   }

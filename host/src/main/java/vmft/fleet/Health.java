@@ -141,7 +141,7 @@ public record Health(Level level, List<Gap> gaps) {
 
   private static Gap absence(MachineRecord machine, Evidence seen) {
     if (machine.phase() == Phase.OFF) {
-      return new Gap(Kind.POWER, Advice.off(machine.name()));
+      return new Gap(Kind.POWER, Advice.off(machine));
     }
     Optional<Storage> storage = machine.described().map(it -> it.blueprint().storage());
     boolean saved = machine.phase() == Phase.SAVED;

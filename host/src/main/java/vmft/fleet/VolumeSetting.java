@@ -3,6 +3,7 @@ package vmft.fleet;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import vmft.core.VmftException;
 
 /**
  * A disk that is a file on the host of each replica.
@@ -11,6 +12,9 @@ import java.util.regex.Pattern;
  */
 public record VolumeSetting(String path, long bytes) {
   public static final String ROOT = "/";
+
+  /** In a machine with services, a volume with this path appears in no container. */
+  public static final String ONLY_SIZE = "/volume";
 
   private static final Pattern FORM =
       Pattern.compile("(/[\\w./-]{0,200}):([1-9]\\d{0,17})([KMGT]?)", Pattern.CASE_INSENSITIVE);
@@ -35,6 +39,20 @@ public record VolumeSetting(String path, long bytes) {
     }
     throw new IllegalArgumentException(
         "expected PATH:SIZE with a size from 8M to 16T, such as /data:2G, found '" + text + "'");
+  }
+
+  /**
+   * Refuses a setting that would hide the data that a single service keeps under this path.
+   *
+   * @throws VmftException with what to type instead
+   */
+  public void requireSameFolder(VolumeSetting next, String machine) {
+    if (!path.equals(ONLY_SIZE)
+        && !path.replaceFirst("/$", "").equals(next.path.replaceFirst("/$", ""))) {
+      throw VmftException.badInput(
+          "%s keeps its data in %s, and would no longer find it; write --volume %s",
+          machine, path, new VolumeSetting(path, next.bytes));
+    }
   }
 
   public boolean isRoot() {

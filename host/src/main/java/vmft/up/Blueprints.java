@@ -19,6 +19,7 @@ import vmft.device.disk.ImageDisk;
 import vmft.device.disk.RemoteDisk;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Setting;
+import vmft.fleet.VolumeSetting;
 import vmft.image.GuestFiles;
 import vmft.log.MachineIdentity;
 import vmft.machine.MachineConfig;
@@ -151,7 +152,7 @@ public final class Blueprints {
                     it ->
                         blueprint.hasServices()
                             && !text(blueprint, Setting.APPEND).contains("vmft.volume="))
-                .map(it -> "vmft.volume=/volume"))
+                .map(it -> "vmft.volume=" + VolumeSetting.ONLY_SIZE))
         .flatMap(Optional::stream)
         .collect(Collectors.joining(" "));
   }

@@ -26,6 +26,7 @@ import vmft.fleet.Holder.Phase;
 import vmft.fleet.MachineRecord;
 import vmft.fleet.Setting;
 import vmft.fleet.Up;
+import vmft.fleet.VolumeSetting;
 import vmft.fleet.Wish;
 import vmft.mail.GuestCommand;
 import vmft.mail.ServicesReport;
@@ -73,6 +74,19 @@ public record ServiceOperator(
     if (old.isEmpty()
         || (wish.given().containsKey(Setting.GUEST) && !wish.guest().orElseThrow().hasServices())) {
       return wish;
+    }
+    String services =
+        (wish.given().containsKey(Setting.GUEST) ? wish.guest().orElseThrow() : old.get())
+            .get(Setting.SERVICES)
+            .orElseThrow();
+    if (services.startsWith(ServicesReport.ONLY + "=")
+        && wish.given().containsKey(Setting.VOLUME)) {
+      old.get()
+          .volume()
+          .ifPresent(
+              it ->
+                  it.requireSameFolder(
+                      VolumeSetting.parse(wish.given().get(Setting.VOLUME)), name));
     }
     if (machine.phase() == Phase.OFF) {
       return wish.booting(Set.of());
@@ -127,6 +141,9 @@ public record ServiceOperator(
         "%s boots again to change %s. Its connections will close; its volume stays."
             .formatted(name, what));
     Set<String> stocked = wish.hasOtherGuestThan(old) ? deliver(machine, next, sources) : Set.of();
+    progress.accept(
+        "Stopping its services. If this command is interrupted now, %s stays off until you repeat it."
+            .formatted(name));
     if (!powerOff()) {
       throw new IOException(
           "its guest does not answer. To boot it anyway: ./vmft stop %s, then repeat this command with --new --discard-memory"
