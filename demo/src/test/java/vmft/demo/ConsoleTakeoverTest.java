@@ -12,6 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.channel.HostAndPort;
@@ -43,6 +44,7 @@ class ConsoleTakeoverTest {
   }
 
   @Test
+  @Tag("slow")
   void virtioSessionSurvivesFailoverWithEveryByteSeenAndTypedOnce() throws Exception {
     typeThroughFailover("virtio");
   }

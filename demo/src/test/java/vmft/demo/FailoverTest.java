@@ -73,6 +73,7 @@ class FailoverTest {
   }
 
   @Test
+  @Tag("slow")
   void frozenPrimaryHaltsUnheardAfterThawing() throws Exception {
     Scenario.Result result = cluster.run(Fault.FREEZE, timing(new Random(SEED)), SEED);
     assertProved(result, "freeze");
@@ -121,6 +122,7 @@ class FailoverTest {
 
   /** The guest reports a failure if one of its harts has lost its place. */
   @Test
+  @Tag("slow")
   void severalHartsContinueOnTheBackup() throws Exception {
     try (Pair pair = cluster.startPair("harts", "--smp", "4", "--digest-every", "100000")) {
       TestCluster.await("the machine is protected", pair::isProtected);

@@ -18,6 +18,7 @@ import vmft.demo.kv.KvWorkload;
 import vmft.replica.Milestone;
 
 /** Replicas of the arbiter are killed and restarted around a failover. */
+@Tag("slow")
 class TestAndSetOutageTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
@@ -69,7 +70,6 @@ class TestAndSetOutageTest {
   }
 
   @Test
-  @Tag("slow")
   void failoverWorksWithOneOfThreeDown() throws Exception {
     try (Pair pair = test.startPair("kv")) {
       test.cluster().arbiter().get(2).kill();
@@ -79,7 +79,6 @@ class TestAndSetOutageTest {
   }
 
   @Test
-  @Tag("slow")
   void frozenPrimaryStillLosesAfterTheWholeArbiterRestarted() throws Exception {
     try (Pair pair = test.startPair("kv");
         KvWorkload clients = test.attachClients(2, 2)) {
