@@ -198,7 +198,14 @@ final class GuestsFuzzTest implements FuzzTarget {
     String entry = (parts & 16) == 0 ? null : GuestFiles.LOWEST_ENTRY;
     GuestFiles files =
         new GuestFiles(
-            Files.write(folder.resolve("kernel"), kernel), initrd, bios, tree, null, null, entry);
+            Files.write(folder.resolve("kernel"), kernel),
+            initrd,
+            bios,
+            tree,
+            null,
+            null,
+            entry,
+            null);
     new Machine(CONFIG, Guests.load(files, CONFIG), TestGuests.ENGINE).close();
   }
 
