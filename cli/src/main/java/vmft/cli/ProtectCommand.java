@@ -171,7 +171,9 @@ final class ProtectCommand implements Callable<Integer> {
       } else {
         cluster.startHosts(false, TlsOptions.usual());
       }
-      Pair pair = cluster.startPair(folder, pairSettings(cluster, options, image));
+      Pair.Settings settings = pairSettings(cluster, options, image);
+      Pair pair =
+          servesFirst ? cluster.startUnprotected(settings) : cluster.startPair(folder, settings);
       cluster.awaitServices(ready -> {});
       pair.awaitFirst();
       // Attached before the guest starts, so that it misses no output.

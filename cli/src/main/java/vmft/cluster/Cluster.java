@@ -290,7 +290,16 @@ public final class Cluster implements AutoCloseable {
    * @param pairFolder for everything the pair writes
    */
   public Pair startPair(Path pairFolder, Pair.Settings settings) throws IOException {
-    return new Pair(this, DurableFile.createFolders(pairFolder), settings, pairs.incrementAndGet());
+    return new Pair(
+        this, DurableFile.createFolders(pairFolder), settings, pairs.incrementAndGet(), false);
+  }
+
+  /**
+   * The same without hosts, for a guest that runs at once. Start the arbiter before {@link
+   * Pair#protect()}.
+   */
+  public Pair startUnprotected(Pair.Settings settings) throws IOException {
+    return new Pair(this, folder, settings, pairs.incrementAndGet(), true);
   }
 
   /** Starts a process. */

@@ -43,6 +43,11 @@ public final class Pair implements AutoCloseable {
   /** Between the primary and the switch. */
   private final Link cable;
 
+  /**
+   * Then backups get guest and options from the live replica, so the guest's files may be deleted.
+   */
+  private final boolean runsFirst;
+
   private VmftProcess backup;
   private VmftProcess primary;
   private int replacements;
@@ -105,18 +110,21 @@ public final class Pair implements AutoCloseable {
   }
 
   /**
-   * With hosts the primary starts first, and the backup joins it. With an arbiter alone, the backup
-   * waits. Without either, the guest runs at once; start the arbiter before {@link #protect()}.
+   * With hosts the primary starts first, and the backup joins it. Without, the backup waits.
+   *
+   * @param runsFirst see {@link Cluster#startUnprotected}
    */
-  Pair(Cluster cluster, Path folder, Settings settings, int number) throws IOException {
+  Pair(Cluster cluster, Path folder, Settings settings, int number, boolean runsFirst)
+      throws IOException {
     this.cluster = cluster;
     this.folder = folder;
     this.settings = settings;
     this.number = number;
+    this.runsFirst = runsFirst;
     this.cable = settings.links() == null ? null : settings.links().to(cluster.switchAddress());
     if (cluster.hasHosts()) {
       startPrimary(up(), settings.options());
-    } else if (cluster.arbiter().isEmpty()) {
+    } else if (runsFirst) {
       startPrimary(
           settings.command(RUN, "--listen", primaryAddress.toString()), settings.options());
     } else {
@@ -145,11 +153,8 @@ public final class Pair implements AutoCloseable {
 
   /** The same with other options for the second replica. */
   public void protect(List<String> options) throws IOException, InterruptedException {
-    if (!cluster.hasHosts() && backup == null) {
-      startBackup(
-          settings.command(
-              "backup", "--join", primaryAddress.toString(), "--listen", backupAddress.toString()),
-          options);
+    if (runsFirst) {
+      startBackup(join(primaryAddress, backupAddress), List.of());
       backup.awaitReady(Cluster.START_TIMEOUT);
       awaitPairing();
       return;
@@ -190,6 +195,13 @@ public final class Pair implements AutoCloseable {
     return command;
   }
 
+  private List<String> join(HostAndPort live, HostAndPort own) {
+    String[] addresses = {"--join", live.toString(), "--listen", own.toString()};
+    return runsFirst
+        ? Stream.concat(Stream.of("backup"), Stream.of(addresses)).toList()
+        : settings.command("backup", addresses);
+  }
+
   private void startPrimary(List<String> command, List<String> options) throws IOException {
     HostAndPort network = cable == null ? cluster.switchAddress() : cable.address();
     primary = start("primary", 1, command, network, primaryConsole, options);
@@ -206,10 +218,7 @@ public final class Pair implements AutoCloseable {
     boolean first = dead == primary;
     HostAndPort live = first ? backupAddress : primaryAddress;
     HostAndPort own = first ? primaryAddress : backupAddress;
-    List<String> command =
-        cluster.hasHosts()
-            ? up()
-            : settings.command("backup", "--join", live.toString(), "--listen", own.toString());
+    List<String> command = cluster.hasHosts() ? up() : join(live, own);
     replacements++;
     VmftProcess replacement =
         start(
@@ -218,7 +227,7 @@ public final class Pair implements AutoCloseable {
             command,
             cluster.switchAddress(),
             first ? primaryConsole : backupConsole,
-            settings.options());
+            runsFirst ? List.of() : settings.options());
     if (first) {
       primary = replacement;
     } else {

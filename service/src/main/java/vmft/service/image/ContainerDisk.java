@@ -5,7 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,7 +43,14 @@ public final class ContainerDisk {
           .formatted(MAX_ENTRIES, MAX_NAME_BYTES >> 20);
 
   /** Part of the key, so that a release that packs differently packs again. */
-  private static final int FORMAT = 2;
+  private static final int FORMAT = 3;
+
+  // The layout of squashfs.
+  private static final int SUPERBLOCK_BYTES = 96;
+  private static final int ROOT_INODE_AT = 32;
+  private static final int INODE_TABLE_AT = 64;
+  private static final int TABLE_BLOCK_BYTES = 8192;
+  private static final int TIME_IN_INODE = 8;
 
   private final Map<String, Part> parts = new LinkedHashMap<>();
 
@@ -84,8 +95,6 @@ public final class ContainerDisk {
                     "128M",
                     "-mkfs-time",
                     "0",
-                    "-root-time",
-                    "0",
                     "-root-mode",
                     "755",
                     "-root-uid",
@@ -110,8 +119,27 @@ public final class ContainerDisk {
       if (packer.waitFor() != 0) {
         throw new IOException("sqfstar says: " + Names.printable(Tools.lastLine(log)));
       }
+      clearTimeOfRoot(file);
     } finally {
       packer.destroyForcibly().waitFor();
+    }
+  }
+
+  /** sqfstar 4.5 gives the root folder the present time, whatever its options say. */
+  private static void clearTimeOfRoot(Path file) throws IOException {
+    try (FileChannel disk =
+        FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+      ByteBuffer superblock =
+          disk.map(FileChannel.MapMode.READ_ONLY, 0, SUPERBLOCK_BYTES)
+              .order(ByteOrder.LITTLE_ENDIAN);
+      long root = superblock.getLong(ROOT_INODE_AT);
+      long block = superblock.getLong(INODE_TABLE_AT) + (root >>> 16);
+      long time = (root & 0xffff) + TIME_IN_INODE;
+      for (long at = time; at < time + Integer.BYTES; at++) {
+        // Each block of the table begins with its length, and an inode may continue in the next
+        // one.
+        disk.write(ByteBuffer.allocate(1), block + at + Short.BYTES * (1 + at / TABLE_BLOCK_BYTES));
+      }
     }
   }
 

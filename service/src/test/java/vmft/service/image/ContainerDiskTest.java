@@ -203,6 +203,13 @@ final class ContainerDiskTest {
     assertThat(pack(Tar.gzip(layer))).hasSameBinaryContentAs(plain);
     assertThat(pack(Zstd.compress(layer))).hasSameBinaryContentAs(plain);
     assertThat(run("unsquashfs", "-mkfs-time", plain.toString()).strip()).isEqualTo("0");
+    assertThat(
+            run("unsquashfs", "-lls", "-UTC", plain.toString())
+                .lines()
+                .filter(it -> it.endsWith("squashfs-root")))
+        .singleElement()
+        .asString()
+        .contains("1970-01-01");
   }
 
   @Test
