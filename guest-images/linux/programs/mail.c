@@ -224,7 +224,7 @@ static struct command *start(struct message *request, size_t length) {
   return command;
 }
 
-// No data is the end of the input. Input that the command no longer reads is discarded.
+// An empty write ends the input. Input is discarded once the command has closed its end.
 static void write_input(struct command *command, const struct message *request, size_t length) {
   if (request->offset != command->input_end) return;
   if (length == 0) {

@@ -209,7 +209,7 @@ final class ProtectCommand implements Callable<Integer> {
     }
   }
 
-  /** Waits until the guest has booted and is no longer busy, but not for long. */
+  /** Waits until the guest is idle, for at most {@link #HEAD_START}. */
   private static void awaitStart(VmftProcess replica) throws InterruptedException {
     long deadline = System.nanoTime() + HEAD_START.toNanos();
     for (int calm = 0; calm < CALM_POLLS && System.nanoTime() < deadline; ) {

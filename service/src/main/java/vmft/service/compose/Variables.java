@@ -23,7 +23,7 @@ record Variables(Function<String, Optional<String>> values, Consumer<String> uns
       Pattern.compile("([A-Za-z_]\\w*)(?:(:?)([-+?])(.*))?", Pattern.DOTALL);
   private static final int MAX_DEPTH = 20;
 
-  /** Linux allows no longer argument or variable. */
+  /** The limit of Linux for one argument or variable. */
   private static final int MAX_LENGTH = 128 << 10;
 
   /** Warns once of each variable that is not set. */
