@@ -12,16 +12,19 @@ final class BlockBuilder {
   /**
    * A place that jumps out of the block, with the details that Java needs there.
    *
+   * @param site the jump, or 0 if there is none
    * @param loop what has to be left, or null
+   * @param access position of an instruction that leaves here if it faults, or 0
    */
   private record Leaving(
-      int site, Exit exit, int size, int count, int offset, int code, Loop loop) {}
+      int site, Exit exit, int size, int count, int offset, int code, Loop loop, int access) {}
 
   private static final int NONE = -1;
   private static final int[] STANDARD = Stubs.hosts();
 
   final X86Assembler x;
   private final Stubs stubs;
+ private final CodeCache cache;
   private final List<Leaving> leavings = new ArrayList<>();
   private int[] hosts = STANDARD;
   private Loop loop;
@@ -45,7 +48,8 @@ final class BlockBuilder {
   /** The guest register whose value in memory is stale, because its last store was dead. */
   private int unstored;
 
-  BlockBuilder(X86Assembler x, Stubs stubs) {
+  BlockBuilder(X86Assembler x, Stubs stubs, CodeCache cache) {
+ this.cache = cache;
     this.x = x;
     this.stubs = stubs;
   }
@@ -196,7 +200,7 @@ final class BlockBuilder {
   }
 
   private void interpretAt(int site) {
-    leavings.add(new Leaving(site, Exit.INTERPRET, 0, count, offset, 0, loop));
+    leavings.add(new Leaving(site, Exit.INTERPRET, 0, count, offset, 0, loop, 0));
   }
 
   /**
@@ -205,12 +209,21 @@ final class BlockBuilder {
    * @param code what to continue or link; see {@link Exit}
    */
   void leave(int site, Exit exit, int target, int code) {
-    leavings.add(new Leaving(site, exit, 0, 0, target, code, loop));
+    leavings.add(new Leaving(site, exit, 0, 0, target, code, loop, 0));
   }
 
   /** Leaves because the TLB misses, with the address in rax and the entry in rcx. */
   void miss(int site, Exit exit, int size, int retry) {
-    leavings.add(new Leaving(site, exit, size, count, offset, retry, loop));
+    leavings.add(new Leaving(site, exit, size, count, offset, retry, loop, 0));
+  }
+
+  /**
+   * Leaves if the next instruction of the host faults. Only rax is kept until the retry.
+   *
+   * @param outside a jump that leaves in the same way, or 0
+   */
+  void mayFault(int outside, int retry) {
+    leavings.add(new Leaving(outside, Exit.WINDOW, 0, count, offset, retry, loop, x.position()));
   }
 
   /** Writes the code for all exits. */
@@ -220,7 +233,12 @@ final class BlockBuilder {
         finishPageLink(leaving);
         continue;
       }
-      x.bind(leaving.site);
+      if (leaving.site != 0) {
+        x.bind(leaving.site);
+      }
+      if (leaving.access != 0) {
+        cache.addFaultExit(leaving.access, x.position());
+      }
       boolean load = leaving.exit == Exit.LOAD || leaving.exit == Exit.LOAD_GROUP;
       boolean store = leaving.exit == Exit.STORE || leaving.exit == Exit.STORE_GROUP;
       if (leaving.loop != null) {

@@ -18,6 +18,7 @@ final class CodeCache {
   private static final int LAST_SLOT = SLOTS - 1;
   private static final int TABLE_BYTES = SLOTS * 4;
   private static final int MAX_TABLES = 32768;
+ private static final int FORMS = Form.values().length;
 
   /** More than any block needs. */
   private static final int RESERVE = 1 << 20;
@@ -40,8 +41,28 @@ final class CodeCache {
   /** A page with generated code. */
   private static final class Page {
     final int number;
-    final int table;
     final long[] covered = new long[SLOTS / 64];
+
+    /** By {@link Form}; null for those that it has no code of. */
+    final Code[] forms = new Code[FORMS];
+
+    /** One bit for each 64 bytes whose accesses use the TLB in every form. */
+    long checked;
+
+    /** Writes that have changed no instruction. */
+    int harmlessWrites;
+
+    /** Whether an instruction of another page ends in this one. */
+    boolean entered;
+
+    Page(int number) {
+      this.number = number;
+    }
+  }
+
+  /** A page's code of one form. */
+  private static final class Code {
+    final int table;
 
     /** The instruction at the end that continues in another page, and its code. */
     int crossingWord;
@@ -51,14 +72,7 @@ final class CodeCache {
     /** By slot: how often a slice has ended there. */
     final Map<Integer, Integer> samples = new HashMap<>();
 
-    /** Writes that have changed no instruction. */
-    int harmlessWrites;
-
-    /** Whether an instruction of another page ends in this one. */
-    boolean entered;
-
-    Page(int number, int table) {
-      this.number = number;
+    Code(int table) {
       this.table = table;
     }
   }
@@ -72,11 +86,17 @@ final class CodeCache {
   private final NativeMemory code;
   private final Observer observer;
   private final NativeMemory tables;
+
+ /** See {@link Hart#FAULT_EXITS}. */
+ private final NativeMemory faultExits;
+
+
   private final Page[] pages;
   private final int[] tableOf;
   private final byte[] patience;
   private int tablesUsed;
   private int drops;
+ private Form form = Form.CHECKED;
 
   /**
    * Code up to here lies in huge pages, because a Linux guest has more than the host's TLB covers.
@@ -102,9 +122,10 @@ final class CodeCache {
     this.stubs = stubs;
     this.observer = observer;
     pages = new Page[(int) (ram.size / PAGE)];
-    tableOf = new int[pages.length];
+    tableOf = new int[FORMS * pages.length];
     patience = new byte[pages.length];
-    tables = NativeMemory.huge(Math.min(pages.length + 3, MAX_TABLES) * TABLE_BYTES);
+    tables = NativeMemory.huge(Math.min(tableOf.length + 3, MAX_TABLES) * TABLE_BYTES);
+ faultExits = NativeMemory.huge(code.bytes().capacity());
     clear();
   }
 
@@ -153,31 +174,81 @@ final class CodeCache {
   private Page page(long physical) {
     int number = number(physical);
     if (pages[number] == null) {
-      if (tableOf[number] == 0) {
-        tableOf[number] = tablesUsed++ * TABLE_BYTES;
-      }
-      pages[number] = new Page(number, tableOf[number]);
+      pages[number] = new Page(number);
       for (AddressSpaces hart : spaces) {
-        hart.protect(ram.address + (long) number * PAGE);
+        hart.protect(physical & -PAGE);
       }
     }
     return pages[number];
   }
 
+  /** Chooses the form of the code that is found and added from now on. */
+  void select(Form next) {
+    form = next;
+  }
+
+  Form form() {
+    return form;
+  }
+
+  private Code code(long physical) {
+    Code[] forms = page(physical).forms;
+    if (forms[form.ordinal()] == null) {
+      int index = FORMS * number(physical) + form.ordinal();
+      if (tableOf[index] == 0) {
+        tableOf[index] = tablesUsed++ * TABLE_BYTES;
+      }
+      forms[form.ordinal()] = new Code(tableOf[index]);
+    }
+    return forms[form.ordinal()];
+  }
+
+  /** Null if there is none. */
+  private Code existing(long physical) {
+    Page page = pages[number(physical)];
+    return page == null ? null : page.forms[form.ordinal()];
+  }
+
   /** Address of the table with the page's code by halfword, for {@link Stubs#jump}. */
   long tableAddress(long physical) {
-    return tables.address() + page(physical).table;
+    return tables.address() + code(physical).table;
   }
 
   /** Position of the code for an instruction that lies within its page, or 0. */
   int find(long physical) {
-    Page page = pages[number(physical)];
-    return page == null ? 0 : tables.bytes().getInt(page.table + 4 * slot(physical));
+    Code found = existing(physical);
+    return found == null ? 0 : tables.bytes().getInt(found.table + 4 * slot(physical));
   }
 
   void add(long physical, int position) {
     pad(position);
-    tables.bytes().putInt(page(physical).table + 4 * slot(physical), position);
+    tables.bytes().putInt(code(physical).table + 4 * slot(physical), position);
+  }
+
+  long faultExitsAddress() {
+    return faultExits.address();
+  }
+
+  /** Where to go if the instruction at this position faults. It has four bytes or more. */
+  void addFaultExit(int position, int exit) {
+    faultExits.bytes().putInt(position & -Integer.BYTES, exit);
+  }
+
+  /** Whether the access at this address uses the window. */
+  boolean usesWindow(long physical) {
+    return form != Form.CHECKED && (page(physical).checked & line(physical)) == 0;
+  }
+
+  /** The access at this address has reached what no window has, and probably will again. */
+  void avoidWindow(long physical) {
+    Page page = page(physical);
+    page.checked |= line(physical);
+    drops++;
+    drop(page, form.ordinal());
+  }
+
+  private static long line(long physical) {
+    return 1L << (physical & PAGE - 1) / 64;
   }
 
   private void pad(int position) {
@@ -200,16 +271,16 @@ final class CodeCache {
   /** As {@link #find}, for an instruction whose second half is at {@code next}. */
   int findCrossing(long physical, long next, int word) {
     page(next).entered = true;
-    Page page = page(physical);
-    return page.crossingWord == word ? page.crossingCode : 0;
+    Code found = code(physical);
+    return found.crossingWord == word ? found.crossingCode : 0;
   }
 
   void addCrossing(long physical, int word, int position) {
     pad(position);
     Page page = page(physical);
     page.covered[LAST_SLOT >> 6] |= 1L << LAST_SLOT;
-    page.crossingWord = word;
-    page.crossingCode = position;
+    code(physical).crossingWord = word;
+    code(physical).crossingCode = position;
   }
 
   /** The instruction at this address, which lies within its page. */
@@ -283,14 +354,13 @@ final class CodeCache {
   }
 
   /**
-   * Notes that a slice has ended at a jump to this address. The counts of slices depend on the
-   * guest alone, and so does the time at which a loop gets code of its own.
+   * Notes that a slice has ended at a jump to this address.
    *
    * @return how often that has happened there
    */
   int countSample(long physical) {
-    Page page = pages[number(physical)];
-    return page == null ? 0 : page.samples.merge(slot(physical), 1, Integer::sum);
+    Code found = existing(physical);
+    return found == null ? 0 : found.samples.merge(slot(physical), 1, Integer::sum);
   }
 
   /** Memory within one page has changed. */
@@ -322,25 +392,35 @@ final class CodeCache {
 
   private void drop(Page page) {
     drops++;
-    int start = page.number * PAGE;
-    for (int slot = 0; slot < SLOTS; slot++) {
-      redirect(tables.bytes().getInt(page.table + 4 * slot), start + 2 * slot);
+    for (int i = 0; i < FORMS; i++) {
+      drop(page, i);
     }
-    tables.bytes().put(page.table, new byte[TABLE_BYTES]);
-    dropCrossing(page);
-    if (page.entered) {
-      for (Page other : pages) {
-        if (other != null) {
-          dropCrossing(other);
-        }
+    for (int other = 0; page.entered && other < pages.length; other++) {
+      for (int i = 0; pages[other] != null && i < FORMS; i++) {
+        dropCrossing(pages[other], i);
       }
     }
     pages[page.number] = null;
   }
 
-  private void dropCrossing(Page page) {
-    redirect(page.crossingCode, page.number * PAGE + 2 * LAST_SLOT);
-    page.crossingCode = 0;
+  private void drop(Page page, int ofForm) {
+    if (page.forms[ofForm] == null) {
+      return;
+    }
+    int table = page.forms[ofForm].table;
+    for (int slot = 0; slot < SLOTS; slot++) {
+      redirect(tables.bytes().getInt(table + 4 * slot), page.number * PAGE + 2 * slot);
+    }
+    tables.bytes().put(table, new byte[TABLE_BYTES]);
+    dropCrossing(page, ofForm);
+    page.forms[ofForm] = null;
+  }
+
+  private void dropCrossing(Page page, int ofForm) {
+    if (page.forms[ofForm] != null) {
+      redirect(page.forms[ofForm].crossingCode, page.number * PAGE + 2 * LAST_SLOT);
+      page.forms[ofForm].crossingCode = 0;
+    }
   }
 
   /** Makes jumps to this code return to Java, which finds the new code. */
@@ -357,6 +437,7 @@ final class CodeCache {
 
   void free() {
     code.free();
+ faultExits.free();
     tables.free();
   }
 }

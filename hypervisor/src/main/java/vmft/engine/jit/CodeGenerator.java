@@ -43,8 +43,8 @@ final class CodeGenerator {
     this.cache = cache;
     this.x = x;
     this.stubs = stubs;
-    b = new BlockBuilder(x, stubs);
-    memory = new MemoryCode(b);
+    b = new BlockBuilder(x, stubs, cache);
+    memory = new MemoryCode(b, ram, cache);
     rounding = new RoundingCode(b);
     floats = new FloatCode(b, rounding);
     status = new StatusCode(b);
@@ -122,6 +122,9 @@ final class CodeGenerator {
     loop = Loop.find(page, offset -> cache.loop(ram.physical(offset)));
     if (loop == null) {
       return;
+    }
+    if (cache.form() != Form.CHECKED) {
+      loop.rememberNoPages();
     }
     int start = x.position();
     b.begin(page);

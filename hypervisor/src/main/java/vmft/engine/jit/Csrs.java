@@ -453,7 +453,7 @@ final class Csrs {
       case MENVCFG -> {
         boolean timer = hasSupervisorTimer();
         put(csr, legal(csr, value, get(csr)));
-        spaces.flushAll();
+        spaces.forgetTranslations();
         if (hasSupervisorTimer() != timer) {
           setSupervisorTimer(bus.supervisorTimer());
         }
@@ -465,7 +465,7 @@ final class Csrs {
       default -> {
         if (Pmp.isRegister(csr)) {
           pmp.write(csr, value);
-          spaces.flushAll();
+          spaces.forgetTranslations();
         }
       }
     }
@@ -518,7 +518,7 @@ final class Csrs {
     long status = legal(MSTATUS, old & ~writable | value & writable, old);
     hart.set(Hart.MSTATUS, status);
     if (((status ^ old) & MXR) != 0) {
-      spaces.flushAll();
+      spaces.forgetTranslations();
     } else if (((status ^ old) & (SUM | MPRV | MPP)) != 0) {
       spaces.select();
     }

@@ -22,7 +22,9 @@ final class Executor {
   private final Hart hart;
   private final Ram ram;
   private final Csrs csrs;
-  private final Mmu mmu;
+  private final AddressSpaces spaces;
+ private final Mmu mmu;
+ private final WindowFiller filler;
   private final Traps traps;
   private final Interpreter interpreter;
   private final NativeMemory code;
@@ -48,6 +50,7 @@ final class Executor {
       Hart hart,
       Ram ram,
       Csrs csrs,
+      AddressSpaces spaces,
       Mmu mmu,
       Traps traps,
       Interpreter interpreter,
@@ -71,6 +74,11 @@ final class Executor {
     this.simple = simple;
     this.observer = observer;
     this.atExit = atExit;
+    this.spaces = spaces;
+    filler = new WindowFiller(hart, ram, csrs.pmp, spaces, cache);
+    hart.set(Hart.LOWER_END, Window.BYTES);
+    hart.set(Hart.UPPER_START, Form.UPPER.start());
+    hart.set(Hart.FAULT_EXITS, cache.faultExitsAddress());
     hart.set(Hart.JAVA_MXCSR, RoundingCode.mxcsr(0));
     RoundingCode.fillTables(hart);
     hart.set(Hart.CODE_BASE, code.address());
@@ -83,6 +91,10 @@ final class Executor {
    * @param hot slices that have to end at a loop before it gets code of its own
    */
   void sample(int hot) {
+    if (spaces.sliceEnded()) {
+      continuation = NONE;
+    }
+    cache.select(spaces.form());
     if (jumpedTo >= 0
         && continuation != NONE
         && !cache.full()
@@ -97,6 +109,16 @@ final class Executor {
     trap = null;
   }
 
+  /** Memory may have changed, so an instruction that was about to trap is tried again. */
+  void forgetTrap() {
+    trap = null;
+  }
+
+  /** Changes whenever generated code must not go on where it has left. */
+  private int drops() {
+    return cache.drops() + spaces.losses();
+  }
+
   /** Forgets everything that depends on the past. The caller clears the cache. */
   void reset() {
     forgetContinuation();
@@ -106,14 +128,13 @@ final class Executor {
 
   /** Runs until something has to be decided. pc and count are exact then. */
   Next run() {
-    if (trap != null && dropsAtStop == cache.drops()) {
+    if (trap != null) {
       traps.raise(trap.cause, trap.value);
       trap = null;
       return observer.steps() ? Next.OBSERVED : Next.INSTRUCTION;
     }
-    trap = null;
     int position = continuation;
-    if (position == NONE || dropsAtStop != cache.drops()) {
+    if (position == NONE || dropsAtStop != drops()) {
       position = jumpToPc();
     }
     continuation = NONE;
@@ -163,7 +184,6 @@ final class Executor {
   /** The instruction at the pc raises an exception. */
   private int trap(Trap raised) {
     trap = raised;
-    dropsAtStop = cache.drops();
     outcome = Next.TRAP;
     return NONE;
   }
@@ -182,7 +202,10 @@ final class Executor {
 
   /** Runs generated code; returns the position of the words that describe its exit. */
   private int enter(int position) {
-    hart.set(Hart.PENDING, csrs.pending());
+    if (spaces.window() != null) {
+ spaces.window().settle();
+ }
+ hart.set(Hart.PENDING, csrs.pending());
     hart.set(Hart.FLOAT_MODE, csrs.floatMode());
     hart.set(Hart.MXCSR, RoundingCode.mxcsr(csrs.roundingMode()));
     NativeCall.enter(hart.address + Hart.RBP, code.address() + position, code.address());
@@ -201,6 +224,7 @@ final class Executor {
     int count = Exit.count(word);
     hart.set(Hart.LEFT, hart.get(Hart.LEFT) - count);
     atExit.run();
+ cache.select(spaces.form());
     if (isStuck()) {
       // A fault of the engine. It ends this replica and not the guest, because the other replica
       // has other caches and may get further.
@@ -230,6 +254,8 @@ final class Executor {
         return link(target, physical);
       case LINK_PAGES:
         return linkPages(target, word(exit + Exit.ALTERNATIVE));
+      case WINDOW:
+ return missInWindow(physical, count, target);
       default:
         break;
     }
@@ -249,9 +275,9 @@ final class Executor {
 
   /** Makes the remains of replaced code jump to the new code, for callers that are still linked. */
   private int replaced(int exit, long physical) {
-    int drops = cache.drops();
+    int drops = drops();
     int position = lookup();
-    if (position != NONE && drops == cache.drops() && position == cache.find(physical)) {
+    if (position != NONE && drops == drops() && position == cache.find(physical)) {
       generator.redirect(exit, position);
     }
     return position;
@@ -259,7 +285,7 @@ final class Executor {
 
   private int stop(int target) {
     continuation = target;
-    dropsAtStop = cache.drops();
+    dropsAtStop = drops();
     outcome = Next.MAY_STOP;
     return NONE;
   }
@@ -267,7 +293,7 @@ final class Executor {
   /** The instruction at the pc accesses a page that the TLB lacks. */
   private int miss(Exit kind, int exit, long physical, int size, int count, int retry) {
     long address = hart.get(Hart.EXIT_RAX);
-    int drops = cache.drops();
+    int drops = drops();
     Access type = kind == Exit.LOAD || kind == Exit.LOAD_GROUP ? Access.LOAD : Access.STORE;
     // Only the host knows when it protects pages. So this comes first, and the access starts over.
     if (type == Access.STORE && mmu.unprotect(address, size)) {
@@ -292,7 +318,7 @@ final class Executor {
       size = first.op().accessSize();
     }
     long result = mmu.fill(address, size, type);
-    if (result == 0 && drops == cache.drops()) {
+    if (result == 0 && drops == drops()) {
       return retry(retry, count);
     }
     // The address of a cache block is not the one that a fault reports.
@@ -300,6 +326,31 @@ final class Executor {
     return result == 0 || result == Mmu.UNCACHED || block
         ? interpret(physical)
         : fault(result, address);
+  }
+
+  /** The instruction at the pc has not reached its page through the window. */
+  private int missInWindow(long physical, int count, int retry) {
+    Instruction access = cache.decode(cache.word(physical));
+    Access type = access.op().isStore() ? Access.STORE : Access.LOAD;
+    long base = hart.x(access.rs1());
+    long address = base + access.imm();
+    long last = address + access.op().accessSize() - 1;
+    boolean spans = Mmu.spansPages(address, access.op().accessSize());
+    int drops = drops();
+    spaces.payoff().charge(Payoff.SIGNAL);
+    // Only the interpreter walks for two pages, because it knows in which order they fault.
+    long result = spans ? 0 : mmu.translate(address, type, hart.privilege());
+    if (result < 0) {
+      return fault(result, address);
+    }
+    if (!spaces.form().contains(base) || !spans && !filler.mayMap(address, type)) {
+      cache.avoidWindow(physical);
+    } else if (filler.map(address, type)
+        && (!spans || filler.map(last, type))
+        && drops == drops()) {
+      return retry(retry, count);
+    }
+    return interpret(physical);
   }
 
   /** Returns into a block, which counts its instructions again when it ends. */
@@ -321,10 +372,11 @@ final class Executor {
 
   private int linkPages(int site, int miss) {
     long delta = hart.get(Hart.DELTA);
-    int drops = cache.drops();
+    Form form = spaces.form();
+    int drops = drops();
     int position = lookup();
     hart.set(Hart.RELINK_COUNTDOWN, RELINK_AFTER);
-    if (position >= stubs.end && drops == cache.drops()) {
+    if (position >= stubs.end && drops == drops() && form == spaces.form()) {
       int context = (int) hart.get(Hart.CONTEXT);
       generator.linkPages(site, context, delta, hart.get(Hart.DELTA), position, miss);
     }
@@ -343,6 +395,8 @@ final class Executor {
       cache.clear();
     }
     long pc = hart.pc();
+    spaces.runsAt(pc);
+ cache.select(spaces.form());
     long physical = mmu.fetch(pc);
     if (physical < 0 && observer.breaksAt(pc)) { // gdb lets its calls return to the stack
       outcome = Next.OBSERVED;
@@ -379,9 +433,10 @@ final class Executor {
       int position = cache.find(physical);
       return position != 0 ? position : generator.translate(physical);
     }
+    int losses = spaces.losses();
     long next = mmu.fetch(pc + 2);
-    if (next < 0 || !mmu.translatable(next)) {
-      return NONE; // the interpreter raises the fault
+    if (next < 0 || !mmu.translatable(next) || losses != spaces.losses()) {
+      return NONE; // the interpreter raises the fault, and enters nothing into the jump cache
     }
     int word = ram.half(physical) | ram.half(next) << 16;
     int position = cache.findCrossing(physical, next, word);

@@ -11,7 +11,9 @@ enum Exit {
   /** The same for a group of accesses, which share one check; see {@link MemoryCode}. */
   LOAD_GROUP,
   STORE_GROUP,
-  /** The interpreter has to execute the instruction. */
+  /** The window lacks the page of an access, or the address lies outside. */
+ WINDOW,
+ /** The interpreter has to execute the instruction. */
   INTERPRET,
   /** A jump within the page whose target had no code yet. */
   LINK,

@@ -67,6 +67,17 @@ final class Hart {
   /** The guest's rounding mode and exception flags; see {@link RoundingCode}. */
   static final int FCSR = 1208;
 
+  /** {@link Window#origin}, which is the base of the segment gs while generated code runs, or 0. */
+  static final int WINDOW = 1216;
+
+  /** The first address behind the lower window, and the first one of the upper window. */
+  static final int LOWER_END = 1224;
+
+  static final int UPPER_START = 1232;
+
+  /** Address of a table by position in the code: where an access to a window goes if it faults. */
+  static final int FAULT_EXITS = 1240;
+
   /** By base register: host address that a group of accesses has checked. */
   static final int GROUPS = 1280;
 

@@ -418,11 +418,9 @@ final class Interpreter {
     csrs.forgetReservation();
     long asid = i.rs2() == 0 ? -1 : hart.x(i.rs2()) & 0xffff;
     if (i.rs1() != 0) {
-      spaces.flushPage(hart.x(i.rs1()), asid);
-    } else if (asid != -1) {
-      spaces.flushAsid(asid);
-    } else {
-      spaces.flushAll();
+      spaces.fence(hart.x(i.rs1()), asid, csrs.pmp);
+ } else {
+spaces.fence(asid, csrs.pmp);
     }
   }
 }

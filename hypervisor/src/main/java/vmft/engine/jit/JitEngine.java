@@ -25,7 +25,7 @@ import vmft.engine.jit.Interpreter.Next;
 /** {@link CpuEngine} that translates guest code to x86-64; see the package for an overview. */
 public final class JitEngine implements CpuEngine {
   /** The number changes whenever replicas of the old and the new engine could differ. */
-  private static final int VERSION = 7;
+  private static final int VERSION = 8;
 
   /** Svvptc: no TLB remembers an invalid page, so Linux need not flush those that it adds. */
   private static final String EXTENSIONS =
@@ -45,7 +45,10 @@ public final class JitEngine implements CpuEngine {
   /** A loop has to run for about as long as its translation takes in a cold JVM. */
   private static final int SAMPLES_OF_HOT_LOOP = 32;
 
-  // Both for an eager engine
+  /** A program has to run for about as long as it takes to fill a window; see {@link Payoff}. */
+ private static final int SLICES_BEFORE_WINDOW = Integer.getInteger("w", 1024);
+
+// For an eager engine
   private static final int SHORT_SLICE = 1 << 5;
   private static final int SHORT_SAMPLES = 8;
 
@@ -94,7 +97,7 @@ public final class JitEngine implements CpuEngine {
       long ramBase, long ramBytes, Bus bus, int codeBytes, boolean generating, int slice) {
     this.bus = bus;
     this.slice = slice;
-    ram = new Ram(ramBase, ramBytes);
+    ram = new Ram(ramBase, ramBytes, generating && NativeMemory.hasSegmentBase());
     code = generating ? NativeMemory.code(codeBytes) : NativeMemory.data(codeBytes);
     X86Assembler assembler = new X86Assembler(code.bytes());
     stubs = new Stubs(assembler);
@@ -109,14 +112,22 @@ public final class JitEngine implements CpuEngine {
             (address, length) -> {
               ram.changing(address, length);
               cache.hostWrote(address, length);
+ forgetTraps();
               observer.hostWrites(address, length);
             });
     dropCaches();
   }
 
+  private void forgetTraps() {
+    for (Core core : cores) {
+      core.executor.forgetTrap();
+    }
+  }
+
   /** Creates the next hart. */
   private Core core(Hart own) {
-    AddressSpaces ownSpaces = new AddressSpaces(own, contexts);
+    Windows windows = new Windows(ram, slice == SLICE ? SLICES_BEFORE_WINDOW : SHORT_SAMPLES);
+ AddressSpaces ownSpaces = new AddressSpaces(own, ram, observer, contexts, windows);
     Csrs ownCsrs = new Csrs(cores.size(), own, ownSpaces, answers, bus);
     Traps ownTraps = new Traps(own, ownCsrs, ownSpaces);
     own.set(Hart.PRIVILEGE, Csrs.MACHINE);
@@ -130,6 +141,7 @@ public final class JitEngine implements CpuEngine {
             own,
             ram,
             ownCsrs,
+ ownSpaces,
             mmu,
             ownTraps,
             new Interpreter(own, ownCsrs, ownSpaces, mmu, ownTraps, answers),
@@ -358,7 +370,8 @@ public final class JitEngine implements CpuEngine {
       cache.clear();
     }
     for (Core core : cores) {
-      core.spaces.flushAll();
+      core.spaces.forgetCaches();
+ core.spaces.select();
       core.executor.forgetContinuation();
     }
   }
@@ -387,7 +400,7 @@ public final class JitEngine implements CpuEngine {
     return null;
   }
 
-  /** Slices end at the same counts in every run, as {@link AddressSpaces#trimCalls} requires. */
+  
   private void startSlice() {
     sliceEnd = (hart.count() | slice - 1) + 1;
     spaces.trimCalls();
@@ -448,6 +461,7 @@ public final class JitEngine implements CpuEngine {
     if (elapsed != 0) {
       core.hart.setCount(hart.count());
       core.csrs.othersRetired(elapsed);
+ core.executor.forgetTrap();
     }
     hart = core.hart;
     spaces = core.spaces;
@@ -491,7 +505,7 @@ public final class JitEngine implements CpuEngine {
 
   @Override
   public void flushAddressTranslations() {
-    spaces.flushAll();
+    spaces.fence(-1, csrs.pmp);
     executor.forgetContinuation();
   }
 
@@ -628,6 +642,7 @@ public final class JitEngine implements CpuEngine {
   public void close() {
     if (!closed) {
       closed = true;
+ cores.forEach(core -> core.spaces.windows.freeAll());
       ram.discard();
       cache.free();
       cores.forEach(core -> core.hart.free());

@@ -305,6 +305,11 @@ final class Loop {
     return steady.contains(offset);
   }
 
+  void rememberNoPages() {
+    steady.clear();
+    steadyBases.clear();
+  }
+
   boolean storesThrough(int base) {
     return storing.get(base);
   }

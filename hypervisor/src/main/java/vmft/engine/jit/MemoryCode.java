@@ -8,7 +8,7 @@ import java.util.List;
 import vmft.engine.jit.Instruction.Op;
 
 /**
- * Loads, stores and atomics through the TLB.
+ * Loads and stores through the window or the TLB, and atomics through the TLB.
  *
  * <p>Accesses near each other through the same base register share one check, which covers all of
  * them. If it covers more than a page, code that checks each access takes over.
@@ -19,6 +19,8 @@ final class MemoryCode {
 
   private final BlockBuilder b;
   private final X86Assembler x;
+ private final Ram ram;
+ private final CodeCache cache;
   private List<Instruction> block;
   private boolean groups;
 
@@ -52,7 +54,18 @@ final class MemoryCode {
   private record Search(
       int site, int base, int pointer, int from, int size, Exit miss, int count, int offset) {}
 
-  MemoryCode(BlockBuilder b) {
+  /** One bit for each register that is known to point into the window, or near it. */
+  private int inWindow;
+
+  /** While an access goes through the window: where it starts over. Else 0. */
+  private int retry;
+
+  /** The jump that it takes if its base register points elsewhere, or 0. */
+  private int outside;
+
+  MemoryCode(BlockBuilder b, Ram ram, CodeCache cache) {
+    this.ram = ram;
+    this.cache = cache;
     this.b = b;
     this.x = b.x;
   }
@@ -66,6 +79,7 @@ final class MemoryCode {
     this.groups = groups;
     Arrays.fill(high, Integer.MIN_VALUE);
     held = 0;
+ inWindow = 0;
   }
 
   /**
@@ -82,11 +96,22 @@ final class MemoryCode {
     if (!keepsRdx(instruction.op())) {
       held = 0;
     }
+    if (instruction.rd() > 0 && instruction.rd() < Hart.F) {
+      int bit = 1 << instruction.rd();
+      inWindow = staysNearWindow(instruction) ? inWindow | bit : inWindow & ~bit;
+    }
     if (instruction.op() == Op.SYSTEM) {
       Arrays.fill(high, Integer.MIN_VALUE);
     } else if (instruction.rd() < 32) {
       high[instruction.rd()] = Integer.MIN_VALUE;
     }
+  }
+
+  /** The pc lies in the window, and so does address 0 or -1. Both move by at most 2 GiB here. */
+  private boolean staysNearWindow(Instruction i) {
+    return i.op() == Op.AUIPC
+        || i.op() == Op.LUI
+        || i.op() == Op.ADDI && (inWindow >>> i.rs1() & 1) != 0;
   }
 
   private static boolean keepsRdx(Op op) {
@@ -97,19 +122,18 @@ final class MemoryCode {
     int at = access(i, index);
     int rd = i.rd();
     if (rd >= Hart.F && b.xmm(rd - Hart.F) >= 0) {
-      x.bytes(0xf2);
-      x.indexed(0x0f00 | LOAD_SCALAR, false, b.xmm(rd - Hart.F), pointer, distance, at);
+      transfer(0xf2, 0x0f00 | LOAD_SCALAR, false, b.xmm(rd - Hart.F), at);
       return;
     }
     int t = b.target(rd);
     switch (i.op()) {
-      case LD -> x.indexed(MOV, true, t, pointer, distance, at);
-      case LW -> x.indexed(MOVSXD, true, t, pointer, distance, at);
-      case LWU, FLW -> x.indexed(MOV, false, t, pointer, distance, at);
-      case LH -> x.indexed(MOVSX_WORD, true, t, pointer, distance, at);
-      case LHU, FLH -> x.indexed(MOVZX_WORD, false, t, pointer, distance, at);
-      case LB -> x.indexed(MOVSX_BYTE, true, t, pointer, distance, at);
-      default -> x.indexed(MOVZX_BYTE, false, t, pointer, distance, at);
+      case LD -> transfer(0, MOV, true, t, at);
+      case LW -> transfer(0, MOVSXD, true, t, at);
+      case LWU, FLW -> transfer(0, MOV, false, t, at);
+      case LH -> transfer(0, MOVSX_WORD, true, t, at);
+      case LHU, FLH -> transfer(0, MOVZX_WORD, false, t, at);
+      case LB -> transfer(0, MOVSX_BYTE, true, t, at);
+      default -> transfer(0, MOVZX_BYTE, false, t, at);
     }
     if (i.op() == Op.FLW || i.op() == Op.FLH) {
       x.load(RCX, i.op() == Op.FLW ? FloatingPoint.BOX : FloatingPoint.HALF_BOX);
@@ -121,28 +145,63 @@ final class MemoryCode {
   void store(Instruction i, int index) {
     int at = access(i, index);
     if (i.rs2() >= Hart.F && b.xmm(i.rs2() - Hart.F) >= 0) {
-      x.bytes(0xf2);
-      x.indexed(0x0f00 | STORE_SCALAR, false, b.xmm(i.rs2() - Hart.F), pointer, distance, at);
+      transfer(0xf2, 0x0f00 | STORE_SCALAR, false, b.xmm(i.rs2() - Hart.F), at);
       return;
     }
     int value = b.use(i.rs2(), RCX);
     switch (i.op()) {
-      case SB -> x.indexed(STORE_BYTE, false, value, pointer, distance, at);
-      case SH, FSH -> {
-        x.bytes(0x66);
-        x.indexed(STORE, false, value, pointer, distance, at);
-      }
-      case SW -> x.indexed(STORE, false, value, pointer, distance, at);
-      default -> x.indexed(STORE, true, value, pointer, distance, at);
+      case SB -> transfer(0, STORE_BYTE, false, value, at);
+      case SH, FSH -> transfer(0x66, STORE, false, value, at);
+      case SW -> transfer(0, STORE, false, value, at);
+      default -> transfer(0, STORE, true, value, at);
     }
   }
 
-  /** Leaves a host address in {@link #pointer}, and returns the displacement from there. */
+  /**
+   * Writes the instruction that touches the guest's memory.
+   *
+   * @param prefix or 0
+   */
+  private void transfer(int prefix, int op, boolean wide, int register, int at) {
+    if (retry != 0) {
+      b.mayFault(outside, retry);
+      x.bytes(0x65); // gs
+    }
+    if (prefix != 0) {
+      x.bytes(prefix);
+    }
+    x.indexed(op, wide, register, pointer, distance, at);
+  }
+
+  /**
+   * A base register that points into the window cannot reach beyond its guards, so the host's MMU
+   * checks everything else.
+   */
+  private int throughWindow(Instruction i) {
+    pointer = b.use(i.rs1(), RAX);
+    retry = x.position();
+    outside = 0;
+    held = 0;
+    if ((inWindow >>> i.rs1() & 1) == 0) {
+      boolean lower = cache.form() == Form.LOWER;
+      x.memory(CMP, pointer, RBP, Stubs.field(lower ? Hart.LOWER_END : Hart.UPPER_START));
+      outside = x.jumpIf(lower ? ABOVE_EQUAL : X86Assembler.BELOW);
+      inWindow |= 1 << i.rs1();
+    }
+    return i.imm();
+  }
+
+  /** Leaves an address in {@link #pointer}, and returns the displacement from there. */
   private int access(Instruction i, int index) {
     int base = i.rs1();
     int size = i.op().accessSize();
     boolean store = i.op().isStore();
     distance = -1;
+    retry = 0;
+    if (cache.form() != Form.CHECKED) {
+      boolean direct = groups && cache.usesWindow(ram.physical(b.offset));
+      return direct ? throughWindow(i) : single(i, size, store);
+    }
     if (isChecked(i, size, store) && remembers[base]) {
       pointer = b.use(base, RAX);
       return remembered(i);

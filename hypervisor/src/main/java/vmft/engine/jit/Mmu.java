@@ -1,5 +1,14 @@
 package vmft.engine.jit;
 
+import static vmft.engine.jit.Leaf.ACCESSED;
+import static vmft.engine.jit.Leaf.DIRTY;
+import static vmft.engine.jit.Leaf.EXECUTE;
+import static vmft.engine.jit.Leaf.GLOBAL;
+import static vmft.engine.jit.Leaf.READ;
+import static vmft.engine.jit.Leaf.USER;
+import static vmft.engine.jit.Leaf.VALID;
+import static vmft.engine.jit.Leaf.WRITE;
+
 import java.util.List;
 import vmft.engine.AddressRange;
 import vmft.engine.Bus;
@@ -11,16 +20,6 @@ final class Mmu {
   private static final int PAGE = 4096;
   private static final long MIDDLE = 1L << 31; // of the largest RAM
 
-  // Bits of a page table entry
-  private static final int VALID = 1;
-  private static final int READ = 2;
-  private static final int WRITE = 4;
-  private static final int EXECUTE = 8;
-  private static final int USER = 16;
-  private static final int GLOBAL = 32;
-  private static final int ACCESSED = 64;
-  private static final int DIRTY = 128;
-  private static final int RESERVED_SHIFT = 54;
   private static final int MEMORY_TYPE_SHIFT = 61;
   private static final int MEMORY_TYPES = 3;
 
@@ -38,6 +37,9 @@ final class Mmu {
 
   /** Whether there is no generated code, which would have looked into the TLB before. */
   private final boolean usesTlb;
+
+  /** The entries of the last walk. */
+ private final long[] path = new long[4];
 
   private boolean dirty; // whether the page translated last may be written without a walk
 
@@ -72,24 +74,36 @@ final class Mmu {
   // Page faults are frequent, and exceptions are slow. So methods that return a physical address,
   // which is never negative, return the inverted cause of a fault instead of throwing a Trap.
 
-  /** Walks the page table and sets accessed and dirty bits. May return a fault. */
-  private long translate(long virtual, Access type, int privilege) {
-    long satp = csrs.satp();
-    int levels = privilege == Csrs.MACHINE ? 0 : Csrs.pageTableLevels(satp);
+  /** Walks the page table only if the hart remembers nothing that allows the access. */
+  long translate(long virtual, Access type, int privilege) {
+    int levels = privilege == Csrs.MACHINE ? 0 : Csrs.pageTableLevels(csrs.satp());
     dirty = true;
     if (levels == 0) {
-      if (privilege == Csrs.SUPERVISOR) {
-        spaces.supervisorSawLocalPage();
-      }
       return virtual < 0 ? ~type.accessFault : virtual;
     }
     int unused = 64 - 12 - 9 * levels;
     if (virtual << unused >> unused != virtual) {
       return ~type.pageFault;
     }
-    long table = (satp & 0xfff_ffff_ffffL) << 12;
+    long leaf = spaces.leaf(virtual);
+    if (!allowed(leaf, type, privilege) || type == Access.STORE && !Leaf.isDirty(leaf)) {
+      leaf = walk(virtual, type, privilege, levels);
+      if (leaf < 0) {
+        return leaf;
+      }
+    }
+    dirty = Leaf.isDirty(leaf);
+    if (privilege == Csrs.SUPERVISOR && (leaf & (GLOBAL | USER)) == 0) {
+      spaces.supervisorSawLocalPage();
+    }
+    return Leaf.physical(leaf, virtual);
+  }
+
+  /** Sets accessed and dirty bits. Returns a {@link Leaf} or a fault. */
+  private long walk(long virtual, Access type, int privilege, int levels) {
+    long table = (csrs.satp() & 0xfff_ffff_ffffL) << 12;
     boolean global = false;
-    for (int shift = 3 + 9 * levels; shift >= 12; shift -= 9) {
+    for (int level = 0, shift = 3 + 9 * levels; level < levels; level++, shift -= 9) {
       long at = table + (virtual >>> shift & 511) * 8;
       if (!ram.contains(at) || !csrs.pmp.allows(at, 8, Access.LOAD, Csrs.SUPERVISOR)) {
         return ~type.accessFault;
@@ -99,44 +113,40 @@ final class Mmu {
         break;
       }
       global |= (entry & GLOBAL) != 0;
-      long base = (entry >>> 10 & 0xfff_ffff_ffffL) << 12;
-      if ((entry & (READ | WRITE | EXECUTE)) == 0) {
-        table = base;
+      path[level] = entry;
+      if (!Leaf.isLeaf(entry)) {
+        table = Leaf.target(entry);
         continue;
       }
-      long offset = (1L << shift) - 1;
-      if (!allowed(entry, type, privilege) || (base & offset) != 0) {
+      if (!allowed(entry, type, privilege) || (Leaf.target(entry) & (1L << shift) - 1) != 0) {
         break;
       }
-      long wanted = entry | ACCESSED | (type == Access.STORE ? DIRTY : 0);
-      if (wanted != entry) {
+      path[level] |= ACCESSED | (type == Access.STORE ? DIRTY : 0);
+      if (path[level] != entry) {
         if (!csrs.updatesPageTable()) {
           break;
         }
         if (!csrs.pmp.allows(at, 8, Access.STORE, Csrs.SUPERVISOR)) {
           return ~type.accessFault;
         }
-        ram.write(at, 8, wanted);
+        ram.write(at, 8, path[level]);
         code.written(at, 8);
       }
-      spaces.usedPage(virtual, shift);
-      dirty = (wanted & (WRITE | DIRTY)) == (WRITE | DIRTY);
-      if (privilege == Csrs.SUPERVISOR && !global && (entry & USER) == 0) {
-        spaces.supervisorSawLocalPage();
-      }
-      return base | virtual & offset;
+      global &= (entry & USER) == 0;
+      spaces.walked(virtual, path, shift, global);
+      return Leaf.of(path[level], shift, global);
     }
     return ~type.pageFault;
   }
 
   /** A leaf may name a memory type, which makes no difference here. Only leaves have A, D and U. */
   private boolean hasReservedBits(long entry) {
-    boolean leaf = (entry & (READ | WRITE | EXECUTE)) != 0;
+    boolean leaf = Leaf.isLeaf(entry);
     if (!leaf && (entry & (ACCESSED | DIRTY | USER)) != 0) {
       return true;
     }
     boolean typed = leaf && csrs.allowsMemoryTypes() && entry >>> MEMORY_TYPE_SHIFT < MEMORY_TYPES;
-    return (typed ? entry & (1L << MEMORY_TYPE_SHIFT) - 1 : entry) >>> RESERVED_SHIFT != 0;
+    return (typed ? entry & (1L << MEMORY_TYPE_SHIFT) - 1 : entry) >>> Leaf.END != 0;
   }
 
   private boolean allowed(long entry, Access type, int privilege) {
@@ -193,7 +203,7 @@ final class Mmu {
     if (usesTlb && type == Access.STORE) {
       unprotectPage(virtual);
     }
-    long host = usesTlb ? spaces.find(virtual, type) : 0;
+    long host = usesTlb ? spaces.tlbs.find(virtual, type) : 0;
     if (host != 0) {
       return host - ram.address + ram.base;
     }
@@ -227,7 +237,7 @@ final class Mmu {
       if (writable) {
         ram.changing(physical, size);
       }
-      spaces.enter(virtual, host, readable, writable);
+      spaces.tlbs.enter(virtual, host, readable, writable);
     } else if (!isDevice(physical, size) || (physical & size - 1) != 0) {
       return ~type.accessFault;
     }
@@ -248,7 +258,7 @@ final class Mmu {
     return false;
   }
 
-  /** Undoes {@link AddressSpaces#protectAll} for a store. Returns whether that was necessary. */
+  /** Undoes {@link Tlbs#protectAll} for a store. Returns whether that was necessary. */
   boolean unprotect(long virtual, int size) {
     boolean first = unprotectPage(virtual);
     boolean second = spansPages(virtual, size) && unprotectPage(virtual + size - 1);
@@ -256,7 +266,7 @@ final class Mmu {
   }
 
   private boolean unprotectPage(long virtual) {
-    long host = spaces.unprotect(virtual);
+    long host = spaces.tlbs.unprotect(virtual);
     if (host != 0) {
       ram.changing(host - ram.address + ram.base, 1);
     }

@@ -25,9 +25,12 @@ record NativeMemory(ByteBuffer bytes, long address) {
   private static final int PRIVATE_ANONYMOUS = 0x22;
   private static final int NO_RESERVE = 0x4000;
   private static final int DONT_NEED = 4;
-  private static final int HUGE_PAGES = 14;
+  private static final int REMOVE = 9;
+ private static final int HUGE_PAGES = 14;
   private static final int COLLAPSE = 25;
   private static final int CLOSE_ON_EXEC = 1;
+ private static final int INVALID_ARGUMENT = 22;
+ private static final int NO_FILE = -1;
   static final int HUGE_PAGE = 2 << 20;
 
   static NativeMemory data(int size) {
@@ -53,24 +56,81 @@ record NativeMemory(ByteBuffer bytes, long address) {
     return aligned;
   }
 
-  /** Memory that may exceed 2 GiB. */
-  record Large(LargeBuffer bytes, long address) {
+  /**
+   * Memory that may exceed 2 GiB.
+   *
+   * @param file through which it can be mapped elsewhere, too
+   */
+  record Large(LargeBuffer bytes, long address, int file) {
     static Large data(long size) {
-      return of(map(size, READ | WRITE, PRIVATE_ANONYMOUS | NO_RESERVE, -1), size);
+      return of(map(size, READ | WRITE, PRIVATE_ANONYMOUS | NO_RESERVE, -1), size, NO_FILE);
     }
 
     static Large huge(long size) {
-      return of(mapHuge(size), size);
+      return of(mapHuge(size), size, NO_FILE);
     }
 
-    private static Large of(long address, long size) {
-      return new Large(new LargeBuffer(size, new Pointer(address)::getByteBuffer), address);
+    /** As {@link #huge}, but in a file if the host can give that huge pages: since Linux 6.1. */
+    static Large inFile(long size) {
+      int file = size < HUGE_PAGE ? NO_FILE : createFile("vmft-ram", size);
+      if (file == NO_FILE) {
+        return huge(size);
+      }
+      long address = mapAt(mapHuge(size), size, READ | WRITE, FIXED | SHARED | NO_RESERVE, file);
+      Large memory = of(address, size, file);
+      if (memory.allocate(0) || Native.getLastError() != INVALID_ARGUMENT) {
+        return memory;
+      }
+      unmap(address, size);
+      close(file);
+      return huge(size);
+    }
+
+    private static Large of(long address, long size, int file) {
+      return new Large(new LargeBuffer(size, new Pointer(address)::getByteBuffer), address, file);
+    }
+
+    boolean isFile() {
+      return file != NO_FILE;
+    }
+
+    /** Makes a huge page of the file from this offset on. Returns whether the host has. */
+    boolean allocate(long offset) {
+      new Pointer(address).getByte(offset); // Linux refuses a range without any page
+      return advise(address + offset, Math.min(HUGE_PAGE, bytes.size() - offset), COLLAPSE);
     }
 
     /** See {@link NativeMemory#discard}. */
     void discard() {
-      advise(address, bytes.size(), DONT_NEED);
+      advise(address, bytes.size(), isFile() ? REMOVE : DONT_NEED);
     }
+
+    /** The same for good. */
+    void release() {
+      mapAt(address, bytes.size(), READ | WRITE, FIXED | PRIVATE_ANONYMOUS | NO_RESERVE, -1);
+      if (isFile()) {
+        close(file);
+      }
+    }
+  }
+
+  private static int createFile(String name, long size) {
+    int file = C.getFunction("memfd_create").invokeInt(new Object[] {name, CLOSE_ON_EXEC});
+    if (file != NO_FILE && C.getFunction("ftruncate").invokeInt(new Object[] {file, size}) != 0) {
+      close(file);
+      return NO_FILE;
+    }
+    return file;
+  }
+
+  private static void close(int file) {
+    C.getFunction("close").invokeInt(new Object[] {file});
+  }
+
+  /** Whether programs may set the base of the segment gs: since Linux 5.9. */
+  static boolean hasSegmentBase() {
+    long capabilities = C.getFunction("getauxval").invokeLong(new Object[] {26L}); // AT_HWCAP2
+    return (capabilities & 2) != 0;
   }
 
   /**
@@ -78,20 +138,17 @@ record NativeMemory(ByteBuffer bytes, long address) {
    * is both, which hardened hosts refuse.
    */
   static NativeMemory code(int size) {
-    int file = C.getFunction("memfd_create").invokeInt(new Object[] {"vmft-code", CLOSE_ON_EXEC});
-    if (file < 0) {
-      throw unavailable("create a memory file");
+    int file = createFile("vmft-code", size);
+    if (file == NO_FILE) {
+      throw unavailable("create a memory file for code");
     }
     try {
-      if (C.getFunction("ftruncate").invokeInt(new Object[] {file, (long) size}) != 0) {
-        throw unavailable("allocate memory for code");
-      }
       long writable = mapAt(mapHuge(size), size, READ | WRITE, FIXED | SHARED | NO_RESERVE, file);
       long executable =
           mapAt(mapHuge(size), size, READ | EXECUTE, FIXED | SHARED | NO_RESERVE, file);
       return new NativeMemory(of(writable, size).bytes, executable);
     } finally {
-      C.getFunction("close").invokeInt(new Object[] {file});
+ close(file);
     }
   }
 
@@ -124,8 +181,8 @@ record NativeMemory(ByteBuffer bytes, long address) {
     C.getFunction("munmap").invokeInt(new Object[] {new Pointer(address), size});
   }
 
-  private static void advise(long address, long size, int advice) {
-    C.getFunction("madvise").invokeInt(new Object[] {new Pointer(address), size, advice});
+  private static boolean advise(long address, long size, int advice) {
+    return C.getFunction("madvise").invokeInt(new Object[] {address, size, advice}) == 0;
   }
 
   /**

@@ -14,7 +14,7 @@ import vmft.engine.MemorySnapshot;
  * Guest RAM by physical address. Callers have checked the address with {@link #contains}.
  *
  * <p>{@link #changing} comes before each change: a store by the host, by the interpreter or by a
- * page table walk, and the entry of a writable page into a TLB.
+ * page table walk, and the entry of a writable page into a TLB or a window.
  */
 final class Ram {
   final long base;
@@ -39,13 +39,45 @@ final class Ram {
   /** Memory of old snapshots for new ones. Its pages have been given back to the host. */
   private final Deque<NativeMemory.Large> unused = new ArrayDeque<>();
 
-  Ram(long base, long size) {
+  /** Huge pages of the file that exist. */
+  private final BitSet allocated = new BitSet();
+
+  private boolean watched;
+
+  /**
+   * @param forWindows whether it should lie in a file, so that a {@link Window} can map it
+   */
+  Ram(long base, long size, boolean forWindows) {
     this.base = base;
     this.size = size;
-    memory = NativeMemory.Large.huge(size);
+    memory = forWindows ? NativeMemory.Large.inFile(size) : NativeMemory.Large.huge(size);
     bytes = memory.bytes();
     address = memory.address();
     changedAfter = new int[(int) (size / MemorySnapshot.PAGE_BYTES)];
+  }
+
+  boolean isFile() {
+    return memory.isFile();
+  }
+
+  int file() {
+    return memory.file();
+  }
+
+  /** Whether somebody wants to know which pages change. */
+  boolean isWatched() {
+    return watched;
+  }
+
+  /** Lets the host use huge pages for this range, which it does not do by itself in a file. */
+  void allocate(long physical, long length) {
+    int last = (int) ((physical - base + length - 1) / NativeMemory.HUGE_PAGE);
+    for (int i = (int) ((physical - base) / NativeMemory.HUGE_PAGE); i <= last && isFile(); i++) {
+      if (!allocated.get(i)) {
+        allocated.set(i);
+        memory.allocate((long) i * NativeMemory.HUGE_PAGE);
+      }
+    }
   }
 
   boolean contains(long physical) {
@@ -109,6 +141,7 @@ final class Ram {
     CopyOnWrite snapshot = new CopyOnWrite(bytes, copies, pages);
     snapshots.add(snapshot);
     snapshotsTaken++;
+ watched = true;
     return snapshot;
   }
 
@@ -116,7 +149,8 @@ final class Ram {
     if (length == 0) {
       return;
     }
-    int first = page(physical);
+    allocate(physical, length);
+ int first = page(physical);
     int last = page(physical + length - 1);
     changed.set(first, last + 1);
     Arrays.fill(changedAfter, first, last + 1, snapshotsTaken);
@@ -140,7 +174,8 @@ final class Ram {
 
   /** The TLBs must hold no writable page. */
   BitSet takeChangedPages() {
-    BitSet taken = changed;
+    watched = true;
+ BitSet taken = changed;
     changed = new BitSet();
     used.or(taken);
     return taken;
@@ -157,15 +192,16 @@ final class Ram {
     }
     used.clear();
     changed.clear();
+ allocated.clear();
     memory.discard();
   }
 
-  private int page(long physical) {
+  int page(long physical) {
     return (int) ((physical - base) / MemorySnapshot.PAGE_BYTES);
   }
 
   void discard() {
     snapshots.forEach(CopyOnWrite::close);
-    memory.discard();
+    memory.release();
   }
 }

@@ -105,7 +105,7 @@ final class SimpleRun {
 
   private boolean load(Instruction i, long address) {
     int size = i.op().accessSize();
-    long host = Mmu.spansPages(address, size) ? 0 : spaces.find(address, Access.LOAD);
+    long host = Mmu.spansPages(address, size) ? 0 : spaces.tlbs.find(address, Access.LOAD);
     if (host != 0) {
       hart.setX(i.rd(), Interpreter.loaded(i, ram.read(host - ram.address + ram.base, size)));
     }
@@ -114,7 +114,7 @@ final class SimpleRun {
 
   private boolean store(Instruction i, long address) {
     int size = i.op().accessSize();
-    long host = Mmu.spansPages(address, size) ? 0 : spaces.find(address, Access.STORE);
+    long host = Mmu.spansPages(address, size) ? 0 : spaces.tlbs.find(address, Access.STORE);
     if (host != 0) {
       ram.put(host - ram.address + ram.base, size, hart.x(i.rs2()));
     }

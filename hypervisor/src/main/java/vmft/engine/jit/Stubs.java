@@ -98,6 +98,11 @@ final class Stubs {
     }
     x.move(RBP, RDX);
     x.move(RDX, RCX);
+    x.memory(MOV, RCX, RBP, field(Hart.WINDOW));
+    x.registers(TEST, RCX, RCX);
+    int noWindow = x.jumpIf(EQUAL);
+    x.bytes(0xf3, 0x48, 0x0f, 0xae, 0xd9); // wrgsbase rcx
+    x.bind(noWindow);
     x.loadMxcsr(RBP, field(Hart.MXCSR));
     for (int r = 0; r < HOST.length; r++) {
       if (HOST[r] >= 0) {

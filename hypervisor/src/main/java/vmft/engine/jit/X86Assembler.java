@@ -171,13 +171,13 @@ final class X86Assembler {
   }
 
   /**
-   * The same with memory at {@code base + index + displacement}.
+   * The same with memory at {@code base + index + displacement}, in three bytes or more.
    *
    * @param index a register, or -1 for none
    */
   void indexed(int op, boolean wide, int register, int base, int index, int displacement) {
     if (index < 0) {
-      opcode(wide, register, base, op, op == STORE_BYTE);
+      opcode(wide, register, base, op, true);
       address(register, base, displacement);
       return;
     }
