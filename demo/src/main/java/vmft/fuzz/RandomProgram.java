@@ -22,6 +22,7 @@ import vmft.fuzz.RandomInstructions.Mix;
  * 0x00000  handlers: machine mode, then at 0x800 supervisor mode
  * 0x01000  table of 64 entries: pc, mstatus
  * 0x02000  page tables of three levels, which map RAM and the device to equal addresses
+ *          and RAM once more at the top, as global pages
  * 0x08000  code
  * 0x10000  data
  * </pre>
@@ -51,6 +52,10 @@ final class RandomProgram {
   private static final long SUM = 1 << 18;
   private static final int VALID_PAGE = 0xcf; // for the supervisor, with all permissions
   private static final int USER = 16;
+ private static final int GLOBAL = 32;
+
+ /** From the lower address of RAM to the upper one. */
+ private static final long UP = -1L << 32;
 
   private static final String[] INTEGERS =
       ("0 1 -1 2 63 64 9223372036854775807 -9223372036854775808 2147483647 -2147483648 4294967295"
@@ -84,12 +89,16 @@ final class RandomProgram {
   private final Random random;
   private final RandomInstructions instructions;
 
+ /** Added to the addresses that the supervisor starts with: 0 or {@link #UP}. */
+ private final long kernel;
+
   RandomProgram(long seed) {
     this.seed = seed;
     mix = Mix.values()[Math.floorMod(seed, Mix.values().length)];
     random = new Random(seed);
     instructions = new RandomInstructions(random, mix);
-    random.nextBytes(ram);
+    kernel = random.nextInt(3) == 0 ? UP : 0;
+ random.nextBytes(ram);
     Arrays.fill(ram, CODE_END, DATA_START, (byte) 0); // exceptions
     registers();
     code();
@@ -121,14 +130,14 @@ final class RandomProgram {
               ? -1L << 32 | Float.floatToIntBits(sign * single()) & 0xffff_ffffL
               : Double.doubleToLongBits(sign * real());
     }
-    x[DATA] = RAM + DATA_START + 512;
+    x[DATA] = kernel + RAM + DATA_START + 512;
     x[STACK] = RAM + DATA_START + 0x1800;
-    x[PAGE_END] = RAM + DATA_START + 0x2ffc;
+    x[PAGE_END] = kernel + RAM + DATA_START + 0x2ffc;
     x[DEVICE_REGISTER] = DEVICE + 256;
     csrs.put(0x003, (long) random.nextInt(5) << 5);
     csrs.put(0x105, RAM + SUPERVISOR_HANDLER);
     csrs.put(0x106, (long) random.nextInt(8));
-    csrs.put(0x180, random.nextInt(4) == 0 ? 0 : 8L << 60 | RAM + ROOT >>> 12);
+    csrs.put(0x180, kernel == 0 && random.nextInt(3) == 0 ? 0 : 8L << 60 | RAM + ROOT >>> 12);
     csrs.put(0x302, random.nextInt() & 0xb1ffL);
     csrs.put(0x303, random.nextBoolean() ? 0x222L : 0);
     csrs.put(0x304, random.nextInt() & 0xaaaL);
@@ -165,17 +174,18 @@ final class RandomProgram {
   private void code() {
     for (int offset = CODE; offset < CODE_END; offset += units.get(units.size() - 1).length) {
       int left = (offset & -4096) + 4096 - offset; // no sequence continues in another page
-      int length = random.nextInt(50) == 0 ? SEQUENCE : random.nextInt(3) == 0 ? 2 : 4;
+      int length = random.nextInt(40) == 0 ? SEQUENCE : random.nextInt(3) == 0 ? 2 : 4;
       boolean fits = length == SEQUENCE ? length <= left : offset + length <= CODE_END;
       units.add(new Unit(offset, fits ? length : 2));
     }
     for (int i = 0; i < units.size(); i++) {
       Unit unit = units.get(i);
       if (unit.length == SEQUENCE) {
-        switch (random.nextInt(4)) {
+        switch (random.nextInt(6)) {
           case 0 -> overwriteCode(i);
           case 1 -> changePage(i);
           case 2 -> rotate(i);
+ case 3, 4 -> pair(i);
           default -> returnTo(i);
         }
       } else if (unit.length == 2) {
@@ -244,7 +254,10 @@ final class RandomProgram {
         FENCE_I);
   }
 
-  /** Gives a page of data other permissions, or another place in memory. */
+  /**
+   * Gives a page of data other permissions, or another place in memory. Without a fence, only our
+   * own engines agree on what follows.
+   */
   private void changePage(int at) {
     int entry = entry(DATA_PAGE + random.nextInt(4), dataFlags());
     int distance = LEAVES + 8 * (DATA_PAGE + random.nextInt(4)) - units.get(at).offset - 8;
@@ -254,8 +267,7 @@ final class RandomProgram {
         lower(SCRATCH, entry),
         relative(SCRATCH_2, distance),
         add(SCRATCH_2, distance),
-        word(0x23, 0, 3, SCRATCH_2, SCRATCH, 0),
-        SFENCE_VMA);
+        word(0x23, 0, 3, SCRATCH_2, SCRATCH, 0), mix == Mix.EVERYTHING ? pick(SFENCE_VMA, NOP) : SFENCE_VMA);
   }
 
   /** Rotates a register in three instructions, and may use the results of the first two again. */
@@ -276,6 +288,36 @@ final class RandomProgram {
         word(0x33, to, 6, one, two, 0),
         word(0x33, pick(one, two), 0, pick(to, from), pick(one, two, from), 0),
         word(0x33, pick(one, two), 4, pick(to, from), to, 0),
+        NOP);
+  }
+
+  /** Two instructions that generated code may join, between others that use their registers. */
+  private void pair(int at) {
+    int from = random.nextInt(SCRATCH);
+    int first = pick(SCRATCH, SCRATCH, 10, 10, 0);
+    int to = pick(first, first, SCRATCH_2, 11);
+    int other = pick(SCRATCH_2, 11, first, from);
+    boolean wide = random.nextBoolean();
+    int shifts = wide ? 0x13 : 0x1b;
+    int left = wide ? pick(32, 48, 56) : pick(16, 24);
+    int right = left - pick(0, 0, 1, 3, 16, -1) | pick(0, 0x400);
+    int value = random.nextBoolean() ? random.nextInt() : Integer.MAX_VALUE - random.nextInt(4096);
+    int[] two =
+        switch (random.nextInt(4)) {
+          case 0 -> new int[] {pick(upper(first, value), relative(first, value)),
+              word(pick(0x13, 0x1b), to, 0, first, 0, 0) | value << 20};
+          case 1 -> new int[] {word(0x13, first, 1, from, random.nextInt(5), 0),
+              pick(word(0x33, to, 0, first, other, 0), word(0x33, to, 0, other, first, 0))};
+          default -> new int[] {word(shifts, first, 1, from, 0, 0) | left << 20,
+              word(shifts, to, 5, first, 0, 0) | right << 20};
+        };
+    write(
+        units.get(at).offset,
+        word(0x33, pick(first, SCRATCH_2), 4, from, other, 0),
+        two[0],
+        two[1],
+        word(0x33, pick(first, to), 0, pick(to, from), pick(first, from), 0),
+        word(0x33, pick(first, SCRATCH_2), 4, to, from, 0),
         NOP);
   }
 
@@ -356,7 +398,8 @@ final class RandomProgram {
         floatState = FLOAT_DIRTY; // Unicorn does not notice a change of the exception flags alone
       }
       long status = pick(0, 0, 1, 1, 3) << 11 | floatState | random.nextInt() & 0x6e01a2L;
-      memory.putLong(TABLE + 16 * i, RAM + units.get(random.nextInt(units.size())).offset);
+      long base = (status >> 11 & 3) == 1 ? kernel + RAM : RAM;
+memory.putLong(TABLE + 16 * i, base + units.get(random.nextInt(units.size())).offset);
       memory.putLong(TABLE + 16 * i + 8, mix == Mix.EVERYTHING ? status : status & ~(MPRV | SUM));
     }
   }
@@ -379,7 +422,8 @@ final class RandomProgram {
     }
     memory.putLong(ROOT, VALID_PAGE | USER); // the first GiB, with the device
     memory.putLong(ROOT + 16, entry(MIDDLE >> 12, 1));
-    memory.putLong(MIDDLE, entry(LEAVES >> 12, 1));
+    memory.putLong(ROOT + 8 * 510, entry(MIDDLE >> 12, 1 | GLOBAL));
+ memory.putLong(MIDDLE, entry(LEAVES >> 12, 1));
     for (int page = 0; page < RAM_BYTES >> 12; page++) {
       boolean code = page >= CODE >> 12 && page < CODE_END >> 12;
       int flags = page >= DATA_PAGE ? dataFlags() : VALID_PAGE;

@@ -6,7 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The block being generated: access to guest registers, and exits, whose code follows the block.
+ * The block being generated: access to guest registers, and exits, whose code lies
+ * apart from that of the blocks.
  */
 final class BlockBuilder {
   /**
@@ -19,6 +20,9 @@ final class BlockBuilder {
   private record Leaving(
       int site, Exit exit, int size, int count, int offset, int code, Loop loop, int access) {}
 
+  /** The jumps that a call takes if the jump cache lacks its target, and where it returns to. */
+  private record MissedCall(int[] sites, int back) {}
+
   private static final int NONE = -1;
   private static final int[] STANDARD = Stubs.hosts();
 
@@ -26,7 +30,8 @@ final class BlockBuilder {
   private final Stubs stubs;
  private final CodeCache cache;
   private final List<Leaving> leavings = new ArrayList<>();
-  private int[] hosts = STANDARD;
+  private final List<MissedCall> missedCalls = new ArrayList<>();
+ private int[] hosts = STANDARD;
   private Loop loop;
 
   /** By segment of the loop: the position of its code. */
@@ -35,7 +40,7 @@ final class BlockBuilder {
   /** Offset in RAM of the present instruction. */
   int offset;
 
-  /** Instructions of the block before it. */
+  /** Instructions before it that have not been subtracted from {@link Hart#LEFT}. */
   int count;
 
   // The guest register that rax still holds, as long as no code has followed
@@ -62,6 +67,7 @@ final class BlockBuilder {
     loop = null;
     hosts = STANDARD;
     leavings.clear();
+ missedCalls.clear();
   }
 
   // Loops
@@ -187,6 +193,14 @@ final class BlockBuilder {
     }
   }
 
+  /** Subtracts the instructions up to the end of the present one, which must not leave any more. */
+  void retireThroughPresent() {
+    boolean keepsRax = x.position() == inRaxUntil;
+    x.immediate(SUB_I, X86Assembler.R15, count + 1);
+    count = -1;
+    inRaxUntil = keepsRax ? x.position() : inRaxUntil;
+  }
+
   // Exits
 
   /** Leaves the present instruction to the interpreter. */
@@ -228,6 +242,17 @@ final class BlockBuilder {
 
   /** Writes the code for all exits. */
   void finish() {
+    cache.writeApart(this::writeExits);
+  }
+
+  private void writeExits() {
+    for (MissedCall call : missedCalls) {
+      for (int site : call.sites) {
+        x.bind(site);
+      }
+      x.call(stubs.jump);
+      x.jump(call.back);
+    }
     for (Leaving leaving : leavings) {
       if (leaving.exit == Exit.LINK_PAGES) {
         finishPageLink(leaving);
@@ -263,59 +288,52 @@ final class BlockBuilder {
     }
   }
 
-  /** Jumps to code in another page, once {@link #linkPages} has been told where it is. */
-  void jumpToPage(int target) {
+  /** Jumps to code in another page, or calls it; see {@link PageLink}. */
+  void jumpToPage(int target, boolean calls) {
     int link = x.position();
-    writePageLink(0, 0, 0, 0, 0);
-    leave(0, Exit.LINK_PAGES, target, link);
+    new PageLink(link, calls, 0).write(x, 0, 0, 0, 0);
+    int back = calls ? x.position() : 0;
+    leavings.add(new Leaving(back, Exit.LINK_PAGES, 0, 0, target, link, null, 0));
   }
 
   /**
    * Most misses go through the jump cache. The others let Java link the jump to the present page.
    */
   private void finishPageLink(Leaving leaving) {
-    int miss = x.position();
-    linkPages(leaving.code, 0, 0, 0, 0, miss);
+    int back = leaving.site;
+    PageLink link = new PageLink(leaving.code, back != 0, x.position());
+    link.rewrite(x, 0, 0, 0, 0);
+    if (link.calls()) {
+      int function = x.call();
+      x.jump(back);
+      x.bind(function);
+    }
     x.memoryImmediate(SUB_I, RBP, Stubs.field(Hart.RELINK_COUNTDOWN), 1);
-    int link = x.jumpIf(LESS);
+    int relink = x.jumpIf(LESS);
     x.memory(MOV, RAX, RBP, Stubs.field(Hart.DELTA));
     x.immediate(ADD_I, RAX, leaving.offset);
     x.jump(stubs.jump);
-    x.bind(link);
+    x.bind(relink);
     x.call(stubs.exit);
     int words = x.position();
-    x.word(Exit.LINK_PAGES.word(0, 0));
+    x.word(Exit.LINK_PAGES.word(link.calls() ? 1 : 0, 0));
     x.word(leaving.offset);
     x.word(leaving.code - words);
-    x.word(miss);
+    x.word(link.miss());
   }
 
   /**
-   * Links a jump between pages. The link holds while the context is the same and the jumping page
-   * is at the same address.
-   *
-   * @param delta of the jumping page; see {@link Hart#DELTA}
-   * @param targetDelta of the target's page
-   * @param miss the code for all other cases
+   * Jumps to the virtual address in rax, or calls it. Each such place has a jump of its own, which
+   * the processor predicts better than a shared one.
    */
-  void linkPages(int link, int context, long delta, long targetDelta, int target, int miss) {
-    int end = x.position();
-    x.position(link);
-    writePageLink(context, delta, targetDelta, target, miss);
-    x.position(end);
-  }
-
-  /** Context 0, which never exists, reserves enough space for every later version of the link. */
-  private void writePageLink(int context, long delta, long targetDelta, int target, int miss) {
-    x.compareWord(RBP, Stubs.field(Hart.CONTEXT), context);
-    x.jumpIf(NOT_EQUAL, miss);
-    x.loadLong(RCX, delta);
-    x.memory(CMP, RCX, RBP, Stubs.field(Hart.DELTA));
-    x.jumpIf(NOT_EQUAL, miss);
-    if (targetDelta != delta || context == 0) {
-      x.loadLong(RCX, targetDelta);
-      x.memory(STORE, RCX, RBP, Stubs.field(Hart.DELTA));
+  void jumpToRax(boolean calls) {
+    int[] misses = Stubs.throughJumpCache(x, calls);
+    if (calls) {
+      missedCalls.add(new MissedCall(misses, x.position()));
+      return;
     }
-    x.jump(target);
+    for (int miss : misses) {
+      x.bind(miss, stubs.jump);
+    }
   }
 }

@@ -21,7 +21,7 @@ final class CodeCache {
  private static final int FORMS = Form.values().length;
 
   /** More than any block needs. */
-  private static final int RESERVE = 1 << 20;
+  private static final int RESERVE = 1 << 19;
 
   /** Instructions per block. */
   private static final int MAX_BLOCK = 100;
@@ -34,9 +34,6 @@ final class CodeCache {
 
   /** Less code is not worth a huge page. */
   private static final int SMALL_CODE = 128 << 10;
-
-  /** Room for the words that redirect a block. */
-  private static final int MIN_CODE = 16;
 
   /** A page with generated code. */
   private static final class Page {
@@ -87,7 +84,7 @@ final class CodeCache {
   private final Observer observer;
   private final NativeMemory tables;
 
- /** See {@link Hart#FAULT_EXITS}. */
+ /** See {@link Hart#FAULT_EXITS}. A dropped block keeps its offset in RAM here. */
  private final NativeMemory faultExits;
 
 
@@ -102,6 +99,12 @@ final class CodeCache {
    * Code up to here lies in huge pages, because a Linux guest has more than the host's TLB covers.
    */
   private int hugeEnd;
+
+  /** The second half of the cache has the exits, so that the code that usually runs lies dense. */
+  private final int half;
+
+  private int exitsEnd;
+  private int exitsHugeEnd;
 
   /**
    * @param hart any of the machine's: they have one instruction set
@@ -125,7 +128,9 @@ final class CodeCache {
     tableOf = new int[FORMS * pages.length];
     patience = new byte[pages.length];
     tables = NativeMemory.huge(Math.min(tableOf.length + 3, MAX_TABLES) * TABLE_BYTES);
- faultExits = NativeMemory.huge(code.bytes().capacity());
+ half = code.bytes().capacity() / 2;
+ exitsHugeEnd = half;
+ faultExits = NativeMemory.huge(half);
     clear();
   }
 
@@ -144,12 +149,13 @@ final class CodeCache {
     tables.discard(); // to zeros
     tablesUsed = 1; // a table of 0 means none
     x.position(stubs.end);
+ exitsEnd = half;
     contexts.reset();
     spaces.forEach(hart -> hart.forgetCode(code.address() + stubs.unknownReturn));
   }
 
   boolean full() {
-    return x.position() > code.bytes().capacity() - RESERVE
+    return Math.max(x.position(), exitsEnd - half) > half - RESERVE
         || (tablesUsed + 2) * TABLE_BYTES > tables.bytes().capacity()
         || contexts.exhausted();
   }
@@ -221,7 +227,6 @@ final class CodeCache {
   }
 
   void add(long physical, int position) {
-    pad(position);
     tables.bytes().putInt(code(physical).table + 4 * slot(physical), position);
   }
 
@@ -251,12 +256,28 @@ final class CodeCache {
     return 1L << (physical & PAGE - 1) / 64;
   }
 
-  private void pad(int position) {
-    x.position(Math.max(x.position(), position + MIN_CODE));
-    if (position > hugeEnd + SMALL_CODE) {
-      code.collapse(hugeEnd);
-      hugeEnd += NativeMemory.HUGE_PAGE;
+  /** Lets the writer add code to the exits. */
+  void writeApart(Runnable writer) {
+    int end = x.position();
+    x.position(exitsEnd);
+    writer.run();
+    exitsEnd = x.position();
+    x.position(end);
+    hugeEnd = inHugePages(hugeEnd, end);
+    exitsHugeEnd = inHugePages(exitsHugeEnd, exitsEnd);
+  }
+
+  private int inHugePages(int from, int to) {
+    if (to <= from + SMALL_CODE) {
+      return from;
     }
+    code.collapse(from);
+    return from + NativeMemory.HUGE_PAGE;
+  }
+
+  /** Whether there may be a block that starts here. */
+  boolean mayTranslate(long physical) {
+    return !full() && !crosses(physical) && !observer.interprets(physical);
   }
 
   /** Whether this address holds the first half of an instruction that ends in another page. */
@@ -276,7 +297,6 @@ final class CodeCache {
   }
 
   void addCrossing(long physical, int word, int position) {
-    pad(position);
     Page page = page(physical);
     page.covered[LAST_SLOT >> 6] |= 1L << LAST_SLOT;
     code(physical).crossingWord = word;
@@ -428,11 +448,15 @@ final class CodeCache {
     if (position != 0) {
       int end = x.position();
       x.position(position);
-      x.call(stubs.exit);
-      x.word(Exit.STALE.word(0, 0));
-      x.word(offset);
-      x.position(end);
+      x.call(stubs.stale);
+ faultExits.bytes().putInt(position & -Integer.BYTES, offset);
+x.position(end);
     }
+  }
+
+  /** Offset in RAM of the dropped block at this position. */
+  int offsetOfDropped(int position) {
+    return faultExits.bytes().getInt(position & -Integer.BYTES);
   }
 
   void free() {

@@ -4,27 +4,41 @@ import static vmft.engine.jit.X86Assembler.*;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import vmft.engine.jit.Instruction.Op;
 
 /**
- * Translates blocks to x86-64: integer arithmetic and jumps here, the rest in {@link MemoryCode},
- * {@link FloatCode} and {@link StatusCode}.
+ * Translates blocks to x86-64: jumps here, the rest in {@link ArithmeticCode}, {@link IdiomCode},
+ * {@link MemoryCode}, {@link FloatCode} and {@link StatusCode}.
  */
 final class CodeGenerator {
   private static final int PAGE = 4096;
+
+  /** Blocks behind calls that are translated ahead, so that a return needs no jump. */
+  private static final int MAX_AHEAD = 3;
+
+  private static final int NO_JUMP = -1;
 
   private final Ram ram;
   private final CodeCache cache;
   private final X86Assembler x;
   private final Stubs stubs;
   private final BlockBuilder b;
-  private final MemoryCode memory;
+  private final ArithmeticCode arithmetic;
+ private final IdiomCode idioms;
+ private final MemoryCode memory;
   private final FloatCode floats;
   private final RoundingCode rounding;
   private final StatusCode status;
   private final BitCode bits;
   private int page; // any offset in the page of the block
-  private boolean narrow; // whether nothing reads the upper half of the next result
+
+  // The last jump that has no target yet: its site, and the position of its block
+  private int openJump = NO_JUMP;
+  private int openBlock;
+
+  /** Offset in RAM behind the call that ends the block, if the open jump leads there. */
+  private Integer behindCall;
 
   // While a loop is translated
   private Loop loop;
@@ -44,7 +58,9 @@ final class CodeGenerator {
     this.x = x;
     this.stubs = stubs;
     b = new BlockBuilder(x, stubs, cache);
-    memory = new MemoryCode(b, ram, cache);
+    arithmetic = new ArithmeticCode(b);
+ idioms = new IdiomCode(b, arithmetic);
+ memory = new MemoryCode(b, ram, cache);
     rounding = new RoundingCode(b);
     floats = new FloatCode(b, rounding);
     status = new StatusCode(b);
@@ -53,6 +69,19 @@ final class CodeGenerator {
 
   /** Returns the position of the code. */
   int translate(long physical) {
+    int start = translateBlock(physical);
+    // Only programs in windows are sure not to keep their variables behind a call.
+    for (int i = 0; i < MAX_AHEAD && behindCall != null && cache.form() != Form.CHECKED; i++) {
+      long next = ram.physical(behindCall);
+      if (!cache.mayTranslate(next) || cache.find(next) != 0) {
+        break;
+      }
+      link(openJump, next, false);
+    }
+    return start;
+  }
+
+  private int translateBlock(long physical) {
     int start = x.position();
     translate(physical, cache.block(physical), true);
     cache.add(physical, start);
@@ -76,17 +105,27 @@ final class CodeGenerator {
     return start;
   }
 
-  /** Links a jump that has left with {@link Exit#LINK}. */
-  void link(int site, int target) {
+  /**
+   * Links a jump that has left with {@link Exit#LINK}, and returns its target. New code takes the
+   * place of the jump if nothing follows that.
+   */
+  int link(int site, long physical, boolean ahead) {
+    int target = cache.find(physical);
+    int jump = site - 1;
+    boolean last = site == openJump && site + Integer.BYTES == x.position();
+    if (target == 0 && last && jump - openBlock >= X86Assembler.CALL_BYTES) {
+      x.position(jump);
+      return ahead ? translate(physical) : translateBlock(physical);
+    }
+    if (target == 0) {
+      target = ahead ? translate(physical) : translateBlock(physical);
+    }
     x.bind(site, target);
+    return target;
   }
 
-  /** Overwrites the call that has left with {@link Exit#STALE}. */
-  void redirect(int exit, int target) {
-    redirectBlock(exit - X86Assembler.CALL_BYTES, target);
-  }
-
-  private void redirectBlock(int block, int target) {
+  /** Makes a block jump to other code. */
+  void redirect(int block, int target) {
     int end = x.position();
     x.position(block);
     x.jump(target);
@@ -94,13 +133,20 @@ final class CodeGenerator {
   }
 
   /** Links a jump that has left with {@link Exit#LINK_PAGES}. */
-  void linkPages(int link, int context, long delta, long targetDelta, int target, int miss) {
-    b.linkPages(link, context, delta, targetDelta, target, miss);
+  void linkPages(PageLink link, int context, long delta, long targetDelta, int target) {
+    link.rewrite(x, context, delta, targetDelta, target);
+  }
+
+  private void begin(long physical) {
+    page = (int) (physical - ram.base);
+    openJump = NO_JUMP;
+    openBlock = x.position();
+    behindCall = null;
+    b.begin(page);
   }
 
   private void translate(long physical, List<Instruction> block, boolean groups) {
-    page = (int) (physical - ram.base);
-    b.begin(page);
+    begin(physical);
     memory.begin(block, groups, null);
     if (generate(block)) {
       retire(b.count, b.offset, false);
@@ -127,7 +173,7 @@ final class CodeGenerator {
       loop.rememberNoPages();
     }
     int start = x.position();
-    b.begin(page);
+    begin(physical);
     b.enterLoop(loop);
     memory.expectDistance(unmapped ? ram.address - ram.base : 0);
     for (int i = 0; i < loop.segments.size(); i++) {
@@ -157,7 +203,7 @@ final class CodeGenerator {
     loop = null;
     b.finish();
     if (cache.find(physical) != 0) {
-      redirectBlock(cache.find(physical), start);
+      redirect(cache.find(physical), start);
     }
     cache.add(physical, start);
     x.flush();
@@ -173,11 +219,10 @@ final class CodeGenerator {
         floatChecked = checkFloat(instruction);
       }
       floatChecked &= instruction.op() != Op.SYSTEM;
-      int next = i + 3;
-      if (!rotate(block, i)) {
-        next = i + 1;
-        b.deadStore = isDeadStore(block, i);
-        narrow = instruction.op().isWord() && isReadAsWord(block, i);
+      int next = i + idioms.generate(block, i);
+      if (next == i) {
+        next++;
+        arithmetic.prepare(block, i);
         open = generate(instruction, i == 0 ? null : block.get(i - 1), i);
       }
       for (; i < next; i++) {
@@ -204,68 +249,9 @@ final class CodeGenerator {
     return !instruction.op().isStore();
   }
 
-  /**
-   * Whether only the next instruction reads the result, and a later one overwrites it before the
-   * guest could stop.
-   */
-  private boolean isDeadStore(List<Instruction> block, int index) {
-    Op op = block.get(index).op();
-    int register = block.get(index).rd();
-    if (register == 0
-        || b.host(register) >= 0
-        || index + 1 == block.size()
-        || !op.neverStops() && (op.accessSize() == 0 || op == Op.FLW || op == Op.FLH)) {
-      return false;
-    }
-    Instruction next = block.get(index + 1);
-    return next.op().neverStops()
-        && (!next.reads(register) || findsInRax(next, register))
-        && (next.rd() == register || isOverwritten(register, block, index + 2));
-  }
-
-  /** Whether a register gets a new value before an instruction reads it or the guest could stop. */
-  private static boolean isOverwritten(int register, List<Instruction> block, int from) {
-    for (int i = from; i < block.size() && block.get(i).op().neverStops(); i++) {
-      if (block.get(i).reads(register)) {
-        return false;
-      }
-      if (block.get(i).rd() == register) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  /** Whether only the lower half of a result is read before a later instruction overwrites it. */
-  private static boolean isReadAsWord(List<Instruction> block, int index) {
-    int register = block.get(index).rd();
-    for (int i = index + 1; i < block.size() && block.get(i).op().neverStops(); i++) {
-      if (block.get(i).reads(register) && !block.get(i).op().isWord()) {
-        return false;
-      }
-      if (block.get(i).rd() == register) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  /** Whether the code for an instruction reads a register before it changes rax. */
-  private boolean findsInRax(Instruction i, int register) {
-    return i.rs1() == register
-        || switch (i.op()) {
-          case SUB, SUBW -> b.host(i.rd()) >= 0;
-          case SLT, SLTU -> b.host(i.rs1()) >= 0;
-          default -> true;
-        };
-  }
-
   /** Returns whether the next instruction may follow directly. */
   private boolean generate(Instruction i, Instruction previous, int index) {
-    int rd = i.rd();
-    int rs1 = i.rs1();
-    int rs2 = i.rs2();
-    int imm = i.imm();
+    
     if (loop != null && Loop.isReturn(i) && segment.back() != 0) {
       jumpInLoop(segment.back(), true);
       return false;
@@ -278,53 +264,6 @@ final class CodeGenerator {
       return extension(i, index) || left();
     }
     switch (i.op()) {
-      case NOP -> {}
-      case LUI -> {
-        int t = b.target(rd);
-        x.load(t, imm);
-        b.define(rd, t);
-      }
-      case AUIPC -> address(rd, (long) b.offset + imm);
-      case ADDI -> add(rd, rs1, imm);
-      case XORI -> immediate(XOR_I, rd, rs1, imm);
-      case ORI -> immediate(OR_I, rd, rs1, imm);
-      case ANDI -> immediate(AND_I, rd, rs1, imm);
-      case SLTI -> setImmediate(LESS, rd, rs1, imm);
-      case SLTIU -> setImmediate(BELOW, rd, rs1, imm);
-      case SLT -> set(LESS, rd, rs1, rs2);
-      case SLTU -> set(BELOW, rd, rs1, rs2);
-      case SLLI -> shift(SHL, true, rd, rs1, imm);
-      case SRLI -> shift(SHR, true, rd, rs1, imm);
-      case SRAI -> shift(SAR, true, rd, rs1, imm);
-      case SLLIW -> shift(SHL, false, rd, rs1, imm);
-      case SRLIW -> shift(SHR, false, rd, rs1, imm);
-      case SRAIW -> shift(SAR, false, rd, rs1, imm);
-      case ADDIW -> addWord(rd, rs1, imm);
-      case ADD -> binary(ADD, true, rd, rs1, rs2);
-      case SUB -> binary(SUB, true, rd, rs1, rs2);
-      case XOR -> binary(XOR, true, rd, rs1, rs2);
-      case OR -> binary(OR, true, rd, rs1, rs2);
-      case AND -> binary(AND, true, rd, rs1, rs2);
-      case MUL -> binary(IMUL, true, rd, rs1, rs2);
-      case ADDW -> binary(ADD, false, rd, rs1, rs2);
-      case SUBW -> binary(SUB, false, rd, rs1, rs2);
-      case MULW -> binary(IMUL, false, rd, rs1, rs2);
-      case SLL -> shiftBy(SHL, true, rd, rs1, rs2);
-      case SRL -> shiftBy(SHR, true, rd, rs1, rs2);
-      case SRA -> shiftBy(SAR, true, rd, rs1, rs2);
-      case SLLW -> shiftBy(SHL, false, rd, rs1, rs2);
-      case SRLW -> shiftBy(SHR, false, rd, rs1, rs2);
-      case SRAW -> shiftBy(SAR, false, rd, rs1, rs2);
-      case MULH -> multiplyHigh(IMUL_RAX, rd, rs1, rs2);
-      case MULHU -> multiplyHigh(MUL_RAX, rd, rs1, rs2);
-      case DIV -> divide(true, true, RAX, rd, rs1, rs2);
-      case DIVU -> divide(true, false, RAX, rd, rs1, rs2);
-      case REM -> divide(true, true, RDX, rd, rs1, rs2);
-      case REMU -> divide(true, false, RDX, rd, rs1, rs2);
-      case DIVW -> divide(false, true, RAX, rd, rs1, rs2);
-      case DIVUW -> divide(false, false, RAX, rd, rs1, rs2);
-      case REMW -> divide(false, true, RDX, rd, rs1, rs2);
-      case REMUW -> divide(false, false, RDX, rd, rs1, rs2);
       case LB, LH, LW, LD, LBU, LHU, LWU, FLW -> memory.load(i, index);
       case SB, SH, SW, SD -> memory.store(i, index);
       case BEQ -> branch(EQUAL, i);
@@ -351,7 +290,7 @@ final class CodeGenerator {
         return RoundingCode.knows(i) ? rounding.access(i) : status.generate(i) || left();
       }
       default -> {
-        return left();
+        return arithmetic.generate(i) || left();
       }
     }
     return true;
@@ -374,187 +313,6 @@ final class CodeGenerator {
     return false;
   }
 
-  // Arithmetic
-
-  /**
-   * Generates two shifts and a disjunction as what they are in code for hashes and ciphers: one
-   * rotation. Returns false if there is none at this place.
-   */
-  private boolean rotate(List<Instruction> block, int index) {
-    if (index + 2 >= block.size()) {
-      return false;
-    }
-    Instruction one = block.get(index);
-    Instruction two = block.get(index + 1);
-    Instruction both = block.get(index + 2);
-    boolean wide = one.op() == Op.SLLI || one.op() == Op.SRLI;
-    boolean left = one.op() == Op.SLLI || one.op() == Op.SLLIW;
-    Op opposite = wide ? left ? Op.SRLI : Op.SLLI : left ? Op.SRLIW : Op.SLLIW;
-    if (!left && !wide && one.op() != Op.SRLIW
-        || two.op() != opposite
-        || both.op() != Op.OR
-        || one.imm() + two.imm() != (wide ? 64 : 32)
-        || one.rs1() != two.rs1()
-        || one.rd() == one.rs1()
-        || one.rd() == two.rd()
-        || one.rd() == 0
-        || two.rd() == 0
-        || !both.reads(one.rd())
-        || !both.reads(two.rd())
-        || both.rd() != one.rd() && !isOverwritten(one.rd(), block, index + 3)
-        || both.rd() != two.rd() && !isOverwritten(two.rd(), block, index + 3)) {
-      return false;
-    }
-    b.deadStore = isDeadStore(block, index + 2);
-    narrow = false;
-    int t = b.target(both.rd());
-    b.copy(one.rs1(), t);
-    x.shift(ROL, wide, t, left ? one.imm() : two.imm());
-    extend(wide, t);
-    b.define(both.rd(), t);
-    return true;
-  }
-
-  /** Sets a register to the virtual address of an offset in RAM, relative to the running page. */
-  private void address(int rd, long offset) {
-    int t = b.target(rd);
-    x.memory(MOV, t, RBP, Stubs.field(Hart.DELTA));
-    if (offset == (int) offset) {
-      x.immediate(ADD_I, t, (int) offset);
-    } else {
-      x.load(RCX, offset);
-      x.registers(ADD, t, RCX);
-    }
-    b.define(rd, t);
-  }
-
-  private void binary(int op, boolean wide, int rd, int rs1, int rs2) {
-    if (rd == rs2 && rd != rs1 && op != SUB && b.host(rd) >= 0) {
-      binary(op, wide, rd, rs2, rs1);
-      return;
-    }
-    int t = rd != rs1 && rd == rs2 ? RAX : b.target(rd);
-    if (t == RAX && rs1 != rs2 && rs2 != 0 && op != SUB && b.find(rs2) == RAX) {
-      binary(op, wide, rd, rs2, rs1);
-      return;
-    }
-    b.copy(rs1, t);
-    if (rs2 != 0 && b.find(rs2) < 0) {
-      x.memory(op, wide, t, RBP, Stubs.home(rs2));
-    } else {
-      x.registers(op, wide, t, b.use(rs2, RCX));
-    }
-    extend(wide, t);
-    b.define(rd, t);
-  }
-
-  /** Sign-extends the result of a 32-bit operation. */
-  private void extend(boolean wide, int register) {
-    if (!wide && !narrow) {
-      x.registers(MOVSXD, register, register);
-    }
-  }
-
-  private void immediate(int operation, int rd, int rs1, int imm) {
-    int t = b.target(rd);
-    b.copy(rs1, t);
-    x.immediate(operation, t, imm);
-    b.define(rd, t);
-  }
-
-  private void add(int rd, int rs1, int imm) {
-    int t = b.target(rd);
-    if (rs1 == 0) {
-      x.load(t, imm);
-    } else if (imm == 0) {
-      t = b.use(rs1, RAX);
-    } else if (rd == rs1) {
-      b.copy(rs1, t);
-      x.immediate(ADD_I, t, imm);
-    } else {
-      x.memory(LEA, t, b.use(rs1, RAX), imm);
-    }
-    b.define(rd, t);
-  }
-
-  private void addWord(int rd, int rs1, int imm) {
-    int t = b.target(rd);
-    if (rs1 == 0) {
-      x.load(t, imm);
-    } else if (imm == 0 && b.find(rs1) < 0) {
-      x.memory(MOVSXD, t, RBP, Stubs.home(rs1));
-    } else if (imm == 0) {
-      x.registers(MOVSXD, t, b.find(rs1));
-    } else {
-      x.memory(LEA, false, t, b.use(rs1, RAX), imm);
-      extend(false, t);
-    }
-    b.define(rd, t);
-  }
-
-  private void shift(int operation, boolean wide, int rd, int rs1, int distance) {
-    int t = b.target(rd);
-    b.copy(rs1, t);
-    x.shift(operation, wide, t, distance);
-    extend(wide || operation == SHR && distance > 0, t);
-    b.define(rd, t);
-  }
-
-  private void shiftBy(int operation, boolean wide, int rd, int rs1, int rs2) {
-    b.copy(rs2, RCX);
-    b.copy(rs1, RAX);
-    x.shift(operation, wide, RAX);
-    extend(wide, RAX);
-    b.define(rd, RAX);
-  }
-
-  private void set(int condition, int rd, int rs1, int rs2) {
-    x.registers(CMP, b.use(rs1, RAX), b.use(rs2, RCX));
-    x.setRax(condition);
-    b.define(rd, RAX);
-  }
-
-  private void setImmediate(int condition, int rd, int rs1, int imm) {
-    x.immediate(CMP_I, b.use(rs1, RAX), imm);
-    x.setRax(condition);
-    b.define(rd, RAX);
-  }
-
-  private void multiplyHigh(int operation, int rd, int rs1, int rs2) {
-    b.copy(rs2, RCX);
-    b.copy(rs1, RAX);
-    x.unary(operation, true, RCX);
-    b.define(rd, RDX);
-  }
-
-  /** The interpreter divides by 0 and -1, on which the processor traps. */
-  private void divide(boolean wide, boolean signed, int result, int rd, int rs1, int rs2) {
-    if (rs2 == 0 && result == RAX) { // how Linux waits a little
-      x.load(RAX, -1);
-      b.define(rd, RAX);
-      return;
-    }
-    b.copy(rs2, RCX);
-    b.copy(rs1, RAX);
-    if (signed) {
-      x.memory(LEA, wide, RDX, RCX, 1);
-      x.immediate(CMP_I, wide, RDX, 1);
-      b.interpretIf(BELOW_EQUAL);
-      if (wide) {
-        x.bytes(0x48);
-      }
-      x.bytes(0x99); // sign of rax to rdx
-      x.unary(IDIV_RAX, wide, RCX);
-    } else {
-      x.registers(TEST, wide, RCX, RCX);
-      b.interpretIf(EQUAL);
-      x.registers(XOR, false, RDX, RDX);
-      x.unary(DIV_RAX, wide, RCX);
-    }
-    extend(wide, result);
-    b.define(rd, result);
-  }
-
   // Jumps
 
   /**
@@ -563,8 +321,11 @@ final class CodeGenerator {
    * @param jumped whether it may stop there even if the target is in the same page
    */
   private void retire(int instructions, int target, boolean jumped) {
-    x.immediate(SUB_I, R15, instructions);
-    if (jumped || !isInPage(target)) {
+    boolean mayStop = jumped || !isInPage(target);
+    if (instructions > 0 || mayStop) {
+      x.immediate(SUB_I, R15, instructions);
+    }
+    if (mayStop) {
       b.leave(x.jumpIf(LESS_EQUAL), Exit.LIMIT, target, x.position());
     }
   }
@@ -573,17 +334,41 @@ final class CodeGenerator {
     return (page ^ target) >>> 12 == 0;
   }
 
-  private void branch(int condition, Instruction i) {
-    int s = b.use(i.rs1(), RAX);
-    if (i.rs2() == 0) {
-      x.registers(TEST, s, s);
-    } else if (b.find(i.rs2()) < 0) {
-      x.memory(CMP, s, RBP, Stubs.home(i.rs2()));
+  private void compare(int rs1, int rs2) {
+    boolean inMemory = rs1 != 0 && b.find(rs1) < 0;
+    if (inMemory && rs2 == 0) {
+      x.memoryImmediate(CMP_I, RBP, Stubs.home(rs1), 0);
+    } else if (inMemory && b.find(rs2) >= 0) {
+      x.memory(X86Assembler.CMP_MEMORY, b.find(rs2), RBP, Stubs.home(rs1));
     } else {
-      x.registers(CMP, s, b.find(i.rs2()));
+      int s = b.use(rs1, RAX);
+      if (rs2 == 0) {
+        x.registers(TEST, s, s);
+      } else if (b.find(rs2) < 0) {
+        x.memory(CMP, s, RBP, Stubs.home(rs2));
+      } else {
+        x.registers(CMP, s, b.find(rs2));
+      }
     }
+  }
+
+  private void branch(int condition, Instruction i) {
     int target = b.offset + i.imm();
-    if (loop != null && loop.segmentAt(target) < 0) {
+    boolean leavesLoop = loop != null && loop.segmentAt(target) < 0;
+    if (!i.mayStop() && !leavesLoop && isDirect(target)) {
+      // Both ways have counted, so the host's branch leads straight to the target.
+      b.retireThroughPresent();
+      compare(i.rs1(), i.rs2());
+      int site = x.jumpIf(condition);
+      if (loop != null) {
+        jumps.add(new LoopJump(site, loop.segmentAt(target)));
+      } else {
+        bind(site, target);
+      }
+      return;
+    }
+    compare(i.rs1(), i.rs2());
+    if (leavesLoop) {
       exits.add(new LoopExit(x.jumpIf(condition), b.count + 1, target, i.mayStop()));
       return;
     }
@@ -617,7 +402,7 @@ final class CodeGenerator {
       return;
     }
     if (i.rd() != 0) {
-      address(i.rd(), back);
+      arithmetic.address(i.rd(), back);
     }
     if (loop != null) {
       if (loop.segmentAt(target) >= 0) {
@@ -628,10 +413,7 @@ final class CodeGenerator {
       return;
     }
     retire(b.count + 1, target, true);
-    if (i.rd() == 1) {
-      call(back);
-    }
-    go(target);
+    transfer(i, calls -> go(target, calls));
   }
 
   private void jumpRegister(Instruction i, Instruction previous) {
@@ -651,9 +433,7 @@ final class CodeGenerator {
     }
     x.immediate(SUB_I, R15, b.count + 1);
     b.leave(x.jumpIf(LESS_EQUAL), Exit.LIMIT_INDIRECT, 0, x.position());
-    if (i.rd() == 1) {
-      call(back);
-    } else if (returns) {
+    if (returns) {
       x.memory(CMP, Stubs.host(1), RSP, 8);
       x.jumpIf(NOT_EQUAL, stubs.otherReturn);
       x.ret();
@@ -662,43 +442,66 @@ final class CodeGenerator {
     if (previous != null && previous.op() == Op.AUIPC && previous.rd() == i.rs1()) {
       long target = (long) b.offset - previous.length() + previous.imm() + i.imm() & -2;
       if (target == (int) target && i.rs1() != 0) {
-        go((int) target);
+        transfer(i, calls -> go((int) target, calls));
         return;
       }
     }
-    x.jump(stubs.jump);
+    transfer(i, b::jumpToRax);
   }
 
+
   /**
-   * Pairs the guest's call with one of the host. What follows leads to the function. Its return
-   * arrives at the code written here.
+   * Pairs the guest's call with one of the host, so that the processor predicts the return.
+   *
+   * @param transfer writes the call, or the jump of an instruction that is none
    */
-  private void call(int back) {
-    x.push(Stubs.host(1));
-    int function = x.call();
-    x.pop(RDX);
-    x.memory(LEA, RCX, Stubs.host(1), -back); // without waiting for the stack
-    x.memory(STORE, RCX, RBP, Stubs.field(Hart.DELTA));
-    go(back);
-    x.bind(function);
+  private void transfer(Instruction i, Consumer<Boolean> transfer) {
+    boolean calls = i.rd() == 1;
+    if (calls) {
+      x.push(Stubs.host(1));
+    }
+    transfer.accept(calls);
+    if (calls) {
+      int back = b.offset + i.length();
+      x.pop(RDX);
+      x.memory(LEA, RCX, Stubs.host(1), -back); // without waiting for the stack
+      x.memory(STORE, RCX, RBP, Stubs.field(Hart.DELTA));
+      go(back);
+      behindCall = openJump == x.position() - Integer.BYTES ? back : null;
+    }
+  }
+
+  /** Whether a jump can lead to this offset in RAM without a check. */
+  private boolean isDirect(int target) {
+    return isInPage(target) && !cache.crosses(ram.physical(target));
+  }
+
+  private void go(int target) {
+    go(target, false);
   }
 
   /** Continues at an offset in RAM, relative to the running page. */
-  private void go(int target) {
-    boolean samePage = isInPage(target);
-    boolean crosses =
-        samePage ? cache.crosses(ram.physical(target)) : (target & PAGE - 1) == PAGE - 2;
-    if (crosses) {
+  private void go(int target, boolean calls) {
+    if (isDirect(target)) {
+      int site = x.jumpOrCall(calls);
+      openJump = bind(site, target) || calls ? NO_JUMP : site;
+    } else if (isInPage(target) || (target & PAGE - 1) == PAGE - 2) {
       x.memory(MOV, RAX, RBP, Stubs.field(Hart.DELTA));
       x.immediate(ADD_I, RAX, target);
-      x.jump(stubs.jump);
-    } else if (!samePage) {
-      b.jumpToPage(target);
-    } else if (cache.find(ram.physical(target)) != 0) {
-      x.jump(cache.find(ram.physical(target)));
+      x.bind(x.jumpOrCall(calls), stubs.jump);
     } else {
-      int site = x.jump();
+      b.jumpToPage(target, calls);
+    }
+  }
+
+  /** Returns whether the target has code. Otherwise the jump is linked when it is first taken. */
+  private boolean bind(int site, int target) {
+    int position = cache.find(ram.physical(target));
+    if (position != 0) {
+      x.bind(site, position);
+    } else {
       b.leave(site, Exit.LINK, target, site);
     }
+    return position != 0;
   }
 }

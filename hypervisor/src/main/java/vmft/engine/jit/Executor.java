@@ -235,12 +235,12 @@ final class Executor {
       hart.set(Hart.PC, hart.get(Hart.EXIT_RAX));
       return lookup();
     }
+    if (kind == Exit.STALE) {
+      return replaced((int) (hart.get(Hart.EXIT_RAX) - code.address()) - X86Assembler.CALL_BYTES);
+    }
     int offset = word(exit + Exit.OFFSET);
     long physical = ram.physical(offset);
     hart.set(Hart.PC, hart.get(Hart.DELTA) + offset);
-    if (kind == Exit.STALE) {
-      return replaced(exit, physical);
-    }
     int target = exit + word(exit + Exit.CODE);
     switch (kind) {
       case LIMIT_INDIRECT:
@@ -253,7 +253,7 @@ final class Executor {
       case LINK:
         return link(target, physical);
       case LINK_PAGES:
-        return linkPages(target, word(exit + Exit.ALTERNATIVE));
+        return linkPages(new PageLink(target, Exit.accessSize(word) != 0, word(exit + Exit.ALTERNATIVE)));
       case WINDOW:
  return missInWindow(physical, count, target);
       default:
@@ -274,11 +274,15 @@ final class Executor {
   }
 
   /** Makes the remains of replaced code jump to the new code, for callers that are still linked. */
-  private int replaced(int exit, long physical) {
+  private int replaced(int block) {
+    int offset = cache.offsetOfDropped(block);
+    hart.set(Hart.PC, hart.get(Hart.DELTA) + offset);
     int drops = drops();
+    Form form = spaces.form();
     int position = lookup();
-    if (position != NONE && drops == drops() && position == cache.find(physical)) {
-      generator.redirect(exit, position);
+    boolean same = drops == drops() && form == spaces.form();
+    if (position != NONE && same && position == cache.find(ram.physical(offset))) {
+      generator.redirect(block, position);
     }
     return position;
   }
@@ -361,16 +365,10 @@ final class Executor {
 
   private int link(int site, long physical) {
     // The target may have changed since the jump was translated, and continue in another page now.
-    if (cache.full() || cache.crosses(physical) || observer.interprets(physical)) {
-      return lookup();
-    }
-    int position = cache.find(physical);
-    position = position != 0 ? position : generator.translate(physical);
-    generator.link(site, position);
-    return position;
+    return cache.mayTranslate(physical) ? generator.link(site, physical, true) : lookup();
   }
 
-  private int linkPages(int site, int miss) {
+  private int linkPages(PageLink link) {
     long delta = hart.get(Hart.DELTA);
     Form form = spaces.form();
     int drops = drops();
@@ -378,7 +376,7 @@ final class Executor {
     hart.set(Hart.RELINK_COUNTDOWN, RELINK_AFTER);
     if (position >= stubs.end && drops == drops() && form == spaces.form()) {
       int context = (int) hart.get(Hart.CONTEXT);
-      generator.linkPages(site, context, delta, hart.get(Hart.DELTA), position, miss);
+      generator.linkPages(link, context, delta, hart.get(Hart.DELTA), position);
     }
     return position;
   }
@@ -416,7 +414,7 @@ final class Executor {
     }
     long context = hart.get(Hart.CONTEXT);
     hart.set(Hart.DELTA, delta);
-    int jump = Hart.JUMPS + ((int) (pc >>> 1 ^ pc >>> 13) & Hart.JUMP_ENTRIES - 1) * 32;
+    int jump = Stubs.jumpEntry(pc);
     hart.set(jump, pc);
     hart.set(jump + 8, code.address() + position);
     hart.set(jump + 16, delta);

@@ -23,12 +23,12 @@ enum Exit {
   LIMIT,
   /** The same at a jump to the address in rax. */
   LIMIT_INDIRECT,
-  /** The code has been replaced. */
+  /** The code has been dropped; rax holds an address behind its first instruction. */
   STALE,
   /** The jump cache does not know the address in rax. */
   LOOKUP;
 
-  /** Ordinal in the low byte, size of the access in the next, and the count above. */
+  /** Ordinal in the low byte, then the size of the access or 1 for a link that calls, then the count. */
   static final int KIND = 0;
 
   /** Offset in RAM of the instruction, or of a jump's target. */

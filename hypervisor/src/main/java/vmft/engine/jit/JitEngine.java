@@ -37,7 +37,7 @@ public final class JitEngine implements CpuEngine {
   public static final String FULL_ISA = RV64GC + EXTENSIONS;
 
   private static final int PAGE = 4096;
-  private static final int CODE_BYTES = 64 << 20;
+  private static final int CODE_BYTES = 128 << 20;
 
   /** Instructions between looks at {@link #requestStop}; a power of two. */
   private static final int SLICE = 1 << 16;
@@ -51,6 +51,7 @@ public final class JitEngine implements CpuEngine {
 // For an eager engine
   private static final int SHORT_SLICE = 1 << 5;
   private static final int SHORT_SAMPLES = 8;
+ private static final int SHORT_SLICES_BEFORE_WINDOW = 2;
 
   private static final int MAX_ANSWERS = 1 << 16;
 
@@ -126,7 +127,7 @@ public final class JitEngine implements CpuEngine {
 
   /** Creates the next hart. */
   private Core core(Hart own) {
-    Windows windows = new Windows(ram, slice == SLICE ? SLICES_BEFORE_WINDOW : SHORT_SAMPLES);
+    Windows windows = new Windows(ram, slice == SLICE ? SLICES_BEFORE_WINDOW : SHORT_SLICES_BEFORE_WINDOW);
  AddressSpaces ownSpaces = new AddressSpaces(own, ram, observer, contexts, windows);
     Csrs ownCsrs = new Csrs(cores.size(), own, ownSpaces, answers, bus);
     Traps ownTraps = new Traps(own, ownCsrs, ownSpaces);
@@ -213,16 +214,13 @@ public final class JitEngine implements CpuEngine {
   }
 
   /**
-   * Without fused multiplication, the interpreter would have to take over. The guest could see that
-   * in its page table's accessed bits, so replicas on different hosts would diverge.
-   *
    * @param flags the features of the host's processor, separated by spaces
    */
   static void checkProcessor(String flags) {
-    if (!flags.contains(" fma ")) {
+    if (!flags.contains(" fma ") || !flags.contains(" bmi2 ")) {
       throw new EngineUnavailableException(
-          "engine jit: needs a processor with FMA (x86-64-v3), found none; on a virtual host,"
-              + " choose its CPU model 'host', or use --engine interpreter");
+          "engine jit: needs a processor with FMA and BMI2 (x86-64-v3), found none; on a virtual"
+ + " host, choose its CPU model 'host', or use --engine interpreter");
     }
   }
 

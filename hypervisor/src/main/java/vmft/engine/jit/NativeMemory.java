@@ -72,13 +72,13 @@ record NativeMemory(ByteBuffer bytes, long address) {
 
     /** As {@link #huge}, but in a file if the host can give that huge pages: since Linux 6.1. */
     static Large inFile(long size) {
-      int file = size < HUGE_PAGE ? NO_FILE : createFile("vmft-ram", size);
+      int file = createFile("vmft-ram", size);
       if (file == NO_FILE) {
         return huge(size);
       }
       long address = mapAt(mapHuge(size), size, READ | WRITE, FIXED | SHARED | NO_RESERVE, file);
       Large memory = of(address, size, file);
-      if (memory.allocate(0) || Native.getLastError() != INVALID_ARGUMENT) {
+      if (size < HUGE_PAGE || memory.allocate(0) || Native.getLastError() != INVALID_ARGUMENT) {
         return memory;
       }
       unmap(address, size);

@@ -38,7 +38,10 @@ final class Stubs {
   /** Jumps to the virtual address in rax. */
   final int jump;
 
-  /** Returns to the address in rax, which is not that of the last call. */
+  /** Called by what is left of a block that has been dropped. */
+ final int stale;
+
+ /** Returns to the address in rax, which is not that of the last call. */
   final int otherReturn;
 
   /** Handles a return without a call. */
@@ -62,6 +65,7 @@ final class Stubs {
     enter = enter();
     exit = exit();
     jump = jump();
+ stale = stale();
     otherReturn = otherReturn();
     unknownReturn = unknownReturn();
     missLoad = secondTlb(0);
@@ -142,27 +146,45 @@ final class Stubs {
   /** Tries the jump cache, then the page's table of code, then Java. */
   private int jump() {
     int start = x.position();
-    x.move(RCX, RAX);
-    x.move(RDX, RAX);
-    x.shift(SHR, true, RCX, 1);
-    x.shift(SHR, true, RDX, 13);
-    x.registers(XOR, false, RCX, RDX);
-    x.immediate(AND_I, false, RCX, Hart.JUMP_ENTRIES - 1);
-    x.shift(SHL, false, RCX, 5);
+    for (int miss : throughJumpCache(x, false)) {
+      x.bind(miss);
+    }
+    jumpThroughPage(field(Hart.JUMPS));
+    return start;
+  }
+
+  /** The entry of the jump cache for a virtual address. */
+  static int jumpEntry(long address) {
+    return Hart.JUMPS + ((int) address << 4 & (Hart.JUMP_ENTRIES - 1) * 32);
+  }
+
+  /**
+   * Jumps to the virtual address in rax, or calls it. Returns the jumps that are taken if the jump
+   * cache lacks it: with the context in rdx, and the entry, less {@link Hart#JUMPS}, in rcx.
+   */
+  static int[] throughJumpCache(X86Assembler x, boolean calls) {
+    int entry = field(Hart.JUMPS);
+    x.registers(MOV, false, RCX, RAX);
+    x.shift(SHL, false, RCX, 4);
+    x.immediate(AND_I, false, RCX, (Hart.JUMP_ENTRIES - 1) * 32);
     x.registers(ADD, RCX, RBP);
     x.memory(MOV, RDX, RBP, field(Hart.CONTEXT));
-    int entry = field(Hart.JUMPS);
     x.memory(CMP, RAX, RCX, entry);
     int otherAddress = x.jumpIf(NOT_EQUAL);
     x.memory(CMP, RDX, RCX, entry + 24);
     int otherContext = x.jumpIf(NOT_EQUAL);
     x.memory(MOV, RDX, RCX, entry + 16);
     x.memory(STORE, RDX, RBP, field(Hart.DELTA));
-    x.bytes(0xff); // jmp [rcx + entry + 8]
-    x.address(4, RCX, entry + 8);
-    x.bind(otherAddress);
-    x.bind(otherContext);
-    jumpThroughPage(entry);
+    x.jumpThrough(RCX, entry + 8, calls);
+    return new int[] {otherAddress, otherContext};
+  }
+
+  /** Passes on where it was called, in rax. */
+  private int stale() {
+    int start = x.position();
+    x.pop(RAX);
+    x.call(exit);
+    x.word(Exit.STALE.word(0, 0));
     return start;
   }
 

@@ -35,7 +35,8 @@ final class X86Assembler {
   static final int SUB = 0x2b;
   static final int XOR = 0x33;
   static final int CMP = 0x3b;
-  static final int TEST = 0x85;
+  static final int CMP_MEMORY = 0x39; // the operands the other way round
+ static final int TEST = 0x85;
   static final int LEA = 0x8d;
   static final int MOVSXD = 0x63;
   static final int IMUL = 0x0faf;
@@ -213,7 +214,12 @@ final class X86Assembler {
   /** Sets a register to {@code base + (index << shift)}. */
   void scaledSum(int register, int base, int index, int shift) {
     bytes(0x48 | register >> 1 & 4 | index >> 2 & 2 | base >> 3, LEA);
-    bytes(0x44 | (register & 7) << 3, shift << 6 | (index & 7) << 3 | base & 7, 0);
+    boolean displaced = (base & 7) == RBP; // has no encoding without a displacement
+    put((displaced ? 0x44 : 0x04) | (register & 7) << 3);
+    put(shift << 6 | (index & 7) << 3 | base & 7);
+    if (displaced) {
+      put(0);
+    }
   }
 
   void immediate(int operation, boolean wide, int register, int value) {
@@ -273,6 +279,16 @@ final class X86Assembler {
   void shift(int operation, boolean wide, int register) {
     opcode(wide, 0, register, 0xd3, false);
     put(0xc0 | operation << 3 | register & 7);
+  }
+
+  /** Shifts {@code value} into {@code register}, with an instruction of BMI2. */
+  void shiftBy(int operation, boolean wide, int register, int value, int distance) {
+    int prefix = operation == SHL ? 1 : operation == SAR ? 2 : 3;
+    put(0xc4);
+    put(~(register << 4 & 0x80 | value << 2 & 0x20) & 0xe0 | 2);
+    put((wide ? 0x80 : 0) | (~distance & 15) << 3 | prefix);
+    put(0xf7);
+    put(0xc0 | (register & 7) << 3 | value & 7);
   }
 
   void unary(int operation, boolean wide, int register) {
@@ -345,7 +361,11 @@ final class X86Assembler {
     return at - 4;
   }
 
-  void jump(int target) {
+  int jumpOrCall(boolean calls) {
+ return calls ? call() : jump();
+ }
+
+ void jump(int target) {
     bind(jump(), target);
   }
 
@@ -357,6 +377,11 @@ final class X86Assembler {
 
   void call(int target) {
     bind(call(), target);
+  }
+
+  /** Jumps to the address at {@code base + displacement}, or calls it. */
+  void jumpThrough(int base, int displacement, boolean calls) {
+    memory(0xff, false, calls ? 2 : 4, base, displacement);
   }
 
   void jumpRegister(int register) {
@@ -372,7 +397,7 @@ final class X86Assembler {
   }
 
   void bind(int site, int target) {
-    if (site >= start) {
+    if (site >= start && site < at) {
       recent.putInt(site - start, target - site - 4);
     } else {
       code.putInt(site, target - site - 4);

@@ -1,0 +1,40 @@
+package vmft.engine.jit;
+
+import static vmft.engine.jit.X86Assembler.CMP;
+import static vmft.engine.jit.X86Assembler.NOT_EQUAL;
+import static vmft.engine.jit.X86Assembler.RBP;
+import static vmft.engine.jit.X86Assembler.RCX;
+import static vmft.engine.jit.X86Assembler.STORE;
+
+/**
+ * A jump or call to another page. It leads to one target while the context is the same and the
+ * jumping page is at the same address.
+ *
+ * @param miss the code for all other cases
+ */
+record PageLink(int position, boolean calls, int miss) {
+  /**
+   * @param delta of the jumping page; see {@link Hart#DELTA}
+   * @param targetDelta of the target's page
+   */
+  void rewrite(X86Assembler x, int context, long delta, long targetDelta, int target) {
+    int end = x.position();
+    x.position(position);
+    write(x, context, delta, targetDelta, target);
+    x.position(end);
+  }
+
+  /** Context 0, which never exists, reserves enough space for every later version of the link. */
+  void write(X86Assembler x, int context, long delta, long targetDelta, int target) {
+    x.compareWord(RBP, Stubs.field(Hart.CONTEXT), context);
+    x.jumpIf(NOT_EQUAL, miss);
+    x.loadLong(RCX, delta);
+    x.memory(CMP, RCX, RBP, Stubs.field(Hart.DELTA));
+    x.jumpIf(NOT_EQUAL, miss);
+    if (targetDelta != delta || context == 0 || calls) { // a call always returns to one place
+      x.loadLong(RCX, targetDelta);
+      x.memory(STORE, RCX, RBP, Stubs.field(Hart.DELTA));
+    }
+    x.bind(x.jumpOrCall(calls), target);
+  }
+}
