@@ -3,7 +3,6 @@ package vmft.debug;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
 import vmft.debug.OutputGate.Progress;
 import vmft.device.disk.RemoteDisk;
@@ -31,18 +30,6 @@ final class Leash implements Tether {
   /** The copy can follow the machine up to the last event or digest: some 2 ms. */
   private static final DigestSchedule CLOSELY = DigestSchedule.every(1_000_000);
 
-  /** The guest runs so many times as long as its last checkpoint has taken. */
-  private static final int RUN_PER_CHECKPOINT = 20;
-
-  /** The least time between checkpoints while gdb waits for nothing but the user's interrupt. */
-  private static final long FREE_RUN_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-  /** The longest that changed RAM extends that time. After an interrupt, the copy replays it. */
-  private static final long MAX_FREE_RUN_NANOS = TimeUnit.SECONDS.toNanos(5);
-
-  /** Bytes that a checkpoint copies into fresh heap in a nanosecond, roughly. */
-  private static final long COPIED_PER_NANO = 1;
-
   final GrowingLog log = new GrowingLog();
   final LiveCheckpoints checkpoints;
 
@@ -51,6 +38,7 @@ final class Leash implements Tether {
   private final IntConsumer dropFromTrace;
   private final OutputGate gate;
   private final long logLimit;
+  private final CheckpointBudget budget;
 
   /** Where the copy has last been seen. */
   private volatile Progress copy;
@@ -63,9 +51,7 @@ final class Leash implements Tether {
   private long lastTurnEnd;
   private boolean behindRun; // before the events at this count
   private long checkpointAt = System.nanoTime();
-  private long checkpointNanos;
   private long logBytesAtCheckpoint;
-  private long freeRunNanos = FREE_RUN_NANOS;
 
   /**
    * @param dropFromTrace takes so many entries from the end of the machine's trace
@@ -76,6 +62,7 @@ final class Leash implements Tether {
     this.machine = machine;
     this.dropFromTrace = dropFromTrace;
     logLimit = memoryLimit / 3;
+    budget = new CheckpointBudget(machine::bytesToCheckpoint);
     checkpoints = new LiveCheckpoints(machine.checkpoint(null).asStart(), memoryLimit - logLimit);
     gate = new OutputGate(machine.outputTotals(), replica::release);
     copy = Progress.of(machine);
@@ -202,21 +189,7 @@ final class Leash implements Tether {
     long elapsed = System.nanoTime() - checkpointAt;
     return log.bytes() - logBytesAtCheckpoint > logLimit / 8
         || machine.count() - checkpoints.last().count() >= INTERVAL
-            && elapsed >= checkpointNanos * RUN_PER_CHECKPOINT
-            && (!isFree() || hasPaidForCheckpoint(elapsed));
-  }
-
-  /**
-   * Whether a free run has been long enough for what the next checkpoint will cost. The last one
-   * does not tell: a kernel that boots may have filled all RAM since.
-   */
-  private boolean hasPaidForCheckpoint(long elapsedNanos) {
-    if (elapsedNanos >= freeRunNanos) { // counting the pages in each turn would be slow
-      long costNanos = machine.bytesToCheckpoint() / COPIED_PER_NANO;
-      freeRunNanos =
-          Math.max(FREE_RUN_NANOS, Math.min(MAX_FREE_RUN_NANOS, costNanos * RUN_PER_CHECKPOINT));
-    }
-    return elapsedNanos >= freeRunNanos;
+            && budget.hasPaidForCheckpoint(elapsed, isFree());
   }
 
   /** Only right behind a run, before the events at this count. */
@@ -224,9 +197,8 @@ final class Leash implements Tether {
     if (machine.trapsTaken() == 0 && machine.count() > checkpoints.last().count()) {
       checkpointAt = System.nanoTime();
       checkpoints.add(machine.checkpoint(checkpoints.last()));
-      checkpointNanos = System.nanoTime() - checkpointAt;
+      budget.onCheckpoint(System.nanoTime() - checkpointAt);
       logBytesAtCheckpoint = log.bytes();
-      freeRunNanos = FREE_RUN_NANOS;
     }
   }
 
