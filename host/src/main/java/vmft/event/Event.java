@@ -2,13 +2,14 @@ package vmft.event;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import java.time.Instant;
-import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TimeZone;
 import java.util.concurrent.TimeUnit;
 import vmft.json.Json;
 import vmft.replica.Facts;
@@ -141,7 +142,12 @@ public record Event(
   /** The event for people, after the local time. Steps of a failover need milliseconds. */
   @Override
   public String toString() {
-    var time = Instant.EPOCH.plus(atMicros, ChronoUnit.MICROS).atZone(ZoneId.systemDefault());
+    // A ZoneId would load the time zone database a second time, while the guest starts.
+    int offsetMillis = TimeZone.getDefault().getOffset(atMicros / 1000);
+    var time =
+        Instant.EPOCH
+            .plus(atMicros, ChronoUnit.MICROS)
+            .atOffset(ZoneOffset.ofTotalSeconds(offsetMillis / 1000));
     return isText()
         ? SECONDS.format(time) + " " + detail
         : MILLIS.format(time) + " " + label() + suffix();
