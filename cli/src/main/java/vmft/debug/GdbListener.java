@@ -85,16 +85,24 @@ public final class GdbListener implements AutoCloseable {
     }
   }
 
+  /** Supplies the debugger while gdb waits. */
+  @FunctionalInterface
+  interface Opener {
+    Debugger open() throws IOException;
+  }
+
   /** A gdb that is there. */
   public static final class Connection implements AutoCloseable {
     /** gdb gives up when it has heard nothing for two seconds. */
     private static final long PATIENCE_MILLIS = 500;
 
     private final Socket socket;
+    private final GdbPackets packets;
     private boolean waits = true;
 
-    private Connection(Socket socket) {
+    private Connection(Socket socket) throws IOException {
       this.socket = socket;
+      this.packets = new GdbPackets(new Probed(socket), socket.getOutputStream());
       Daemon.start("gdb-waits", this::keepPatient);
     }
 
@@ -115,6 +123,20 @@ public final class GdbListener implements AutoCloseable {
       notifyAll();
     }
 
+    /** Waits for gdb's first packet, and leaves it to the server. */
+    boolean beginsWithContinue() throws IOException {
+      boolean continues = "c".equals(packets.peek());
+      if (continues) {
+        stopWaiting(); // gdb has no timeout while the guest runs
+      }
+      return continues;
+    }
+
+    /** See {@link GdbPackets#isInterruptPending}. */
+    boolean isInterruptPending() {
+      return packets.isInterruptPending();
+    }
+
     /**
      * Answers gdb until it is gone.
      *
@@ -122,21 +144,23 @@ public final class GdbListener implements AutoCloseable {
      * @return false if gdb asked to end the machine
      */
     public boolean serve(Debugger debugger, Consumer<String> problems) {
-      return serve(debugger, problems, server -> {});
+      return serve(() -> debugger, problems, server -> {});
     }
 
-    boolean serve(Debugger debugger, Consumer<String> problems, Consumer<GdbServer> started) {
-      stopWaiting();
+    boolean serve(Opener opener, Consumer<String> problems, Consumer<GdbServer> started) {
       try {
-        GdbPackets packets = new GdbPackets(new Probed(socket), socket.getOutputStream());
-        GdbServer server = new GdbServer(debugger, packets, problems);
-        started.accept(server);
-        return server.serve();
+        Debugger debugger = opener.open();
+        stopWaiting();
+        try {
+          GdbServer server = new GdbServer(debugger, packets, problems);
+          started.accept(server);
+          return server.serve();
+        } finally {
+          debugger.interruptWhen(() -> false);
+        }
       } catch (IOException e) {
         problems.accept("gdb is gone: " + e.getMessage());
         return true;
-      } finally {
-        debugger.interruptWhen(() -> false);
       }
     }
 

@@ -21,6 +21,7 @@ final class GdbPackets {
   private final InputStream in;
   private final OutputStream out;
   private boolean lostInMove;
+  private boolean interruptPending;
   private boolean acknowledges = true;
   private byte[] sent = {};
 
@@ -37,6 +38,9 @@ final class GdbPackets {
    */
   private String opening;
 
+  /** The packet that {@link #read} returns next; null if it has not been received. */
+  private String peeked;
+
   GdbPackets(InputStream in, OutputStream out) {
     this.in = new BufferedInputStream(in, MAX_BYTES);
     this.out = out;
@@ -49,6 +53,21 @@ final class GdbPackets {
    * @throws IOException also if a packet is too long
    */
   String read() throws IOException {
+    String packet = peek();
+    peeked = null;
+    return packet;
+  }
+
+  /** Waits for a packet and acknowledges it, but leaves it for the next {@link #read}. */
+  String peek() throws IOException {
+    if (peeked == null) {
+      interruptPending = false; // it came too late
+      peeked = receive();
+    }
+    return peeked;
+  }
+
+  private String receive() throws IOException {
     while (true) {
       int next = next();
       if (next < 0) {
@@ -129,6 +148,18 @@ final class GdbPackets {
 
   /** Whether gdb has interrupted the guest, or sent anything else that cannot wait. */
   boolean interrupted() {
+    boolean pending = isInterruptPending();
+    interruptPending = false;
+    return pending;
+  }
+
+  /** As {@link #interrupted}, but leaves the interrupt for the next call. */
+  boolean isInterruptPending() {
+    interruptPending = interruptPending || receiveInterrupt();
+    return interruptPending;
+  }
+
+  private boolean receiveInterrupt() {
     try {
       if (in.available() == 0) {
         return false;

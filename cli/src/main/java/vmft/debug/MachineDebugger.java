@@ -1,17 +1,13 @@
 package vmft.debug;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.IntConsumer;
 import vmft.core.Daemon;
-import vmft.core.Version;
 import vmft.event.EventSink;
-import vmft.image.GuestFiles;
 import vmft.log.LogEntry;
 import vmft.log.LogEntry.Command;
 import vmft.machine.Machine;
-import vmft.playback.TracedMachine;
 import vmft.protocol.ReplicaState;
 import vmft.replay.DigestSchedule;
 import vmft.replay.Output;
@@ -20,9 +16,7 @@ import vmft.replica.LiveReplica;
 import vmft.replica.Tether;
 import vmft.replica.runtime.RunningReplica;
 import vmft.run.PreparedMachine;
-import vmft.store.ImageIdentity;
-import vmft.trace.TraceHeader;
-import vmft.trace.TraceHeader.Role;
+import vmft.setup.Engine;
 
 /**
  * Lets one gdb after the other debug a running machine. gdb sees a copy, which follows the
@@ -145,29 +139,20 @@ public final class MachineDebugger implements Tether {
 
   private void run(ReplicaThread replica, PreparedMachine prepared, IntConsumer dropFromTrace) {
     try (listener) {
-      TraceHeader header =
-          new TraceHeader(
-              Version.ofTheBuild(),
-              ImageIdentity.startingFrom(null, prepared.self()), // copies start from checkpoints
-              Role.UNPROTECTED,
-              System.currentTimeMillis(),
-              prepared.guestFiles());
-      TracedMachine copies =
-          TracedMachine.of(Path.of("the running machine"), header, GuestFiles.NONE);
       while (!replica.hasEnded()) {
         try (GdbListener.Connection gdb = listener.accept()) {
           if (standing != null && leash.hasOverflowed()) { // a backup has joined meanwhile
             detach(replica);
           }
-          if (standing == null) {
-            Leash attached = replica.call(live -> attach(live, prepared.machine(), dropFromTrace));
-            if (attached == null) {
-              continue;
-            }
-            LiveHistory history = new LiveHistory(replica, attached, events::note);
-            standing = new Debugger(history, copies.blank(copies.forDebugger()));
+          if (standing != null) {
+            serveOne(gdb, replica, () -> standing);
+            continue;
           }
-          serveOne(gdb, replica);
+          Leash attached = replica.call(live -> attach(live, prepared.machine(), dropFromTrace));
+          if (attached != null) {
+            LiveHistory history = new LiveHistory(replica, attached, events::note);
+            serveOne(gdb, replica, () -> openCopy(gdb, history, prepared));
+          }
         }
       }
     } catch (IOException | RuntimeException e) {
@@ -188,8 +173,20 @@ public final class MachineDebugger implements Tether {
     return leash;
   }
 
-  private void serveOne(GdbListener.Connection gdb, ReplicaThread replica) throws IOException {
-    if (!gdb.serve(standing, events::note, it -> server = it)) {
+  /** A grader only continues the guest, and may never need the copy, which would delay the boot. */
+  private Debugger openCopy(GdbListener.Connection gdb, History history, PreparedMachine prepared)
+      throws IOException {
+    if (gdb.beginsWithContinue()) {
+      var unused = history.runFreely(gdb::isInterruptPending); // the server answers that packet
+    }
+    Engine engine = Engine.of(prepared.self().engine()).forDebugger();
+    standing = new Debugger(history, prepared.machine().blank(engine.factory()));
+    return standing;
+  }
+
+  private void serveOne(GdbListener.Connection gdb, ReplicaThread replica, GdbListener.Opener copy)
+      throws IOException {
+    if (!gdb.serve(copy, events::note, it -> server = it)) {
       replica.replica().input(new Input.Operator(Command.POWER_OFF));
     } else if (server != null
         && server.hasLeftGuestStanding()

@@ -1,19 +1,26 @@
 package vmft.cli;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Scanner;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import vmft.cluster.VmftProcess;
 import vmft.debug.Gdb;
 import vmft.setup.TestGuests;
@@ -149,6 +156,51 @@ class MachineDebuggerTest {
 
     assertThat(output).contains("in power_off");
     assertThat(machine.get(30, TimeUnit.SECONDS)).isEqualTo(7);
+  }
+
+  /** As MIT's grader does. The copy is created only when the guest stops. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void clientThatBeginsWithContinueCanGoBack(boolean interrupts) throws Exception {
+    Path image = Files.copy(TestGuests.path("hello"), folder.resolve("kernel"));
+    int port = freePort();
+    CompletableFuture<Integer> machine =
+        CompletableFuture.supplyAsync(
+            () -> vmft("run", "" + image, "--gdb=" + port, "--stopped", "--console=" + console()));
+
+    try (Socket gdb = connect(port, machine)) {
+      Files.delete(image); // the copy must not need the file, which make may replace
+      if (interrupts) {
+        assertThat(answerTo(gdb, "$c#63\003")).startsWith("T02");
+      }
+      assertThat(answerTo(gdb, "$c#63")).contains("replaylog:end");
+      assertThat(answerTo(gdb, "$bc#c5")).contains("replaylog:begin");
+      assertThat(answerTo(gdb, "$D#44")).isEqualTo("OK");
+    }
+
+    assertThat(machine.get(30, TimeUnit.SECONDS)).isZero();
+    assertThat(Files.readString(console())).containsOnlyOnce("hello: done\n");
+  }
+
+  private static Socket connect(int port, CompletableFuture<Integer> machine) throws Exception {
+    while (true) {
+      try {
+        Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
+        socket.setSoTimeout(30_000);
+        return socket;
+      } catch (ConnectException e) {
+        assertThat(machine).isNotDone();
+        TimeUnit.MILLISECONDS.sleep(10);
+      }
+    }
+  }
+
+  /** Skips acknowledgements, and packets with text for gdb's user. */
+  private static String answerTo(Socket gdb, String bytes) throws IOException {
+    gdb.getOutputStream().write(bytes.getBytes(US_ASCII));
+    Scanner answers = new Scanner(gdb.getInputStream(), US_ASCII);
+    assertThat(answers.findWithinHorizon("\\$(OK|[^O#][^#]*)#..", 0)).isNotNull();
+    return answers.match().group(1);
   }
 
   @Test

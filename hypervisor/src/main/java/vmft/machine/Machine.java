@@ -5,6 +5,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import vmft.core.Note;
 import vmft.device.Finisher;
 import vmft.device.StateWriter;
@@ -58,6 +59,7 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
   private final CpuEngine engine;
   private final Harts harts;
   private final GuestLoader loader;
+  private final Function<CpuEngine.Factory, Machine> blanks;
 
   /** Null if the guest brings its own software for machine mode. */
   private final SbiFirmware firmware;
@@ -149,6 +151,7 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
         "disk: expected an image if one is configured, found config=%s image=%s",
         config.disk(),
         disk);
+    blanks = other -> new Machine(config, image, disk, other);
     boolean supervisor = image.boot().supervisor();
     board = new Board(config, engines, disk, plugs, this::produce, products::add);
     image.containerDisk().ifPresent(file -> board.addReadOnlyDisk(file, file.sha256()));
@@ -595,6 +598,14 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
   }
 
   // ---- Debugging -------------------------------------------------------------------------------
+
+  /**
+   * Creates an equal machine that can {@linkplain #returnTo return to} this one's checkpoints. It
+   * shares the guest image and the disk image. For any thread; not with custom devices.
+   */
+  public Machine blank(CpuEngine.Factory engines) {
+    return blanks.apply(engines);
+  }
 
   /** See {@link CpuEngine#stopAt}. */
   public void stopAt(DebugStops stops) {

@@ -189,8 +189,7 @@ public final class TracedMachine {
 
   /** The engine on which a debugger looks at this machine. */
   public Engine forDebugger() {
-    Engine recorded = Engine.of(header.identity().engine());
-    return recorded == Engine.UNICORN ? Engine.DEFAULT : recorded.here();
+    return Engine.of(header.identity().engine()).forDebugger();
   }
 
   /** Where replays of this trace can start. */

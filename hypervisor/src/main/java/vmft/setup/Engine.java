@@ -43,6 +43,11 @@ public enum Engine {
     return this == JIT ? DEFAULT : this;
   }
 
+  /** The engine on which a debugger looks at a machine of this engine. */
+  public Engine forDebugger() {
+    return this == UNICORN ? DEFAULT : here();
+  }
+
   /**
    * @param disk null if the machine has no image disk
    */
