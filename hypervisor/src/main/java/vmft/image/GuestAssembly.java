@@ -183,7 +183,8 @@ final class GuestAssembly {
         digests.entrySet().stream()
             .map(part -> part.getKey() + "=" + part.getValue())
             .collect(Collectors.joining(","));
-    Boot boot = new Boot(supervisor, initrd, deviceTree, firmwareInfo);
+    boolean linux = kernel != null && kernel.boot().linux();
+    Boot boot = new Boot(supervisor, linux, initrd, deviceTree, firmwareInfo);
     return new GuestImage(name, entry, segments, digest, boot, containerDisk);
   }
 

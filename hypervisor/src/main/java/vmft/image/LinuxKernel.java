@@ -62,7 +62,7 @@ final class LinuxKernel {
     }
     Segment segment = new Segment(ram.base() + offset, file.slice(), bytes);
     // Offset 0 marks a kernel that was built for machine mode.
-    Boot boot = offset == 0 ? Boot.MACHINE : Boot.SUPERVISOR;
+    Boot boot = offset == 0 ? Boot.MACHINE : Boot.LINUX;
     return new GuestImage(name, segment.address(), List.of(segment), sha256, boot);
   }
 

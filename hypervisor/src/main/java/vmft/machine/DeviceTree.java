@@ -76,12 +76,22 @@ final class DeviceTree {
 
   private void chosen() {
     tree.strings("stdout-path", "/soc/serial@10000000");
-    tree.strings("bootargs", config.bootArguments());
+    tree.strings("bootargs", bootArguments());
     AddressRange initrd = boot.initrd();
     if (initrd.length() > 0) {
       tree.longs("linux,initrd-start", initrd.base());
       tree.longs("linux,initrd-end", initrd.end());
     }
+  }
+
+  /**
+   * Asks Linux for page tables of three levels, unless the user has asked for four. Only with those
+   * does its memory fit into the engine's windows.
+   */
+  private String bootArguments() {
+    String given = config.bootArguments();
+    boolean chosen = given.contains("no4lvl") || given.contains("no5lvl");
+    return boot.linux() && !chosen ? ("no4lvl " + given).strip() : given;
   }
 
   private void cpus() {

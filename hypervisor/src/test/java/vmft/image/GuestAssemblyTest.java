@@ -78,7 +78,7 @@ class GuestAssemblyTest {
     GuestImage image = files(linux(), null, null).load(RAM);
     assertThat(image.entry()).isEqualTo(BASE + 2 * MIB);
     assertThat(image.segments().get(0).memoryBytes()).isEqualTo(4 * MIB);
-    assertThat(image.boot()).isEqualTo(Boot.SUPERVISOR);
+    assertThat(image.boot()).isEqualTo(Boot.LINUX);
     assertThat(image.sha256()).hasSize(64);
   }
 
@@ -127,7 +127,7 @@ class GuestAssemblyTest {
 
   @Test
   void rejectsTruncatedKernel() throws Exception {
-    assertThat(GuestImage.parse("k", efiLinux(8192), RAM).boot()).isEqualTo(Boot.SUPERVISOR);
+    assertThat(GuestImage.parse("k", efiLinux(8192), RAM).boot()).isEqualTo(Boot.LINUX);
     for (int bytes : List.of(8191, 5000, 100)) {
       assertThatThrownBy(() -> GuestImage.parse("k", efiLinux(bytes), RAM))
           .isInstanceOf(BadImageException.class)
@@ -196,7 +196,7 @@ class GuestAssemblyTest {
 
   @Test
   void firmwareChoiceOverridesKernelDefault() throws Exception {
-    assertThat(files(linux(), null, "none").load(RAM).boot()).isEqualTo(Boot.MACHINE);
+    assertThat(files(linux(), null, "none").load(RAM).boot().isBare()).isTrue();
     GuestImage elf = files(new ElfBuilder(BASE, CODE).build(), null, "default").load(RAM);
     assertThat(elf.boot()).isEqualTo(Boot.SUPERVISOR);
     assertThat(elf.sha256()).startsWith("firmware=default,kernel=");

@@ -149,6 +149,18 @@ class DeviceTreeTest {
   }
 
   @Test
+  void onlyLinuxIsAskedForThreeLevelsOfPageTables() {
+    assertThat(bootArguments(Boot.LINUX, "quiet -- sh")).isEqualTo("no4lvl quiet -- sh");
+    assertThat(bootArguments(Boot.LINUX, "quiet no5lvl")).isEqualTo("quiet no5lvl");
+    assertThat(bootArguments(Boot.SUPERVISOR, "quiet")).isEqualTo("quiet");
+  }
+
+  private static String bootArguments(Boot boot, String given) {
+    MachineConfig config = MachineConfig.DEFAULT.withBootArguments(given);
+    return new FdtReader(DeviceTree.of(config, boot, ISA)).strings("/chosen:bootargs");
+  }
+
+  @Test
   void listsDevicesOfAProgram() {
     MachineConfig config = MachineConfig.DEFAULT.withDevices(List.of("acme,a", "acme,b"));
     FdtReader listed =

@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The block being generated: access to guest registers, and exits, whose code lies
- * apart from that of the blocks.
+ * The block being generated: access to guest registers, and exits, whose code lies apart from that
+ * of the blocks.
  */
 final class BlockBuilder {
   /**
@@ -28,10 +28,10 @@ final class BlockBuilder {
 
   final X86Assembler x;
   private final Stubs stubs;
- private final CodeCache cache;
+  private final CodeCache cache;
   private final List<Leaving> leavings = new ArrayList<>();
   private final List<MissedCall> missedCalls = new ArrayList<>();
- private int[] hosts = STANDARD;
+  private int[] hosts = STANDARD;
   private Loop loop;
 
   /** By segment of the loop: the position of its code. */
@@ -54,7 +54,7 @@ final class BlockBuilder {
   private int unstored;
 
   BlockBuilder(X86Assembler x, Stubs stubs, CodeCache cache) {
- this.cache = cache;
+    this.cache = cache;
     this.x = x;
     this.stubs = stubs;
   }
@@ -67,7 +67,7 @@ final class BlockBuilder {
     loop = null;
     hosts = STANDARD;
     leavings.clear();
- missedCalls.clear();
+    missedCalls.clear();
   }
 
   // Loops
@@ -262,7 +262,7 @@ final class BlockBuilder {
         x.bind(leaving.site);
       }
       if (leaving.access != 0) {
-        cache.addFaultExit(leaving.access, x.position());
+        cache.faultExits.add(leaving.access, x.position());
       }
       boolean load = leaving.exit == Exit.LOAD || leaving.exit == Exit.LOAD_GROUP;
       boolean store = leaving.exit == Exit.STORE || leaving.exit == Exit.STORE_GROUP;
@@ -291,21 +291,19 @@ final class BlockBuilder {
   /** Jumps to code in another page, or calls it; see {@link PageLink}. */
   void jumpToPage(int target, boolean calls) {
     int link = x.position();
-    new PageLink(link, calls, 0).write(x, 0, 0, 0, 0);
-    int back = calls ? x.position() : 0;
-    leavings.add(new Leaving(back, Exit.LINK_PAGES, 0, 0, target, link, null, 0));
+    int site = PageLink.reserve(x);
+    leavings.add(new Leaving(site, Exit.LINK_PAGES, calls ? 1 : 0, 0, target, link, null, 0));
   }
 
   /**
    * Most misses go through the jump cache. The others let Java link the jump to the present page.
    */
   private void finishPageLink(Leaving leaving) {
-    int back = leaving.site;
-    PageLink link = new PageLink(leaving.code, back != 0, x.position());
-    link.rewrite(x, 0, 0, 0, 0);
+    PageLink link = new PageLink(leaving.code, leaving.size != 0, x.position());
+    x.bind(leaving.site);
     if (link.calls()) {
       int function = x.call();
-      x.jump(back);
+      x.jump(link.position() + PageLink.BYTES);
       x.bind(function);
     }
     x.memoryImmediate(SUB_I, RBP, Stubs.field(Hart.RELINK_COUNTDOWN), 1);
@@ -316,7 +314,7 @@ final class BlockBuilder {
     x.bind(relink);
     x.call(stubs.exit);
     int words = x.position();
-    x.word(Exit.LINK_PAGES.word(link.calls() ? 1 : 0, 0));
+    x.word(Exit.LINK_PAGES.word(leaving.size, 0));
     x.word(leaving.offset);
     x.word(leaving.code - words);
     x.word(link.miss());

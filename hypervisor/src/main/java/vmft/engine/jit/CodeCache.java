@@ -2,6 +2,7 @@ package vmft.engine.jit;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +19,8 @@ final class CodeCache {
   private static final int LAST_SLOT = SLOTS - 1;
   private static final int TABLE_BYTES = SLOTS * 4;
   private static final int MAX_TABLES = 32768;
- private static final int FORMS = Form.values().length;
+  private static final int DECODED_BITS = 13;
+  private static final int FORMS = Form.values().length;
 
   /** More than any block needs. */
   private static final int RESERVE = 1 << 19;
@@ -38,7 +40,7 @@ final class CodeCache {
   /** A page with generated code. */
   private static final class Page {
     final int number;
-    final long[] covered = new long[SLOTS / 64];
+    final BitSet covered = new BitSet(SLOTS);
 
     /** By {@link Form}; null for those that it has no code of. */
     final Code[] forms = new Code[FORMS];
@@ -84,16 +86,21 @@ final class CodeCache {
   private final Observer observer;
   private final NativeMemory tables;
 
- /** See {@link Hart#FAULT_EXITS}. A dropped block keeps its offset in RAM here. */
- private final NativeMemory faultExits;
+  final FaultExits faultExits;
 
+  /** By position: the offset in RAM of blocks that have been dropped. */
+  private final Map<Integer, Integer> dropped = new HashMap<>();
 
   private final Page[] pages;
   private final int[] tableOf;
   private final byte[] patience;
+
+  /** Recent instructions by a hash of their words, so that changed code needs no notice. */
+  private final Instruction[] decoded = new Instruction[1 << DECODED_BITS];
+
   private int tablesUsed;
   private int drops;
- private Form form = Form.CHECKED;
+  private Form form = Form.CHECKED;
 
   /**
    * Code up to here lies in huge pages, because a Linux guest has more than the host's TLB covers.
@@ -128,9 +135,9 @@ final class CodeCache {
     tableOf = new int[FORMS * pages.length];
     patience = new byte[pages.length];
     tables = NativeMemory.huge(Math.min(tableOf.length + 3, MAX_TABLES) * TABLE_BYTES);
- half = code.bytes().capacity() / 2;
- exitsHugeEnd = half;
- faultExits = NativeMemory.huge(half);
+    half = code.bytes().capacity() / 2;
+    exitsHugeEnd = half;
+    faultExits = new FaultExits(half);
     clear();
   }
 
@@ -144,12 +151,15 @@ final class CodeCache {
   void clear() {
     drops++;
     Arrays.fill(pages, null);
+    Arrays.fill(decoded, null);
     Arrays.fill(tableOf, 0);
     Arrays.fill(patience, (byte) 0);
     tables.discard(); // to zeros
     tablesUsed = 1; // a table of 0 means none
     x.position(stubs.end);
- exitsEnd = half;
+    exitsEnd = half;
+    faultExits.clear();
+    dropped.clear();
     contexts.reset();
     spaces.forEach(hart -> hart.forgetCode(code.address() + stubs.unknownReturn));
   }
@@ -223,20 +233,15 @@ final class CodeCache {
   /** Position of the code for an instruction that lies within its page, or 0. */
   int find(long physical) {
     Code found = existing(physical);
-    return found == null ? 0 : tables.bytes().getInt(found.table + 4 * slot(physical));
+    return found == null ? 0 : find(found.table, physical);
+  }
+
+  private int find(int table, long physical) {
+    return tables.bytes().getInt(table + 4 * slot(physical));
   }
 
   void add(long physical, int position) {
     tables.bytes().putInt(code(physical).table + 4 * slot(physical), position);
-  }
-
-  long faultExitsAddress() {
-    return faultExits.address();
-  }
-
-  /** Where to go if the instruction at this position faults. It has four bytes or more. */
-  void addFaultExit(int position, int exit) {
-    faultExits.bytes().putInt(position & -Integer.BYTES, exit);
   }
 
   /** Whether the access at this address uses the window. */
@@ -297,8 +302,7 @@ final class CodeCache {
   }
 
   void addCrossing(long physical, int word, int position) {
-    Page page = page(physical);
-    page.covered[LAST_SLOT >> 6] |= 1L << LAST_SLOT;
+    page(physical).covered.set(LAST_SLOT);
     code(physical).crossingWord = word;
     code(physical).crossingCode = position;
   }
@@ -315,6 +319,16 @@ final class CodeCache {
 
   /** Decodes an instruction, which is illegal if the hart lacks its extension. */
   Instruction decode(int word) {
+    int index = word * 0x9e3779b9 >>> Integer.SIZE - DECODED_BITS;
+    Instruction known = decoded[index];
+    if (known == null || known.word() != word) {
+      known = decodeAnew(word);
+      decoded[index] = known;
+    }
+    return known;
+  }
+
+  private Instruction decodeAnew(int word) {
     boolean extensions = hasExtensions();
     return extensions && spaces.size() > 1 && Interpreter.isPause(word)
         ? new Instruction(Op.SYSTEM, 0, 0, 0, word, 4, word)
@@ -326,16 +340,16 @@ final class CodeCache {
    * the page's end, or at known code.
    */
   List<Instruction> block(long physical) {
-    Page page = page(physical);
-    List<Instruction> block = new ArrayList<>();
+    int table = code(physical).table;
+    List<Instruction> block = new ArrayList<>(MAX_BLOCK / 4);
+    long end = (physical | PAGE - 1) + 1;
     long at = physical;
-    while (number(at) == page.number && block.size() < MAX_BLOCK && !crosses(at)) {
-      if (at != physical && (find(at) != 0 || observer.interprets(at))) {
+    while (at < end && block.size() < MAX_BLOCK && !crosses(at)) {
+      if (at != physical && (find(table, at) != 0 || observer.interprets(at))) {
         break;
       }
       Instruction instruction = decode(word(at));
       block.add(instruction);
-      cover(at, instruction.length());
       at += instruction.length();
       Op op = instruction.op();
       boolean interpreted =
@@ -343,10 +357,11 @@ final class CodeCache {
               || op == Op.SYSTEM
                   && !StatusCode.knows(instruction)
                   && !RoundingCode.knows(instruction);
-      if (op == Op.JAL || op == Op.JALR || interpreted || at - ram.base >= ram.size) {
+      if (op == Op.JAL || op == Op.JALR || interpreted) {
         break;
       }
     }
+    cover(physical, (int) (at - physical));
     return block;
   }
 
@@ -367,10 +382,7 @@ final class CodeCache {
 
   /** Marks instructions that generated code depends on. */
   void cover(long physical, int length) {
-    Page page = page(physical);
-    for (int i = 0; i < length; i += 2) {
-      page.covered[slot(physical + i) >> 6] |= 1L << slot(physical + i);
-    }
+    page(physical).covered.set(slot(physical), slot(physical) + length / 2);
   }
 
   /**
@@ -391,7 +403,7 @@ final class CodeCache {
     }
     boolean hit = page.entered && slot(physical) == 0;
     for (int slot = slot(physical); slot <= slot(physical + size - 1) && !hit; slot++) {
-      hit = (page.covered[slot >> 6] >>> slot & 1) != 0;
+      hit = page.covered.get(slot);
     }
     if (hit) {
       drop(page);
@@ -449,19 +461,19 @@ final class CodeCache {
       int end = x.position();
       x.position(position);
       x.call(stubs.stale);
- faultExits.bytes().putInt(position & -Integer.BYTES, offset);
-x.position(end);
+      dropped.put(position, offset);
+      x.position(end);
     }
   }
 
   /** Offset in RAM of the dropped block at this position. */
   int offsetOfDropped(int position) {
-    return faultExits.bytes().getInt(position & -Integer.BYTES);
+    return dropped.get(position);
   }
 
   void free() {
     code.free();
- faultExits.free();
+    faultExits.free();
     tables.free();
   }
 }

@@ -23,8 +23,8 @@ final class Executor {
   private final Ram ram;
   private final Csrs csrs;
   private final AddressSpaces spaces;
- private final Mmu mmu;
- private final WindowFiller filler;
+  private final Mmu mmu;
+  private final WindowFiller filler;
   private final Traps traps;
   private final Interpreter interpreter;
   private final NativeMemory code;
@@ -78,7 +78,7 @@ final class Executor {
     filler = new WindowFiller(hart, ram, csrs.pmp, spaces, cache);
     hart.set(Hart.LOWER_END, Window.BYTES);
     hart.set(Hart.UPPER_START, Form.UPPER.start());
-    hart.set(Hart.FAULT_EXITS, cache.faultExitsAddress());
+    hart.set(Hart.FAULT_EXITS, cache.faultExits.address());
     hart.set(Hart.JAVA_MXCSR, RoundingCode.mxcsr(0));
     RoundingCode.fillTables(hart);
     hart.set(Hart.CODE_BASE, code.address());
@@ -203,9 +203,9 @@ final class Executor {
   /** Runs generated code; returns the position of the words that describe its exit. */
   private int enter(int position) {
     if (spaces.window() != null) {
- spaces.window().settle();
- }
- hart.set(Hart.PENDING, csrs.pending());
+      spaces.window().settle();
+    }
+    hart.set(Hart.PENDING, csrs.pending());
     hart.set(Hart.FLOAT_MODE, csrs.floatMode());
     hart.set(Hart.MXCSR, RoundingCode.mxcsr(csrs.roundingMode()));
     NativeCall.enter(hart.address + Hart.RBP, code.address() + position, code.address());
@@ -224,7 +224,7 @@ final class Executor {
     int count = Exit.count(word);
     hart.set(Hart.LEFT, hart.get(Hart.LEFT) - count);
     atExit.run();
- cache.select(spaces.form());
+    cache.select(spaces.form());
     if (isStuck()) {
       // A fault of the engine. It ends this replica and not the guest, because the other replica
       // has other caches and may get further.
@@ -253,9 +253,10 @@ final class Executor {
       case LINK:
         return link(target, physical);
       case LINK_PAGES:
-        return linkPages(new PageLink(target, Exit.accessSize(word) != 0, word(exit + Exit.ALTERNATIVE)));
+        return linkPages(
+            new PageLink(target, Exit.accessSize(word) != 0, word(exit + Exit.ALTERNATIVE)));
       case WINDOW:
- return missInWindow(physical, count, target);
+        return missInWindow(physical, count, target);
       default:
         break;
     }
@@ -394,7 +395,7 @@ final class Executor {
     }
     long pc = hart.pc();
     spaces.runsAt(pc);
- cache.select(spaces.form());
+    cache.select(spaces.form());
     long physical = mmu.fetch(pc);
     if (physical < 0 && observer.breaksAt(pc)) { // gdb lets its calls return to the stack
       outcome = Next.OBSERVED;
@@ -464,7 +465,7 @@ final class Executor {
     if (word == Interpreter.ECALL && hart.privilege() == Csrs.USER) {
       return trap(new Trap(Trap.ECALL, 0)); // to throw it takes longer than most system calls
     }
-    Instruction instruction = simple == null ? cache.decode(word) : simple.decode(word);
+    Instruction instruction = cache.decode(word);
     long following = hart.pc() + instruction.length();
     long page = hart.pc() & -4096;
     outcome = interpreter.execute(instruction);

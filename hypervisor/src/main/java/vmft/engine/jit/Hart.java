@@ -75,7 +75,7 @@ final class Hart {
 
   static final int UPPER_START = 1232;
 
-  /** Address of a table by position in the code: where an access to a window goes if it faults. */
+  /** Address of the {@link FaultExits}. */
   static final int FAULT_EXITS = 1240;
 
   /** By base register: host address that a group of accesses has checked. */

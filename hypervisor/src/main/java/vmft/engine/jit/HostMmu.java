@@ -2,13 +2,13 @@ package vmft.engine.jit;
 
 import static vmft.engine.jit.X86Assembler.ABOVE_EQUAL;
 import static vmft.engine.jit.X86Assembler.ADD;
-import static vmft.engine.jit.X86Assembler.AND_I;
 import static vmft.engine.jit.X86Assembler.CMP;
 import static vmft.engine.jit.X86Assembler.CMP_I;
 import static vmft.engine.jit.X86Assembler.LESS_EQUAL;
 import static vmft.engine.jit.X86Assembler.MOV;
 import static vmft.engine.jit.X86Assembler.RAX;
 import static vmft.engine.jit.X86Assembler.RCX;
+import static vmft.engine.jit.X86Assembler.RDI;
 import static vmft.engine.jit.X86Assembler.RDX;
 import static vmft.engine.jit.X86Assembler.RSI;
 import static vmft.engine.jit.X86Assembler.STORE;
@@ -97,7 +97,7 @@ final class HostMmu {
     }
   }
 
-  /** Lets an access that fails in the arena continue at its exit; see {@link Hart#FAULT_EXITS}. */
+  /** Lets an access that fails in the arena continue at its exit; see {@link FaultExits}. */
   private static long handler(long arena, long previous) {
     NativeMemory code = NativeMemory.code(4096);
     X86Assembler x = new X86Assembler(code.bytes());
@@ -111,12 +111,15 @@ final class HostMmu {
     x.memory(MOV, RCX, RDX, SAVED_RBP);
     x.memory(MOV, RAX, RDX, SAVED_RIP);
     x.memory(SUB, RAX, RCX, Stubs.field(Hart.CODE_BASE));
-    x.immediate(AND_I, RAX, -Integer.BYTES);
-    x.memory(ADD, RAX, RCX, Stubs.field(Hart.FAULT_EXITS));
-    x.memory(MOV, false, RAX, RAX, 0);
+    x.push(RDI);
+    x.memory(MOV, RDI, RCX, Stubs.field(Hart.FAULT_EXITS));
+    int unknown = FaultExits.search(x);
+    x.pop(RDI);
     x.memory(ADD, RAX, RCX, Stubs.field(Hart.CODE_BASE));
     x.memory(STORE, RAX, RDX, SAVED_RIP);
     x.ret();
+    x.bind(unknown);
+    x.pop(RDI);
     x.bind(sent);
     x.bind(elsewhere);
     x.load(RAX, previous);

@@ -46,12 +46,12 @@ public final class JitEngine implements CpuEngine {
   private static final int SAMPLES_OF_HOT_LOOP = 32;
 
   /** A program has to run for about as long as it takes to fill a window; see {@link Payoff}. */
- private static final int SLICES_BEFORE_WINDOW = Integer.getInteger("w", 1024);
+  private static final int SLICES_BEFORE_WINDOW = Integer.getInteger("w", 1024);
 
-// For an eager engine
+  // For an eager engine
   private static final int SHORT_SLICE = 1 << 5;
   private static final int SHORT_SAMPLES = 8;
- private static final int SHORT_SLICES_BEFORE_WINDOW = 2;
+  private static final int SHORT_SLICES_BEFORE_WINDOW = 2;
 
   private static final int MAX_ANSWERS = 1 << 16;
 
@@ -113,7 +113,7 @@ public final class JitEngine implements CpuEngine {
             (address, length) -> {
               ram.changing(address, length);
               cache.hostWrote(address, length);
- forgetTraps();
+              forgetTraps();
               observer.hostWrites(address, length);
             });
     dropCaches();
@@ -127,8 +127,9 @@ public final class JitEngine implements CpuEngine {
 
   /** Creates the next hart. */
   private Core core(Hart own) {
-    Windows windows = new Windows(ram, slice == SLICE ? SLICES_BEFORE_WINDOW : SHORT_SLICES_BEFORE_WINDOW);
- AddressSpaces ownSpaces = new AddressSpaces(own, ram, observer, contexts, windows);
+    Windows windows =
+        new Windows(ram, slice == SLICE ? SLICES_BEFORE_WINDOW : SHORT_SLICES_BEFORE_WINDOW);
+    AddressSpaces ownSpaces = new AddressSpaces(own, ram, observer, contexts, windows);
     Csrs ownCsrs = new Csrs(cores.size(), own, ownSpaces, answers, bus);
     Traps ownTraps = new Traps(own, ownCsrs, ownSpaces);
     own.set(Hart.PRIVILEGE, Csrs.MACHINE);
@@ -142,7 +143,7 @@ public final class JitEngine implements CpuEngine {
             own,
             ram,
             ownCsrs,
- ownSpaces,
+            ownSpaces,
             mmu,
             ownTraps,
             new Interpreter(own, ownCsrs, ownSpaces, mmu, ownTraps, answers),
@@ -220,7 +221,7 @@ public final class JitEngine implements CpuEngine {
     if (!flags.contains(" fma ") || !flags.contains(" bmi2 ")) {
       throw new EngineUnavailableException(
           "engine jit: needs a processor with FMA and BMI2 (x86-64-v3), found none; on a virtual"
- + " host, choose its CPU model 'host', or use --engine interpreter");
+              + " host, choose its CPU model 'host', or use --engine interpreter");
     }
   }
 
@@ -250,6 +251,7 @@ public final class JitEngine implements CpuEngine {
   @Override
   public void restrictToRv64gc() {
     cores.forEach(core -> core.csrs.removeExtensions());
+    cache.clear();
   }
 
   @Override
@@ -369,7 +371,7 @@ public final class JitEngine implements CpuEngine {
     }
     for (Core core : cores) {
       core.spaces.forgetCaches();
- core.spaces.select();
+      core.spaces.select();
       core.executor.forgetContinuation();
     }
   }
@@ -398,7 +400,6 @@ public final class JitEngine implements CpuEngine {
     return null;
   }
 
-  
   private void startSlice() {
     sliceEnd = (hart.count() | slice - 1) + 1;
     spaces.trimCalls();
@@ -450,6 +451,7 @@ public final class JitEngine implements CpuEngine {
     while (cores.size() < number) {
       cores.add(core(new Hart()));
     }
+    cache.clear(); // PAUSE is decoded differently
   }
 
   @Override
@@ -459,7 +461,7 @@ public final class JitEngine implements CpuEngine {
     if (elapsed != 0) {
       core.hart.setCount(hart.count());
       core.csrs.othersRetired(elapsed);
- core.executor.forgetTrap();
+      core.executor.forgetTrap();
     }
     hart = core.hart;
     spaces = core.spaces;
@@ -640,7 +642,7 @@ public final class JitEngine implements CpuEngine {
   public void close() {
     if (!closed) {
       closed = true;
- cores.forEach(core -> core.spaces.windows.freeAll());
+      cores.forEach(core -> core.spaces.windows.freeAll());
       ram.discard();
       cache.free();
       cores.forEach(core -> core.hart.free());

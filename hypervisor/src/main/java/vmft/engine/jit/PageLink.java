@@ -13,6 +13,9 @@ import static vmft.engine.jit.X86Assembler.STORE;
  * @param miss the code for all other cases
  */
 record PageLink(int position, boolean calls, int miss) {
+  /** The length of the longest link. */
+  static final int BYTES = 62;
+
   /**
    * @param delta of the jumping page; see {@link Hart#DELTA}
    * @param targetDelta of the target's page
@@ -21,17 +24,27 @@ record PageLink(int position, boolean calls, int miss) {
     int end = x.position();
     x.position(position);
     write(x, context, delta, targetDelta, target);
+    if (calls && x.position() != position + BYTES) {
+      throw new IllegalStateException("engine: a call between pages has another length");
+    }
     x.position(end);
   }
 
-  /** Context 0, which never exists, reserves enough space for every later version of the link. */
-  void write(X86Assembler x, int context, long delta, long targetDelta, int target) {
+  /** Reserves the space of a link. Returns the site of the jump to {@link #miss} that it holds. */
+  static int reserve(X86Assembler x) {
+    int end = x.position() + BYTES;
+    int site = x.jump();
+    x.skip(end - x.position());
+    return site;
+  }
+
+  private void write(X86Assembler x, int context, long delta, long targetDelta, int target) {
     x.compareWord(RBP, Stubs.field(Hart.CONTEXT), context);
     x.jumpIf(NOT_EQUAL, miss);
     x.loadLong(RCX, delta);
     x.memory(CMP, RCX, RBP, Stubs.field(Hart.DELTA));
     x.jumpIf(NOT_EQUAL, miss);
-    if (targetDelta != delta || context == 0 || calls) { // a call always returns to one place
+    if (targetDelta != delta || calls) { // a call always returns to one place
       x.loadLong(RCX, targetDelta);
       x.memory(STORE, RCX, RBP, Stubs.field(Hart.DELTA));
     }

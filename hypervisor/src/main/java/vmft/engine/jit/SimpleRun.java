@@ -9,7 +9,6 @@ import vmft.engine.LargeBuffer;
  */
 final class SimpleRun {
   private static final int PAGE = 4096;
-  private static final int DECODED_BITS = 13;
 
   /** In place of a pc, which is never odd. */
   private static final long NOT_SIMPLE = 1;
@@ -20,25 +19,12 @@ final class SimpleRun {
   private final CodeCache cache;
   private final Observer observer;
 
-  /** Recent instructions by a hash of their words, so that changed code needs no notice. */
-  private final Instruction[] decoded = new Instruction[1 << DECODED_BITS];
-
   SimpleRun(Hart hart, Ram ram, AddressSpaces spaces, CodeCache cache, Observer observer) {
     this.hart = hart;
     this.ram = ram;
     this.spaces = spaces;
     this.cache = cache;
     this.observer = observer;
-  }
-
-  Instruction decode(int word) {
-    int index = word * 0x9e3779b9 >>> Integer.SIZE - DECODED_BITS;
-    Instruction known = decoded[index];
-    if (known == null || known.word() != word) {
-      known = cache.decode(word);
-      decoded[index] = known;
-    }
-    return known;
   }
 
   /**
@@ -63,7 +49,7 @@ final class SimpleRun {
         left > 1 && pc - page >= 0 && pc - page <= PAGE - 4 && !(breaks && observer.interprets(pc));
         left--) {
       int word = code.getInt(start + (int) (pc - page));
-      long next = execute(decode((word & 3) == 3 ? word : word & 0xffff), pc);
+      long next = execute(cache.decode((word & 3) == 3 ? word : word & 0xffff), pc);
       if (next == NOT_SIMPLE) {
         break;
       }

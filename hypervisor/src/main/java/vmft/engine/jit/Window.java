@@ -1,7 +1,6 @@
 package vmft.engine.jit;
 
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -16,6 +15,10 @@ final class Window {
   static final long BYTES = 1L << BITS;
 
   private static final int PAGE = 4096;
+
+  // In place of the number of a page
+  private static final int NOWHERE = 0;
+  private static final int ANYWHERE = -1;
 
   /** Pages that are neighbours in the window and in RAM. */
   private record Run(long start, long end, long physical, boolean writable) {
@@ -39,13 +42,14 @@ final class Window {
   /** Addresses that the host still maps, although no run has them any more. */
   private final TreeSet<Long> stale = new TreeSet<>();
 
-  /** Pages of RAM that a run may have as writable. */
-  private final BitSet writable = new BitSet();
+  /** By page of RAM: the {@link #number} of the page at which it may be writable. */
+  private final int[] writableAt;
 
   private Window(Form form, Ram ram, long place) {
     this.form = form;
     this.ram = ram;
     origin = place - form.start();
+    writableAt = new int[(int) (ram.size / PAGE)];
   }
 
   /** Returns null if the host has no room. */
@@ -81,21 +85,28 @@ final class Window {
     settle();
     Run old = before(start + 1);
     boolean mapped = old != null && old.end >= end;
-    long address = origin + start;
+    long host = origin + start;
     boolean done =
         HostMmu.hasMappingsLeft()
             && (mapped
-                ? HostMmu.protect(address, end - start, mayWrite)
-                : HostMmu.map(address, end - start, mayWrite, ram.file(), physical - ram.base));
+                ? HostMmu.protect(host, end - start, mayWrite)
+                : HostMmu.map(host, end - start, mayWrite, ram.file(), physical - ram.base));
     if (done) {
       replace(new Run(start, end, physical, mayWrite));
-      if (mayWrite) {
-        writable.set(ram.page(physical), ram.page(physical + end - start));
+      for (long address = start; mayWrite && address < end; address += PAGE) {
+        int page = ram.page(physical + address - start);
+        boolean only = writableAt[page] == NOWHERE || writableAt[page] == number(address);
+        writableAt[page] = only ? number(address) : ANYWHERE;
       }
     } else {
       clear(); // a failed call may have done a part
     }
     return done;
+  }
+
+  /** Counts from 1. */
+  private int number(long address) {
+    return (int) ((address - form.start()) / PAGE) + 1;
   }
 
   private void replace(Run run) {
@@ -168,12 +179,14 @@ final class Window {
 
   /** Makes stores to a page of RAM fault from now on. */
   void protect(long physical) {
-    if (!writable.get(ram.page(physical))) {
+    int number = writableAt[ram.page(physical)];
+    if (number == NOWHERE) {
       return;
     }
-    writable.clear(ram.page(physical));
+    writableAt[ram.page(physical)] = NOWHERE;
+    Run only = number == ANYWHERE ? null : before(form.start() + (long) number * PAGE);
     List<Run> pages = new ArrayList<>();
-    for (Run run : runs.values()) {
+    for (Run run : only == null ? runs.values() : List.of(only)) {
       long address = run.start + physical - run.physical;
       if (run.writable && address >= run.start && address < run.end) {
         pages.add(run.part(address, address + PAGE, false));
@@ -189,7 +202,6 @@ final class Window {
         all.add(run.part(run.start, run.end, false));
       }
     }
-    writable.clear();
     makeReadOnly(all);
   }
 
@@ -211,7 +223,6 @@ final class Window {
   void clear() {
     cut(form.start(), form.start() + BYTES);
     stale.clear();
-    writable.clear();
     if (!HostMmu.unmap(origin + form.start(), BYTES)) {
       throw new IllegalStateException("engine jit: cannot unmap memory; raise vm.max_map_count");
     }

@@ -62,7 +62,8 @@ final class WindowFiller {
     Access wanted = writable ? Access.STORE : Access.LOAD;
     long reach = writable && ram.isWatched() ? WATCHED_BYTES : NativeMemory.HUGE_PAGE;
     long lowest = Math.max(page & -reach, writable ? Long.MIN_VALUE : window.holeStart(page));
-    long highest = Math.min((page & -reach) + reach, writable ? Long.MAX_VALUE : window.holeEnd(page));
+    long highest =
+        Math.min((page & -reach) + reach, writable ? Long.MAX_VALUE : window.holeEnd(page));
     long distance = physical(page, wanted) - page;
     long start = page;
     while (start > lowest && liesAt(start - PAGE, distance, wanted)) {

@@ -1,7 +1,6 @@
 package vmft.engine.jit;
 
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 
 /**
  * Writes x86-64 instructions into a buffer. Positions and jump targets are offsets in it, so the
@@ -36,7 +35,7 @@ final class X86Assembler {
   static final int XOR = 0x33;
   static final int CMP = 0x3b;
   static final int CMP_MEMORY = 0x39; // the operands the other way round
- static final int TEST = 0x85;
+  static final int TEST = 0x85;
   static final int LEA = 0x8d;
   static final int MOVSXD = 0x63;
   static final int IMUL = 0x0faf;
@@ -97,8 +96,7 @@ final class X86Assembler {
   private int at;
 
   // Code since the last flush. Java writes arrays much faster than native memory.
-  private final ByteBuffer recent = ByteBuffer.allocate(MAX_RECENT).order(ByteOrder.LITTLE_ENDIAN);
-  private final byte[] recentBytes = recent.array();
+  private final byte[] recentBytes = new byte[MAX_RECENT];
   private int start;
 
   X86Assembler(ByteBuffer code) {
@@ -117,7 +115,9 @@ final class X86Assembler {
 
   /** Makes the code written so far executable. */
   void flush() {
-    code.put(start, recentBytes, 0, at - start);
+    if (at != start) {
+      code.put(start, recentBytes, 0, at - start);
+    }
     start = at;
   }
 
@@ -131,13 +131,22 @@ final class X86Assembler {
     }
   }
 
+  /** Leaves room that no jump leads into. */
+  void skip(int length) {
+    at += length;
+  }
+
   void word(int value) {
-    int index = at - start;
-    recentBytes[index] = (byte) value;
-    recentBytes[index + 1] = (byte) (value >> 8);
-    recentBytes[index + 2] = (byte) (value >> 16);
-    recentBytes[index + 3] = (byte) (value >> 24);
+    setWord(at - start, value);
     at += 4;
+  }
+
+  private void setWord(int index, int value) {
+    byte[] bytes = recentBytes;
+    bytes[index] = (byte) value;
+    bytes[index + 1] = (byte) (value >> 8);
+    bytes[index + 2] = (byte) (value >> 16);
+    bytes[index + 3] = (byte) (value >> 24);
   }
 
   private void opcode(boolean wide, int register, int base, int op, boolean always) {
@@ -172,13 +181,13 @@ final class X86Assembler {
   }
 
   /**
-   * The same with memory at {@code base + index + displacement}, in three bytes or more.
+   * The same with memory at {@code base + index + displacement}.
    *
    * @param index a register, or -1 for none
    */
   void indexed(int op, boolean wide, int register, int base, int index, int displacement) {
     if (index < 0) {
-      opcode(wide, register, base, op, true);
+      opcode(wide, register, base, op, op == STORE_BYTE);
       address(register, base, displacement);
       return;
     }
@@ -314,8 +323,8 @@ final class X86Assembler {
   /** The same with an encoding whose length does not depend on the value. */
   void loadLong(int register, long value) {
     opcode(true, 0, register, 0xb8 | register & 7, false);
-    recent.putLong(at - start, value);
-    at += 8;
+    word((int) value);
+    word((int) (value >> 32));
   }
 
   void move(int to, int from) {
@@ -362,10 +371,10 @@ final class X86Assembler {
   }
 
   int jumpOrCall(boolean calls) {
- return calls ? call() : jump();
- }
+    return calls ? call() : jump();
+  }
 
- void jump(int target) {
+  void jump(int target) {
     bind(jump(), target);
   }
 
@@ -398,7 +407,7 @@ final class X86Assembler {
 
   void bind(int site, int target) {
     if (site >= start && site < at) {
-      recent.putInt(site - start, target - site - 4);
+      setWord(site - start, target - site - 4);
     } else {
       code.putInt(site, target - site - 4);
     }

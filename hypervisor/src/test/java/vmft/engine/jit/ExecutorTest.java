@@ -33,16 +33,17 @@ class ExecutorTest {
       };
 
   private final Hart hart = new Hart();
-  private final Ram ram = new Ram(RAM, 4 * 4096);
+  private final Ram ram = new Ram(RAM, 4 * 4096, false);
+  private final Observer observer = new Observer();
   private final AddressSpaces.Contexts contexts = new AddressSpaces.Contexts();
-  private final AddressSpaces spaces = new AddressSpaces(hart, contexts);
+  private final AddressSpaces spaces =
+      new AddressSpaces(hart, ram, observer, contexts, new Windows(ram, 1));
   private final AnswerQueue answers = new AnswerQueue(1, () -> 0, () -> 0, () -> {});
   private final Csrs csrs = new Csrs(0, hart, spaces, answers, NO_DEVICES);
   private final Traps traps = new Traps(hart, csrs, spaces);
   private final NativeMemory code = NativeMemory.code(2 << 20);
   private final X86Assembler x = new X86Assembler(code.bytes());
   private final Stubs stubs = new Stubs(x);
-  private final Observer observer = new Observer();
   private final CodeCache cache = new CodeCache(hart, ram, contexts, code, x, stubs, observer);
   private final Mmu mmu = new Mmu(hart, ram, csrs, spaces, cache, NO_DEVICES, observer, false);
   private final Executor executor;
@@ -57,6 +58,7 @@ class ExecutorTest {
             hart,
             ram,
             csrs,
+            spaces,
             mmu,
             traps,
             new Interpreter(hart, csrs, spaces, mmu, traps, answers),

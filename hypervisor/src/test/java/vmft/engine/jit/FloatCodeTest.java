@@ -87,7 +87,7 @@ class FloatCodeTest {
         new Csrs(
             0,
             hart,
-            new AddressSpaces(hart, new AddressSpaces.Contexts()),
+            null, // floating point needs no addresses
             new AnswerQueue(1, () -> 0, () -> 0, () -> {}),
             new NoDevices());
     csrs.restore(start.csrs());
