@@ -40,7 +40,6 @@ final class AddressSpaces {
     }
   }
 
-
   final Tlbs tlbs;
   final Windows windows;
 
@@ -97,7 +96,7 @@ final class AddressSpaces {
 
   private void startOver(long satp) {
     levels = Csrs.pageTableLevels(satp);
-    translations.reset(levels, hart.count());
+    translations.reset(levels);
     forgetCaches();
   }
 
@@ -231,7 +230,6 @@ final class AddressSpaces {
     hart.clear(Hart.FETCHES, Hart.FETCH_ENTRIES * 32);
     select();
   }
-
 
   // What the guest does
 

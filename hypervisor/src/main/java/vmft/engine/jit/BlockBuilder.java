@@ -121,7 +121,7 @@ final class BlockBuilder {
     }
   }
 
-  /** Required whenever the TLB may change: a loop must not remember a page that the TLB lacks. */
+  /** Required whenever Java has run: it may have protected a page, or forgotten its translation. */
   private void forgetPages(Loop of) {
     of.steadyBases.stream()
         .forEach(base -> x.storeWord(RBP, Stubs.field(Hart.PAGES + 32 * base + 16), 0));
@@ -268,7 +268,6 @@ final class BlockBuilder {
       boolean store = leaving.exit == Exit.STORE || leaving.exit == Exit.STORE_GROUP;
       if (leaving.loop != null) {
         if (load || store) {
-          forgetPages(leaving.loop);
           x.call(load ? stubs.refillLoad : stubs.refillStore);
           x.jumpIf(EQUAL, leaving.code);
         }

@@ -28,6 +28,9 @@ final class CodeCache {
   /** Instructions per block. */
   private static final int MAX_BLOCK = 100;
 
+  /** From here on a branch ends the block, because what follows may never run. */
+  private static final int ENOUGH = 12;
+
   /** Writes to data beside code are slow, so after so many a page has to earn its code again. */
   private static final int MAX_HARMLESS_WRITES = 256;
 
@@ -317,18 +320,19 @@ final class CodeCache {
     return Csrs.hasExtensions(hart);
   }
 
-  /** Decodes an instruction, which is illegal if the hart lacks its extension. */
-  Instruction decode(int word) {
+  /** As {@link #decode}, for what is interpreted again and again. */
+  Instruction decodeOften(int word) {
     int index = word * 0x9e3779b9 >>> Integer.SIZE - DECODED_BITS;
     Instruction known = decoded[index];
     if (known == null || known.word() != word) {
-      known = decodeAnew(word);
+      known = decode(word);
       decoded[index] = known;
     }
     return known;
   }
 
-  private Instruction decodeAnew(int word) {
+  /** Decodes an instruction, which is illegal if the hart lacks its extension. */
+  Instruction decode(int word) {
     boolean extensions = hasExtensions();
     return extensions && spaces.size() > 1 && Interpreter.isPause(word)
         ? new Instruction(Op.SYSTEM, 0, 0, 0, word, 4, word)
@@ -341,11 +345,13 @@ final class CodeCache {
    */
   List<Instruction> block(long physical) {
     int table = code(physical).table;
+    BitSet covered = page(physical).covered;
     List<Instruction> block = new ArrayList<>(MAX_BLOCK / 4);
     long end = (physical | PAGE - 1) + 1;
     long at = physical;
     while (at < end && block.size() < MAX_BLOCK && !crosses(at)) {
-      if (at != physical && (find(table, at) != 0 || observer.interprets(at))) {
+      boolean known = covered.get(slot(at)) && find(table, at) != 0;
+      if (at != physical && (known || observer.interprets(at))) {
         break;
       }
       Instruction instruction = decode(word(at));
@@ -357,7 +363,7 @@ final class CodeCache {
               || op == Op.SYSTEM
                   && !StatusCode.knows(instruction)
                   && !RoundingCode.knows(instruction);
-      if (op == Op.JAL || op == Op.JALR || interpreted) {
+      if (op == Op.JAL || op == Op.JALR || interpreted || op.isBranch() && block.size() >= ENOUGH) {
         break;
       }
     }

@@ -15,7 +15,7 @@ final class CodeGenerator {
   private static final int PAGE = 4096;
 
   /** Blocks behind calls that are translated ahead, so that a return needs no jump. */
-  private static final int MAX_AHEAD = 3;
+  private static final int MAX_AHEAD = 1;
 
   private static final int NO_JUMP = -1;
 
@@ -25,8 +25,8 @@ final class CodeGenerator {
   private final Stubs stubs;
   private final BlockBuilder b;
   private final ArithmeticCode arithmetic;
- private final IdiomCode idioms;
- private final MemoryCode memory;
+  private final IdiomCode idioms;
+  private final MemoryCode memory;
   private final FloatCode floats;
   private final RoundingCode rounding;
   private final StatusCode status;
@@ -59,8 +59,8 @@ final class CodeGenerator {
     this.stubs = stubs;
     b = new BlockBuilder(x, stubs, cache);
     arithmetic = new ArithmeticCode(b);
- idioms = new IdiomCode(b, arithmetic);
- memory = new MemoryCode(b, ram, cache);
+    idioms = new IdiomCode(b, arithmetic);
+    memory = new MemoryCode(b, ram, cache);
     rounding = new RoundingCode(b);
     floats = new FloatCode(b, rounding);
     status = new StatusCode(b);
@@ -251,7 +251,7 @@ final class CodeGenerator {
 
   /** Returns whether the next instruction may follow directly. */
   private boolean generate(Instruction i, Instruction previous, int index) {
-    
+
     if (loop != null && Loop.isReturn(i) && segment.back() != 0) {
       jumpInLoop(segment.back(), true);
       return false;
@@ -419,11 +419,10 @@ final class CodeGenerator {
   private void jumpRegister(Instruction i, Instruction previous) {
     int back = b.offset + i.length();
     boolean returns = i.rd() == 0 && i.rs1() == 1 && i.imm() == 0;
-    if (returns) {
-      x.move(RAX, Stubs.host(1));
+    if (i.imm() == 0) {
+      b.copy(i.rs1(), RAX);
     } else {
       x.memory(LEA, RAX, b.use(i.rs1(), RAX), i.imm());
-      x.immediate(AND_I, RAX, -2);
     }
     if (i.rd() != 0) {
       int t = Stubs.host(i.rd()) >= 0 ? Stubs.host(i.rd()) : RCX;
@@ -448,7 +447,6 @@ final class CodeGenerator {
     }
     transfer(i, b::jumpToRax);
   }
-
 
   /**
    * Pairs the guest's call with one of the host, so that the processor predicts the return.

@@ -6,8 +6,8 @@ import vmft.engine.jit.Interpreter.Next;
  * Runs generated code, and handles its exits: fills the TLB, translates and links blocks, and hands
  * instructions to the interpreter.
  *
- * <p>Where a run stops must not affect the guest, not even through accessed bits that a page table
- * walk sets. So a run that stops at a jump continues within that jump, as if it had not stopped.
+ * <p>Where a run stops must not affect the guest. So a run that stops at a jump does so before it
+ * translates the target's address, which may set an accessed bit.
  */
 final class Executor {
   /** A position that no code has: do not run any. */
@@ -119,7 +119,7 @@ final class Executor {
     return cache.drops() + spaces.losses();
   }
 
-  /** Forgets everything that depends on the past. The caller clears the cache. */
+  /** Forgets everything that depends on the past. */
   void reset() {
     forgetContinuation();
     mmu.reset();
@@ -465,7 +465,7 @@ final class Executor {
     if (word == Interpreter.ECALL && hart.privilege() == Csrs.USER) {
       return trap(new Trap(Trap.ECALL, 0)); // to throw it takes longer than most system calls
     }
-    Instruction instruction = cache.decode(word);
+    Instruction instruction = cache.decodeOften(word);
     long following = hart.pc() + instruction.length();
     long page = hart.pc() & -4096;
     outcome = interpreter.execute(instruction);

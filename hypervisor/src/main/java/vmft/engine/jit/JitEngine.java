@@ -46,7 +46,7 @@ public final class JitEngine implements CpuEngine {
   private static final int SAMPLES_OF_HOT_LOOP = 32;
 
   /** A program has to run for about as long as it takes to fill a window; see {@link Payoff}. */
-  private static final int SLICES_BEFORE_WINDOW = Integer.getInteger("w", 1024);
+  private static final int SLICES_BEFORE_WINDOW = 1024;
 
   // For an eager engine
   private static final int SHORT_SLICE = 1 << 5;
@@ -532,6 +532,7 @@ public final class JitEngine implements CpuEngine {
   public void importState(HartState state) {
     setState(state);
     dropCaches();
+    dropCode();
   }
 
   @Override
@@ -568,9 +569,12 @@ public final class JitEngine implements CpuEngine {
       core.spaces.reset(core.csrs.satp());
       core.executor.reset();
     }
+    startSlice();
+  }
+
+  private void dropCode() {
     cache.clear();
     observer.onCodeDropped();
-    startSlice();
   }
 
   @Override
@@ -584,6 +588,7 @@ public final class JitEngine implements CpuEngine {
   public void clearMemory() {
     checkOpen();
     dropCaches();
+    dropCode();
     ram.clear();
   }
 

@@ -19,8 +19,8 @@ final class MemoryCode {
 
   private final BlockBuilder b;
   private final X86Assembler x;
- private final Ram ram;
- private final CodeCache cache;
+  private final Ram ram;
+  private final CodeCache cache;
   private List<Instruction> block;
   private boolean groups;
 
@@ -79,7 +79,7 @@ final class MemoryCode {
     this.groups = groups;
     Arrays.fill(high, Integer.MIN_VALUE);
     held = 0;
- inWindow = 0;
+    inWindow = 0;
   }
 
   /**
@@ -299,7 +299,7 @@ final class MemoryCode {
       b.count = search.count;
       b.offset = search.offset;
       x.memory(LEA, RAX, search.pointer, search.from);
-      findInBothParts(search.miss, search.size);
+      findEntry(search.miss, search.size);
       int page = page(search.base);
       boolean store = search.miss == Exit.STORE || search.miss == Exit.STORE_GROUP;
       x.memory(MOV, RDX, RCX, store ? 8 : 0);
@@ -319,20 +319,6 @@ final class MemoryCode {
       x.jump(search.site + 4);
     }
     searches.clear();
-  }
-
-  /**
-   * As {@link #findEntry}, but leaves an entry of the TLB's second part where it is. The host
-   * decides when a loop forgets its pages, so looking for them again must not change the TLB.
-   */
-  private void findInBothParts(Exit miss, int size) {
-    int retry = x.position();
-    Stubs.secondEntry(x);
-    x.immediate(ADD_I, RCX, Hart.TLB_SECOND);
-    compareEntry(miss, size);
-    int found = x.jumpIf(BELOW_EQUAL);
-    findEntry(miss, size, retry);
-    x.bind(found);
   }
 
   private void hold(int base) {

@@ -49,7 +49,7 @@ final class SimpleRun {
         left > 1 && pc - page >= 0 && pc - page <= PAGE - 4 && !(breaks && observer.interprets(pc));
         left--) {
       int word = code.getInt(start + (int) (pc - page));
-      long next = execute(cache.decode((word & 3) == 3 ? word : word & 0xffff), pc);
+      long next = execute(cache.decodeOften((word & 3) == 3 ? word : word & 0xffff), pc);
       if (next == NOT_SIMPLE) {
         break;
       }

@@ -35,13 +35,13 @@ final class Stubs {
   /** Called with {@link Exit}'s words behind the call. */
   final int exit;
 
-  /** Jumps to the virtual address in rax. */
+  /** Jumps to the virtual address in rax, whose lowest bit does not count. */
   final int jump;
 
   /** Called by what is left of a block that has been dropped. */
- final int stale;
+  final int stale;
 
- /** Returns to the address in rax, which is not that of the last call. */
+  /** Returns to the address in rax, which is not that of the last call. */
   final int otherReturn;
 
   /** Handles a return without a call. */
@@ -65,7 +65,7 @@ final class Stubs {
     enter = enter();
     exit = exit();
     jump = jump();
- stale = stale();
+    stale = stale();
     otherReturn = otherReturn();
     unknownReturn = unknownReturn();
     missLoad = secondTlb(0);
@@ -146,9 +146,12 @@ final class Stubs {
   /** Tries the jump cache, then the page's table of code, then Java. */
   private int jump() {
     int start = x.position();
+    x.immediate(AND_I, RAX, -2);
     for (int miss : throughJumpCache(x, false)) {
       x.bind(miss);
     }
+    x.registers(ADD, RCX, RBP);
+    x.memory(MOV, RDX, RBP, field(Hart.CONTEXT));
     jumpThroughPage(field(Hart.JUMPS));
     return start;
   }
@@ -160,22 +163,20 @@ final class Stubs {
 
   /**
    * Jumps to the virtual address in rax, or calls it. Returns the jumps that are taken if the jump
-   * cache lacks it: with the context in rdx, and the entry, less {@link Hart#JUMPS}, in rcx.
+   * cache lacks it: with the offset of its entry in rcx. It never has odd addresses.
    */
   static int[] throughJumpCache(X86Assembler x, boolean calls) {
     int entry = field(Hart.JUMPS);
-    x.registers(MOV, false, RCX, RAX);
-    x.shift(SHL, false, RCX, 4);
+    x.rotateRight(RCX, RAX, Integer.SIZE - 4);
     x.immediate(AND_I, false, RCX, (Hart.JUMP_ENTRIES - 1) * 32);
-    x.registers(ADD, RCX, RBP);
-    x.memory(MOV, RDX, RBP, field(Hart.CONTEXT));
-    x.memory(CMP, RAX, RCX, entry);
+    x.indexed(CMP, true, RAX, RBP, RCX, entry);
     int otherAddress = x.jumpIf(NOT_EQUAL);
-    x.memory(CMP, RDX, RCX, entry + 24);
+    x.memory(MOV, RDX, RBP, field(Hart.CONTEXT));
+    x.indexed(CMP, true, RDX, RBP, RCX, entry + 24);
     int otherContext = x.jumpIf(NOT_EQUAL);
-    x.memory(MOV, RDX, RCX, entry + 16);
+    x.indexed(MOV, true, RDX, RBP, RCX, entry + 16);
     x.memory(STORE, RDX, RBP, field(Hart.DELTA));
-    x.jumpThrough(RCX, entry + 8, calls);
+    x.jumpThrough(RBP, RCX, entry + 8, calls);
     return new int[] {otherAddress, otherContext};
   }
 
@@ -230,7 +231,6 @@ final class Stubs {
 
   private int otherReturn() {
     int start = x.position();
-    x.immediate(AND_I, RAX, -2);
     x.memory(CMP, RSP, RBP, field(Hart.CALLS_TOP));
     x.jumpIf(ABOVE_EQUAL, jump);
     x.immediate(ADD_I, RSP, 16);
@@ -242,7 +242,6 @@ final class Stubs {
     int start = x.position();
     x.immediate(SUB_I, RSP, 8);
     x.move(RAX, HOST[1]);
-    x.immediate(AND_I, RAX, -2);
     x.jump(jump);
     return start;
   }
@@ -314,7 +313,7 @@ final class Stubs {
   }
 
   /** Sets rcx to the second TLB entry for the address in rax, less {@link Hart#TLB_SECOND}. */
-  static void secondEntry(X86Assembler x) {
+  private void secondEntry() {
     x.move(RCX, RAX);
     x.shift(SHR, true, RCX, 10);
     x.registers(XOR, RCX, RAX);
@@ -326,7 +325,7 @@ final class Stubs {
   /** Pushes the entry's address. What it returns is a jump that leaves it there. */
   private int copyEntry(int tag) {
     x.push(RCX);
-    secondEntry(x);
+    secondEntry();
     x.memory(CMP, RDX, RCX, Hart.TLB_SECOND + tag);
     int miss = x.jumpIf(NOT_EQUAL);
     x.pop(RDX);

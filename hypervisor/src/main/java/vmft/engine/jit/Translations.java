@@ -66,10 +66,10 @@ final class Translations {
   }
 
   /** Forgets everything, and expects page tables with so many levels. */
-  void reset(int levels, long count) {
+  void reset(int levels) {
     forgetAll();
     top = 3 + 9 * levels;
-    paidUntil = count;
+    paidUntil = -SAVINGS;
   }
 
   /** Changes whenever something is forgotten. */

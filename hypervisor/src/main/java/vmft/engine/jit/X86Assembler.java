@@ -292,12 +292,21 @@ final class X86Assembler {
 
   /** Shifts {@code value} into {@code register}, with an instruction of BMI2. */
   void shiftBy(int operation, boolean wide, int register, int value, int distance) {
-    int prefix = operation == SHL ? 1 : operation == SAR ? 2 : 3;
+    bmi2(2, operation == SHL ? 1 : operation == SAR ? 2 : 3, 0xf7, wide, register, value, distance);
+  }
+
+  /** Rotates the lower half of {@code value} into {@code register}. */
+  void rotateRight(int register, int value, int distance) {
+    bmi2(3, 3, 0xf0, false, register, value, 0);
+    put(distance);
+  }
+
+  private void bmi2(int map, int prefix, int op, boolean wide, int register, int other, int third) {
     put(0xc4);
-    put(~(register << 4 & 0x80 | value << 2 & 0x20) & 0xe0 | 2);
-    put((wide ? 0x80 : 0) | (~distance & 15) << 3 | prefix);
-    put(0xf7);
-    put(0xc0 | (register & 7) << 3 | value & 7);
+    put(~(register << 4 & 0x80 | other << 2 & 0x20) & 0xe0 | map);
+    put((wide ? 0x80 : 0) | (~third & 15) << 3 | prefix);
+    put(op);
+    put(0xc0 | (register & 7) << 3 | other & 7);
   }
 
   void unary(int operation, boolean wide, int register) {
@@ -388,9 +397,9 @@ final class X86Assembler {
     bind(call(), target);
   }
 
-  /** Jumps to the address at {@code base + displacement}, or calls it. */
-  void jumpThrough(int base, int displacement, boolean calls) {
-    memory(0xff, false, calls ? 2 : 4, base, displacement);
+  /** Jumps to the address at {@code base + index + displacement}, or calls it. */
+  void jumpThrough(int base, int index, int displacement, boolean calls) {
+    indexed(0xff, false, calls ? 2 : 4, base, index, displacement);
   }
 
   void jumpRegister(int register) {
