@@ -136,7 +136,7 @@ public interface CpuEngine extends AutoCloseable {
 
   /**
    * Makes {@link #run} return with {@link StopReason#DEBUGGER} where a debugger wants to stop. This
-   * changes which accessed bits page table walks set, so it is for copies of a machine only.
+   * may set accessed bits in page tables earlier, so it is for copies of a machine only.
    */
   default void stopAt(DebugStops stops) {
     throw new UnsupportedOperationException(identity() + " cannot stop for a debugger");
