@@ -3,6 +3,8 @@
 # and packages stay untouched, and nothing is installed.
 
 LINUX_SUITE=trixie
+# native.sh chooses the host's architecture instead.
+IMAGE_ARCH=riscv64
 # Creates and grows the file system of a volume. Of this package and its dependencies, tree.sh takes only a few files.
 VOLUME_PACKAGE=e2fsprogs
 # Further packages of that kind.
@@ -42,23 +44,23 @@ prepare_apt() {
 write_sources() {
   local mirror list
   mirror=$(debian_mirror) list=$(image_cache)/sources.list
-  printf "deb [arch=riscv64 signed-by=$DEBIAN_KEYRING] %s main\n" "$mirror $LINUX_SUITE" "$mirror $LINUX_SUITE-updates" "$@" \
+  printf "deb [arch=$IMAGE_ARCH signed-by=$DEBIAN_KEYRING] %s main\n" "$mirror $LINUX_SUITE" "$mirror $LINUX_SUITE-updates" "$@" \
     >"$list.new"
   cmp -s "$list.new" "$list" || mv "$list.new" "$list" # see the status file
 }
 
-riscv64_apt() {
-  private_apt "$(image_cache)" -o APT::Architecture=riscv64 -o APT::Architectures::=riscv64 -o APT::Update::Error-Mode=any \
+image_apt() {
+  private_apt "$(image_cache)" -o APT::Architecture="$IMAGE_ARCH" -o APT::Architectures::="$IMAGE_ARCH" -o APT::Update::Error-Mode=any \
     -o Acquire::Retries=2 "$@"
 }
 
 # The file 'updated' tells when. apt gives its lists the times of the server.
 update_package_lists() {
   LISTS_ARE_NEW=yes
-  say "downloading the package lists of Debian $LINUX_SUITE for riscv64"
-  if ! run_logged "$APT_LOG" riscv64_apt update; then
+  say "downloading the package lists of Debian $LINUX_SUITE for $IMAGE_ARCH"
+  if ! run_logged "$APT_LOG" image_apt update; then
     write_sources # some networks have a mirror of the release only
-    run_logged "$APT_LOG" riscv64_apt update || return 1
+    run_logged "$APT_LOG" image_apt update || return 1
     say "this guest lacks Debian's security updates: cannot reach $(debian_mirror Debian-Security); build it again later with --refresh"
   fi
   touch "$(image_cache)/updated"
@@ -69,7 +71,7 @@ fetch_resolved() {
   PLAN=$(image_cache)/plan
   run_logged "$APT_LOG" resolve_packages "$PLAN" "$@" || return 1
   # shellcheck disable=SC2034  # for tree.sh and pack.sh
-  KERNEL_PACKAGE=$(cut -d ' ' -f 1 "$PLAN" | grep '^linux-image-[0-9]')
+  KERNEL_PACKAGE=$(cut -d ' ' -f 1 "$PLAN" | grep '^linux-image-[0-9]' || true)
   say "downloading $(wc -l <"$PLAN") packages, unless they are in the cache (about 120 MB for the first image)"
   run_logged "$APT_LOG" download_packages "$PLAN"
 }
@@ -80,19 +82,24 @@ resolve_packages() {
   shift
   simulate_install "$@" >"$plan.asked" || return
   {
-    simulate_install linux-image-riscv64 | grep '^linux-image-[0-9]' && simulate_install "$@" "$VOLUME_PACKAGE" "${TOOL_PACKAGES[@]}"
+    resolve_kernel && simulate_install "$@" "$VOLUME_PACKAGE" "${TOOL_PACKAGES[@]}"
   } >"$plan.new" && LC_ALL=C sort -u "$plan.new" >"$plan"
+}
+
+# Native programs run on the host's kernel.
+resolve_kernel() {
+  [[ $IMAGE_ARCH != riscv64 ]] || simulate_install linux-image-riscv64 | grep '^linux-image-[0-9]'
 }
 
 # apt-get --simulate prints "Inst NAME (VERSION ...)" for each package.
 simulate_install() {
-  riscv64_apt --simulate --no-install-recommends install "$@" | sed -n 's/^Inst \([^ ]*\) (\([^ ]*\) .*/\1 \2/p'
+  image_apt --simulate --no-install-recommends install "$@" | sed -n 's/^Inst \([^ ]*\) (\([^ ]*\) .*/\1 \2/p'
 }
 
 # apt skips files that are already there with the right checksum. In a subshell, because apt downloads into the current folder.
 download_packages() (
   mapfile -t wanted < <(sed 's/ /=/' "$1")
-  cd "$(image_cache)/debs" && riscv64_apt download "${wanted[@]}"
+  cd "$(image_cache)/debs" && image_apt download "${wanted[@]}"
 )
 
 # package_file NAME VERSION: the file as apt names it.
@@ -109,7 +116,7 @@ explain_apt_failure() {
   text=$(plain_text <"$APT_LOG" || true)
   case $text in
     *"Unable to locate package"* | *"has no installation candidate"*)
-      fail 3 "Debian $LINUX_SUITE has no riscv64 package named $(unknown_packages "$text"); search https://packages.debian.org/$LINUX_SUITE/"
+      fail 3 "Debian $LINUX_SUITE has no $IMAGE_ARCH package named $(unknown_packages "$text"); search https://packages.debian.org/$LINUX_SUITE/"
       ;;
     *"No space left"* | *"enough free space"*) fail_for_room ;;
     *"Could not resolve"* | *"Could not connect"* | *"Temporary failure"* | *"Unable to connect"* | *"onnection timed out"*)

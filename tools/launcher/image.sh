@@ -7,6 +7,7 @@
 LINUX=$VMFT_HOME/guest-images/linux
 DEBIAN=$VMFT_HOME/guest-images/debian
 RUNTIME=$VMFT_HOME/guest-images/runtime
+IMAGE_CACHE=''
 
 image_usage() {
   cat <<TEXT
@@ -32,6 +33,7 @@ Builds a guest from Debian's riscv64 packages. Needs no root.
 
 Only for linux:
   --service NAME   Service to run (default: the one that belongs to a package you named, else none).
+  --native         Also unpack the packages for this computer, as the reference of benchmarks.
 
 Only for debian:
   --size SIZE      Size of the disk, 1G to 999G (default: 4G). The image file has only what is in use.
@@ -105,6 +107,11 @@ build_image() {
     lock_images
     if image_is_wanted; then make_image; fi
   fi
+  if native_is_wanted; then
+    ensure dpkg keyring
+    lock_images
+    make_native
+  fi
   describe_image
 }
 
@@ -155,7 +162,7 @@ ensure_linux_guest() {
 # ensure_guest KIND [OPTION]...: builds the guest unless it is up to date. If that fails, an older guest will do; without one
 # the status is 3. The build is a process of its own because failures end the process.
 ensure_guest() {
-  if ! (choose_image "$@" && image_is_wanted); then return; fi
+  if ! (choose_image "$@" && { image_is_wanted || native_is_wanted; }); then return; fi
   "$VMFT_HOME/vmft" image "$@" >/dev/null && return
   choose_image "$@"
   [[ -e $IMAGE_FOLDER/guest.properties ]] || return 3
@@ -166,7 +173,7 @@ ensure_guest() {
 
 source_image_parts() {
   local part
-  for part in "$LINUX"/{packages,tree,pack}.sh "$DEBIAN/disk.sh" "$RUNTIME/parts.sh"; do
+  for part in "$LINUX"/{packages,tree,pack,native}.sh "$DEBIAN/disk.sh" "$RUNTIME/parts.sh"; do
     # shellcheck source=/dev/null
     source "$part"
   done
@@ -197,10 +204,11 @@ choose_image() {
 
 read_image_options() {
   IMAGE_PACKAGES=() IMAGE_SERVICE='' IMAGE_NAME='' IMAGE_MEMORY='' IMAGE_REFRESH='' IMAGE_SIZE='' IMAGE_KEYS=''
-  IMAGE_COPIES=() IMAGE_UNITS=()
+  IMAGE_COPIES=() IMAGE_UNITS=() IMAGE_NATIVE=''
   while (($# > 0)); do
     case "$IMAGE_KIND $1" in
       *" --refresh") IMAGE_REFRESH=yes && shift && continue ;;
+      "linux --native") IMAGE_NATIVE=yes && shift && continue ;;
       *" --"*=*) set -- "${1%%=*}" "${1#*=}" "${@:2}" && continue ;;
       *" --package" | *" --name" | *" --memory" | "linux --service" | "debian --size" | "debian --ssh-key" | "debian --copy" | "debian --unit")
         (($# > 1)) || fail 2 "$1 needs a value; see ./vmft image --help"
@@ -272,6 +280,10 @@ image_is_wanted() {
   [[ -n $IMAGE_REFRESH ]] || ! image_is_fresh
 }
 
+native_is_wanted() {
+  [[ -n $IMAGE_NATIVE ]] && { [[ -n $IMAGE_REFRESH ]] || ! native_is_fresh; }
+}
+
 image_is_fresh() {
   [[ -e $IMAGE_FOLDER/guest.properties ]] &&
     grep -qx "inputs=$IMAGE_INPUTS" "$IMAGE_FOLDER/guest.properties" &&
@@ -305,7 +317,7 @@ lock_images() {
 }
 
 image_cache() {
-  echo "$(cache_dir)/linux"
+  echo "${IMAGE_CACHE:-$(cache_dir)/linux}"
 }
 
 # Builds in a temporary folder and renames it, so readers never see a partial guest.
