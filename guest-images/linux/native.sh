@@ -10,16 +10,17 @@ native_is_fresh() {
   cmp -s "$IMAGE_FOLDER/SHA256SUMS" "$IMAGE_FOLDER-native/guest"
 }
 
-# In a subshell, because it points packages.sh to another architecture, with lists and downloads of its own.
+# In a subshell, because it points packages.sh to another architecture, with lists and downloads of its own. The file 'client' of a
+# service names a package that benchmarks need besides.
 make_native() (
-  local work clients=$LINUX/services/$IMAGE_SERVICE/client
+  local work client=$LINUX/services/$IMAGE_SERVICE/client
   umask 022
   IMAGE_ARCH=$(dpkg --print-architecture)
   IMAGE_CACHE=$(image_cache)/native
   mkdir -p "$IMAGE_CACHE"
   work=$(mktemp -d "$IMAGE_CACHE/work.XXXXXX")
   remove_at_exit "$work"
-  [[ ! -e $clients ]] || IMAGE_PACKAGES+=("$(<"$clients")")
+  [[ ! -e $client ]] || IMAGE_PACKAGES+=("$(<"$client")")
   fetch_image_packages "$(busybox_for "${IMAGE_PACKAGES[@]}")" "${IMAGE_PACKAGES[@]}"
   say "unpacking for $IMAGE_ARCH"
   lay_out_native "$work/native/root"
@@ -31,7 +32,8 @@ make_native() (
 )
 
 lay_out_native() {
-  local tree=$1 log=$IMAGE_CACHE/tree.log programs program
+  local tree=$1 log programs program
+  log=$(image_cache)/tree.log
   make_skeleton "$tree"
   ln -s usr/lib64 "$tree/lib64"
   run_logged "$log" unpack_packages "$tree" || fail_for_step "unpack the packages" "$log"

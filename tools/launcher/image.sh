@@ -8,6 +8,8 @@ LINUX=$VMFT_HOME/guest-images/linux
 DEBIAN=$VMFT_HOME/guest-images/debian
 RUNTIME=$VMFT_HOME/guest-images/runtime
 IMAGE_CACHE=''
+# What guest-images/linux/workloads/programs needs.
+BENCH_PACKAGES=(xz-utils zstd bzip2 lua5.4 perl python3 ruby gawk jq sqlite3 gcc libc6-dev libstb-dev nodejs openssl)
 
 image_usage() {
   cat <<TEXT
@@ -125,8 +127,10 @@ ensure_guest_for() {
     " demo debian "* | " soak power"*" --postgres "*) ensure_guest debian --name debian-demo --package postgresql --package nginx ;;
     " demo linux "*) ensure_demo_guest ;;
     " bench"*" programs "*)
-      ensure_linux_guest --name linux-bench --memory 1536 --package gcc --package python3-minimal --package sqlite3 --package nodejs
+      ensure_linux_guest --name linux-bench --memory 2048 --native "${BENCH_PACKAGES[@]/#/--package=}"
+      ensure_linux_guest
       ;;&
+    " bench"*" services "*) ensure_bench_services "$@" ;;&
     " soak hosts"*" --bank "*) ;;
     " soak hosts "* | " soak upgrade "*) ensure_linux_guest --package postgresql ;;
     " soak disk "* | " soak power "* | " soak machines "* | *" --guest"*) ;;
@@ -137,6 +141,15 @@ ensure_guest_for() {
       ;;
     " soak "* | " bench"*" linux "* | " bench"*" disk "* | " bench"*" stream "*) ensure_linux_guest ;;
   esac
+}
+
+# ensure_bench_services ARGUMENT...: all of them, or those that --only names.
+ensure_bench_services() {
+  local service
+  for service in redis postgresql nginx; do
+    [[ $* == *--only* && $* != *--only*$service* ]] ||
+      ensure_linux_guest --name "linux-bench-$service" --memory 512 --native --package "$(<"$LINUX/services/$service/package")"
+  done
 }
 
 # Without redis-server the demo can use a counter service made of busybox.

@@ -119,7 +119,8 @@ extra_needs() {
     # Without apt-get the tests that want these tools are skipped.
     "test "*) on_debian && echo passt e2fsprogs nbdinfo nbdkit qemu-io fio wirefilter dtc chromedriver gdb-multiarch postgresql sqfstar skopeo umoci docker-registry ;;
     "demo shop "*) echo passt e2fsprogs sqfstar skopeo umoci ;;
-    "bench "*[nN][bB][dD]*) echo nbdkit fio ;;
+    "bench "*[nN][bB][dD]*) echo nbdkit fio ;;&
+    "bench "*[sS][eE][rR][vV][iI][cC][eE][sS]*) echo passt ;;
   esac
 }
 
