@@ -148,7 +148,7 @@ ensure_bench_services() {
   local service
   for service in redis postgresql nginx; do
     [[ $* == *--only* && $* != *--only*$service* ]] ||
-      ensure_linux_guest --name "linux-bench-$service" --memory 512 --native --package "$(<"$LINUX/services/$service/package")"
+      ensure_linux_guest --name "linux-bench-$service" --memory 1024 --native --package "$(<"$LINUX/services/$service/package")"
   done
 }
 
