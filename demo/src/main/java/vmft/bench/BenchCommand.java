@@ -24,6 +24,7 @@ import vmft.core.VmftException;
 import vmft.demo.linux.LinuxBoot;
 import vmft.json.Json;
 import vmft.setup.GuestFolder;
+import vmft.setup.Guests;
 
 /** Runs benchmarks. */
 @Command(
@@ -57,13 +58,18 @@ public final class BenchCommand implements Callable<Integer> {
     DISK,
     /** A TCP connection of the same guest; needs passt. */
     STREAM,
-    /** A compiler, an interpreter, a database and a JIT in a Linux guest of their own. */
+    /** Real programs, compared with the same packages on the host. */
     PROGRAMS,
+    /** Real services under their own clients, compared in the same way. */
+    SERVICES,
     /** The disk server next to nbdkit; needs fio and nbdkit. */
     NBD;
 
     /** Topics that need only the guests that come with vmft. */
     static final Set<Topic> COMMON = EnumSet.of(SPIN, MEMORY, IDLE, LATENCY);
+
+    /** Topics that compare with native packages, and start no pair on the workbench. */
+    static final Set<Topic> REAL = EnumSet.of(PROGRAMS, SERVICES);
   }
 
   @Parameters(
@@ -75,7 +81,8 @@ public final class BenchCommand implements Callable<Integer> {
         "LATENCY: delay that the output rule adds",
         "TAKEOVER: time to the next answer and to a new backup",
         "CORNERS: rounding modes, and stores beside code",
-        "PROGRAMS: gcc, Python, SQLite and Node.js",
+        "PROGRAMS: real programs, compared with native code",
+        "SERVICES: Redis, PostgreSQL and nginx, likewise",
         "LINUX: a complete Linux, compared with QEMU",
         "DISK: a network disk, alone and protected",
         "STREAM: a TCP connection, alone and protected",
@@ -99,9 +106,31 @@ public final class BenchCommand implements Callable<Integer> {
       paramLabel = "NAME",
       defaultValue = "linux",
       description =
-          "Guest for LINUX, DISK and STREAM, built by 'vmft image linux' (default"
-              + " ${DEFAULT-VALUE}).")
+          "Guest for LINUX, DISK, STREAM and the boot in PROGRAMS, built by 'vmft image'"
+              + " (default ${DEFAULT-VALUE}).")
   private String guest;
+
+  @Option(
+      names = "--only",
+      paramLabel = "NAME",
+      split = ",",
+      description = "Measure only these PROGRAMS or SERVICES, such as lua,boot or redis.")
+  private List<String> only = List.of();
+
+  @Option(
+      names = "--beside",
+      paramLabel = "LAUNCHER",
+      description = "In PROGRAMS and SERVICES, also measure the vmft that this file starts.")
+  private Path beside;
+
+  @Option(
+      names = "--qemu-runs",
+      paramLabel = "N",
+      defaultValue = "1",
+      description =
+          "In PROGRAMS and SERVICES, run QEMU in only N of the repetitions; 0 leaves it out"
+              + " (default ${DEFAULT-VALUE}).")
+  private int qemuRuns;
 
   @Option(names = "--json", description = "Print the results as JSON.")
   private boolean json;
@@ -115,14 +144,17 @@ public final class BenchCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     Ranges.require("--repetitions", repetitions, 1, Long.MAX_VALUE);
     Set<Topic> chosen = topics.isEmpty() ? Topic.COMMON : EnumSet.copyOf(topics);
+    checkComparison(chosen);
     images = images();
-    if (!Collections.disjoint(chosen, EnumSet.of(Topic.LINUX, Topic.DISK, Topic.STREAM))) {
+    if (!Collections.disjoint(
+        chosen, EnumSet.of(Topic.LINUX, Topic.DISK, Topic.STREAM, Topic.PROGRAMS))) {
       linux = GuestFolder.read(LinuxBoot.guest("linux", guest));
     }
     List<Section> sections = new ArrayList<>();
     try (Workbench bench = new Workbench(this::report, false)) {
       for (Topic topic : chosen) {
-        List<Section> measured = measure(topic, bench);
+        List<Section> measured =
+            measure(topic, Topic.REAL.contains(topic) ? bench : bench.withArbiter());
         sections.addAll(measured);
         measured.forEach(this::show);
       }
@@ -141,7 +173,8 @@ public final class BenchCommand implements Callable<Integer> {
       case SPIN -> bare(bench, Guest.spin(images, quick));
       case MEMORY -> bare(bench, Guest.memory(images, quick));
       case CORNERS -> bare(bench, Guest.corners(images, quick));
-      case PROGRAMS -> programs(bench, quick ? 1 : 4);
+      case PROGRAMS -> programs(bench);
+      case SERVICES -> services(bench);
       case IDLE ->
           List.of(
               new IdleBenchmark(bench, Guest.service(images, "idle"))
@@ -172,12 +205,53 @@ public final class BenchCommand implements Callable<Integer> {
         .measure(repetitions, false);
   }
 
-  private List<Section> programs(Workbench bench, int factor)
-      throws IOException, InterruptedException {
-    Guest programs =
-        Guest.linuxPrograms(GuestFolder.read(LinuxBoot.guest("linux", "linux-bench")), factor);
-    return new SpeedBenchmark(bench, programs, Rivals.programs(bench, programs, images, factor))
-        .measure(repetitions, false);
+  private void checkComparison(Set<Topic> chosen) {
+    Ranges.require("--qemu-runs", qemuRuns, 0, Long.MAX_VALUE);
+    if (Collections.disjoint(chosen, Topic.REAL) && (beside != null || !only.isEmpty())) {
+      throw VmftException.badInput("--only and --beside need the topic PROGRAMS or SERVICES");
+    }
+    if (beside != null && !(Files.isRegularFile(beside) && Files.isExecutable(beside))) {
+      throw VmftException.badInput(
+          "--beside: expected the launcher of a vmft, such as ../old/vmft, found %s", beside);
+    }
+    List<String> known =
+        Workbench.concat(
+            chosen.contains(Topic.PROGRAMS) ? ProgramResults.ALL : List.of(),
+            chosen.contains(Topic.SERVICES) ? Service.NAMES : List.of());
+    for (String name : only) {
+      if (!known.contains(name)) {
+        throw VmftException.badInput(
+            "--only: expected some of %s, found '%s'", String.join(", ", known), name);
+      }
+    }
+  }
+
+  private List<String> selected(List<String> names) {
+    return names.stream().filter(name -> only.isEmpty() || only.contains(name)).toList();
+  }
+
+  private Lineup lineup() {
+    return new Lineup(repetitions, Optional.ofNullable(beside), qemuRuns);
+  }
+
+  private List<Section> programs(Workbench bench) throws IOException, InterruptedException {
+    List<String> names = selected(ProgramResults.ALL);
+    if (names.isEmpty()) {
+      return List.of();
+    }
+    NativePackages packages = NativePackages.of(Guests.resolve("linux-bench"), "PROGRAMS");
+    return new ProgramsBenchmark(bench, lineup(), packages, linux).measure(names);
+  }
+
+  private List<Section> services(Workbench bench) throws IOException, InterruptedException {
+    List<Section> sections = new ArrayList<>();
+    for (String name : selected(Service.NAMES)) {
+      NativePackages packages =
+          NativePackages.of(Guests.resolve("linux-bench-" + name), "SERVICES");
+      sections.addAll(
+          new ServiceBenchmark(bench, lineup(), Service.named(name), packages).measure(quick));
+    }
+    return sections;
   }
 
   private static Path images() {

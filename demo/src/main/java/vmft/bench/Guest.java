@@ -25,7 +25,7 @@ record Guest(
     /** From the start of the process to the guest's first process. */
     static final Phase BOOT = new Phase("boot", "", "vmft: init");
 
-    private static Phase workload(String name) {
+    static Phase workload(String name) {
       return new Phase(name, "begin " + name, "end " + name);
     }
   }
@@ -74,14 +74,6 @@ record Guest(
     return image.toString().endsWith(".elf");
   }
 
-  /** The Linux guest that runs real programs, {@code factor} times the smallest amount of work. */
-  static Guest linuxPrograms(GuestFolder guest, int factor) {
-    return linux(
-        guest,
-        "programs " + factor,
-        Stream.of("gcc", "python", "sqlite", "node").map(Phase::workload).toList());
-  }
-
   /** The Linux guest with its CPU workloads, {@code factor} times the smallest amount of work. */
   static Guest linux(GuestFolder guest, int factor) {
     return linux(
@@ -113,24 +105,52 @@ record Guest(
         List.of(Phase.workload("send"), Phase.workload("receive")));
   }
 
-  private static Guest linux(GuestFolder guest, String workload, List<Phase> phases) {
+  /** The Linux guest that runs a command, and then powers off. */
+  static Guest linux(GuestFolder guest, String workload, List<Phase> phases) {
+    return linuxWith(guest, guest.append() + " vmft.run=\"" + workload + "\"", phases);
+  }
+
+  /** The Linux guest that runs its service until it is stopped. */
+  static Guest linuxService(GuestFolder guest) {
+    return linuxWith(guest, guest.append(), List.of());
+  }
+
+  /**
+   * A Linux guest whose one phase is its boot, without the start of the process: another vmft has a
+   * launcher. An installed Debian boots to its login prompt, and its disk stays as it is.
+   */
+  static Guest linuxBoot(GuestFolder guest) {
+    Path disk = guest.files().disk();
+    String end = disk == null ? Phase.BOOT.to() : disk.getParent().getFileName() + " ttyS0";
+    Guest boot = linuxWith(guest, guest.append(), List.of(new Phase("boot", "Linux version", end)));
+    return disk == null ? boot : boot.withDisk(disk);
+  }
+
+  private Guest withDisk(Path disk) {
+    return new Guest(
+        image,
+        Workbench.concat(vmftOptions, List.of("--disk", disk + ",mode=cow")),
+        Workbench.concat(qemuOptions, Qemu.bootingFrom(disk)),
+        phases);
+  }
+
+  private static Guest linuxWith(GuestFolder guest, String append, List<Phase> phases) {
     return new Guest(
         guest.files().kernel(),
-        linuxOptions("--", guest, workload),
-        Stream.concat(Stream.of("-no-reboot"), linuxOptions("-", guest, workload).stream())
-            .toList(),
+        linuxOptions("--", guest, append),
+        Stream.concat(Stream.of("-no-reboot"), linuxOptions("-", guest, append).stream()).toList(),
         phases);
   }
 
   /** vmft and QEMU use the same names, with different dashes. */
-  private static List<String> linuxOptions(String dashes, GuestFolder guest, String workload) {
+  private static List<String> linuxOptions(String dashes, GuestFolder guest, String append) {
     return List.of(
         dashes + "kernel",
         guest.files().kernel().toString(),
         dashes + "initrd",
         guest.files().initrd().toString(),
         dashes + "append",
-        guest.append() + " vmft.run=\"" + workload + "\"",
+        append,
         "-m",
         Integer.toString(guest.memoryMiB()));
   }

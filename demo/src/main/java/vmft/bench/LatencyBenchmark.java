@@ -32,7 +32,7 @@ final class LatencyBenchmark {
    */
   Section measure(int warmUp, int samples) throws IOException, InterruptedException {
     bench.progress("latency: %d pings, alone, protected and with TLS in turn".formatted(samples));
-    try (Workbench secure = new Workbench(bench::progress, true);
+    try (Workbench secure = new Workbench(bench::progress, true).withArbiter();
         Pinger alone = new Pinger(bench);
         Pinger guarded = new Pinger(bench);
         Pinger encrypted = new Pinger(secure);

@@ -2,7 +2,6 @@ package vmft.bench;
 
 import java.io.File;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -34,16 +33,6 @@ final class Rivals {
     String script = "echo \"$(\"$0\")\"; sleep 1";
     List<String> command = List.of("sh", "-c", script, sources.resolve(program).toString());
     return row("native", make.waitFor() == 0, bench, guest, command);
-  }
-
-  /** The workload {@code programs}, with the programs of this host. */
-  static Optional<Row> programs(Workbench bench, Guest guest, Path images, int factor) {
-    Path script = images.resolveSibling("linux/workloads/programs");
-    boolean available =
-        Files.exists(script)
-            && Stream.of("gcc", "python3", "sqlite3", "node").allMatch(Rivals::isInstalled);
-    List<String> command = List.of(script.toString(), Integer.toString(factor));
-    return row("native", available, bench, guest, command);
   }
 
   /** RVVM loads no initrd, so it gets only bare-metal guests. */

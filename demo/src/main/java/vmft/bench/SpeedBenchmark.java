@@ -101,7 +101,7 @@ final class SpeedBenchmark {
       for (Row row : Stream.of(List.of(alone), qemu, rvvm).flatMap(List::stream).toList()) {
         String name = row.name() + " / native, CPU time of the guest's thread";
         Figure figure = Figure.of(name, "", row.timeOver(limit, phase, Lap::cpuNanos));
-        figures.add(row == alone && guest.isBare() ? figure.atMost(GOAL_NATIVE) : figure);
+        figures.add(row == alone ? figure.atMost(GOAL_NATIVE) : figure);
       }
     }
     return figures;

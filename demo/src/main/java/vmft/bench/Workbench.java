@@ -41,12 +41,10 @@ final class Workbench implements AutoCloseable {
   private final Cluster cluster;
 
   /**
-   * Starts the arbiter and waits until it is ready.
-   *
    * @param progress receives a line about each step
    * @param encrypted whether all connections use TLS, as between hosts
    */
-  Workbench(Consumer<String> progress, boolean encrypted) throws IOException, InterruptedException {
+  Workbench(Consumer<String> progress, boolean encrypted) throws IOException {
     this.folder = Files.createTempDirectory("vmft-bench");
     this.progress = progress;
     if (encrypted) {
@@ -59,8 +57,15 @@ final class Workbench implements AutoCloseable {
       this.tlsOptions = List.of();
     }
     this.cluster = new Cluster(folder, tlsOptions.toArray(String[]::new));
-    cluster.startArbiter();
-    cluster.awaitArbiter();
+  }
+
+  /** Starts the arbiter, which pairs need, and waits until it is ready. */
+  Workbench withArbiter() throws IOException, InterruptedException {
+    if (cluster.arbiter().isEmpty()) {
+      cluster.startArbiter();
+      cluster.awaitArbiter();
+    }
+    return this;
   }
 
   void progress(String step) {

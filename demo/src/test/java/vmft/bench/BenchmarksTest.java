@@ -24,7 +24,7 @@ class BenchmarksTest {
 
   @BeforeAll
   static void startArbiter() throws Exception {
-    bench = new Workbench(progress -> {}, false);
+    bench = new Workbench(progress -> {}, false).withArbiter();
   }
 
   @AfterAll
