@@ -21,9 +21,6 @@ final class Server implements AutoCloseable {
   /** A guest reports that it is ready after a minute, even if its database still initializes. */
   private static final Duration ANSWER_TIMEOUT = Duration.ofMinutes(10);
 
-  /** Requests a second that are expected of a cold server. */
-  private static final double FIRST_RATE = 500;
-
   private final Workbench bench;
   private final Contender contender;
   private final Service service;
@@ -88,7 +85,7 @@ final class Server implements AutoCloseable {
     long start;
     do {
       start = System.nanoTime();
-      long requests = (long) Math.ceil(seconds * lastRates.getOrDefault(load, FIRST_RATE));
+      long requests = (long) Math.ceil(seconds * lastRates.getOrDefault(load, service.coldRate()));
       try (Session client = client("load", port, load.connections(), seconds, requests)) {
         lastRates.put(load, service.rate(client.finish()));
       }

@@ -19,23 +19,26 @@ import vmft.cluster.ClusterException;
  *   <li>{@code serve PORT}: runs the native server.
  *   <li>{@code probe PORT}: succeeds if the server answers.
  *   <li>{@code prepare PORT}: creates data, if the load needs any.
- *   <li>{@code load PORT CONNECTIONS SECONDS REQUESTS}: runs the client for that time or, if it
- *       cannot be given a time, for that many requests.
+ *   <li>{@code load PORT CONNECTIONS SECONDS REQUESTS}: runs the client either for that time or for
+ *       that many requests.
  * </ul>
  */
 enum Service {
   REDIS(
       6379,
+      1000,
       "^\"SET\",\"([0-9.]+)\"",
       List.of(
           new Load("Redis, 50 connections", "SET under redis-benchmark", 50, 2.5),
           new Load("Redis, 1 connection", "SET under redis-benchmark", 1, 2))),
   POSTGRESQL(
       5432,
+      50,
       "^tps = ([0-9.]+)",
       List.of(new Load("PostgreSQL, 4 connections", "transactions of pgbench", 4, 2.5))),
   NGINX(
       80,
+      1000,
       "^Requests/sec: +([0-9.]+)",
       List.of(new Load("nginx, 50 connections", "requests of wrk for a small page", 50, 1)));
 
@@ -52,13 +55,15 @@ enum Service {
   private static final Pattern ERRORS = Pattern.compile("(Non-2xx.*|Socket errors.*)");
 
   private final int guestPort;
+  private final double coldRate;
   private final Pattern rate;
 
   @SuppressWarnings("ImmutableEnumChecker") // from List.of
   private final List<Load> loads;
 
-  Service(int guestPort, String rate, List<Load> loads) {
+  Service(int guestPort, double coldRate, String rate, List<Load> loads) {
     this.guestPort = guestPort;
+    this.coldRate = coldRate;
     this.rate = Pattern.compile(rate);
     this.loads = loads;
   }
@@ -73,6 +78,11 @@ enum Service {
 
   int guestPort() {
     return guestPort;
+  }
+
+  /** Requests a second that are expected before the first run. */
+  double coldRate() {
+    return coldRate;
   }
 
   List<Load> loads() {

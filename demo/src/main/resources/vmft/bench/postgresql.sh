@@ -14,5 +14,6 @@ case $1 in
     ;;
   probe) pg_isready ;;
   prepare) pgbench --initialize --init-steps dtGvp --scale 2 --quiet ;;
-  load) pgbench --no-vacuum --client "$3" --time "$4" ;;
+  # With --time, slow logins would leave no time for transactions.
+  load) pgbench --no-vacuum --client "$3" --transactions $(($5 / $3 + 1)) ;;
 esac
