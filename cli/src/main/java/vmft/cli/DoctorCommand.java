@@ -31,7 +31,11 @@ final class DoctorCommand implements Callable<Integer> {
 
   private boolean engine() {
     try (Machine machine = Engine.DEFAULT.machine(MachineConfig.DEFAULT, GuestImage.EMPTY, null)) {
-      return report(true, "engine", machine.engineIdentity());
+      String slow =
+          Engine.DEFAULT.lacksWindows()
+              ? "; Linux guests run slower here: windows need Linux 6.1 and no 'ulimit -v'"
+              : "";
+      return report(true, "engine", machine.engineIdentity() + slow);
     } catch (EngineUnavailableException e) {
       return report(false, "engine", e.getMessage());
     }

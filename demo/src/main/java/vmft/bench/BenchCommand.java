@@ -38,6 +38,8 @@ public final class BenchCommand implements Callable<Integer> {
   /** A JVM optimizes a method after 10,000 calls, and needs seconds for that on a busy host. */
   private static final int PINGS_UNTIL_COMPILED = 15_000;
 
+  private static final List<String> LONGEST_PROGRAMS = List.of("zstd", "node");
+
   /** What can be measured. */
   private enum Topic {
     /** Speed of a guest that computes. */
@@ -91,7 +93,9 @@ public final class BenchCommand implements Callable<Integer> {
       })
   private List<Topic> topics = List.of();
 
-  @Option(names = "--quick", description = "Use short guests, fewer samples and no warm-up.")
+  @Option(
+      names = "--quick",
+      description = "Use short guests, fewer samples and no warm-up; leave out zstd and Node.js.")
   private boolean quick;
 
   @Option(
@@ -235,7 +239,10 @@ public final class BenchCommand implements Callable<Integer> {
   }
 
   private List<Section> programs(Workbench bench) throws IOException, InterruptedException {
-    List<String> names = selected(ProgramResults.ALL);
+    List<String> names = new ArrayList<>(selected(ProgramResults.ALL));
+    if (quick && only.isEmpty()) {
+      names.removeAll(LONGEST_PROGRAMS);
+    }
     if (names.isEmpty()) {
       return List.of();
     }

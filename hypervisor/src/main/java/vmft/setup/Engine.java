@@ -31,6 +31,11 @@ public enum Engine {
     return this == UNICORN ? MachineConfig.Cpu.RV64GC : MachineConfig.Cpu.FULL;
   }
 
+  /** Whether this host denies it what makes Linux guests fast. */
+  public boolean lacksWindows() {
+    return this == JIT && !JitEngine.hasWindows();
+  }
+
   /** The engine with this {@link CpuEngine#identity}, in any version. */
   public static Engine of(String identity) {
     return identity.startsWith("jit ")

@@ -198,7 +198,7 @@ class WindowTest {
       most = Math.max(most, mappings());
     }
     assertThat(x(TRAPS)).isGreaterThan(100);
-    assumeThat(before).as("this host has windows").isPositive();
+    assumeThat(JitEngine.hasWindows()).isTrue();
     assertThat(most).as("mappings of RAM").isGreaterThan(before + 8);
   }
 

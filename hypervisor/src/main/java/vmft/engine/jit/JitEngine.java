@@ -163,6 +163,20 @@ public final class JitEngine implements CpuEngine {
     return processor.equals("amd64") || processor.equals("x86_64");
   }
 
+  /** Whether this host lets generated code reach memory through a {@link Window}. */
+  public static boolean hasWindows() {
+    if (!isSupported() || !NativeMemory.hasSegmentBase()) {
+      return false;
+    }
+    Ram probe = new Ram(0, NativeMemory.HUGE_PAGE, true);
+    Window window = probe.isFile() ? Window.create(Form.LOWER, probe) : null;
+    if (window != null) {
+      window.free();
+    }
+    probe.discard();
+    return window != null;
+  }
+
   /**
    * The {@link CpuEngine.Factory}.
    *
