@@ -254,7 +254,8 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
     if (stepEnd != Long.MAX_VALUE) {
       return harts.runExactly(stepEnd, stepEnd);
     }
-    long usual = Math.min(limit, Math.min(uartSendsAt, worksAt));
+    long devicesAt = Math.min(Math.min(uartSendsAt, worksAt), board.net.pollsAt());
+    long usual = Math.min(limit, devicesAt);
     long end = edits.stopsAt();
     long near = end - CpuEngine.LONGEST_BLOCK;
     return count() < near
@@ -292,6 +293,7 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
       case NONE -> {}
     }
     settleUart();
+    board.net.poll(count(), harts.areSuspended() || poweredOff);
     schedulePostponed();
     board.updateInterrupts();
   }

@@ -98,7 +98,7 @@ public record MachineConfig(
    * changes what a guest can notice or what a snapshot contains. Tests of upgrades pretend to be a
    * later release.
    */
-  private static final int BOARD = 8 + Integer.getInteger("vmft.later", 0);
+  private static final int BOARD = 9 + Integer.getInteger("vmft.later", 0);
 
   /** The oldest one whose snapshots this version can continue. */
   private static final int OLDEST_SAVED_BOARD = 5;

@@ -42,7 +42,7 @@ public final class SnapshotFile {
    * Increment it when a machine saves more than before, so that older versions refuse the file. A
    * restored machine takes the reset value for what an older file lacks.
    */
-  private static final int FORMAT_VERSION = 2;
+  private static final int FORMAT_VERSION = 3;
 
   private static final int MAX_HEADER_BYTES = 1 << 20;
   private static final int BUFFER_BYTES = 1 << 20;

@@ -22,7 +22,7 @@ class MachineConfigTest {
     MachineConfig config = MachineConfig.DEFAULT.withMemoryMiB(128).withBootArguments("quiet");
     assertThat(config.canonicalText().lines())
         .containsExactly(
-            "board=riscv-virt-8",
+            "board=riscv-virt-9",
             "memory-mib=128",
             "mac=52:54:00:12:34:56",
             "boot-arguments=quiet");
@@ -81,10 +81,11 @@ class MachineConfigTest {
 
   @Test
   void rejectsTextOfOtherBoard() {
-    String other = MachineConfig.DEFAULT.canonicalText().replaceFirst("virt-\\d+", "virt-9");
+    String other = MachineConfig.DEFAULT.canonicalText().replaceFirst("virt-\\d+", "virt-10");
     assertThatThrownBy(() -> MachineConfig.parse(other))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("expected that of a riscv-virt-8 machine, found 'board=riscv-virt-9");
+        .hasMessageContaining(
+            "expected that of a riscv-virt-9 machine, found 'board=riscv-virt-10");
     assertThatThrownBy(() -> MachineConfig.parse("nonsense")).hasMessageContaining("'nonsense'");
   }
 
@@ -94,9 +95,9 @@ class MachineConfigTest {
     String older = current.replaceFirst("virt-\\d+", "virt-5");
     assertThat(MachineConfig.isOfThisBoard(older)).isFalse();
     assertThat(MachineConfig.continued(older)).isEqualTo(current);
-    for (String board : List.of("virt-4", "virt-9", "virt-55", "virt-")) {
+    for (String board : List.of("virt-4", "virt-10", "virt-55", "virt-")) {
       assertThatThrownBy(() -> MachineConfig.continued(older.replace("virt-5", board)))
-          .hasMessageEndingWith("to riscv-virt-8, found 'riscv-" + board + "'");
+          .hasMessageEndingWith("to riscv-virt-9, found 'riscv-" + board + "'");
     }
   }
 

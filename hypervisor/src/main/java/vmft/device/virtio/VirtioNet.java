@@ -2,6 +2,7 @@ package vmft.device.virtio;
 
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import vmft.device.StateWriter;
 import vmft.device.virtio.Virtqueue.Chain;
 import vmft.log.LogEntry.OutputKind;
 import vmft.packet.EthernetFrame;
@@ -58,6 +59,7 @@ public final class VirtioNet extends VirtioStream {
 
   private final OutputSink outputs;
   private final byte[] mac;
+  private final TransmitPolling polling = new TransmitPolling(queue(TRANSMIT), this::transmitAll);
 
   // For the operator, so not part of the state.
   private final FrameDrops droppedSent;
@@ -164,6 +166,37 @@ public final class VirtioNet extends VirtioStream {
 
   // ---- transmitting ----------------------------------------------------------------------------
 
+  @Override
+  void onNotified(Virtqueue queue) throws MalformedQueueException {
+    if (queue == queue(TRANSMIT)) {
+      polling.onNotified();
+    }
+    serve(queue);
+  }
+
+  /**
+   * The count at which the machine has to stop for {@link #poll}; {@link Long#MAX_VALUE} for none.
+   */
+  public long pollsAt() {
+    return polling.pollsAt();
+  }
+
+  /**
+   * Transmits frames that the driver has not notified, if that is due; see {@link TransmitPolling}.
+   * Required at each stop, after {@link #service}.
+   *
+   * @param guestIsIdle whether the guest waits for an interrupt, or is off
+   */
+  public void poll(long count, boolean guestIsIdle) {
+    polling.poll(count, guestIsIdle);
+  }
+
+  private void transmitAll() {
+    if (working()) {
+      perform(() -> serve(queue(TRANSMIT)));
+    }
+  }
+
   /** Drops frames that no network carries, and those whose header makes no sense. */
   @Override
   void transmit(Chain packet) throws MalformedQueueException {
@@ -247,5 +280,25 @@ public final class VirtioNet extends VirtioStream {
     // In UDP, 0 means that there is none. Both values stand for the same sum.
     ByteBuffer.wrap(frame).putShort(place, (short) (checksum == 0 ? 0xffff : checksum));
     return true;
+  }
+
+  // ---- state -----------------------------------------------------------------------------------
+
+  @Override
+  public void reset() {
+    super.reset();
+    polling.reset();
+  }
+
+  @Override
+  public void save(StateWriter out) {
+    super.save(out);
+    polling.save(out);
+  }
+
+  @Override
+  public void restore(ByteBuffer in) {
+    super.restore(in);
+    polling.restore(in);
   }
 }

@@ -9,7 +9,7 @@ import vmft.device.virtio.Virtqueue.Chain;
 /** A device with one queue for what the guest receives, and one for what it transmits. */
 abstract class VirtioStream extends VirtioDevice {
   private static final int RECEIVE = 0;
-  private static final int TRANSMIT = 1;
+  static final int TRANSMIT = 1;
 
   VirtioStream(int deviceId, long features, Slot slot) {
     super(deviceId, features, slot, 2);
@@ -41,7 +41,11 @@ abstract class VirtioStream extends VirtioDevice {
   }
 
   static long roomIn(List<Chain> buffers) {
-    return buffers.stream().mapToLong(Chain::writableBytes).sum();
+    long room = 0;
+    for (Chain buffer : buffers) {
+      room += buffer.writableBytes();
+    }
+    return room;
   }
 
   /**

@@ -22,6 +22,9 @@ final class Virtqueue {
   /** Flag of the available ring. */
   private static final int NO_INTERRUPT = 1;
 
+  /** Flag of the used ring. */
+  private static final int NO_NOTIFY = 1;
+
   private static final int DESCRIPTOR_BYTES = 16;
   private static final int USED_BYTES = 8;
   private static final int INDEX_OFFSET = 2;
@@ -274,6 +277,13 @@ final class Virtqueue {
     interruptDue = true;
   }
 
+  /** Tells the driver whether the device looks for requests by itself (§2.7.10). */
+  void suppressNotifications(boolean suppressed) {
+    if (ready) {
+      memory.putShort(usedRing, suppressed ? NO_NOTIFY : 0);
+    }
+  }
+
   /** Whether to interrupt the driver for chains used since the last call. */
   boolean takeInterrupt() {
     boolean due = interruptDue && (memory.getShort(availableRing) & NO_INTERRUPT) == 0;
@@ -331,11 +341,19 @@ final class Virtqueue {
   record Chain(int head, List<Buffer> readable, List<Buffer> writable) {
 
     long readableBytes() {
-      return readable.stream().mapToLong(Buffer::length).sum();
+      return bytesIn(readable);
     }
 
     long writableBytes() {
-      return writable.stream().mapToLong(Buffer::length).sum();
+      return bytesIn(writable);
+    }
+
+    private static long bytesIn(List<Buffer> buffers) {
+      long bytes = 0;
+      for (Buffer buffer : buffers) { // several times for each frame, so without a stream
+        bytes += buffer.length();
+      }
+      return bytes;
     }
 
     /** Roughly how long the request occupies the device, as a number of bytes to copy. */

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import vmft.device.StateWriter;
 import vmft.device.virtio.VirtioDevice.Slot;
 import vmft.packet.LargeFrame;
 
@@ -92,6 +93,28 @@ class VirtioNetTest {
     assertThat(driver.usedIndex(TRANSMIT)).isEqualTo(1);
     assertThat(driver.usedHead(TRANSMIT, 0)).isEqualTo(3);
     assertThat(line).isTrue();
+  }
+
+  /** A replica may follow the log of that release. */
+  @Test
+  void cardFromAReleaseWithoutPollingPollsOnlyAfterItsReset() {
+    StateWriter out = new StateWriter();
+    net.save(out);
+    byte[] state = out.toBytes();
+    net.restore(ByteBuffer.wrap(state, 0, state.length - Long.BYTES));
+    assertThat(nextPollAfterAFrame()).isEqualTo(Long.MAX_VALUE);
+
+    driver.setAvailableIndex(TRANSMIT, 0);
+    driver.start(2);
+    assertThat(nextPollAfterAFrame()).isEqualTo(1 + TransmitPolling.DISTANCE);
+  }
+
+  private long nextPollAfterAFrame() {
+    driver.descriptor(TRANSMIT, 0, BUFFER, 100, 0, 0);
+    driver.makeAvailable(TRANSMIT, 0);
+    driver.kick(TRANSMIT);
+    net.poll(1, false);
+    return net.pollsAt();
   }
 
   @Test
