@@ -3,6 +3,7 @@ package vmft.packet;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Queue;
 import java.util.stream.Stream;
@@ -43,6 +44,17 @@ public record LargeFrame(byte[] frame, int segmentBytes) {
    */
   public boolean sendTo(FrameSink network) {
     return segments().allMatch(network::send);
+  }
+
+  /** Whether {@link #takeFrom} might join the first two frames. */
+  public static boolean mayJoin(Queue<byte[]> frames) {
+    if (frames.size() < 2) {
+      return false;
+    }
+    Iterator<byte[]> each = frames.iterator();
+    TcpFrame first = TcpFrame.parse(each.next()).orElse(null);
+    TcpFrame second = TcpFrame.parse(each.next()).orElse(null);
+    return first != null && second != null && second.continues(first, first.payloadBytes());
   }
 
   /**

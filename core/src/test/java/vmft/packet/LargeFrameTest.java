@@ -57,6 +57,16 @@ class LargeFrameTest {
   }
 
   @Test
+  void onlyFramesThatContinueEachOtherMayBeJoined() {
+    List<byte[]> segments = segments(false);
+
+    assertThat(LargeFrame.mayJoin(new ArrayDeque<>(segments))).isTrue();
+    assertThat(LargeFrame.mayJoin(new ArrayDeque<>(segments.subList(0, 1)))).isFalse();
+    assertThat(LargeFrame.mayJoin(new ArrayDeque<>(List.of(segments.get(0), segments.get(2)))))
+        .isFalse();
+  }
+
+  @Test
   void onlyAsMuchIsJoinedAsGuestHasRoomFor() {
     Queue<byte[]> frames = new ArrayDeque<>(segments(false));
     assertThat(LargeFrame.takeFrom(frames, 5_000).frame()).hasSize(14 + 20 + 32 + 3 * MSS);

@@ -151,9 +151,12 @@ public final class InputQueue {
    * @return empty if a bug has cost the frame. It is in no log yet, so replicas stay equal
    */
   Optional<FrameReceived> takeFrame(long count, ReplayableMachine machine) {
-    int room = frames.size() > 1 ? machine.largeFrameRoom() : 0;
     int waiting = frames.size();
-    Optional<LargeFrame> taken = drops.guard(() -> checked(join.apply(frames, room), room));
+    Optional<LargeFrame> taken =
+        drops
+            .guard(() -> LargeFrame.mayJoin(frames))
+            .map(joins -> joins ? machine.largeFrameRoom() : 0) // it walks dozens of buffers
+            .flatMap(room -> drops.guard(() -> checked(join.apply(frames, room), room)));
     if (frames.size() == waiting) {
       frames.remove();
     }
