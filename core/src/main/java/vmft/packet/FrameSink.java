@@ -15,6 +15,14 @@ public interface FrameSink {
    */
   boolean send(byte[] frame);
 
+  /** Like {@link #send}, but the frame may wait for {@link #flush} to share a system call. */
+  default boolean sendLater(byte[] frame) {
+    return send(frame);
+  }
+
+  /** Sends the frames that wait. */
+  default void flush() {}
+
   /** Whether frames reach the other end now. */
   default boolean isConnected() {
     return false;

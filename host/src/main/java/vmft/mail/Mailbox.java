@@ -56,11 +56,17 @@ public final class Mailbox {
     return new FrameSink() {
       @Override
       public boolean send(byte[] frame) {
-        if (!MailFrame.isToMailbox(frame)) {
-          return cable.send(frame);
-        }
-        MailFrame.parse(frame).ifPresent(Mailbox.this::receive);
-        return true;
+        return takes(frame) || cable.send(frame);
+      }
+
+      @Override
+      public boolean sendLater(byte[] frame) {
+        return takes(frame) || cable.sendLater(frame);
+      }
+
+      @Override
+      public void flush() {
+        cable.flush();
       }
 
       @Override
@@ -78,6 +84,14 @@ public final class Mailbox {
         cable.showTerm(term);
       }
     };
+  }
+
+  private boolean takes(byte[] frame) {
+    boolean isMail = MailFrame.isToMailbox(frame);
+    if (isMail) {
+      MailFrame.parse(frame).ifPresent(this::receive);
+    }
+    return isMail;
   }
 
   private synchronized void receive(MailFrame frame) {

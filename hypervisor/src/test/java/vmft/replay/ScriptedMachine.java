@@ -321,4 +321,10 @@ public final class ScriptedMachine implements ReplayableMachine {
       public void close() {}
     };
   }
+
+  /** Any part is the whole state of a machine that has not run. */
+  @Override
+  public boolean restore(byte[] part) {
+    return true;
+  }
 }

@@ -1,6 +1,7 @@
 package vmft.replica;
 
 import java.lang.invoke.MethodHandles;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import vmft.channel.Message;
@@ -45,6 +46,13 @@ public final class FollowerReplica extends Replica {
     initialize(FollowerProtocol.class);
     initialize(Recorder.class);
   }
+
+  /**
+   * Batches wait this long for further ones before they are replayed. A wake-up for each would take
+   * a processor from the request that a client waits for. A takeover replays the rest during its
+   * claim.
+   */
+  private static final long REPLAY_INTERVAL = TimeUnit.MILLISECONDS.toNanos(2);
 
   private final ProtocolSettings settings;
   private final Consumer<LogEntry> trace;
@@ -157,6 +165,15 @@ public final class FollowerReplica extends Replica {
     protocol.onOwnDisk(disk.isComplete());
     protocol.onTick(now, machine.count());
     carryOutActions();
+  }
+
+  /** With a remote disk, outputs of the primary may wait for the replay. */
+  @Override
+  public boolean needsTurn(long now) {
+    return state() != ReplicaState.BACKUP
+        || machine.hasRemoteDisk()
+        || log.endSeen()
+        || now - turnAt >= REPLAY_INTERVAL;
   }
 
   @Override

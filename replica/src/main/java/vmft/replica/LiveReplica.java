@@ -87,6 +87,9 @@ public final class LiveReplica extends Replica {
   /** Why the machine is off, while a debugger keeps it; otherwise null. */
   private String offReason;
 
+  /** Whether the guest was allowed to run in the last turn, and had nothing to do. */
+  private boolean guestIsIdle;
+
   private LiveReplica(
       ReplayableMachine machine,
       ReplicaPorts ports,
@@ -442,7 +445,9 @@ public final class LiveReplica extends Replica {
     disk.onBackupExecuted(protocol.backupExecuted());
     boolean sending = sendSnapshot();
     holdClock(now);
-    boolean ran = mayRun() && runGuest(now);
+    boolean allowed = mayRun();
+    boolean ran = allowed && runGuest(now);
+    guestIsIdle = allowed && !ran && offReason == null;
     if (offReason != null
         && !(state() == ReplicaState.UNPROTECTED && ports.tether().keepsMachine())) {
       protocol.onMachineOff(machine.count(), offReason);
@@ -463,6 +468,12 @@ public final class LiveReplica extends Replica {
       return now;
     }
     return Math.min(protocol.nextDeadline(), guestDue(now));
+  }
+
+  /** An acknowledgement has released its outputs already, and an idle guest waits for none. */
+  @Override
+  public boolean needsTurn(long now) {
+    return state() != ReplicaState.PRIMARY || !guestIsIdle;
   }
 
   private long guestDue(long now) {
@@ -662,12 +673,17 @@ public final class LiveReplica extends Replica {
       throw new IllegalStateException("live replica: action=" + action);
     }
     if (!ports.tether().takes(release.output())) {
-      release(release.output());
+      transmit(release.output());
     }
   }
 
   /** Lets an output leave that the output rule has released. */
   public void release(Output output) {
+    transmit(output);
+    ports.flushOutputs();
+  }
+
+  private void transmit(Output output) {
     if (output.kind() == OutputKind.DISK) {
       disk.release(DiskRequest.parse(output.data())); // the disk's own fence rejects late requests
     } else {

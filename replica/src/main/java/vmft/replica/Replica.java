@@ -185,6 +185,12 @@ public abstract sealed class Replica permits LiveReplica, FollowerReplica {
   /** Acknowledges the log if that is due, as each turn does before the guest runs. */
   public void acknowledge(long now) {}
 
+  /**
+   * Whether a batch or an acknowledgement that has arrived between two turns calls for another one.
+   * If not, the turn that is due anyway will do, and the replica's thread can sleep on.
+   */
+  public abstract boolean needsTurn(long now);
+
   abstract ReplicaProtocol protocol();
 
   final void carryOutActions() {
@@ -206,6 +212,7 @@ public abstract sealed class Replica permits LiveReplica, FollowerReplica {
         carryOut(action);
       }
     }
+    ports.flushOutputs();
   }
 
   /** Carries out an action that only this kind of replica knows. */

@@ -51,8 +51,11 @@ public interface ReplicaPorts {
   /** Asks whether the arbiter answers; the answer arrives at {@link Replica#onArbiter}. */
   void askArbiter(AskArbiter question);
 
-  /** Transmits a frame or console bytes. */
+  /** Transmits a frame or console bytes. Frames may wait for {@link #flushOutputs}. */
   void transmit(Output output);
+
+  /** No further output is released for now. */
+  default void flushOutputs() {}
 
   /** Bytes of console output that have left this replica or its primary since power-on. */
   long consoleWritten();

@@ -88,6 +88,18 @@ class LiveReplicaTest {
     assertThat(replica.reason()).isEqualTo("only the backup reaches the disk");
   }
 
+  @Test
+  void acknowledgementWakesOnlyAPrimaryWhoseGuestIsHeldBack() {
+    LiveReplica replica = primary();
+    replica.onDiskOpened(5);
+    for (long now = 6; replica.turn(now) <= now; now++) {}
+    assertThat(replica.needsTurn(10)).isFalse();
+
+    ports.channelWritable = false;
+    replica.turn(11);
+    assertThat(replica.needsTurn(12)).isTrue();
+  }
+
   private LiveReplica primary() {
     MachineIdentity identity =
         new MachineIdentity(new Term("machine", 1), "image", "memory=1", "engine", 0);

@@ -14,6 +14,7 @@ public final class RecordedPorts implements ReplicaPorts {
   private final List<DiskRequest> submitted = new ArrayList<>();
   final List<Milestone> milestones = new ArrayList<>();
   boolean keepsUp = true;
+  boolean channelWritable = true;
   boolean diskReachable = true;
 
   /** Numbers of the requests submitted since the last call. */
@@ -55,7 +56,7 @@ public final class RecordedPorts implements ReplicaPorts {
 
   @Override
   public boolean channelWritable() {
-    return true;
+    return channelWritable;
   }
 
   @Override

@@ -88,6 +88,18 @@ public final class GatewayClient implements FrameSink, AutoCloseable {
 
   @Override
   public boolean send(byte[] frame) {
+    boolean queued = sendLater(frame);
+    flush();
+    return queued;
+  }
+
+  @Override
+  public void flush() {
+    links.values().forEach(link -> link.client.flush());
+  }
+
+  @Override
+  public boolean sendLater(byte[] frame) {
     SortedMap<String, Link> now = links;
     List<String> hosts = new ArrayList<>(now.size());
     int up = 0;
@@ -100,7 +112,7 @@ public final class GatewayClient implements FrameSink, AutoCloseable {
     }
     boolean sent = false;
     for (Routes.Delivery delivery : deliveries) {
-      sent |= now.get(delivery.host()).client.send(delivery.frame());
+      sent |= now.get(delivery.host()).client.sendLater(delivery.frame());
     }
     return sent;
   }

@@ -8,7 +8,6 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,10 +48,12 @@ public final class SwitchClient implements FrameSink, AutoCloseable {
 
   private final ReconnectingClient connection;
   private final Link link;
-  private final AtomicLong queuedBytes = new AtomicLong();
+
+  /** Null while there is no connection. */
+  private volatile FrameWriter writer;
 
   /** The first frame of each connection, because the switch gives ports to hosts that send one. */
-  private volatile byte[] greeting = SwitchServer.PROBE;
+  private byte[] greeting = SwitchServer.PROBE;
 
   private SwitchClient(
       InetSocketAddress server, byte[] hello, TlsSettings tls, Consumer<byte[]> frames) {
@@ -100,13 +101,13 @@ public final class SwitchClient implements FrameSink, AutoCloseable {
 
   @Override
   public boolean isConnected() {
-    return connection.channel() != null && !link.cut && link.refusal == null;
+    return writer != null && !link.cut && link.refusal == null;
   }
 
   @Override
   public Optional<CableFault> fault() {
     String address = Sockets.format(connection.server());
-    if (connection.channel() == null) {
+    if (writer == null) {
       String description = "No switch at " + address + ": " + link.unreachableBecause;
       return Optional.of(new CableFault(CableFault.Kind.NO_SWITCH, description));
     }
@@ -122,13 +123,16 @@ public final class SwitchClient implements FrameSink, AutoCloseable {
 
   /** Shows the term before any later frame, and again after each reconnection. */
   @Override
-  public void showTerm(Term term) {
-    byte[] frame = TermFrame.encode(term);
-    thread.execute(
-        () -> {
-          greeting = frame;
-          connection.send(frame);
-        });
+  public synchronized void showTerm(Term term) {
+    greeting = TermFrame.encode(term);
+    sendControl(greeting);
+  }
+
+  @Override
+  public boolean send(byte[] frame) {
+    boolean queued = sendLater(frame);
+    flush();
+    return queued;
   }
 
   /**
@@ -137,28 +141,39 @@ public final class SwitchClient implements FrameSink, AutoCloseable {
    * @throws IllegalArgumentException if the length is not that of a frame
    */
   @Override
-  public boolean send(byte[] frame) {
+  public boolean sendLater(byte[] frame) {
     if (!EthernetFrame.isFrame(frame)) {
       throw new IllegalArgumentException("frame: length=" + frame.length);
     }
-    Channel channel = connection.channel();
-    if (channel == null || TermFrame.matches(frame) || !reserve(frame.length)) {
-      return false;
-    }
-    thread.execute(() -> write(channel, frame));
-    return true;
+    FrameWriter current = writer;
+    return current != null && !TermFrame.matches(frame) && current.offer(frame);
   }
 
-  private boolean reserve(int bytes) {
-    if (queuedBytes.addAndGet(bytes) <= SwitchServer.QUEUE_BYTES) {
-      return true;
+  @Override
+  public void flush() {
+    FrameWriter current = writer;
+    if (current != null) {
+      current.flush();
     }
-    queuedBytes.addAndGet(-(long) bytes);
-    return false;
   }
 
-  private void write(Channel channel, byte[] frame) {
-    channel.writeAndFlush(frame).addListener(done -> queuedBytes.addAndGet(-(long) frame.length));
+  private void sendControl(byte[] frame) {
+    FrameWriter current = writer;
+    if (current != null) {
+      current.sendControl(frame);
+    }
+  }
+
+  /** Holds the lock, so that no frame precedes the greeting and no term is missed. */
+  private synchronized void greet(Channel channel) {
+    FrameWriter next = new FrameWriter(channel);
+    if (hello != null) {
+      next.sendControl(hello);
+      next.sendControl(SwitchServer.PROBE);
+    }
+    next.sendControl(greeting);
+    writer = next;
+    notifyAll();
   }
 
   /** Never call it on the client's thread. */
@@ -202,13 +217,8 @@ public final class SwitchClient implements FrameSink, AutoCloseable {
       if (hello != null) {
         refusal = "it has not answered yet";
         returnsProbes = true;
-        connection.send(hello);
-        connection.send(SwitchServer.PROBE);
       }
-      connection.send(greeting);
-      synchronized (SwitchClient.this) {
-        SwitchClient.this.notifyAll();
-      }
+      greet(connection.channel());
     }
 
     @Override
@@ -232,12 +242,13 @@ public final class SwitchClient implements FrameSink, AutoCloseable {
         channel.pipeline().fireExceptionCaught(new IOException("it does not answer"));
       } else {
         unanswered++;
-        connection.send(SwitchServer.PROBE);
+        sendControl(SwitchServer.PROBE);
       }
     }
 
     @Override
     public void onUnreachable(String reason) {
+      writer = null;
       unreachableBecause = reason;
       if (connected && System.nanoTime() - connectedNanos >= STABLE_NANOS) {
         outageReported = false;

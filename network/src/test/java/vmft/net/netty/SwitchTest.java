@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -75,6 +76,27 @@ class SwitchTest {
       a.port.send(frame(CLIENT, GUEST, size));
     }
     for (int size : new int[] {60, 1514, EthernetFrame.MAX_BYTES, 61}) {
+      assertThat(b.next()).isEqualTo(frame(CLIENT, GUEST, size));
+    }
+  }
+
+  /** Small flushes leave on the caller's thread, and large ones on that of the connection. */
+  @Test
+  void framesThatShareAFlushKeepTheirOrder() throws Exception {
+    SwitchServer server = start(Optional.empty());
+    Cable a = attach(server);
+    Cable b = attach(server);
+    int[] sizes = new Random(1).ints(500, 60, 5000).toArray();
+
+    for (int size : sizes) {
+      assertThat(a.port.sendLater(frame(CLIENT, GUEST, size))).isTrue();
+      if (size % 3 == 0) {
+        a.port.flush();
+      }
+    }
+    a.port.flush();
+
+    for (int size : sizes) {
       assertThat(b.next()).isEqualTo(frame(CLIENT, GUEST, size));
     }
   }

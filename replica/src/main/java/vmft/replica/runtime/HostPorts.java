@@ -130,6 +130,11 @@ final class HostPorts implements ReplicaPorts, AutoCloseable {
     }
   }
 
+  @Override
+  public void flushOutputs() {
+    network.flush();
+  }
+
   /** Keeps the console history in step, for consoles that move to this replica after a takeover. */
   @Override
   public void transmittedByPrimary(Output output) {

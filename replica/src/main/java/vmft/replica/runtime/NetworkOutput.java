@@ -15,17 +15,31 @@ import vmft.replay.Output;
 final class NetworkOutput {
   private final FrameSink uplink;
   private final FrameDrops drops;
+  private boolean unflushed;
 
   NetworkOutput(FrameSink uplink, Consumer<Note> notes) {
     this.uplink = uplink;
     this.drops = FrameDrops.fromGuest(notes);
   }
 
+  /** The frames may wait for {@link #flush}. */
   void transmit(Output output) {
+    unflushed = true;
     drops.guard(
         () ->
             output.kind() == OutputKind.LARGE_FRAME
-                ? LargeFrame.parse(output.data()).sendTo(uplink)
-                : uplink.send(output.data()));
+                ? LargeFrame.parse(output.data()).sendTo(uplink::sendLater)
+                : uplink.sendLater(output.data()));
+  }
+
+  void flush() {
+    if (unflushed) {
+      unflushed = false;
+      drops.guard(
+          () -> {
+            uplink.flush();
+            return true;
+          });
+    }
   }
 }

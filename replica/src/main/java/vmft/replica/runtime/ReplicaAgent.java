@@ -1,6 +1,7 @@
 package vmft.replica.runtime;
 
 import java.time.Duration;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -96,27 +97,34 @@ final class ReplicaAgent implements AutoCloseable {
    * because to wake a thread takes longer than a round trip on a fast network.
    */
   void deliver(Deposit urgent) {
-    deposit(applyIfAsleep(urgent) ? NOTHING : urgent);
-  }
-
-  private boolean applyIfAsleep(Deposit urgent) {
     if (!asleep.tryAcquire()) {
-      return false;
+      deposit(urgent);
+      return;
     }
+    Optional<Deposit> rest;
     try {
-      if (closed || !inbox.isEmpty()) { // earlier deposits come first
-        return false;
-      }
-      long now = System.nanoTime();
-      urgent.applyTo(replica, now);
-      replica.acknowledge(now);
-    } catch (Throwable e) { // as in run
-      failure = e;
-      closed = true;
+      rest = applyWhileAsleep(urgent);
     } finally {
       asleep.release();
     }
-    return true;
+    rest.ifPresent(this::deposit);
+  }
+
+  /** Returns what is left to do for the replica's thread. */
+  private Optional<Deposit> applyWhileAsleep(Deposit urgent) {
+    if (closed || !inbox.isEmpty()) { // earlier deposits come first
+      return Optional.of(urgent);
+    }
+    try {
+      long now = System.nanoTime();
+      urgent.applyTo(replica, now);
+      replica.acknowledge(now);
+      return replica.needsTurn(now) ? Optional.of(NOTHING) : Optional.empty();
+    } catch (Throwable e) { // as in run
+      failure = e;
+      closed = true;
+      return Optional.of(NOTHING);
+    }
   }
 
   /** A recent status. */
