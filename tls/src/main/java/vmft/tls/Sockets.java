@@ -35,6 +35,8 @@ public final class Sockets {
     // Netty would look for a hardware address, and warn on a host without one. It only puts the
     // address into the names of connections, which never leave this process.
     System.getProperties().putIfAbsent("io.netty.machineId", "02:00:00:00:00:01");
+    // Netty would record a stack trace for some of the buffers of each connection.
+    System.getProperties().putIfAbsent("io.netty.leakDetection.level", "disabled");
   }
 
   private Sockets() {}
