@@ -4,6 +4,7 @@ import io.netty.channel.Channel;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import vmft.net.DelayedAcks;
 import vmft.net.GatewayPort;
 import vmft.net.GatewayTcp;
 
@@ -13,6 +14,7 @@ final class GatewayCable implements Port.Cable {
   private final GatewayPort gateway;
   private final Consumer<byte[]> toSwitch;
   private final GatewayTcp tcp;
+  private final DelayedAcks acks;
 
   /**
    * @param toSwitch takes the frames that enter the switch at this port
@@ -21,8 +23,9 @@ final class GatewayCable implements Port.Cable {
     this.connection = new Port.Connection(channel);
     this.gateway = gateway;
     this.toSwitch = toSwitch;
+    acks = new DelayedAcks(toSwitch, this::startAckTimer);
     // The queue has a limit in send(). What GatewayTcp takes as sent must reach passt.
-    tcp = new GatewayTcp(toSwitch, frame -> write(channel, frame));
+    tcp = new GatewayTcp(acks::accept, frame -> write(channel, frame));
     long period = GatewayTcp.TICK_MILLIS;
     Future<?> ticks =
         channel
@@ -33,6 +36,14 @@ final class GatewayCable implements Port.Cable {
 
   private static void write(Channel channel, byte[] frame) {
     var unused = channel.writeAndFlush(GatewayPort.withoutPadding(frame));
+  }
+
+  private void startAckTimer() {
+    var unused =
+        connection
+            .channel()
+            .eventLoop()
+            .schedule(acks::onTimer, DelayedAcks.MAX_DELAY_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   private void tick() {
