@@ -66,6 +66,9 @@ final class AddressSpaces {
   /** Hashed pages that the present context has run code from. */
   private final BitSet[] fetched = new BitSet[Hart.TLB_COUNT];
 
+  /** One bit for each. */
+  private int usedJumpCaches;
+
   /** The one that the running code uses, or null. */
   private Window window;
 
@@ -119,7 +122,25 @@ final class AddressSpaces {
     window = mayUseWindow() ? windows.of(ownSpace()) : null;
     hart.set(Hart.WINDOW, window == null ? 0 : window.origin);
     hart.set(Hart.CONTEXT, context(number(slot, hart.privilege())));
+    int privilege = hart.privilege();
+    int jumps = privilege == Csrs.USER ? 2 + slot : privilege == Csrs.SUPERVISOR ? 1 : 0;
+    usedJumpCaches |= 1 << jumps;
+    hart.set(Hart.JUMPS, hart.address + jumpCache(jumps));
     selectCalls();
+  }
+
+  private static int jumpCache(int number) {
+    return Hart.JUMP_CACHES + number * Hart.JUMP_CACHE_BYTES;
+  }
+
+  /** Whether the hart may run code in this context again. */
+  boolean hasContext(int context) {
+    for (int each : contexts) {
+      if (each == context) {
+        return context != 0;
+      }
+    }
+    return false;
   }
 
   private int context(int number) {
@@ -226,8 +247,9 @@ final class AddressSpaces {
     this.unknownReturn = unknownReturn;
     Arrays.fill(contexts, 0);
     Arrays.fill(callsContext, 0);
-    hart.clear(Hart.JUMPS, Hart.JUMP_ENTRIES * 32);
-    hart.clear(Hart.FETCHES, Hart.FETCH_ENTRIES * 32);
+    for (; usedJumpCaches != 0; usedJumpCaches &= usedJumpCaches - 1) {
+      hart.clear(jumpCache(Integer.numberOfTrailingZeros(usedJumpCaches)), Hart.JUMP_CACHE_BYTES);
+    }
     select();
   }
 

@@ -16,6 +16,8 @@ final class Executor {
   /** Misses of jumps between pages until one of them is linked to its present target. */
   private static final int RELINK_AFTER = 32;
 
+  private static final int RELINK_CONTESTED_AFTER = 512;
+
   /** Exits without a retired instruction that no guest causes. An instruction needs a few. */
   private static final int MAX_IDLE_EXITS = 1000;
 
@@ -159,7 +161,7 @@ final class Executor {
   private int interpretNext() {
     atExit.run();
     long pc = hart.pc();
-    int fetch = fetchEntry(pc);
+    int fetch = hart.fetchEntry(pc);
     boolean known =
         hart.get(fetch) == (pc & -4096) && hart.get(fetch + 24) == hart.get(Hart.CONTEXT);
     if (!known) {
@@ -169,12 +171,8 @@ final class Executor {
     return simple.run(physical) ? jumpToPc() : interpret(physical, true);
   }
 
-  private static int fetchEntry(long pc) {
-    return Hart.FETCHES + ((int) (pc >>> 12) & Hart.FETCH_ENTRIES - 1) * 32;
-  }
-
   private void rememberPage(long pc, long delta, long table) {
-    int fetch = fetchEntry(pc);
+    int fetch = hart.fetchEntry(pc);
     hart.set(fetch, pc & -4096);
     hart.set(fetch + 8, delta);
     hart.set(fetch + 16, table);
@@ -374,7 +372,10 @@ final class Executor {
     Form form = spaces.form();
     int drops = drops();
     int position = lookup();
-    hart.set(Hart.RELINK_COUNTDOWN, RELINK_AFTER);
+    // Processes that take turns would take the link from each other again and again.
+    int owner = link.context(code.bytes());
+    boolean contested = owner != hart.get(Hart.CONTEXT) && spaces.hasContext(owner);
+    hart.set(Hart.RELINK_COUNTDOWN, contested ? RELINK_CONTESTED_AFTER : RELINK_AFTER);
     if (position >= stubs.end && drops == drops() && form == spaces.form()) {
       int context = (int) hart.get(Hart.CONTEXT);
       generator.linkPages(link, context, delta, hart.get(Hart.DELTA), position);
@@ -415,7 +416,7 @@ final class Executor {
     }
     long context = hart.get(Hart.CONTEXT);
     hart.set(Hart.DELTA, delta);
-    int jump = Stubs.jumpEntry(pc);
+    int jump = hart.jumpEntry(pc);
     hart.set(jump, pc);
     hart.set(jump + 8, code.address() + position);
     hart.set(jump + 16, delta);

@@ -78,6 +78,9 @@ final class Hart {
   /** Address of the {@link FaultExits}. */
   static final int FAULT_EXITS = 1240;
 
+  /** Address of the jump cache for the present address space and privilege. */
+  static final int JUMPS = 1248;
+
   /** By base register: host address that a group of accesses has checked. */
   static final int GROUPS = 1280;
 
@@ -96,15 +99,6 @@ final class Hart {
   /** CSRs without a special representation, by address. */
   static final int CSRS = 4096;
 
-  /** Jump cache: virtual address, code, delta, context. */
-  static final int JUMPS = 1 << 17;
-
-  static final int JUMP_ENTRIES = 16384;
-
-  /** Pages that code was fetched from: virtual address, delta, table of their code, context. */
-  static final int FETCHES = 1 << 20;
-
-  static final int FETCH_ENTRIES = 4096;
   static final int CALL_STACKS = 2 << 20;
   static final int CALL_STACK_BYTES = 2 << 20;
 
@@ -121,7 +115,27 @@ final class Hart {
   static final int TLB_SECOND_MASK = (2048 - 1) * 32;
   static final int TLB_BYTES = TLB_SECOND + 2048 * 32;
 
-  private static final int SIZE = TLBS + (TLB_COUNT << TLB_SHIFT);
+  /**
+   * Jump caches: one for each address space, because processes that have forked use the same
+   * addresses. An entry holds virtual address, code, delta, and context.
+   */
+  static final int JUMP_CACHES = TLBS + (TLB_COUNT << TLB_SHIFT);
+
+  static final int JUMP_ENTRIES = 16384;
+
+  /**
+   * Offset in each jump cache of the pages that code was fetched from: virtual address, delta,
+   * table of their code, context.
+   */
+  static final int FETCHES = JUMP_ENTRIES * 32;
+
+  static final int FETCH_ENTRIES = 4096;
+  static final int JUMP_CACHE_BYTES = FETCHES + FETCH_ENTRIES * 32;
+
+  /** Also for supervisor and machine mode. */
+  static final int JUMP_CACHE_COUNT = TLB_COUNT / 4 + 2;
+
+  private static final int SIZE = JUMP_CACHES + JUMP_CACHE_COUNT * JUMP_CACHE_BYTES;
 
   private final NativeMemory memory = NativeMemory.huge(SIZE);
   final ByteBuffer bytes = memory.bytes();
@@ -180,6 +194,16 @@ final class Hart {
 
   int privilege() {
     return (int) get(PRIVILEGE);
+  }
+
+  /** The entry of the present jump cache for a virtual address. */
+  int jumpEntry(long pc) {
+    return (int) (get(JUMPS) - address) + ((int) pc << 4 & (JUMP_ENTRIES - 1) * 32);
+  }
+
+  /** The same for its page. */
+  int fetchEntry(long pc) {
+    return (int) (get(JUMPS) - address) + FETCHES + ((int) (pc >>> 12) & FETCH_ENTRIES - 1) * 32;
   }
 
   void clear(int from, int size) {

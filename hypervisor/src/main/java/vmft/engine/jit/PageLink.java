@@ -6,6 +6,8 @@ import static vmft.engine.jit.X86Assembler.RBP;
 import static vmft.engine.jit.X86Assembler.RCX;
 import static vmft.engine.jit.X86Assembler.STORE;
 
+import java.nio.ByteBuffer;
+
 /**
  * A jump or call to another page. It leads to one target while the context is the same and the
  * jumping page is at the same address.
@@ -15,6 +17,8 @@ import static vmft.engine.jit.X86Assembler.STORE;
 record PageLink(int position, boolean calls, int miss) {
   /** The length of the longest link. */
   static final int BYTES = 62;
+
+  private static final int CONTEXT_AT = 7;
 
   /**
    * @param delta of the jumping page; see {@link Hart#DELTA}
@@ -28,6 +32,11 @@ record PageLink(int position, boolean calls, int miss) {
       throw new IllegalStateException("engine: a call between pages has another length");
     }
     x.position(end);
+  }
+
+  /** The context in which the link holds, or 0 if it has none yet. */
+  int context(ByteBuffer code) {
+    return code.get(position) == (byte) 0xe9 ? 0 : code.getInt(position + CONTEXT_AT);
   }
 
   /** Reserves the space of a link. Returns the site of the jump to {@link #miss} that it holds. */

@@ -150,33 +150,28 @@ final class Stubs {
     for (int miss : throughJumpCache(x, false)) {
       x.bind(miss);
     }
-    x.registers(ADD, RCX, RBP);
     x.memory(MOV, RDX, RBP, field(Hart.CONTEXT));
-    jumpThroughPage(field(Hart.JUMPS));
+    jumpThroughPage();
     return start;
-  }
-
-  /** The entry of the jump cache for a virtual address. */
-  static int jumpEntry(long address) {
-    return Hart.JUMPS + ((int) address << 4 & (Hart.JUMP_ENTRIES - 1) * 32);
   }
 
   /**
    * Jumps to the virtual address in rax, or calls it. Returns the jumps that are taken if the jump
-   * cache lacks it: with the offset of its entry in rcx. It never has odd addresses.
+   * cache lacks it: with its entry in rcx. It never has odd addresses.
    */
   static int[] throughJumpCache(X86Assembler x, boolean calls) {
-    int entry = field(Hart.JUMPS);
+
     x.rotateRight(RCX, RAX, Integer.SIZE - 4);
     x.immediate(AND_I, false, RCX, (Hart.JUMP_ENTRIES - 1) * 32);
-    x.indexed(CMP, true, RAX, RBP, RCX, entry);
+    x.memory(ADD, RCX, RBP, field(Hart.JUMPS));
+    x.memory(CMP, RAX, RCX, 0);
     int otherAddress = x.jumpIf(NOT_EQUAL);
     x.memory(MOV, RDX, RBP, field(Hart.CONTEXT));
-    x.indexed(CMP, true, RDX, RBP, RCX, entry + 24);
+    x.memory(CMP, RDX, RCX, 24);
     int otherContext = x.jumpIf(NOT_EQUAL);
-    x.indexed(MOV, true, RDX, RBP, RCX, entry + 16);
+    x.memory(MOV, RDX, RCX, 16);
     x.memory(STORE, RDX, RBP, field(Hart.DELTA));
-    x.jumpThrough(RBP, RCX, entry + 8, calls);
+    x.jumpThrough(RCX, 8, calls);
     return new int[] {otherAddress, otherContext};
   }
 
@@ -190,14 +185,14 @@ final class Stubs {
   }
 
   /** Also enters the address into the jump cache, whose entry is at rcx. */
-  private void jumpThroughPage(int entry) {
+  private void jumpThroughPage() {
     x.push(R15);
     x.move(R15, RCX);
     x.move(RCX, RAX);
     x.shift(SHR, true, RCX, 7);
     x.immediate(AND_I, false, RCX, (Hart.FETCH_ENTRIES - 1) << 5);
-    x.registers(ADD, RCX, RBP);
-    int page = field(Hart.FETCHES);
+    x.memory(ADD, RCX, RBP, field(Hart.JUMPS));
+    int page = Hart.FETCHES;
     x.memory(CMP, RDX, RCX, page + 24);
     int otherContext = x.jumpIf(NOT_EQUAL);
     x.move(RDX, RAX);
@@ -214,11 +209,11 @@ final class Stubs {
     x.memory(ADD, RDX, RBP, field(Hart.CODE_BASE));
     x.memory(MOV, RCX, RCX, page + 8);
     x.memory(STORE, RCX, RBP, field(Hart.DELTA));
-    x.memory(STORE, RAX, R15, entry);
-    x.memory(STORE, RDX, R15, entry + 8);
-    x.memory(STORE, RCX, R15, entry + 16);
+    x.memory(STORE, RAX, R15, 0);
+    x.memory(STORE, RDX, R15, 8);
+    x.memory(STORE, RCX, R15, 16);
     x.memory(MOV, RCX, RBP, field(Hart.CONTEXT));
-    x.memory(STORE, RCX, R15, entry + 24);
+    x.memory(STORE, RCX, R15, 24);
     x.pop(R15);
     x.jumpRegister(RDX);
     x.bind(otherContext);

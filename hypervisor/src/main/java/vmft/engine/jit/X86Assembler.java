@@ -397,9 +397,9 @@ final class X86Assembler {
     bind(call(), target);
   }
 
-  /** Jumps to the address at {@code base + index + displacement}, or calls it. */
-  void jumpThrough(int base, int index, int displacement, boolean calls) {
-    indexed(0xff, false, calls ? 2 : 4, base, index, displacement);
+  /** Jumps to the address at {@code base + displacement}, or calls it. */
+  void jumpThrough(int base, int displacement, boolean calls) {
+    memory(0xff, false, calls ? 2 : 4, base, displacement);
   }
 
   void jumpRegister(int register) {
