@@ -258,6 +258,21 @@ class WindowTest {
     assertThat(x(SUM)).isEqualTo(200 * 201 / 2);
   }
 
+  /** The fence comes while another address space is in use. Only the supervisor can switch. */
+  @Test
+  void fenceReachesAddressSpacesThatAreNotInUse() {
+    assumeThat(mode).isEqualTo(Mode.SUPERVISOR);
+    Assembler p = address(address(new Assembler(), S0, DATA), S1, LEAVES);
+    p.csrr(A4, Csr.SATP).addi(A5, ZERO, 1).slli(A5, A5, 44).add(A5, A5, A4).ld(A1, 0, S0);
+    p.csrw(Csr.SATP, A5).li(T0, entry(RAM + DATA + PAGE, 0xc7)).sd(T0, 0, S1).sfence();
+    start(p.csrw(Csr.SATP, A4).ld(A2, 0, S0).label("end").j("end"));
+    put(LEAVES, entry(RAM + DATA, 0xc7));
+    put(DATA, 11);
+    put(DATA + PAGE, 22);
+    runBoth(100);
+    assertThat(new long[] {x(A1), x(A2)}).containsExactly(11, 22);
+  }
+
   @Test
   void deviceSeesEachAccessOnce() {
     Assembler p = address(new Assembler(), S0, DATA).addi(A3, ZERO, 50);

@@ -53,6 +53,7 @@ final class AddressSpaces {
   private final long[] asids = new long[SLOTS];
   private final long[] roots = new long[SLOTS];
   private final long[] lastUsed = new long[SLOTS];
+  private final boolean[] fenceIsDue = new boolean[SLOTS];
 
   private long switches;
   private int slot;
@@ -271,6 +272,7 @@ final class AddressSpaces {
       asids[slot] = asid;
       roots[slot] = root;
     }
+    fenceIfDue();
     select();
   }
 
@@ -293,16 +295,25 @@ final class AddressSpaces {
   void fence(long asid, Pmp pmp) {
     for (int i = 0; i < SLOTS; i++) {
       if (asid == NO_ASID || asid == asids[i]) {
-        translations.fenceAll(i, roots[i], hart.count());
+        fenceIsDue[i] = true;
       }
     }
+    fenceIfDue();
     if (asid == NO_ASID && canCompareGlobalPages(pmp)) {
       translations.fenceAll(Translations.GLOBAL, roots[slot], hart.count());
     }
     select();
   }
 
-  /** The same for one address. */
+  /** A fence waits until its address space is used, because most belong to ended processes. */
+  private void fenceIfDue() {
+    if (fenceIsDue[slot]) {
+      fenceIsDue[slot] = false;
+      translations.fenceAll(slot, roots[slot], hart.count());
+    }
+  }
+
+  /** SFENCE.VMA for one address. */
   void fence(long address, long asid, Pmp pmp) {
     for (int i = 0; i < SLOTS; i++) {
       if (asid == NO_ASID || asid == asids[i]) {

@@ -1,5 +1,8 @@
 package vmft.engine.jit;
 
+import java.nio.ByteBuffer;
+import vmft.engine.LargeBuffer;
+
 /**
  * The entries of page tables that a hart has used, and remembers until a fence finds them changed.
  *
@@ -195,13 +198,15 @@ final class Translations {
   }
 
   private void compare(int space, Table table, long original, long start, int shift) {
+    ByteBuffer memory = ram.bytes.part(original - ram.base);
+    int at = LargeBuffer.index(original - ram.base);
     for (int index = 0; index < ENTRIES; index++) {
       long entry = table.entries[index];
       if (entry == 0) {
         continue;
       }
       long address = start + ((long) index << shift);
-      if (entry != ram.read(original + 8L * index, 8)) {
+      if (entry != memory.getLong(at + 8 * index)) {
         forget(space, table, address, shift);
       } else if (!Leaf.isLeaf(entry)) {
         compare(space, table.next[index], Leaf.target(entry), address, shift - 9);
