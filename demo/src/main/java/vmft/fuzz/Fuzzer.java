@@ -81,9 +81,12 @@ public final class Fuzzer implements AutoCloseable {
       subjects.forEach(subject -> subject.turnTo(hart));
       subjects.forEach(subject -> subject.engine.setInterruptLines(step.lines()));
       if (step.instructions() % 4 == 0) {
-subjects.get(1).engine.takeChangedPages(); // protects pages, which the guest must not notice
-}
-long end = first.engine.count() + step.instructions();
+        subjects
+            .get(1)
+            .engine
+            .takeChangedPages(); // protects pages, which the guest must not notice
+      }
+      long end = first.engine.count() + step.instructions();
       StopReason reason = StopReason.LIMIT;
       while (first.engine.count() < end && reason != StopReason.DEAD && difference.isEmpty()) {
         long limit = often ? first.engine.count() + 1 : end;

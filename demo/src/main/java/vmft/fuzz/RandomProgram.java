@@ -52,10 +52,10 @@ final class RandomProgram {
   private static final long SUM = 1 << 18;
   private static final int VALID_PAGE = 0xcf; // for the supervisor, with all permissions
   private static final int USER = 16;
- private static final int GLOBAL = 32;
+  private static final int GLOBAL = 32;
 
- /** From the lower address of RAM to the upper one. */
- private static final long UP = -1L << 32;
+  /** From the lower address of RAM to the upper one. */
+  private static final long UP = -1L << 32;
 
   private static final String[] INTEGERS =
       ("0 1 -1 2 63 64 9223372036854775807 -9223372036854775808 2147483647 -2147483648 4294967295"
@@ -89,8 +89,8 @@ final class RandomProgram {
   private final Random random;
   private final RandomInstructions instructions;
 
- /** Added to the addresses that the supervisor starts with: 0 or {@link #UP}. */
- private final long kernel;
+  /** Added to the addresses that the supervisor starts with: 0 or {@link #UP}. */
+  private final long kernel;
 
   RandomProgram(long seed) {
     this.seed = seed;
@@ -98,7 +98,7 @@ final class RandomProgram {
     random = new Random(seed);
     instructions = new RandomInstructions(random, mix);
     kernel = random.nextInt(3) == 0 ? UP : 0;
- random.nextBytes(ram);
+    random.nextBytes(ram);
     Arrays.fill(ram, CODE_END, DATA_START, (byte) 0); // exceptions
     registers();
     code();
@@ -185,7 +185,7 @@ final class RandomProgram {
           case 0 -> overwriteCode(i);
           case 1 -> changePage(i);
           case 2 -> rotate(i);
- case 3, 4 -> pair(i);
+          case 3, 4 -> pair(i);
           default -> returnTo(i);
         }
       } else if (unit.length == 2) {
@@ -267,7 +267,8 @@ final class RandomProgram {
         lower(SCRATCH, entry),
         relative(SCRATCH_2, distance),
         add(SCRATCH_2, distance),
-        word(0x23, 0, 3, SCRATCH_2, SCRATCH, 0), mix == Mix.EVERYTHING ? pick(SFENCE_VMA, NOP) : SFENCE_VMA);
+        word(0x23, 0, 3, SCRATCH_2, SCRATCH, 0),
+        mix == Mix.EVERYTHING ? pick(SFENCE_VMA, NOP) : SFENCE_VMA);
   }
 
   /** Rotates a register in three instructions, and may use the results of the first two again. */
@@ -304,12 +305,21 @@ final class RandomProgram {
     int value = random.nextBoolean() ? random.nextInt() : Integer.MAX_VALUE - random.nextInt(4096);
     int[] two =
         switch (random.nextInt(4)) {
-          case 0 -> new int[] {pick(upper(first, value), relative(first, value)),
-              word(pick(0x13, 0x1b), to, 0, first, 0, 0) | value << 20};
-          case 1 -> new int[] {word(0x13, first, 1, from, random.nextInt(5), 0),
-              pick(word(0x33, to, 0, first, other, 0), word(0x33, to, 0, other, first, 0))};
-          default -> new int[] {word(shifts, first, 1, from, 0, 0) | left << 20,
-              word(shifts, to, 5, first, 0, 0) | right << 20};
+          case 0 ->
+              new int[] {
+                pick(upper(first, value), relative(first, value)),
+                word(pick(0x13, 0x1b), to, 0, first, 0, 0) | value << 20
+              };
+          case 1 ->
+              new int[] {
+                word(0x13, first, 1, from, random.nextInt(5), 0),
+                pick(word(0x33, to, 0, first, other, 0), word(0x33, to, 0, other, first, 0))
+              };
+          default ->
+              new int[] {
+                word(shifts, first, 1, from, 0, 0) | left << 20,
+                word(shifts, to, 5, first, 0, 0) | right << 20
+              };
         };
     write(
         units.get(at).offset,
@@ -399,7 +409,7 @@ final class RandomProgram {
       }
       long status = pick(0, 0, 1, 1, 3) << 11 | floatState | random.nextInt() & 0x6e01a2L;
       long base = (status >> 11 & 3) == 1 ? kernel + RAM : RAM;
-memory.putLong(TABLE + 16 * i, base + units.get(random.nextInt(units.size())).offset);
+      memory.putLong(TABLE + 16 * i, base + units.get(random.nextInt(units.size())).offset);
       memory.putLong(TABLE + 16 * i + 8, mix == Mix.EVERYTHING ? status : status & ~(MPRV | SUM));
     }
   }
@@ -423,7 +433,7 @@ memory.putLong(TABLE + 16 * i, base + units.get(random.nextInt(units.size())).of
     memory.putLong(ROOT, VALID_PAGE | USER); // the first GiB, with the device
     memory.putLong(ROOT + 16, entry(MIDDLE >> 12, 1));
     memory.putLong(ROOT + 8 * 510, entry(MIDDLE >> 12, 1 | GLOBAL));
- memory.putLong(MIDDLE, entry(LEAVES >> 12, 1));
+    memory.putLong(MIDDLE, entry(LEAVES >> 12, 1));
     for (int page = 0; page < RAM_BYTES >> 12; page++) {
       boolean code = page >= CODE >> 12 && page < CODE_END >> 12;
       int flags = page >= DATA_PAGE ? dataFlags() : VALID_PAGE;

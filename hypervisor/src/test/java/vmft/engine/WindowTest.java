@@ -111,7 +111,7 @@ class WindowTest {
       put(MIDDLE + 8 * i, entry(RAM + LEAVES, 1));
     }
     for (int i = 0; i < 512; i++) {
-      put(LEAVES + 8 * i, entry(RAM + DATA + i * 5 % 512 * PAGE, 7 | mode.flag));
+      put(LEAVES + 8 * i, entry(RAM + DATA + i * 5L % 512 * PAGE, 7 | mode.flag));
     }
   }
 
@@ -241,7 +241,7 @@ class WindowTest {
       put(at + 8, mode.start + DATA - (1L << bit));
     }
     runBoth(40_000);
-    assertThat(x(TRAPS)).isEqualTo(2 * outside);
+    assertThat(x(TRAPS)).isEqualTo(2L * outside);
   }
 
   @Test

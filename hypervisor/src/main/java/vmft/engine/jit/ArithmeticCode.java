@@ -2,7 +2,6 @@ package vmft.engine.jit;
 
 import static vmft.engine.jit.X86Assembler.*;
 
-import java.util.ArrayList;
 import java.util.List;
 import vmft.engine.jit.Instruction.Op;
 
@@ -51,7 +50,6 @@ final class ArithmeticCode {
           default -> true;
         };
   }
-
 
   /** Returns false for what the interpreter has to do. */
   boolean generate(Instruction i) {
@@ -261,5 +259,4 @@ final class ArithmeticCode {
     extend(wide, result);
     b.define(rd, result);
   }
-
 }

@@ -12,8 +12,8 @@ enum Exit {
   LOAD_GROUP,
   STORE_GROUP,
   /** The window lacks the page of an access, or the address lies outside. */
- WINDOW,
- /** The interpreter has to execute the instruction. */
+  WINDOW,
+  /** The interpreter has to execute the instruction. */
   INTERPRET,
   /** A jump within the page whose target had no code yet. */
   LINK,
@@ -28,7 +28,10 @@ enum Exit {
   /** The jump cache does not know the address in rax. */
   LOOKUP;
 
-  /** Ordinal in the low byte, then the size of the access or 1 for a link that calls, then the count. */
+  /**
+   * Ordinal in the low byte, then the size of the access or 1 for a link that calls, then the
+   * count.
+   */
   static final int KIND = 0;
 
   /** Offset in RAM of the instruction, or of a jump's target. */

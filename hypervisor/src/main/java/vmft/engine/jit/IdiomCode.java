@@ -1,10 +1,9 @@
 package vmft.engine.jit;
 
+import static vmft.engine.jit.X86Assembler.*;
 import static vmft.engine.jit.X86Assembler.MOVSX_WORD;
 import static vmft.engine.jit.X86Assembler.MOVZX_WORD;
-import static vmft.engine.jit.X86Assembler.*;
 
-import java.util.ArrayList;
 import java.util.List;
 import vmft.engine.jit.Instruction.Op;
 
@@ -87,7 +86,6 @@ final class IdiomCode {
     return true;
   }
 
-
   /**
    * Generates two shifts and a disjunction as what they are in code for hashes and ciphers: one
    * rotation. Returns false if there is none at this place.
@@ -122,10 +120,9 @@ final class IdiomCode {
     b.copy(one.rs1(), t);
     x.shift(ROL, wide, t, left ? one.imm() : two.imm());
     if (!wide) {
- x.registers(MOVSXD, t, t);
- }
+      x.registers(MOVSXD, t, t);
+    }
     b.define(both.rd(), t);
     return true;
   }
-
 }

@@ -419,8 +419,8 @@ final class Interpreter {
     long asid = i.rs2() == 0 ? -1 : hart.x(i.rs2()) & 0xffff;
     if (i.rs1() != 0) {
       spaces.fence(hart.x(i.rs1()), asid, csrs.pmp);
- } else {
-spaces.fence(asid, csrs.pmp);
+    } else {
+      spaces.fence(asid, csrs.pmp);
     }
   }
 }

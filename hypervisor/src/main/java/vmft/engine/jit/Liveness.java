@@ -32,5 +32,4 @@ final class Liveness {
     }
     return false;
   }
-
 }

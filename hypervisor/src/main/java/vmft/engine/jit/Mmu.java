@@ -39,7 +39,7 @@ final class Mmu {
   private final boolean usesTlb;
 
   /** The entries of the last walk. */
- private final long[] path = new long[4];
+  private final long[] path = new long[4];
 
   private boolean dirty; // whether the page translated last may be written without a walk
 

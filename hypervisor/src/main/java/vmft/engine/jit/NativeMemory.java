@@ -26,11 +26,11 @@ record NativeMemory(ByteBuffer bytes, long address) {
   private static final int NO_RESERVE = 0x4000;
   private static final int DONT_NEED = 4;
   private static final int REMOVE = 9;
- private static final int HUGE_PAGES = 14;
+  private static final int HUGE_PAGES = 14;
   private static final int COLLAPSE = 25;
   private static final int CLOSE_ON_EXEC = 1;
- private static final int INVALID_ARGUMENT = 22;
- private static final int NO_FILE = -1;
+  private static final int INVALID_ARGUMENT = 22;
+  private static final int NO_FILE = -1;
   static final int HUGE_PAGE = 2 << 20;
 
   static NativeMemory data(int size) {
@@ -148,7 +148,7 @@ record NativeMemory(ByteBuffer bytes, long address) {
           mapAt(mapHuge(size), size, READ | EXECUTE, FIXED | SHARED | NO_RESERVE, file);
       return new NativeMemory(of(writable, size).bytes, executable);
     } finally {
- close(file);
+      close(file);
     }
   }
 

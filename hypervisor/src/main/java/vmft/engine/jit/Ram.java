@@ -141,7 +141,7 @@ final class Ram {
     CopyOnWrite snapshot = new CopyOnWrite(bytes, copies, pages);
     snapshots.add(snapshot);
     snapshotsTaken++;
- watched = true;
+    watched = true;
     return snapshot;
   }
 
@@ -150,7 +150,7 @@ final class Ram {
       return;
     }
     allocate(physical, length);
- int first = page(physical);
+    int first = page(physical);
     int last = page(physical + length - 1);
     changed.set(first, last + 1);
     Arrays.fill(changedAfter, first, last + 1, snapshotsTaken);
@@ -175,7 +175,7 @@ final class Ram {
   /** The TLBs must hold no writable page. */
   BitSet takeChangedPages() {
     watched = true;
- BitSet taken = changed;
+    BitSet taken = changed;
     changed = new BitSet();
     used.or(taken);
     return taken;
@@ -192,7 +192,7 @@ final class Ram {
     }
     used.clear();
     changed.clear();
- allocated.clear();
+    allocated.clear();
     memory.discard();
   }
 

@@ -20,7 +20,6 @@ final class Tlbs {
 
   private static final byte[] EMPTY_TLB = emptyTlb();
 
-
   private final Hart hart;
 
   /** One bit for each TLB that has entries. */
@@ -60,7 +59,6 @@ final class Tlbs {
     }
     return hart.address + start(tlb);
   }
-
 
   /**
    * @param which one bit for each TLB
