@@ -28,7 +28,7 @@ final class NetworkOutput {
     drops.guard(
         () ->
             output.kind() == OutputKind.LARGE_FRAME
-                ? LargeFrame.parse(output.data()).sendTo(uplink::sendLater)
+                ? LargeFrame.parse(output.data()).sendTo(segment -> uplink.sendLater(segment))
                 : uplink.sendLater(output.data()));
   }
 
