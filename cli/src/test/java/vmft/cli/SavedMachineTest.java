@@ -182,7 +182,7 @@ class SavedMachineTest {
     refused("is cut off", bytes -> Arrays.copyOf(good, good.length - 1));
     refused("is cut off", bytes -> Arrays.copyOf(good, 100));
     refused("expected the end", bytes -> Arrays.copyOf(good, good.length + 1));
-    refused("expected format 1 to 2, found 6", changed(good, 11));
+    refused("expected format 1 to 3, found 7", changed(good, 11));
     refused("header is damaged", changed(good, 14));
     refused("header is damaged", changed(good, 100));
     refused("checksum", changed(good, good.length / 2));
