@@ -261,7 +261,7 @@ class WindowTest {
   /** The fence comes while another address space is in use. Only the supervisor can switch. */
   @Test
   void fenceReachesAddressSpacesThatAreNotInUse() {
-    assumeThat(mode).isEqualTo(Mode.SUPERVISOR);
+    mode = Mode.SUPERVISOR;
     Assembler p = address(address(new Assembler(), S0, DATA), S1, LEAVES);
     p.csrr(A4, Csr.SATP).addi(A5, ZERO, 1).slli(A5, A5, 44).add(A5, A5, A4).ld(A1, 0, S0);
     p.csrw(Csr.SATP, A5).li(T0, entry(RAM + DATA + PAGE, 0xc7)).sd(T0, 0, S1).sfence();
