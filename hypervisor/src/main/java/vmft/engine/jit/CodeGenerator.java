@@ -14,7 +14,7 @@ import vmft.engine.jit.Instruction.Op;
 final class CodeGenerator {
   private static final int PAGE = 4096;
 
-  /** Blocks behind calls that are translated ahead, so that a return needs no jump. */
+  /** Blocks after calls that are translated ahead, so that a return needs no jump. */
   private static final int MAX_AHEAD = 1;
 
   private static final int NO_JUMP = -1;
@@ -37,7 +37,7 @@ final class CodeGenerator {
   private int openJump = NO_JUMP;
   private int openBlock;
 
-  /** Offset in RAM behind the call that ends the block, if the open jump leads there. */
+  /** Offset in RAM at which the call that ends the block returns, if the open jump leads there. */
   private Integer behindCall;
 
   // While a loop is translated
@@ -70,7 +70,7 @@ final class CodeGenerator {
   /** Returns the position of the code. */
   int translate(long physical) {
     int start = translateBlock(physical);
-    // Only programs in windows are sure not to keep their variables behind a call.
+    // Not without a window: a bare program may have variables right after a call.
     for (int i = 0; i < MAX_AHEAD && behindCall != null && cache.form() != Form.CHECKED; i++) {
       long next = ram.physical(behindCall);
       if (!cache.mayTranslate(next) || cache.find(next) != 0) {
