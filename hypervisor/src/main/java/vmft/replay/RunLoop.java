@@ -1,5 +1,6 @@
 package vmft.replay;
 
+import java.util.function.Consumer;
 import vmft.engine.StopReason;
 import vmft.log.LogEntry;
 
@@ -12,6 +13,7 @@ public final class RunLoop {
   private final EventSource events;
   private final EventSource.OutputSink outputs;
   private long consoleTaken;
+  private Consumer<LogEntry.Event> listener = event -> {};
 
   /** The result of a turn. */
   public enum Turn {
@@ -43,6 +45,11 @@ public final class RunLoop {
     this.events = events;
     this.outputs = outputs;
     this.consoleTaken = consoleTaken;
+  }
+
+  /** Sets what happens right after an event has taken effect. */
+  public void afterEachEvent(Consumer<LogEntry.Event> action) {
+    listener = action;
   }
 
   /**
@@ -91,6 +98,7 @@ public final class RunLoop {
       } catch (IllegalStateException e) {
         throw new DivergenceException(machine.count(), event + ": " + e.getMessage());
       }
+      listener.accept(event);
     }
     boolean more = events.moreNow(machine);
     events.settle(machine, outputs);

@@ -63,6 +63,15 @@ public final class SnapshotReader {
   }
 
   /**
+   * Whether a whole part is the last.
+   *
+   * @throws MalformedDataException if its checksum does not match
+   */
+  public static boolean isIntactEnd(byte[] part) throws MalformedDataException {
+    return Part.decode(part).kind() == Kind.END;
+  }
+
+  /**
    * Takes the next part.
    *
    * @return whether it was the last

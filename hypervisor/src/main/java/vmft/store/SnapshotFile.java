@@ -1,80 +1,36 @@
 package vmft.store;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.UUID;
-import vmft.core.Checksum;
 import vmft.core.DurableFile;
 import vmft.core.Failure;
 import vmft.core.MachineId;
 import vmft.core.Term;
-import vmft.core.Version;
 import vmft.core.VmftException;
 import vmft.image.GuestFiles;
-import vmft.json.Json;
 import vmft.log.LogEntry;
 import vmft.log.LogEntry.Command;
 import vmft.log.MachineIdentity;
 import vmft.log.MalformedDataException;
 import vmft.machine.Machine;
-import vmft.machine.MachineConfig;
 import vmft.replay.MachineSnapshot;
 import vmft.snapshot.Checkpoint;
 import vmft.trace.TraceException;
 import vmft.trace.TraceHeader;
 
-/**
- * A saved machine: magic number, format version, a header in JSON, then the parts of its snapshot.
- * {@code docs/SNAPSHOTS.md} describes the format.
- */
+/** A saved machine: a {@link SnapshotHeader}, then the parts of its snapshot. */
 public final class SnapshotFile {
-  private static final long MAGIC = 0x766d_6674_736e_6170L; // "vmftsnap"
-
-  /**
-   * Increment it when a machine saves more than before, so that older versions refuse the file. A
-   * restored machine takes the reset value for what an older file lacks.
-   */
-  private static final int FORMAT_VERSION = 3;
-
-  private static final int MAX_HEADER_BYTES = 1 << 20;
   private static final int BUFFER_BYTES = 1 << 20;
 
-  /**
-   * @param id distinguishes the snapshot from all others
-   * @param guestFiles where the writer found the guest
-   */
-  private record Header(
-      String id,
-      String vmft,
-      long savedAtMillis,
-      MachineIdentity machine,
-      String guestFiles,
-      Checkpoint at) {
-
-    /** Checks only the fields of version 1, because old files lack those added since. */
-    boolean isComplete() {
-      return id != null
-          && vmft != null
-          && machine != null
-          && machine.machine() != null
-          && machine.imageDigest() != null
-          && machine.configuration() != null
-          && machine.engine() != null
-          && guestFiles != null
-          && at != null;
-    }
-  }
-
   private final Path path;
-  private final Header header;
+  private final SnapshotHeader header;
   private final GuestFiles files;
 
   /** The saved machine, as one of this version. */
@@ -84,12 +40,11 @@ public final class SnapshotFile {
    * @throws IllegalArgumentException if the header names files that cannot exist, or a machine that
    *     this version cannot continue
    */
-  private SnapshotFile(Path path, Header header) {
+  private SnapshotFile(Path path, SnapshotHeader header) {
     this.path = path;
     this.header = header;
-    this.files = GuestFiles.parse(header.guestFiles).withSnapshot(path.toAbsolutePath());
-    MachineIdentity saved = header.machine;
-    this.machine = saved.withConfiguration(MachineConfig.continued(saved.configuration()));
+    this.files = GuestFiles.parse(header.guestFiles()).withSnapshot(path.toAbsolutePath());
+    this.machine = header.continued();
   }
 
   /**
@@ -125,24 +80,12 @@ public final class SnapshotFile {
       Checkpoint at,
       MachineSnapshot snapshot)
       throws IOException {
-    Header header =
-        new Header(
-            id,
-            Version.ofTheBuild(),
-            System.currentTimeMillis(),
-            ImageIdentity.startingFrom(null, machine),
-            GuestFiles.parse(guestFiles).withSnapshot(null).text(),
-            at);
-    byte[] json = Json.line(header).getBytes(UTF_8);
+    SnapshotHeader header =
+        SnapshotHeader.of(id, System.currentTimeMillis(), machine, guestFiles, at);
     return DurableFile.replace(
         path,
-        file -> {
-          DataOutputStream out = new DataOutputStream(file);
-          out.writeLong(MAGIC);
-          out.writeInt(FORMAT_VERSION);
-          out.writeInt(json.length);
-          out.writeInt(Checksum.of(json));
-          out.write(json);
+        out -> {
+          out.write(header.encode());
           for (byte[] part = snapshot.nextPart(); part != null; part = snapshot.nextPart()) {
             out.write(part);
           }
@@ -153,7 +96,7 @@ public final class SnapshotFile {
   /** Whether a file begins like a snapshot. */
   public static boolean isSnapshot(Path path) {
     try (DataInputStream in = input(path)) {
-      return in.readLong() == MAGIC;
+      return in.readLong() == SnapshotHeader.MAGIC;
     } catch (IOException e) {
       return false;
     }
@@ -188,38 +131,23 @@ public final class SnapshotFile {
         Failure.BAD_INPUT, "snapshot " + path + " cannot be read: " + reason, e);
   }
 
-  private static Header readHeader(DataInputStream in) throws IOException, MalformedDataException {
-    if (in.readLong() != MAGIC) {
-      throw new MalformedDataException("it is no saved machine");
-    }
-    int version = in.readInt();
-    if (version < 1 || version > FORMAT_VERSION) {
+  private static SnapshotHeader readHeader(DataInputStream in)
+      throws IOException, MalformedDataException {
+    SnapshotHeader header = SnapshotHeader.read(in);
+    if (header.onlyChanges() != null) {
       throw new MalformedDataException(
-          "expected format 1 to "
-              + FORMAT_VERSION
-              + ", found "
-              + version
-              + "; use the vmft version that wrote it");
+          "it has only the changes of a checkpoint; use ./vmft snapshot NAME FILE --at -1m");
     }
-    int length = in.readInt();
-    int checksum = in.readInt();
-    byte[] json = new byte[Math.max(0, Math.min(length, MAX_HEADER_BYTES))];
-    in.readFully(json);
-    if (json.length != length || Checksum.of(json) != checksum) {
-      throw new MalformedDataException("the header is damaged");
-    }
-    return Json.read(new String(json, UTF_8), Header.class)
-        .filter(Header::isComplete)
-        .orElseThrow(() -> new MalformedDataException("the header is not valid"));
+    return header;
   }
 
   /** Describes the saved machine, like a trace that starts from this snapshot. */
   public TraceHeader description() {
     return new TraceHeader(
-        header.vmft,
+        header.vmft(),
         identity(machine.machine(), machine.engine()),
         TraceHeader.Role.UNPROTECTED,
-        header.savedAtMillis,
+        header.savedAtMillis(),
         files.text());
   }
 
@@ -229,7 +157,9 @@ public final class SnapshotFile {
    * @param engine that runs it
    */
   public MachineIdentity identity(MachineId name, String engine) {
-    return ImageIdentity.startingFrom(header.id, machine).in(new Term(name, 1)).withEngine(engine);
+    return ImageIdentity.startingFrom(header.id(), machine)
+        .in(new Term(name, 1))
+        .withEngine(engine);
   }
 
   /** The file for the state with which a trace starts. */
@@ -237,8 +167,13 @@ public final class SnapshotFile {
     return trace.resolveSibling(trace.getFileName() + ".vm");
   }
 
+  /** The file for the volume that a saved machine had. */
+  public static Path volumeOf(Path snapshot) {
+    return snapshot.resolveSibling(snapshot.getFileName() + ".volume");
+  }
+
   public Checkpoint at() {
-    return header.at;
+    return header.at();
   }
 
   /**
@@ -256,7 +191,7 @@ public final class SnapshotFile {
       if (in.read() >= 0) {
         throw new MalformedDataException("expected the end of the file, found more");
       }
-      if (machine.count() != header.at.count()) {
+      if (machine.count() != header.at().count()) {
         throw new MalformedDataException("the header belongs to another machine");
       }
     } catch (IOException | MalformedDataException e) {

@@ -179,17 +179,30 @@ public sealed interface Message {
    * @param networkConnected whether the backup is connected to the clients' network
    * @param obstacle why the backup could not take over now, in one line; empty if it could
    * @param silenceLimitMillis how long the backup tolerates a silent primary now; 0 if unknown
+   * @param storedEnd on a durable machine, the outputs of later entries still wait for the backup's
+   *     store; otherwise equal to {@code receivedEnd}
    */
   record Acknowledgement(
       LogPosition receivedEnd,
       long executedCount,
       boolean networkConnected,
       String obstacle,
-      int silenceLimitMillis)
+      int silenceLimitMillis,
+      LogPosition storedEnd)
       implements Message {
     public Acknowledgement {
       Objects.requireNonNull(receivedEnd, "receivedEnd");
       Objects.requireNonNull(obstacle, "obstacle");
+    }
+
+    /** From a backup without a store. */
+    public Acknowledgement(
+        LogPosition receivedEnd,
+        long executedCount,
+        boolean networkConnected,
+        String obstacle,
+        int silenceLimitMillis) {
+      this(receivedEnd, executedCount, networkConnected, obstacle, silenceLimitMillis, receivedEnd);
     }
 
     /** From a backup that does not report its silence limit. */

@@ -57,7 +57,8 @@ public final class MessageCodec {
           .setExecutedCount(acknowledgement.executedCount())
           .setNetworkConnected(acknowledgement.networkConnected())
           .setObstacle(acknowledgement.obstacle())
-          .setSilenceLimitMillis(acknowledgement.silenceLimitMillis());
+          .setSilenceLimitMillis(acknowledgement.silenceLimitMillis())
+          .setUnstored(acknowledgement.receivedEnd().value() - acknowledgement.storedEnd().value());
     } else if (message instanceof Hello hello) {
       envelope
           .getHelloBuilder()
@@ -156,6 +157,7 @@ public final class MessageCodec {
     long receivedEnd = acknowledgement.getReceivedEnd();
     long executedCount = acknowledgement.getExecutedCount();
     checkRange(receivedEnd, Long.MAX_VALUE, "acknowledgement: position");
+    checkRange(acknowledgement.getUnstored(), receivedEnd, "acknowledgement: unstored entries");
     checkRange(executedCount, Long.MAX_VALUE, "acknowledgement: executed count");
     checkRange(
         Integer.toUnsignedLong(acknowledgement.getSilenceLimitMillis()),
@@ -166,7 +168,8 @@ public final class MessageCodec {
         executedCount,
         acknowledgement.getNetworkConnected(),
         oneLine(acknowledgement.getObstacle()),
-        acknowledgement.getSilenceLimitMillis());
+        acknowledgement.getSilenceLimitMillis(),
+        new LogPosition(receivedEnd - acknowledgement.getUnstored()));
   }
 
   private static Snapshot decode(ChannelProto.Snapshot snapshot) throws MalformedDataException {

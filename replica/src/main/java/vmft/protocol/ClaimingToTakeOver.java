@@ -18,6 +18,12 @@ final class ClaimingToTakeOver extends WithPrimary implements ReplicaProtocol.Cl
     return claim;
   }
 
+  /** The claim names this host's store as the only one that counts. */
+  @Override
+  public boolean isReady() {
+    return follower.storeIsSound;
+  }
+
   @Override
   public void onWon() {
     follower.enter(new CatchingUp(follower, primary, claim.term(), why), "won the next term");

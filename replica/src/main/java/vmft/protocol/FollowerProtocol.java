@@ -2,6 +2,7 @@ package vmft.protocol;
 
 import static vmft.protocol.ReplicaState.PAIRING;
 
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -55,6 +56,12 @@ public final class FollowerProtocol extends ReplicaProtocol {
 
   /** Whether a separate disk has all data of the live replica's. */
   boolean diskComplete = true;
+
+  /** Outputs may leave up to here; null if they do not wait for a store of this replica. */
+  LogPosition storedEnd;
+
+  /** See {@link #onStored}. */
+  boolean storeIsSound = true;
 
   /**
    * @param own what this replica would run
@@ -139,6 +146,29 @@ public final class FollowerProtocol extends ReplicaProtocol {
   public void onOwnDisk(boolean complete) {
     diskComplete = complete;
     checkInvariants();
+  }
+
+  /**
+   * News of the store of a durable machine; precedes {@link #onTick}.
+   *
+   * @param end it holds the log up to here
+   * @param binding whether outputs wait for it
+   * @param sound whether this replica may protect the machine, and claim it
+   */
+  public void onStored(LogPosition end, boolean binding, boolean sound) {
+    LogPosition awaited = binding ? end : null;
+    if (current instanceof Following following && !Objects.equals(awaited, storedEnd)) {
+      following.acknowledgeAtOnce = true;
+    }
+    storedEnd = awaited;
+    storeIsSound = sound;
+    shared.outputs().onStored(end);
+    checkInvariants();
+  }
+
+  /** The primary's guest time at its last batch, in ticks of 100 ns. */
+  public long newestTicks() {
+    return newestTicks;
   }
 
   /** The guest has run past a flush of its separate disk. The primary's outputs wait for that. */

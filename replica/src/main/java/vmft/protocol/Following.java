@@ -2,6 +2,7 @@ package vmft.protocol;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import vmft.channel.Message;
 import vmft.channel.Message.Acknowledgement;
@@ -93,7 +94,9 @@ abstract sealed class Following extends WithPrimary permits Joining, Backup {
       }
     }
     for (LogEntry entry : entries) {
-      acknowledgeAtOnce |= entry instanceof OutputProduced || entry instanceof PoweredOff;
+      acknowledgeAtOnce |=
+          follower.storedEnd == null
+              && (entry instanceof OutputProduced || entry instanceof PoweredOff);
       follower.log.receive(entry);
       follower.trace.accept(entry);
     }
@@ -131,7 +134,8 @@ abstract sealed class Following extends WithPrimary permits Joining, Backup {
                 count,
                 follower.networkConnected(),
                 obstacle().wireText(),
-                (int) TimeUnit.NANOSECONDS.toMillis(shared.patience().limit(now)))));
+                (int) TimeUnit.NANOSECONDS.toMillis(shared.patience().limit(now)),
+                Objects.requireNonNullElse(follower.storedEnd, follower.log.receivedEnd()))));
     acknowledgeAtOnce = false;
     lastAcknowledgementAt = now;
   }
@@ -145,6 +149,9 @@ abstract sealed class Following extends WithPrimary permits Joining, Backup {
     }
     if (!follower.diskComplete) {
       return Obstacle.DISK_INCOMPLETE;
+    }
+    if (!follower.storeIsSound && name == ReplicaState.JOINING) {
+      return Obstacle.STORE_INCOMPLETE;
     }
     return shared.arbiter().answers() ? Obstacle.NONE : Obstacle.ARBITER_UNREACHABLE;
   }

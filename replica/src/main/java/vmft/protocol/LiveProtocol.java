@@ -188,9 +188,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
    */
   public void onSnapshotTaken(Snapshot snapshot, long now) {
     Invariants.check(
-        shared.outputs().heldCount() == 0,
-        "every output has left: %s",
-        shared.outputs().heldCount());
+        shared.outputs().isDrained(), "every output has left: %s", shared.outputs().heldCount());
     Invariants.check(snapshot.logEnd().equals(logEnd), "taken now: logEnd=%s", logEnd);
     ((AddingBackup) current).backup.onSnapshotTaken(logEnd, snapshot.count(), now);
     act(new Action.Send(snapshot));
@@ -342,9 +340,19 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
     checkInvariants();
   }
 
+  /** See {@link OutputRule#onStored}. */
+  public void onStored(LogPosition end) {
+    shared.outputs().onStored(end);
+    release();
+    checkInvariants();
+  }
+
   /** Whether the guest may run now. */
   public boolean mayRun() {
-    return offReason == null && current.mayRun();
+    boolean full =
+        shared.outputs().waitsForStore()
+            && shared.outputs().heldBytes() > shared.settings().log().maxHeldOutputBytes();
+    return offReason == null && !full && current.mayRun();
   }
 
   // ---- the duty cycle --------------------------------------------------------------------------

@@ -10,6 +10,8 @@ enum Obstacle {
   DISK_UNREACHABLE("the backup does not reach the disk"),
   /** A new backup with a separate disk; copying may take long. */
   DISK_INCOMPLETE("the backup is still copying the disk"),
+  /** A new backup of a durable machine. */
+  STORE_INCOMPLETE("the backup is still writing its store"),
   ARBITER_UNREACHABLE(
       "the backup does not reach the arbiter", "the backup does not reach test-and-set"),
   /** Only the primary notices this one. */
@@ -31,7 +33,10 @@ enum Obstacle {
 
   /** Whether the backup only needs time. */
   boolean needsOnlyTime() {
-    return this == NONE || this == STATE_INCOMPLETE || this == DISK_INCOMPLETE;
+    return this == NONE
+        || this == STATE_INCOMPLETE
+        || this == DISK_INCOMPLETE
+        || this == STORE_INCOMPLETE;
   }
 
   static Obstacle of(String wireText) {

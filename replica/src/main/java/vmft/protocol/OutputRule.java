@@ -16,6 +16,9 @@ import vmft.replay.Output;
  * <p>With separate disks, an output that follows a flush also waits until the backup has
  * {@linkplain #onExecuted executed} past that flush. Its disk then has the flushed writes as well.
  *
+ * <p>On a durable machine, an output also waits until its entry is {@linkplain #onStored in the
+ * store} of this host, with or without a backup. The backup acknowledges only what its store has.
+ *
  * <p>The primary {@linkplain #hold holds} each output and {@linkplain #release releases} it, in
  * order, once its entry is {@linkplain #acknowledge acknowledged}. The backup produces the same
  * outputs during replay, holds them too, and {@linkplain #discardReleased discards} those that the
@@ -30,6 +33,9 @@ public final class OutputRule {
 
   /** The backup holds the log up to here. */
   private LogPosition acknowledgedEnd = LogPosition.START;
+
+  /** This host's store holds the log up to here; without a store, outputs need not wait. */
+  private LogPosition storedEnd = new LogPosition(Long.MAX_VALUE);
 
   /** Instructions that the backup has retired. */
   private long executed;
@@ -73,6 +79,21 @@ public final class OutputRule {
     executed = count;
   }
 
+  /** This host's store holds the log up to {@code end}, or is not needed for that part. */
+  public void onStored(LogPosition end) {
+    storedEnd = end;
+  }
+
+  /** Whether the oldest output waits for this host's store. */
+  public boolean waitsForStore() {
+    return !held.isEmpty() && held.peekFirst().entry().isAtLeast(storedEnd);
+  }
+
+  /** Whether every output has left that does not wait for this host's store. */
+  boolean isDrained() {
+    return held.isEmpty() || waitsForStore();
+  }
+
   /** Whether the oldest output waits for the backup's replay. */
   public boolean waitsForReplay() {
     return !unprotected && !held.isEmpty() && held.peekFirst().awaitedCount() > executed;
@@ -85,13 +106,13 @@ public final class OutputRule {
 
   /** A new backup holds the log so far: outputs wait for its acknowledgements again. */
   public void startWaiting() {
-    Invariants.check(held.isEmpty(), "every output has left: held=%s", held.size());
+    Invariants.check(isDrained(), "every output has left: held=%s", held.size());
     unprotected = false;
   }
 
   /** Hands every output that may leave to {@code world}, oldest first. */
   public void release(Consumer<Output> world) {
-    while (!held.isEmpty() && mayLeave(held.peekFirst())) {
+    while (!isDrained() && mayLeave(held.peekFirst())) {
       Held next = held.removeFirst();
       heldBytes -= next.output().data().length;
       releasedEnd = next.entry().plus(1);
@@ -130,6 +151,11 @@ public final class OutputRule {
   /** Outputs with entries before this position are known to have left. */
   public LogPosition releasedEnd() {
     return releasedEnd;
+  }
+
+  /** Oldest first. */
+  List<Output> held() {
+    return held.stream().map(Held::output).toList();
   }
 
   public int heldCount() {

@@ -7,6 +7,7 @@ import vmft.channel.Heartbeat;
 import vmft.channel.Message;
 import vmft.log.Invariants;
 import vmft.protocol.FailureDetector.Suspicion;
+import vmft.replay.Output;
 import vmft.tas.TestAndSet.Verdict;
 
 /**
@@ -80,6 +81,11 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
    */
   interface Claiming {
     Claim claim();
+
+    /** Whether the claim may be sent. */
+    default boolean isReady() {
+      return true;
+    }
 
     void onWon();
 
@@ -193,7 +199,7 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
     }
     if (!(handler() instanceof Claiming claiming)) {
       shared.arbiter().questionIfDue(time).ifPresent(this::act);
-    } else if (claiming.claim().takeIfDue(time)) {
+    } else if (claiming.isReady() && claiming.claim().takeIfDue(time)) {
       act(new Action.ClaimTerm(claiming.claim().term(), partnerSilent));
     }
   }
@@ -203,9 +209,10 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
     if (state().isFinal()) {
       return Long.MAX_VALUE;
     }
-    return handler() instanceof Claiming claiming
-        ? claiming.claim().nextDeadline()
-        : shared.arbiter().nextDeadline();
+    if (handler() instanceof Claiming claiming) {
+      return claiming.isReady() ? claiming.claim().nextDeadline() : Long.MAX_VALUE;
+    }
+    return shared.arbiter().nextDeadline();
   }
 
   final void halt(HaltCause cause, String why) {
@@ -251,6 +258,11 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
     List<Action> taken = List.copyOf(actions);
     actions.clear();
     return taken;
+  }
+
+  /** The outputs that may not have left yet, oldest first. */
+  public final List<Output> held() {
+    return shared.outputs().held();
   }
 
   public final ReplicaState state() {

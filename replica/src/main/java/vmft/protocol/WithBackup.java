@@ -46,7 +46,7 @@ abstract sealed class WithBackup extends LiveState
               ack.receivedEnd(), backup.sentEnd()));
       return;
     }
-    shared.outputs().acknowledge(ack.receivedEnd());
+    shared.outputs().acknowledge(ack.storedEnd());
     shared.outputs().onExecuted(backup.executed());
     live.release();
   }

@@ -80,6 +80,9 @@ public final class FollowerReplica extends Replica {
 
   private boolean diskCurrent;
 
+  /** Whether the store has been told of {@link Message.Begin}. */
+  private boolean begun;
+
   /**
    * @param own what this replica would run, to be compared with the primary's offer
    * @param trace receives every log entry, in order, also after a takeover
@@ -92,14 +95,19 @@ public final class FollowerReplica extends Replica {
       Consumer<LogEntry> trace) {
     super(machine, ports, new Milestones(ports));
     this.settings = settings;
-    this.trace = trace;
+    this.trace = stored(trace, ports);
     this.disk = new FollowerDisk(machine, ports);
     this.log = new Replayer(LogPosition.START, this::compareDigest, disk);
     boolean takesDiskOver = machine.hasRemoteDisk() && machine.diskUse() != RemoteDisk.Use.SEPARATE;
     this.protocol =
         new FollowerProtocol(
-            own, settings, log, takesDiskOver, trace.andThen(loggedFrames::observe), milestones);
-    this.loop = new RunLoop(machine, log, this::onOutput);
+            own,
+            settings,
+            log,
+            takesDiskOver,
+            this.trace.andThen(loggedFrames::observe),
+            milestones);
+    startLoop(0);
     machine.answerFromLog();
   }
 
@@ -163,8 +171,28 @@ public final class FollowerReplica extends Replica {
   @Override
   public void acknowledge(long now) {
     protocol.onOwnDisk(disk.isComplete());
+    advanceStore(now);
     protocol.onTick(now, machine.count());
     carryOutActions();
+  }
+
+  @Override
+  public void onStore(long now) {
+    milestones.now = now;
+    acknowledge(now);
+  }
+
+  private void advanceStore(long now) {
+    if (!durability.exists()) {
+      return;
+    }
+    if (!begun && state() != ReplicaState.PAIRING && state() != ReplicaState.JOINING) {
+      begun = true;
+      durability.catchUp();
+    }
+    LogPosition stored =
+        durability.advance(now, log.receivedEnd(), log.horizon(), protocol.newestTicks());
+    protocol.onStored(stored, durability.isBinding(), durability.isSound());
   }
 
   /** With a remote disk, outputs of the primary may wait for the replay. */
@@ -189,7 +217,9 @@ public final class FollowerReplica extends Replica {
     protocol.afterRun(now, machine.count(), log.isReplayed(machine), machine.poweredOff());
     carryOutActions();
     regulateReading();
-    return ran || flushPassed || successor != null ? now : deadline();
+    return ran || flushPassed || successor != null
+        ? now
+        : Math.min(deadline(), durability.nextDeadline(now));
   }
 
   /**
@@ -217,7 +247,9 @@ public final class FollowerReplica extends Replica {
       return;
     }
     protectsFrom = Math.min(protectsFrom, log.horizon());
-    if (disk.isComplete() && (machine.count() > protectsFrom || log.isReplayed(machine))) {
+    if (disk.isComplete()
+        && durability.isSound()
+        && (machine.count() > protectsFrom || log.isReplayed(machine))) {
       diskCurrent = true;
       ports.onDiskCurrent();
     }
@@ -278,7 +310,25 @@ public final class FollowerReplica extends Replica {
     joinedAt = new Checkpoint(snapshot.count(), snapshot.guestTicks(), snapshot.consoleTaken());
     address.observe(snapshot.announcement());
     ports.continueConsole(snapshot.consoleWritten(), snapshot.consoleOutput());
-    loop = new RunLoop(machine, log, this::onOutput, snapshot.consoleTaken());
+    startLoop(snapshot.consoleTaken());
+    durability.begin();
+  }
+
+  private void startLoop(long consoleTaken) {
+    loop = new RunLoop(machine, log, this::onOutput, consoleTaken);
+    if (durability.exists()) {
+      loop.afterEachEvent(this::storeIfCheckpoint);
+    }
+  }
+
+  private void storeIfCheckpoint(LogEntry.Event event) {
+    if (event instanceof LogEntry.Control control
+        && control.command() == LogEntry.Command.CHECKPOINT) {
+      log.settle(machine, this::onOutput);
+      carryOutActions(); // the console gets what the primary has released
+      Checkpoint at = new Checkpoint(machine.count(), protocol.newestTicks(), loop.consoleTaken());
+      durability.onCheckpoint(machine, at, this::consoleTail, false, diskCurrent);
+    }
   }
 
   private void restore(byte[] part) {
@@ -287,6 +337,7 @@ public final class FollowerReplica extends Replica {
         if (!protocol.takesOver()) {
           passOrigin();
         }
+        durability.onRestored(machine, joinedAt, consoleTail());
         protocol.onRestored();
       }
     } catch (MalformedDataException e) {

@@ -37,6 +37,8 @@ import vmft.replay.Recorder;
 import vmft.replay.ReplayableMachine;
 import vmft.replay.RunLoop;
 import vmft.snapshot.Checkpoint;
+import vmft.store.ConsoleTail;
+import vmft.store.Store;
 
 /**
  * A replica that runs its guest from live events and records them. With a backup it obeys the
@@ -89,6 +91,9 @@ public final class LiveReplica extends Replica {
 
   /** Whether the guest was allowed to run in the last turn, and had nothing to do. */
   private boolean guestIsIdle;
+
+  /** When the last turn began, if the guest has run on since. */
+  private long runningSince = NOT_HELD;
 
   private LiveReplica(
       ReplayableMachine machine,
@@ -188,7 +193,13 @@ public final class LiveReplica extends Replica {
             ports,
             milestones,
             LiveProtocol.elected(
-                protectedFirst, identity, servers, settings, clock, trace, milestones),
+                protectedFirst,
+                identity,
+                servers,
+                settings,
+                clock,
+                stored(trace, ports),
+                milestones),
             clock,
             DigestSchedule.OFF,
             0);
@@ -218,7 +229,8 @@ public final class LiveReplica extends Replica {
             machine,
             ports,
             milestones,
-            LiveProtocol.elected(false, identity, servers, settings, clock, trace, milestones),
+            LiveProtocol.elected(
+                false, identity, servers, settings, clock, stored(trace, ports), milestones),
             clock,
             DigestSchedule.OFF,
             from.consoleTaken());
@@ -307,6 +319,7 @@ public final class LiveReplica extends Replica {
     if (live.announce(now)) {
       live.milestones.report(Milestone.Kind.ADDRESS_ANNOUNCED, "");
     }
+    live.advanceStore(now);
     protocol.afterRun(now, live.machine.count(), false); // releases what the old primary held
     live.carryOutActions();
     return live;
@@ -446,7 +459,12 @@ public final class LiveReplica extends Replica {
     boolean sending = sendSnapshot();
     holdClock(now);
     boolean allowed = mayRun();
+    if (allowed && !protocol.isUpgrading() && durability.isCheckpointDue(now)) {
+      checkpoint();
+    }
     boolean ran = allowed && runGuest(now);
+    durability.onWork(runningSince == NOT_HELD ? 0 : now - runningSince);
+    runningSince = ran ? now : NOT_HELD;
     guestIsIdle = allowed && !ran && offReason == null;
     if (offReason != null
         && !(state() == ReplicaState.UNPROTECTED && ports.tether().keepsMachine())) {
@@ -460,6 +478,7 @@ public final class LiveReplica extends Replica {
         handOverFlush.isDone(protocol.guestRests() && sharesDisk() && isDiskOpen(), ports::submit);
     // A disk that is not open yet would refuse the backup.
     protocol.onDiskFlushed(isDiskOpen() && (flushed || protocol.hasLostDisk()));
+    advanceStore(now); // first, so that both hosts sync at the same time
     protocol.afterRun(now, machine.count(), ran);
     carryOutActions();
     ports.tether().afterTurn(this);
@@ -467,7 +486,21 @@ public final class LiveReplica extends Replica {
     if (ran || sending) {
       return now;
     }
-    return Math.min(protocol.nextDeadline(), guestDue(now));
+    return Math.min(Math.min(protocol.nextDeadline(), durability.nextDeadline(now)), guestDue(now));
+  }
+
+  @Override
+  public void onStore(long now) {
+    milestones.now = now;
+    advanceStore(now);
+    carryOutActions();
+  }
+
+  private void advanceStore(long now) {
+    if (durability.exists()) {
+      long ticks = Math.max(clock.ticksAt(now), clock.seenTicks());
+      protocol.onStored(durability.advance(now, protocol.logEnd(), machine.count(), ticks));
+    }
   }
 
   /** An acknowledgement has released its outputs already, and an idle guest waits for none. */
@@ -554,17 +587,38 @@ public final class LiveReplica extends Replica {
    */
   public boolean save(int since, BiPredicate<Checkpoint, MachineSnapshot> receiver) {
     MachineSnapshot taken = snapshotAtCheckpoint(since);
-    return receiver.test(
-        new Checkpoint(machine.count(), recorder.guestTicks(), loop.consoleTaken()), taken);
+    return receiver.test(at(), taken);
+  }
+
+  private Checkpoint at() {
+    return new Checkpoint(machine.count(), recorder.guestTicks(), loop.consoleTaken());
   }
 
   private MachineSnapshot snapshotAtCheckpoint(int since) {
     if (state() != ReplicaState.PAIRING) { // a new machine stands at a checkpoint
-      LogEntry.Control checkpoint = new LogEntry.Control(machine.count(), Command.CHECKPOINT);
-      record(checkpoint);
-      machine.apply(checkpoint);
+      checkpoint();
     }
     return machine.snapshot(since);
+  }
+
+  private void checkpoint() {
+    LogEntry.Control checkpoint = new LogEntry.Control(machine.count(), Command.CHECKPOINT);
+    record(checkpoint);
+    machine.apply(checkpoint);
+    durability.onCheckpoint(machine, at(), this::consoleTail, true, true);
+  }
+
+  /**
+   * Ends the log of a durable machine with a checkpoint, which any later release can continue.
+   *
+   * @return the store, which is writing it; empty if no store is kept
+   */
+  public Optional<Store> saveInStore(long now) {
+    if (durability.kept().isPresent()) {
+      checkpoint();
+      onStore(now);
+    }
+    return durability.kept();
   }
 
   /**
@@ -617,15 +671,16 @@ public final class LiveReplica extends Replica {
     }
     snapshotNumber = taken.number();
     snapshot = ports.readAhead(taken);
+    ConsoleTail console = consoleTail();
     protocol.onSnapshotTaken(
         new Message.Snapshot(
             protocol.logEnd(),
             machine.count(),
             recorder.guestTicks(),
             loop.consoleTaken(),
-            ports.consoleWritten(),
+            console.written(),
             address.announcement().orElse(new byte[0]),
-            ports.consoleOutput()),
+            console.newest(ports.consoleOutput().length)),
         milestones.now);
   }
 

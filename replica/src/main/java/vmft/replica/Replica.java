@@ -1,9 +1,11 @@
 package vmft.replica;
 
 import java.util.Optional;
+import java.util.function.Consumer;
 import vmft.channel.Heartbeat;
 import vmft.channel.Message;
 import vmft.console.ConsoleState;
+import vmft.log.LogEntry;
 import vmft.protocol.Action;
 import vmft.protocol.HaltCause;
 import vmft.protocol.Lifecycle;
@@ -11,6 +13,7 @@ import vmft.protocol.Rejection;
 import vmft.protocol.ReplicaProtocol;
 import vmft.protocol.ReplicaState;
 import vmft.replay.ReplayableMachine;
+import vmft.store.ConsoleTail;
 import vmft.tas.TestAndSet.Verdict;
 
 /**
@@ -24,11 +27,18 @@ public abstract sealed class Replica permits LiveReplica, FollowerReplica {
   final ReplayableMachine machine;
   final ReplicaPorts ports;
   final Milestones milestones;
+  final Durability durability;
 
   Replica(ReplayableMachine machine, ReplicaPorts ports, Milestones milestones) {
     this.machine = machine;
     this.ports = ports;
     this.milestones = milestones;
+    this.durability = ports.durability();
+  }
+
+  /** Passes log entries on to the store, too. */
+  static Consumer<LogEntry> stored(Consumer<LogEntry> trace, ReplicaPorts ports) {
+    return ports.durability().exists() ? trace.andThen(ports.durability()::append) : trace;
   }
 
   /** Reports the steps of a replica's life to the operator. */
@@ -144,6 +154,20 @@ public abstract sealed class Replica permits LiveReplica, FollowerReplica {
     milestones.now = now;
     protocol().onArbiter(question, verdict, now);
     carryOutActions();
+  }
+
+  /** The store of a durable machine has synced or failed. */
+  public abstract void onStore(long now);
+
+  /** See {@link Durability#onLapsed}. */
+  public final void onStoreLapsed(long now) {
+    durability.onLapsed(now);
+    onStore(now);
+  }
+
+  /** The console as the machine has left it, with the outputs that are held. */
+  final ConsoleTail consoleTail() {
+    return new ConsoleTail(ports.consoleWritten(), ports.consoleOutput()).after(protocol().held());
   }
 
   /** The shared disk is open in the term of {@link ReplicaPorts#openDisk}. */

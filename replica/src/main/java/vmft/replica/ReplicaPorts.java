@@ -36,6 +36,11 @@ public interface ReplicaPorts {
     return Tether.NONE;
   }
 
+  /** The replica's store, with the rules for it; always the same object. */
+  default Durability durability() {
+    return Durability.NONE;
+  }
+
   /** Prepares a snapshot to be read between two runs of the guest; the result closes it. */
   default MachineSnapshot readAhead(MachineSnapshot snapshot) {
     return snapshot;

@@ -68,7 +68,7 @@ final class SeparateDisk extends LiveDisk {
    * something else on each disk, so it is zeroed instead.
    */
   static Consumer<DiskRequest> submitter(ReplicaPorts ports) {
-    return request -> ports.submit(zeroInsteadOfDiscard(request));
+    return request -> ports.durability().submit(zeroInsteadOfDiscard(request), ports::submit);
   }
 
   static DiskRequest zeroInsteadOfDiscard(DiskRequest request) {
@@ -155,9 +155,9 @@ final class SeparateDisk extends LiveDisk {
     }
   }
 
-  /** Whether the backup reads the same data from its own disk. */
+  /** Whether the backup reads the same data from its own disk, and needs none for a store. */
   private boolean backupHas(long read) {
-    return isProtected && read >= termStart && !isInDoubt(read);
+    return isProtected && read >= termStart && !isInDoubt(read) && !ports.durability().exists();
   }
 
   private boolean isInDoubt(long read) {

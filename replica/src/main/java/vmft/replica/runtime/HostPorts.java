@@ -11,6 +11,7 @@ import vmft.log.LogEntry.OutputKind;
 import vmft.protocol.Action.AskArbiter;
 import vmft.replay.MachineSnapshot;
 import vmft.replay.Output;
+import vmft.replica.Durability;
 import vmft.replica.Milestone;
 import vmft.replica.ReplicaPorts;
 import vmft.replica.Tether;
@@ -96,6 +97,11 @@ final class HostPorts implements ReplicaPorts, AutoCloseable {
   @Override
   public Tether tether() {
     return world.tether();
+  }
+
+  @Override
+  public Durability durability() {
+    return world.durability();
   }
 
   @Override

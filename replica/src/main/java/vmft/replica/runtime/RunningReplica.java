@@ -27,12 +27,15 @@ import vmft.protocol.ReplicaState;
 import vmft.replay.DigestSchedule;
 import vmft.replay.MachineSnapshot;
 import vmft.replay.ReplayableMachine;
+import vmft.replica.Durability;
 import vmft.replica.FollowerReplica;
 import vmft.replica.Input;
 import vmft.replica.LiveReplica;
 import vmft.replica.Milestone;
+import vmft.replica.Replica;
 import vmft.replica.ReplicaStatus;
 import vmft.snapshot.Checkpoint;
+import vmft.store.Store;
 import vmft.tas.TestAndSet.Verdict;
 import vmft.tls.TlsException;
 import vmft.tls.TlsSettings;
@@ -111,20 +114,21 @@ public final class RunningReplica implements AutoCloseable {
     /** The same replica, whose guest stands still until it has had a backup. */
     public Parts waitingForBackup() {
       AtomicBoolean wasProtected = new AtomicBoolean();
-      return new Parts(
-          machine,
-          own,
-          listen,
-          tls,
-          settings,
-          network,
+      return with(
           world.waitingFor(wasProtected::get),
-          arbiter,
-          claimer,
-          arbiters,
-          claimant,
           milestones.andThen(
               it -> wasProtected.compareAndSet(false, it.kind() == Milestone.Kind.PROTECTED)));
+    }
+
+    /** The same replica with a store. */
+    public Parts storedBy(Durability durability) {
+      return with(world.storedBy(durability), milestones);
+    }
+
+    private Parts with(World other, Consumer<Milestone> listener) {
+      return new Parts(
+          machine, own, listen, tls, settings, network, other, arbiter, claimer, arbiters, claimant,
+          listener);
     }
   }
 
@@ -601,10 +605,23 @@ public final class RunningReplica implements AutoCloseable {
    * @return whether the replica has ended, for whatever reason
    */
   public CompletableFuture<Boolean> shutDown(BiPredicate<Checkpoint, MachineSnapshot> receiver) {
+    return shutDownIf((live, now) -> live.save(0, receiver));
+  }
+
+  /**
+   * The same for a durable machine, whose store gets a last checkpoint.
+   *
+   * @param written waits until the store has it, and returns false if the store has failed
+   */
+  public CompletableFuture<Boolean> shutDownInStore(Predicate<Store> written) {
+    return shutDownIf((live, now) -> live.saveInStore(now).filter(written).isPresent());
+  }
+
+  private CompletableFuture<Boolean> shutDownIf(BiPredicate<LiveReplica, Long> saves) {
     CompletableFuture<Boolean> ended = new CompletableFuture<>();
     agent.deposit(
         (to, now) -> {
-          if (to instanceof LiveReplica live && live.mayShutDown() && live.save(0, receiver)) {
+          if (to instanceof LiveReplica live && live.mayShutDown() && saves.test(live, now)) {
             ports.onMachineSaved();
             agent.end();
           } else if (!to.state().isFinal()) {
@@ -677,6 +694,21 @@ public final class RunningReplica implements AutoCloseable {
 
   public boolean hasEnded() {
     return agent.hasEnded();
+  }
+
+  /** Null without a store. */
+  public Durability.Report storeReport() {
+    return ports.durability().report();
+  }
+
+  /** See {@link Replica#onStore}; clients may wait for it. */
+  public void onStore() {
+    agent.deliver(Replica::onStore);
+  }
+
+  /** See {@link Durability#onLapsed}. */
+  public void onStoreLapsed() {
+    agent.deposit(Replica::onStoreLapsed);
   }
 
   /** Makes the replica take a turn. */

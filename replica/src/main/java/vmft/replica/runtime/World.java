@@ -5,6 +5,7 @@ import java.util.function.BooleanSupplier;
 import vmft.channel.netty.Responder;
 import vmft.console.GuestConsole;
 import vmft.packet.FrameSink;
+import vmft.replica.Durability;
 import vmft.replica.Tether;
 
 /**
@@ -16,6 +17,7 @@ import vmft.replica.Tether;
  * @param keepsUp whether files and pipes take what the machine writes; see {@link #waitingFor}
  * @param tether ties a machine without a backup to a debugger
  * @param answers to questions of other hosts
+ * @param durability with the store, if the machine has one
  */
 public record World(
     FrameSink uplink,
@@ -23,9 +25,17 @@ public record World(
     Optional<DiskLink> disk,
     BooleanSupplier keepsUp,
     Tether tether,
-    Responder answers) {
+    Responder answers,
+    Durability durability) {
   public World(FrameSink uplink, GuestConsole console) {
-    this(uplink, console, Optional.empty(), () -> true, Tether.NONE, Responder.NONE);
+    this(
+        uplink,
+        console,
+        Optional.empty(),
+        () -> true,
+        Tether.NONE,
+        Responder.NONE,
+        Durability.NONE);
   }
 
   public static World withoutNetwork(GuestConsole console) {
@@ -33,19 +43,23 @@ public record World(
   }
 
   public World withDisk(DiskLink link) {
-    return new World(uplink, console, Optional.of(link), keepsUp, tether, answers);
+    return new World(uplink, console, Optional.of(link), keepsUp, tether, answers, durability);
   }
 
   /** A guest without a backup stands still while files and pipes do not keep up. */
   public World waitingFor(BooleanSupplier filesAndPipes) {
-    return new World(uplink, console, disk, filesAndPipes, tether, answers);
+    return new World(uplink, console, disk, filesAndPipes, tether, answers, durability);
   }
 
   public World tiedTo(Tether debugger) {
-    return new World(uplink, console, disk, keepsUp, debugger, answers);
+    return new World(uplink, console, disk, keepsUp, debugger, answers, durability);
   }
 
   public World answering(Responder questions) {
-    return new World(uplink, console, disk, keepsUp, tether, questions);
+    return new World(uplink, console, disk, keepsUp, tether, questions, durability);
+  }
+
+  public World storedBy(Durability store) {
+    return new World(uplink, console, disk, keepsUp, tether, answers, store);
   }
 }

@@ -1,0 +1,125 @@
+package vmft.store;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * What the names of a store's files say.
+ *
+ * @param checkpoints oldest first
+ * @param logs oldest first
+ */
+public record Catalog(List<CheckpointName> checkpoints, List<LogName> logs) {
+  private static final String NUMBERS = "(\\d{10})-(\\d{1,18})-";
+  private static final Pattern CHECKPOINT =
+      Pattern.compile(NUMBERS + "(\\d{1,18})\\.(full|changes)");
+  private static final Pattern LOG = Pattern.compile(NUMBERS + "([0-9a-f]{8})\\.log");
+
+  /**
+   * @param number consecutive from 1
+   * @param position of the first log entry after the checkpoint
+   * @param millis wall clock since 1970 UTC
+   * @param full false if it has only what has changed since the checkpoint before
+   */
+  public record CheckpointName(long number, long position, long millis, boolean full) {
+    @Override
+    public String toString() {
+      return String.format(
+          Locale.ROOT, "%010d-%d-%d.%s", number, position, millis, full ? "full" : "changes");
+    }
+  }
+
+  /**
+   * @param number consecutive from 1
+   * @param position of its first entry
+   * @param salt a secret part of its checksums, so that no guest can forge a record in its data
+   */
+  public record LogName(long number, long position, int salt) {
+    @Override
+    public String toString() {
+      return String.format(Locale.ROOT, "%010d-%d-%08x.log", number, position, salt);
+    }
+  }
+
+  public static Catalog of(StoreFiles files) {
+    List<CheckpointName> checkpoints = new ArrayList<>();
+    List<LogName> logs = new ArrayList<>();
+    for (String name : new TreeSet<>(files.names())) {
+      Matcher checkpoint = CHECKPOINT.matcher(name);
+      Matcher log = LOG.matcher(name);
+      if (checkpoint.matches()) {
+        checkpoints.add(
+            new CheckpointName(
+                number(checkpoint, 1),
+                number(checkpoint, 2),
+                number(checkpoint, 3),
+                checkpoint.group(4).equals("full")));
+      } else if (log.matches()) {
+        int salt = Integer.parseUnsignedInt(log.group(3), 16);
+        logs.add(new LogName(number(log, 1), number(log, 2), salt));
+      }
+    }
+    return new Catalog(List.copyOf(checkpoints), List.copyOf(logs));
+  }
+
+  private static long number(Matcher name, int group) {
+    return Long.parseLong(name.group(group));
+  }
+
+  /**
+   * @throws StoreException if there is none
+   */
+  public CheckpointName newest() {
+    if (checkpoints.isEmpty()) {
+      throw new StoreException("it has no checkpoint");
+    }
+    return checkpoints.get(checkpoints.size() - 1);
+  }
+
+  /** What has to be restored to get to a checkpoint, oldest first; empty if a file is missing. */
+  public List<CheckpointName> chainOf(CheckpointName last) {
+    int end = checkpoints.indexOf(last) + 1;
+    int first = end - 1;
+    while (!checkpoints.get(first).full()) {
+      if (first == 0
+          || checkpoints.get(first - 1).number() + 1 != checkpoints.get(first).number()) {
+        return List.of();
+      }
+      first--;
+    }
+    return checkpoints.subList(first, end);
+  }
+
+  /** The files with all that was logged from a position on; empty if the first one is missing. */
+  public List<LogName> logsFrom(long position) {
+    int first = 0;
+    while (first + 1 < logs.size() && logs.get(first + 1).position() < position) {
+      first++;
+    }
+    return logs.isEmpty() || logs.get(first).position() > position
+        ? List.of()
+        : logs.subList(first, logs.size());
+  }
+
+  /** The files that a replay from this checkpoint to the present needs, or that come later. */
+  List<String> neededFrom(CheckpointName start) {
+    long first = chainOf(start).get(0).number();
+    return Stream.concat(
+            checkpoints.stream().filter(it -> it.number() >= first),
+            logsFrom(start.position()).stream())
+        .map(Object::toString)
+        .toList();
+  }
+
+  /** The checkpoints from which a replay can start, oldest first. */
+  public List<CheckpointName> starts() {
+    return checkpoints.stream()
+        .filter(it -> !chainOf(it).isEmpty() && !logsFrom(it.position()).isEmpty())
+        .toList();
+  }
+}

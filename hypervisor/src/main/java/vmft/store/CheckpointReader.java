@@ -1,0 +1,87 @@
+package vmft.store;
+
+import java.io.DataInput;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import vmft.log.MalformedDataException;
+import vmft.replay.ReplayableMachine;
+import vmft.snapshot.SnapshotReader;
+import vmft.store.Catalog.CheckpointName;
+
+/** Reads one checkpoint of a store. Failures are {@link StoreException}s. For any thread. */
+public final class CheckpointReader implements AutoCloseable {
+  private final CheckpointName name;
+  private final StoreFiles.Input file;
+
+  public CheckpointReader(StoreFiles files, CheckpointName name) {
+    this.name = name;
+    this.file = files.open(name.toString());
+  }
+
+  public SnapshotHeader header() {
+    return read(in -> true);
+  }
+
+  /**
+   * @param machine new for a full checkpoint; otherwise it has restored the one before
+   */
+  public SnapshotHeader restore(ReplayableMachine machine) {
+    SnapshotHeader header = read(in -> machine.restore(TraceCheckpoints.readPart(in)));
+    if (machine.count() != header.at().count()) {
+      throw StoreException.damaged(name.toString(), "the header belongs to another machine");
+    }
+    return header;
+  }
+
+  /** Finds damage without a machine. */
+  public SnapshotHeader verify() {
+    return read(in -> SnapshotReader.isIntactEnd(TraceCheckpoints.readPart(in)));
+  }
+
+  @FunctionalInterface
+  private interface PartReader {
+    /** Returns whether that was the last part. */
+    boolean read(DataInput in) throws IOException, MalformedDataException;
+  }
+
+  private SnapshotHeader read(PartReader parts) {
+    try {
+      DataInput in = new DataInputStream(new Content());
+      SnapshotHeader header = SnapshotHeader.read(in);
+      if (!header.id().equals(name.toString()) || header.console() == null) {
+        throw new MalformedDataException("it is another checkpoint than its name says");
+      }
+      for (boolean last = false; !last; ) {
+        last = parts.read(in);
+      }
+      return header;
+    } catch (IOException e) {
+      throw StoreException.damaged(name.toString(), "it is cut off");
+    } catch (MalformedDataException e) {
+      throw StoreException.damaged(name.toString(), e.getMessage());
+    }
+  }
+
+  private final class Content extends InputStream {
+    private long offset;
+
+    @Override
+    public int read() {
+      return offset == file.bytes() ? -1 : file.read(offset++, 1)[0] & 0xff;
+    }
+
+    @Override
+    public int read(byte[] into, int at, int length) {
+      int count = (int) Math.min(length, file.bytes() - offset);
+      System.arraycopy(file.read(offset, count), 0, into, at, count);
+      offset += count;
+      return count == 0 && length > 0 ? -1 : count;
+    }
+  }
+
+  @Override
+  public void close() {
+    file.close();
+  }
+}

@@ -1,0 +1,99 @@
+package vmft.store;
+
+import vmft.core.Version;
+import vmft.store.LogRecord.Header;
+
+/** Appends records to the log files of a store. For one thread at a time. */
+final class LogWriter implements AutoCloseable {
+  /** Old log is deleted file by file. */
+  private static final long FILE_MILLIS = 60_000;
+
+  /**
+   * Where a log ends.
+   *
+   * @param file number of its last file; 0 if it has none
+   * @param bytes of that file, without a torn rest
+   * @param position of the next entry
+   */
+  record End(long file, long bytes, long position) {
+    static final End EMPTY = new End(0, 0, 0);
+  }
+
+  private final Store.Parts parts;
+
+  /** Null before the first record. */
+  private StoreFiles.Output file;
+
+  private long number;
+  private int salt;
+  private long bytes;
+  private long synced;
+  private long position;
+  private long createdMillis;
+
+  /**
+   * @param end up to which the log is durable. It continues in a new file, so nothing is truncated.
+   */
+  LogWriter(Store.Parts parts, End end) {
+    this.parts = parts;
+    number = end.file;
+    bytes = end.bytes;
+    position = end.position;
+  }
+
+  void append(LogRecord record) {
+    long age = Math.abs(parts.millis().getAsLong() - createdMillis);
+    if (file == null || bytes >= parts.limits().fileBytes() || age >= FILE_MILLIS) {
+      startFile();
+    }
+    write(record);
+    position += record instanceof LogRecord.Entries entries ? entries.count() : 0;
+  }
+
+  private void write(LogRecord record) {
+    byte[] encoded = RecordCodec.encode(record, salt, bytes, synced);
+    file.append(encoded);
+    bytes += encoded.length;
+  }
+
+  End end() {
+    return new End(number, bytes, position);
+  }
+
+  void sync() {
+    if (file != null && synced < bytes) {
+      file.sync();
+      synced = bytes;
+    }
+  }
+
+  /** The old file is durable before the new one refers to it, and the other way round. */
+  private void startFile() {
+    sync();
+    byte[] seal = RecordCodec.encode(new LogRecord.Continued(), salt, bytes, synced);
+    String replay = Header.replayOf(parts.machine());
+    Header header = new Header(Header.FORMAT, Version.ofTheBuild(), replay, bytes);
+    try (StoreFiles.Output old = file) {
+      file = null;
+      number++;
+      salt = parts.salts().getAsInt();
+      bytes = 0;
+      synced = 0;
+      createdMillis = parts.millis().getAsLong();
+      file = parts.files().create(new Catalog.LogName(number, position, salt).toString());
+      write(header);
+      sync();
+      parts.files().syncNames();
+      if (old != null) {
+        old.append(seal);
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    if (file != null) {
+      file.close();
+    }
+  }
+}

@@ -1,0 +1,116 @@
+package vmft.store;
+
+import java.util.List;
+import vmft.core.DurableFile;
+import vmft.log.LogEntry;
+import vmft.log.LogEntry.Command;
+import vmft.log.MachineIdentity;
+import vmft.replay.MachineSnapshot;
+import vmft.replay.ReplayableMachine;
+import vmft.snapshot.Checkpoint;
+import vmft.store.Catalog.CheckpointName;
+import vmft.store.LogRecord.Header;
+import vmft.store.LogRecord.VolumeSince;
+
+/**
+ * A machine that stands where its store ends, with the volume that it had there.
+ *
+ * @param store continues the old one. Its workers may still be writing a checkpoint.
+ * @param off whether the log ends with power-off
+ * @param entries number of log entries replayed
+ */
+public record Recovery(Store store, Checkpoint at, ConsoleTail console, boolean off, long entries) {
+
+  /**
+   * Restores the newest checkpoint, and replays the log. The replay repeats the changes of the
+   * volume. No output leaves: a frame that the power cut has kept back is lost, as on any network.
+   *
+   * <p>It can be interrupted and repeated. Damage is found before the volume changes.
+   *
+   * @param machine new; discard it after an exception
+   * @throws StoreException with one line if the store is damaged, or needs another release
+   */
+  public static Recovery of(Store.Parts parts, ReplayableMachine machine) {
+    StoreFiles files = parts.files();
+    Catalog catalog = Catalog.of(files);
+    CheckpointName last = catalog.newest();
+    List<CheckpointName> chain = catalog.chainOf(last);
+    if (chain.isEmpty()) {
+      throw new StoreException("a checkpoint before " + last + " is missing");
+    }
+    try (LogReader log = new LogReader(files, catalog, last.position())) {
+      SnapshotHeader header = null;
+      for (CheckpointName name : chain) {
+        try (CheckpointReader checkpoint = new CheckpointReader(files, name)) {
+          header = checkpoint.restore(machine);
+        }
+      }
+      LogWriter.End end = verify(log, last.position(), header.at(), parts.machine());
+      end = reopen(parts, catalog, end);
+      int restored;
+      try (MachineSnapshot unread = machine.snapshot()) {
+        restored = unread.number();
+      }
+      StoreReplay replay = new StoreReplay(machine, header, last.position(), parts.volume());
+      replay.runTo(log, Long.MAX_VALUE);
+      Store store = Store.resume(parts, end, chain, restored);
+      return finish(store, machine, replay, end.position() - last.position());
+    }
+  }
+
+  /** Reads the whole log, and returns its end. */
+  private static LogWriter.End verify(
+      LogReader log, long first, Checkpoint start, MachineIdentity machine) {
+    LogReader.Cursor cursor = log.fromStart();
+    Header file = null;
+    for (LogRecord record = cursor.next(); record != null; record = cursor.next()) {
+      file = record instanceof Header header ? header : file;
+      if (record instanceof LogRecord.Entries entries
+          && (cursor.place().position() > first || entries.horizon() > start.count())) {
+        StoreReplay.requireReplayable(file, machine);
+      }
+    }
+    if (cursor.place().position() < first) {
+      throw new StoreException("its log ends before its newest checkpoint");
+    }
+    return cursor.end();
+  }
+
+  /**
+   * Makes the log durable, which it need not be if only the process has died. A new file then says
+   * that the volume changes without a record of what it had.
+   */
+  private static LogWriter.End reopen(Store.Parts parts, Catalog catalog, LogWriter.End end) {
+    StoreFiles files = parts.files();
+    files.names().stream().filter(it -> it.endsWith(DurableFile.UNFINISHED)).forEach(files::delete);
+    for (Catalog.LogName log : catalog.logs()) {
+      if (log.number() == end.file()) {
+        files.sync(log.toString());
+      } else if (log.number() > end.file()) { // it has a torn header
+        files.delete(log.toString());
+      }
+    }
+    files.syncNames();
+    try (LogWriter writer = new LogWriter(parts, end)) {
+      writer.append(new VolumeSince(VolumeSince.NEVER));
+      writer.sync();
+      return writer.end();
+    }
+  }
+
+  /** A checkpoint spares the next recovery this replay. */
+  private static Recovery finish(
+      Store store, ReplayableMachine machine, StoreReplay replay, long entries) {
+    Checkpoint at = replay.at();
+    replay.unloggedOutputs().forEach(output -> store.append(output.entry()));
+    ConsoleTail console = replay.console().after(replay.unloggedOutputs());
+    if (!machine.poweredOff()) {
+      LogEntry.Control checkpoint = new LogEntry.Control(at.count(), Command.CHECKPOINT);
+      store.append(checkpoint);
+      machine.apply(checkpoint);
+      store.checkpoint(Store.Purpose.SHORTCUT, machine, at, console, store.end(), true);
+    }
+    var unused = store.cut(at.count(), at.guestTicks(), true);
+    return new Recovery(store, at, console, replay.endsWithPowerOff(), entries);
+  }
+}

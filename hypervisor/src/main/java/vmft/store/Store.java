@@ -1,0 +1,419 @@
+package vmft.store;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.IntSupplier;
+import java.util.function.LongSupplier;
+import vmft.core.DurableFile;
+import vmft.device.disk.DiskRequest;
+import vmft.log.EntryEncoder;
+import vmft.log.LogEntry;
+import vmft.log.MachineIdentity;
+import vmft.replay.MachineSnapshot;
+import vmft.replay.ReplayableMachine;
+import vmft.snapshot.Checkpoint;
+import vmft.store.Catalog.CheckpointName;
+
+/**
+ * Keeps a running machine on this host's disk: checkpoints, and the log since. {@link Recovery}
+ * turns them into the machine again.
+ *
+ * <p>The replica's thread calls it, and never waits. One worker writes the log, and syncs at once
+ * whatever has gathered during its last sync. Another one writes checkpoints. After a failure, a
+ * store writes nothing more.
+ */
+public final class Store {
+  /** A sync of the log may have to wait for what a checkpoint has not synced. */
+  private static final int CHECKPOINT_SYNC_BYTES = 2 << 20;
+
+  /** Bounds what waits for a disk that stands still. */
+  private static final long MAX_QUEUED_BYTES = 128 << 20;
+
+  /** Runs jobs one after another, not on the caller's thread. */
+  @FunctionalInterface
+  public interface Worker {
+    void run(Runnable job);
+  }
+
+  /**
+   * @param machine as this release runs it
+   * @param guestFiles see {@link vmft.image.GuestFiles#text}
+   * @param millis the wall clock, since 1970 UTC
+   * @param salts numbers that no guest can guess
+   */
+  public record Parts(
+      StoreFiles files,
+      Optional<StoredVolume> volume,
+      MachineIdentity machine,
+      String guestFiles,
+      StoreLimits limits,
+      Worker log,
+      Worker checkpoints,
+      LongSupplier millis,
+      IntSupplier salts) {}
+
+  /** What a checkpoint is for. */
+  public enum Purpose {
+    /** The log does not lead to it. Nothing can be recovered until it is durable. */
+    ORIGIN,
+    /** It spares a recovery the log before it. */
+    SHORTCUT
+  }
+
+  private record Taken(SnapshotHeader header, CheckpointName name, MachineSnapshot state) {}
+
+  private final Parts parts;
+  private volatile Runnable listener = () -> {};
+
+  // Of the replica's thread
+  private final EntryEncoder uncut = new EntryEncoder();
+  private final List<Taken> uncutCheckpoints = new ArrayList<>();
+  private long end;
+  private long lastCheckpoint;
+  private int lastSnapshot;
+  private int changes;
+  private boolean tracksVolume;
+
+  // Of the log's worker
+  private final LogWriter log;
+  private final Optional<VolumePast> volumePast;
+
+  // Guarded by this object
+  private List<Runnable> queue = new ArrayList<>();
+  private long queuedBytes;
+  private boolean draining;
+  private long cuts;
+  private long wantedSync;
+  private long synced;
+  private final List<Taken> awaitingSync = new ArrayList<>();
+  private int unwritten;
+  private long origin = Long.MAX_VALUE;
+  private long lastWritten;
+  private long fullBytes;
+  private long changesBytes;
+  private String failure;
+
+  private Store(Parts parts, LogWriter.End from) {
+    this.parts = parts;
+    log = new LogWriter(parts, from);
+    end = from.position();
+    volumePast =
+        parts
+            .volume()
+            .filter(it -> !parts.limits.keep().isZero())
+            .map(it -> new VolumePast(it, log::append));
+  }
+
+  /** Replaces whatever the folder has. The first checkpoint belongs before the first entry. */
+  public static Store create(Parts parts) {
+    Store store = new Store(parts, LogWriter.End.EMPTY);
+    store.enqueue(store::deleteFiles, 0);
+    return store;
+  }
+
+  /**
+   * The same for a machine that is about to start.
+   *
+   * @param machine stands at a checkpoint, and has a current volume
+   */
+  public static Store create(Parts parts, ReplayableMachine machine, Checkpoint at) {
+    Store store = create(parts);
+    store.checkpoint(Purpose.ORIGIN, machine, at, ConsoleTail.EMPTY, 0, true);
+    var unused = store.cut(at.count(), at.guestTicks(), true);
+    return store;
+  }
+
+  /**
+   * Continues a store that has been recovered.
+   *
+   * @param chain the checkpoints that the machine has restored
+   * @param snapshot number of a snapshot that it has taken right after that
+   */
+  static Store resume(Parts parts, LogWriter.End from, List<CheckpointName> chain, int snapshot) {
+    Store store = new Store(parts, from);
+    store.lastSnapshot = snapshot;
+    store.changes = chain.size() - 1;
+    store.lastCheckpoint = chain.get(chain.size() - 1).number();
+    synchronized (store) {
+      store.origin = 0;
+    }
+    chain.forEach(it -> store.onWritten(it, parts.files.bytes(it.toString())));
+    return store;
+  }
+
+  /**
+   * @param onProgress called by the workers, after each sync, checkpoint and failure
+   */
+  public void listen(Runnable onProgress) {
+    listener = onProgress;
+  }
+
+  // ---- what the replica adds -------------------------------------------------------------------
+
+  public void append(LogEntry entry) {
+    if (entry instanceof LogEntry.DiskDataOmitted) {
+      fail("the primary does not send what it reads from its disk");
+    }
+    uncut.append(entry);
+    end++;
+  }
+
+  /** Position of the next entry. It counts from the creation of the store. */
+  public long end() {
+    return end;
+  }
+
+  /** Packed size of the entries since the last {@link #cut}. */
+  public int uncutBytes() {
+    return uncut.sizeInBytes();
+  }
+
+  /**
+   * Logs what the request will overwrite, if the store keeps the past of the volume.
+   *
+   * @return whether it does. The request must then wait until the next {@link #cut} is synced.
+   */
+  public boolean beforeChange(DiskRequest request) {
+    if (tracksVolume) {
+      enqueue(() -> volumePast.orElseThrow().beforeChange(request), 0);
+    }
+    return tracksVolume;
+  }
+
+  /**
+   * Takes a checkpoint, which is written after the next {@link #cut}.
+   *
+   * @param machine stands at a checkpoint
+   * @param position of the first entry after it
+   * @param volumeIsCurrent false while the volume may have newer data than the machine has written
+   */
+  public void checkpoint(
+      Purpose purpose,
+      ReplayableMachine machine,
+      Checkpoint at,
+      ConsoleTail console,
+      long position,
+      boolean volumeIsCurrent) {
+    long number = ++lastCheckpoint;
+    boolean full;
+    synchronized (this) {
+      full =
+          lastSnapshot == 0
+              || changes >= parts.limits.maxChanges()
+              || changesBytes > Math.max(fullBytes, parts.limits.minChangesBytes());
+      changesBytes = full ? 0 : changesBytes;
+      origin = purpose == Purpose.ORIGIN ? number : origin;
+      unwritten++;
+    }
+    MachineSnapshot state = machine.snapshot(full ? 0 : lastSnapshot);
+    lastSnapshot = state.number();
+    changes = full ? 0 : changes + 1;
+    CheckpointName name = new CheckpointName(number, position, parts.millis.getAsLong(), full);
+    SnapshotHeader header =
+        SnapshotHeader.of(name.toString(), name.millis(), parts.machine, parts.guestFiles, at);
+    uncutCheckpoints.add(new Taken(header.inStore(full, console), name, state));
+    if (volumeIsCurrent && volumePast.isPresent()) {
+      tracksVolume = true;
+      enqueue(() -> volumePast.get().onCheckpoint(number), 0);
+    }
+  }
+
+  /**
+   * Passes the entries on to the disk. A recovery ends at a cut.
+   *
+   * @param horizon no later entry has a smaller count, and the machine can stop there
+   * @param ticks guest time by then
+   * @param sync whether something waits for it
+   * @return its number, for {@link #synced}
+   */
+  public long cut(long horizon, long ticks, boolean sync) {
+    int count = uncut.entryCount();
+    LogRecord.Entries entries =
+        new LogRecord.Entries(count, uncut.take(), horizon, ticks, parts.millis.getAsLong());
+    synchronized (this) {
+      cuts++;
+      wantedSync = sync || !uncutCheckpoints.isEmpty() ? cuts : wantedSync;
+      awaitingSync.addAll(uncutCheckpoints);
+      uncutCheckpoints.clear();
+      enqueue(() -> log.append(entries), entries.packed().length);
+      return cuts;
+    }
+  }
+
+  // ---- what the replica learns -----------------------------------------------------------------
+
+  /** Number of the last cut that is durable; 0 for none. */
+  public synchronized long synced() {
+    return synced;
+  }
+
+  /** Whether the checkpoint at which the log begins is durable. */
+  public synchronized boolean hasOrigin() {
+    return lastWritten >= origin;
+  }
+
+  /** Whether a checkpoint has been taken that is not durable yet. */
+  public synchronized boolean isCheckpointing() {
+    return unwritten > 0;
+  }
+
+  /** Whether both workers have done everything. */
+  public synchronized boolean isIdle() {
+    return !draining && unwritten == 0;
+  }
+
+  /** Why it has stopped writing, in one line. */
+  public synchronized Optional<String> failure() {
+    return Optional.ofNullable(failure);
+  }
+
+  /** Stops writing, if it has not stopped before. For any thread. */
+  public void fail(String why) {
+    synchronized (this) {
+      if (failure != null) {
+        return;
+      }
+      failure = why;
+      enqueue(() -> {}, 0);
+    }
+  }
+
+  /** Frees the space of a store that has failed, and that no recovery will use. */
+  public void discard() {
+    uncutCheckpoints.forEach(this::drop);
+    uncutCheckpoints.clear();
+    parts.log.run(() -> attempt(this::deleteFiles));
+  }
+
+  // ---- the workers -----------------------------------------------------------------------------
+
+  private synchronized void enqueue(Runnable job, int bytes) {
+    queue.add(job);
+    queuedBytes += bytes;
+    if (queuedBytes > MAX_QUEUED_BYTES && failure == null) {
+      failure = "its disk cannot keep up with the log";
+    }
+    if (!draining) {
+      draining = true;
+      parts.log.run(this::drain);
+    }
+  }
+
+  private void drain() {
+    List<Runnable> jobs;
+    List<Taken> checkpoints;
+    long last;
+    boolean syncs;
+    synchronized (this) {
+      jobs = failure == null ? queue : List.of();
+      queue = new ArrayList<>();
+      queuedBytes = 0;
+      checkpoints = List.copyOf(awaitingSync);
+      awaitingSync.clear();
+      last = cuts;
+      syncs = failure == null && wantedSync > synced;
+    }
+    attempt(
+        () -> {
+          jobs.forEach(Runnable::run);
+          if (syncs) {
+            log.sync();
+            onSynced(last);
+          }
+        });
+    checkpoints.forEach(it -> parts.checkpoints.run(() -> write(it)));
+    boolean failed = failure().isPresent();
+    if (failed) {
+      attempt(log::close);
+    }
+    synchronized (this) {
+      draining = !queue.isEmpty();
+      if (draining) {
+        parts.log.run(this::drain);
+      }
+    }
+    if (syncs || failed) {
+      listener.run();
+    }
+  }
+
+  private synchronized void onSynced(long cut) {
+    synced = cut;
+  }
+
+  /** A bug or a lack of memory must not leave clients waiting either. */
+  private void attempt(Runnable job) {
+    try {
+      job.run();
+    } catch (StoreException e) {
+      fail(e.getMessage());
+    } catch (RuntimeException | OutOfMemoryError e) {
+      fail(e.toString());
+    }
+  }
+
+  private void write(Taken taken) {
+    String unfinished = taken.name + DurableFile.UNFINISHED;
+    attempt(
+        () -> {
+          long bytes = failure().isEmpty() ? writeFile(taken, unfinished) : 0;
+          if (failure().isEmpty()) {
+            // A recovery repeats only the changes that were not complete at the checkpoint.
+            parts.volume.ifPresent(StoredVolume::flush);
+            parts.files.rename(unfinished, taken.name.toString());
+            onWritten(taken.name, bytes);
+            prune();
+          }
+        });
+    if (failure().isPresent()) {
+      attempt(() -> parts.files.delete(unfinished));
+    }
+    drop(taken);
+    listener.run();
+  }
+
+  private long writeFile(Taken taken, String name) {
+    long bytes = 0;
+    long unsynced = 0;
+    try (StoreFiles.Output file = parts.files.create(name)) {
+      byte[] part = taken.header.encode();
+      for (; part != null && failure().isEmpty(); part = taken.state.nextPart()) {
+        file.append(part);
+        bytes += part.length;
+        unsynced += part.length;
+        if (unsynced >= CHECKPOINT_SYNC_BYTES) {
+          file.sync();
+          unsynced = 0;
+        }
+      }
+      file.sync();
+    }
+    return bytes;
+  }
+
+  private synchronized void onWritten(CheckpointName name, long bytes) {
+    lastWritten = name.number();
+    fullBytes = name.full() ? bytes : fullBytes;
+    changesBytes = name.full() ? 0 : changesBytes + bytes;
+  }
+
+  private void drop(Taken taken) {
+    taken.state.close();
+    synchronized (this) {
+      unwritten--;
+    }
+  }
+
+  private void prune() {
+    StoreFiles files = parts.files;
+    parts
+        .limits
+        .outdated(Catalog.of(files), files::bytes, files.freeBytes(), parts.millis.getAsLong())
+        .forEach(files::delete);
+  }
+
+  private void deleteFiles() {
+    parts.files.names().forEach(parts.files::delete);
+  }
+}

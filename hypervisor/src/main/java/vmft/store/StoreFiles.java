@@ -1,0 +1,55 @@
+package vmft.store;
+
+import java.util.List;
+
+/**
+ * The folder of a store. A power cut may lose or tear whatever has not been synced. Every method
+ * may block, and fails with a {@link StoreException}.
+ */
+public interface StoreFiles {
+  /** A file as it was when it was opened. It stays readable after it has been deleted. */
+  interface Input extends AutoCloseable {
+    long bytes();
+
+    /** The range lies within the file. For any thread. */
+    byte[] read(long offset, int length);
+
+    @Override
+    void close();
+  }
+
+  /** A new file. */
+  interface Output extends AutoCloseable {
+    void append(byte[] bytes);
+
+    /** Makes the content durable, but not the name. */
+    void sync();
+
+    /** Does not sync. */
+    @Override
+    void close();
+  }
+
+  List<String> names();
+
+  long bytes(String name);
+
+  Input open(String name);
+
+  /** Replaces a file of that name. */
+  Output create(String name);
+
+  /** Makes the content of a file durable that another process has written. */
+  void sync(String name);
+
+  /** Makes durable which files exist. */
+  void syncNames();
+
+  /** Takes effect durably, and in one step. */
+  void rename(String from, String to);
+
+  void delete(String name);
+
+  /** What the disk has left. */
+  long freeBytes();
+}

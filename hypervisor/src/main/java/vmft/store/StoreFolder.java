@@ -1,0 +1,157 @@
+package vmft.store;
+
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import vmft.core.DurableFile;
+import vmft.trace.TraceException;
+
+/** The files of a store on the host's disk. Only this user can read them. */
+public record StoreFolder(Path path) implements StoreFiles {
+  /** Lets {@code vmft soak hosts --without-sync} show that its power cuts lose data. */
+  private static final boolean SYNCS = !Boolean.getBoolean("vmft.withoutSync");
+
+  @FunctionalInterface
+  private interface Access<T> {
+    T run() throws IOException;
+  }
+
+  @FunctionalInterface
+  private interface Change {
+    void run() throws IOException;
+  }
+
+  private static <T> T get(String what, Access<T> access) {
+    try {
+      return access.run();
+    } catch (IOException e) {
+      throw new StoreException("cannot %s: %s".formatted(what, TraceException.reason(e)), e);
+    }
+  }
+
+  private static void run(String what, Change change) {
+    var unused =
+        get(
+            what,
+            () -> {
+              change.run();
+              return true;
+            });
+  }
+
+  @Override
+  public List<String> names() {
+    return get(
+        "list its files",
+        () -> {
+          try (Stream<Path> files = Files.list(path)) {
+            return files
+                .filter(Files::isRegularFile)
+                .map(it -> it.getFileName().toString())
+                .toList();
+          } catch (NoSuchFileException e) {
+            return List.of();
+          }
+        });
+  }
+
+  @Override
+  public long bytes(String name) {
+    return path.resolve(name).toFile().length();
+  }
+
+  @Override
+  public Input open(String name) {
+    String what = "read " + name;
+    FileChannel file = get(what, () -> FileChannel.open(path.resolve(name)));
+    long bytes = get(what, file::size);
+    return new Input() {
+      @Override
+      public long bytes() {
+        return bytes;
+      }
+
+      @Override
+      public byte[] read(long offset, int length) {
+        ByteBuffer into = ByteBuffer.allocate(length);
+        while (into.hasRemaining()) {
+          if (get(what, () -> file.read(into, offset + into.position())) < 0) {
+            throw StoreException.damaged(name, "it is cut off");
+          }
+        }
+        return into.array();
+      }
+
+      @Override
+      public void close() {
+        run(what, file::close);
+      }
+    };
+  }
+
+  @Override
+  public Output create(String name) {
+    String what = "write " + name;
+    run(what, () -> DurableFile.createFolders(path, DurableFile.PRIVATE_FOLDER));
+    Set<StandardOpenOption> anew = Set.of(CREATE, TRUNCATE_EXISTING, WRITE);
+    FileChannel file =
+        get(what, () -> FileChannel.open(path.resolve(name), anew, DurableFile.PRIVATE));
+    return new Output() {
+      @Override
+      public void append(byte[] bytes) {
+        ByteBuffer rest = ByteBuffer.wrap(bytes);
+        while (rest.hasRemaining()) {
+          run(what, () -> file.write(rest));
+        }
+      }
+
+      @Override
+      public void sync() {
+        if (SYNCS) {
+          run(what, () -> file.force(false));
+        }
+      }
+
+      @Override
+      public void close() {
+        run(what, file::close);
+      }
+    };
+  }
+
+  @Override
+  public void sync(String name) {
+    run("sync " + name, () -> DurableFile.adopt(path.resolve(name)));
+  }
+
+  @Override
+  public void syncNames() {
+    run("sync its folder", () -> DurableFile.syncName(path.resolve("any")));
+  }
+
+  @Override
+  public void rename(String from, String to) {
+    run("write " + to, () -> DurableFile.rename(path.resolve(from), path.resolve(to)));
+  }
+
+  @Override
+  public void delete(String name) {
+    run("delete " + name, () -> Files.deleteIfExists(path.resolve(name)));
+  }
+
+  @Override
+  public long freeBytes() {
+    return path.toFile().getUsableSpace();
+  }
+}
