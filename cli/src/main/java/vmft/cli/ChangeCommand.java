@@ -5,6 +5,7 @@ import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -13,6 +14,7 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 import vmft.channel.HostAndPort;
@@ -24,6 +26,7 @@ import vmft.control.ThisHost;
 import vmft.core.Failure;
 import vmft.core.MachineId;
 import vmft.core.VmftException;
+import vmft.event.EventSink;
 import vmft.protocol.ReplicaState;
 import vmft.run.Orders;
 import vmft.tls.Hosts;
@@ -72,10 +75,18 @@ abstract class ChangeCommand implements Callable<Integer> {
     return null;
   }
 
+  /** When the machine that is to be saved was as wanted; empty for now. */
+  Optional<Instant> past() {
+    return Optional.empty();
+  }
+
   @Override
   public Integer call() {
     Optional<Hosts> hosts = ThisHost.list(tls.settings());
     Path file = file();
+    if (past().isPresent()) {
+      return saveFromStore(past().get(), file);
+    }
     ReplicaReport live;
     ReplicaReport after;
     try {
@@ -83,6 +94,9 @@ abstract class ChangeCommand implements Callable<Integer> {
         Checkup machine = ListedMachines.ask(tls.settings(), name).one(name);
         if (kind == Kind.SNAPSHOT
             && machine.machine().described().flatMap(it -> it.blueprint().volume()).isPresent()) {
+          if (machine.machine().described().orElseThrow().blueprint().isDurable()) {
+            return saveFromStore(Instant.now(), file);
+          }
           throw VmftException.badInput(
               "%s has a volume, which a snapshot would lack. To save that: ./vmft disk copy %1$s FILE",
               machine.machine().name());
@@ -112,6 +126,14 @@ abstract class ChangeCommand implements Callable<Integer> {
     if (file() == null && after.status().state() == ReplicaState.UNPROTECTED) {
       StatusCommand.howToProtect(after).forEach(out::println);
     }
+    return ExitStatus.OK.code();
+  }
+
+  private int saveFromStore(Instant time, Path file) {
+    String saved =
+        ListedMachines.recorder(tls.settings(), name)
+            .save(time, file, EventSink.human(System.err)::note);
+    spec.commandLine().getOut().println(saved);
     return ExitStatus.OK.code();
   }
 
@@ -239,8 +261,22 @@ abstract class ChangeCommand implements Callable<Integer> {
       description = "Save a running machine to a file while it runs on.",
       mixinStandardHelpOptions = true)
   static final class Snapshot extends SaveCommand {
+    @Option(
+        names = "--at",
+        paramLabel = "TIME",
+        converter = PastTime.class,
+        description =
+            "Save a durable machine as it was then, such as -5m or 14:03:20, with its volume. Type it"
+                + " on a host that has a replica.")
+    private Instant at;
+
     Snapshot() {
       super(Kind.SNAPSHOT);
+    }
+
+    @Override
+    Optional<Instant> past() {
+      return Optional.ofNullable(at);
     }
 
     @Override

@@ -16,10 +16,12 @@ import vmft.core.Failure;
 import vmft.core.MachineId;
 import vmft.core.VmftException;
 import vmft.fleet.Fleet;
+import vmft.fleet.MachineRecord;
 import vmft.json.Json;
 import vmft.tls.Hosts;
 import vmft.tls.TlsSettings;
 import vmft.up.Checkup;
+import vmft.up.FlightRecorder;
 import vmft.up.Operator;
 
 /**
@@ -147,5 +149,27 @@ record ListedMachines(
               node -> replicas.add(node.set("health", Json.MAPPER.valueToTree(checkup.health()))));
     }
     return replicas;
+  }
+
+  /**
+   * This host's store of a machine.
+   *
+   * @throws VmftException that says where it is instead
+   */
+  static FlightRecorder recorder(TlsSettings tls, String name) {
+    Hosts hosts =
+        ThisHost.list(tls)
+            .orElseThrow(
+                () ->
+                    VmftException.badInput(
+                        "only a machine of './vmft up --durable' has a past, and that needs a list of hosts"));
+    return FlightRecorder.find(hosts, name)
+        .or(() -> FlightRecorder.find(hosts, MachineId.displayName(name)))
+        .orElseGet(
+            () -> {
+              MachineRecord machine = ask(tls, name).one(name).machine();
+              return FlightRecorder.find(hosts, machine.name())
+                  .orElseThrow(() -> FlightRecorder.missing(machine));
+            });
   }
 }

@@ -2,20 +2,27 @@ package vmft.cli;
 
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
+import vmft.control.ThisHost;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.debug.TraceDebugger;
+import vmft.event.EventSink;
+import vmft.fleet.Records;
 import vmft.image.GuestFiles;
 import vmft.inspect.Lockstep;
 import vmft.inspect.SlicedReplay;
@@ -28,19 +35,26 @@ import vmft.playback.ReplayResult;
 import vmft.playback.TracedMachine;
 import vmft.replay.Output;
 import vmft.setup.Engine;
+import vmft.tls.Hosts;
 import vmft.trace.TraceReader;
+import vmft.up.FlightRecorder;
 
 /** Replays a trace offline. */
 @Command(
     name = "replay",
-    description = "Replay a trace and report the first difference, if there is one.",
+    description = {
+      "Replay a trace and report the first difference, if there is one.",
+      "With the name of a durable machine, replay what this host's store has of its past."
+    },
     mixinStandardHelpOptions = true)
 public final class ReplayCommand implements Callable<Integer> {
   private static final int MAX_JOBS = 1024;
+  private static final Set<String> FOR_MACHINES =
+      Set.of("--gdb", "--to", "--at", "--last-write", "--console", "--json");
 
   @Spec private CommandSpec spec;
 
-  @Parameters(paramLabel = "TRACE", description = "Trace file.")
+  @Parameters(paramLabel = "TRACE|NAME", description = "Trace file, or name of a durable machine.")
   private Path file;
 
   @Option(
@@ -91,8 +105,16 @@ public final class ReplayCommand implements Callable<Integer> {
       paramLabel = "COUNT|TIME",
       description =
           "Show the guest's console up to this instruction count or guest time, such as 2987485 or"
-              + " 1.5s.")
+              + " 1.5s. With --gdb, begin there.")
   private Moment to;
+
+  @Option(
+      names = "--at",
+      paramLabel = "TIME",
+      converter = PastTime.class,
+      description =
+          "With NAME, like --to for a time of this host's clock, such as -5m or 14:03:20.")
+  private Instant at;
 
   @Option(
       names = "--last-write",
@@ -121,7 +143,56 @@ public final class ReplayCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
+    boolean isName = !Files.exists(file) && Records.MACHINE_NAME.matcher(file.toString()).matches();
+    Optional<Hosts> hosts = isName ? ThisHost.list(TlsOptions.usual()) : Optional.empty();
+    if (hosts.isPresent()
+        && (!file.toString().contains(".")
+            || FlightRecorder.find(hosts.get(), file.toString()).isPresent())) {
+      return replayPast(ListedMachines.recorder(TlsOptions.usual(), file.toString()));
+    }
+    if (at != null) {
+      throw VmftException.badInput(
+          "--at needs the name of a durable machine; for a trace, use --to");
+    }
     return TraceCommand.read(file, spec.commandLine().getErr(), this::replay);
+  }
+
+  private int replayPast(FlightRecorder recorder) {
+    for (OptionSpec option : spec.commandLine().getParseResult().matchedOptions()) {
+      if (!FOR_MACHINES.contains(option.longestName())) {
+        throw VmftException.badInput(
+            "%s needs a trace, not the name of a machine", option.longestName());
+      }
+    }
+    if ((at != null && to != null) || (gdb != null && lastWrite != null)) {
+      throw VmftException.badInput(
+          "choose one of --at and --to, and one of --gdb and --last-write");
+    }
+    return recorder.read(
+        EventSink.human(System.err)::note,
+        past -> {
+          to = at == null ? to : new Moment(recorder.cutAt(past, at).horizon(), 0);
+          if (gdb != null || lastWrite != null) {
+            return debug(
+                new TraceDebugger(past.machine(), past, past, spec.commandLine().getOut()));
+          }
+          try (OfflineReplay replay = past.replay(0).onOutput(this::show)) {
+            if (to == null) {
+              return report(replay.run());
+            }
+            replay.runTo(to.in(past));
+            return ExitStatus.OK.code();
+          }
+        });
+  }
+
+  private int debug(TraceDebugger debugger) throws IOException {
+    if (lastWrite != null) {
+      debugger.explainLastWrite(lastWrite, to);
+    } else {
+      debugger.serveGdb(gdb, to);
+    }
+    return ExitStatus.OK.code();
   }
 
   private int replay(TraceReader trace) throws IOException, InterruptedException {
@@ -138,13 +209,7 @@ public final class ReplayCommand implements Callable<Integer> {
         throw VmftException.badInput(
             "--gdb and --last-write exclude each other, and choose their engine themselves");
       }
-      TraceDebugger debugger = new TraceDebugger(machine, trace, spec.commandLine().getOut());
-      if (lastWrite != null) {
-        debugger.explainLastWrite(lastWrite, to);
-      } else {
-        debugger.serveGdb(gdb);
-      }
-      return ExitStatus.OK.code();
+      return debug(new TraceDebugger(machine, trace, spec.commandLine().getOut()));
     }
     try (OfflineReplay replay =
         new OfflineReplay(machine.start(engine), trace)

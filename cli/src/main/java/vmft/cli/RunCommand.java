@@ -19,6 +19,7 @@ import vmft.core.Failure;
 import vmft.core.MachineId;
 import vmft.core.VmftException;
 import vmft.debug.MachineDebugger;
+import vmft.disk.FileDiskLink;
 import vmft.event.EventSink;
 import vmft.fleet.VolumeSetting;
 import vmft.log.LogEntry;
@@ -33,6 +34,7 @@ import vmft.replica.runtime.RunningReplica;
 import vmft.replica.runtime.World;
 import vmft.run.ArbiterWatch;
 import vmft.run.DiskAttachment;
+import vmft.run.ImageCopy;
 import vmft.run.MachineOffer.Services;
 import vmft.run.Network;
 import vmft.run.PreparedMachine;
@@ -372,9 +374,23 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
         machine,
         saved.identity(copy, machine.engineIdentity()),
         description.guestFiles(),
-        options().disk(),
+        machine.hasRemoteDisk() ? copyOfVolume(snapshot, machine) : options().disk(),
         services(),
         saved.at());
+  }
+
+  /** The guest changes a copy that has no name, so that the snapshot can be started again. */
+  private static DiskAttachment copyOfVolume(Path snapshot, Machine machine) {
+    Path volume = SnapshotFile.volumeOf(snapshot);
+    try (TraceFolder temporary = TraceFolder.of(null)) {
+      return new DiskAttachment.ChangingFile(
+          new FileDiskLink(ImageCopy.of(volume, temporary.file("volume"))));
+    } catch (IOException e) {
+      machine.close();
+      throw VmftException.badInput(
+          "the saved machine has a volume, which cannot be copied from %s: %s",
+          volume, TraceException.reason(e));
+    }
   }
 
   private DigestSchedule digests() {

@@ -16,6 +16,7 @@ import picocli.CommandLine.Option;
 import vmft.core.VmftException;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Setting;
+import vmft.fleet.TimeSpan;
 import vmft.fleet.VolumeSetting;
 import vmft.fleet.Wish;
 import vmft.image.GuestFiles;
@@ -93,6 +94,28 @@ final class WishOptions {
   private Path content;
 
   @Option(
+      names = "--durable",
+      description =
+          "Keep the machine on the disks of its hosts, so that it survives a power cut of all of"
+              + " them with its memory. Each answer waits for one sync.")
+  private boolean durable;
+
+  @Option(
+      names = "--no-durable",
+      description = "With --new, boot a durable machine without stores.")
+  private boolean notDurable;
+
+  @Option(
+      names = "--keep",
+      paramLabel = "TIME",
+      converter = TimeConverter.class,
+      description =
+          "With --durable, keep so much of the past for 'replay NAME' and 'snapshot --at' (default "
+              + Blueprint.DEFAULT_KEEP
+              + ").")
+  private TimeSpan keep;
+
+  @Option(
       names = NEW,
       description =
           "Boot the machine if it is off, stopped or lost. It keeps its disk, and every setting that"
@@ -101,7 +124,7 @@ final class WishOptions {
 
   @Option(
       names = "--discard-memory",
-      description = "With --new, give up the memory of a saved machine.")
+      description = "With --new, give up the memory of a saved or durable machine.")
   private boolean discardsMemory;
 
   @Option(
@@ -129,6 +152,13 @@ final class WishOptions {
     @Override
     public VolumeSetting convert(String text) {
       return new Main.Parser<>(VolumeSetting::parse).convert(text);
+    }
+  }
+
+  static final class TimeConverter implements ITypeConverter<TimeSpan> {
+    @Override
+    public TimeSpan convert(String text) {
+      return new Main.Parser<>(TimeSpan::parse).convert(text);
     }
   }
 
@@ -171,6 +201,8 @@ final class WishOptions {
     putIfGiven(settings, Setting.ADDRESS, address);
     putIfGiven(settings, Setting.GATEWAY, gateway);
     putIfGiven(settings, Setting.DNS, dns);
+    putIfGiven(settings, Setting.DURABLE, durable ? Setting.YES : null);
+    putIfGiven(settings, Setting.KEEP, keep);
     if (!ports.isEmpty()) {
       settings.put(
           Setting.PUBLISH,
@@ -180,6 +212,9 @@ final class WishOptions {
     given.keySet().removeIf(setting -> !isGiven.test(setting.option()));
     if (!ports.isEmpty()) {
       given.put(Setting.PUBLISH, settings.get(Setting.PUBLISH));
+    }
+    if (notDurable) {
+      given.put(Setting.DURABLE, Setting.NO);
     }
     if (isGiven.test(Setting.DISK_READS.option()) && !given.containsKey(Setting.DISK_READS)) {
       throw VmftException.badInput("--disk-reads needs a shared disk; name it with --disk");
@@ -273,6 +308,9 @@ final class WishOptions {
     }
     if (volume != null && isGiven.test("--disk")) {
       throw VmftException.badInput("choose one of --volume and --disk; the guest has one disk");
+    }
+    if (notDurable && (durable || keep != null)) {
+      throw VmftException.badInput("--no-durable cannot be combined with --durable or --keep");
     }
     Ranges.require("the number of published ports", ports.size(), 0, Blueprint.MAX_PORTS);
     if (!anew && (discardsMemory || !discardedDisks.isEmpty())) {

@@ -15,25 +15,38 @@ import vmft.image.BadImageException;
 import vmft.image.ElfFile;
 import vmft.playback.Moment;
 import vmft.playback.Recording;
+import vmft.playback.Starts;
 import vmft.playback.TracedMachine;
 import vmft.trace.TraceReader;
 
 /** Looks into a recording, for the options of {@code vmft replay}. */
-public record TraceDebugger(TracedMachine machine, TraceReader trace, PrintWriter out) {
+public record TraceDebugger(
+    TracedMachine machine, Starts starts, Recording recording, PrintWriter out) {
+  public TraceDebugger(TracedMachine machine, TraceReader trace, PrintWriter out)
+      throws IOException {
+    this(machine, machine.starts(trace), Recording.of(trace), out);
+  }
 
   /** Starts where the recording does. */
   public Debugger open() throws IOException {
     return new Debugger(
-        machine.starts(trace),
+        starts,
         machine.blank(machine.forDebugger()),
-        Recording.of(trace),
+        recording,
         Runtime.getRuntime().maxMemory() / 2);
   }
 
-  /** Serves gdb until it ends the command. */
-  public void serveGdb(int port) throws IOException {
+  /**
+   * Serves gdb until it ends the command.
+   *
+   * @param first where gdb finds the machine; null for the start
+   */
+  public void serveGdb(int port, Moment first) throws IOException {
     try (GdbListener listener = listen(port);
         Debugger debugger = open()) {
+      if (first != null) {
+        debugger.goTo(first);
+      }
       out.printf(
           "gdb can look at the recording: gdb-multiarch KERNEL -ex 'target remote :%d'%n",
           listener.port());

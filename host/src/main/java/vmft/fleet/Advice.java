@@ -29,6 +29,7 @@ public final class Advice {
       case TURN -> "another host comes first for " + name;
       case NO_ANSWER -> noAnswer(machine);
       case SAVED_ELSEWHERE -> savedOn(machine);
+      case STORED_ELSEWHERE -> storedOn(name, machine.currentStores());
       case LOST -> lost(machine);
       case NO_CURRENT_COPY -> noCurrentCopy(machine);
       case NO_GUEST ->
@@ -54,6 +55,32 @@ public final class Advice {
   static String savedOn(MachineRecord machine) {
     return "%s is saved on %s, and continues there. Start that host. If it is lost, so is the machine's memory: ./vmft up %1$s --new --discard-memory"
         .formatted(machine.name(), machine.holder().host());
+  }
+
+  /** For a durable machine that no replica runs, and whose stores are on hosts that are down. */
+  static String storedOn(String name, List<Copy> stores) {
+    return "%s continues from its store on %s. Start that host. If the store is lost, so is the machine's memory: ./vmft up %1$s --new --discard-memory"
+        .formatted(name, hosts(stores, " or "));
+  }
+
+  static String hosts(List<Copy> stores, String conjunction) {
+    return stores.stream().map(Copy::host).collect(Collectors.joining(conjunction));
+  }
+
+  static String storeFault(StoreRecord fault) {
+    String what = fault.state() == StoreRecord.State.LAPSED ? "has lapsed" : "cannot be recovered";
+    return "its store on %s %s: %s".formatted(fault.store().host(), what, fault.why());
+  }
+
+  /** Says what remains of a durable machine whose stores are all unusable. */
+  static String withoutStore(MachineRecord machine, Blueprint blueprint) {
+    String left =
+        blueprint.volume().isPresent()
+            ? "Its volume is left, with everything that the guest has flushed"
+            : "An earlier state may be left; to save it, type there: ./vmft snapshot %s FILE --at -0s"
+                .formatted(machine.name());
+    return "%s. To give up its memory and boot it: ./vmft up %s --new --discard-memory"
+        .formatted(left, machine.name());
   }
 
   /** For a machine that only these hosts can start, and they are up. */
@@ -115,7 +142,11 @@ public final class Advice {
   static String savedMemory(MachineRecord machine) {
     return ("--new would discard the memory of %s that is saved on %s. To continue it: ./vmft start"
             + " %1$s. To boot it instead, add --discard-memory")
-        .formatted(machine.name(), machine.holder().host());
+        .formatted(
+            machine.name(),
+            machine.currentStores().isEmpty()
+                ? machine.holder().host()
+                : hosts(machine.currentStores(), " and "));
   }
 
   static String replacedDisk(MachineRecord machine) {
@@ -131,12 +162,11 @@ public final class Advice {
         differences.stream()
             .map(setting -> difference(setting, blueprint, wish))
             .collect(Collectors.joining("; "));
-    boolean onlyPorts =
-        differences.equals(List.of(Setting.PUBLISH)) && blueprint.get(Setting.PUBLISH).isPresent();
+    boolean keepsMemory = differences.stream().allMatch(it -> wish.keepsMemory(it, blueprint));
     String stop =
         machine.phase() == Holder.Phase.RUNNING ? "type ./vmft stop " + name + ", then " : "";
     String change =
-        onlyPorts && !stop.isEmpty()
+        keepsMemory && !differences.isEmpty() && !stop.isEmpty()
             ? "To change it, %srepeat this command without --new".formatted(stop)
             : "To boot it with the change, %srepeat this command with --new".formatted(stop);
     String other =
@@ -151,6 +181,13 @@ public final class Advice {
     if (setting == Setting.GUEST) {
       return "another guest";
     }
+    if (setting == Setting.DURABLE) {
+      return blueprint.isDurable() ? "--durable" : "no --durable";
+    }
+    if (setting == Setting.KEEP && blueprint.isDurable()) {
+      return "--keep %s, not %s"
+          .formatted(new TimeSpan(blueprint.keep()), wish.given().get(setting));
+    }
     String wanted = wish.given().get(setting);
     return blueprint
         .get(setting)
@@ -164,7 +201,11 @@ public final class Advice {
         blueprint.settings().entrySet().stream()
             .filter(it -> it.getKey() != Setting.GUEST)
             .filter(it -> blueprint.chosen().contains(it.getKey()) || it.getKey() == Setting.VOLUME)
-            .map(it -> it.getKey().option() + " " + it.getValue())
+            .filter(it -> it.getKey() != Setting.DURABLE || blueprint.isDurable())
+            .map(
+                it ->
+                    it.getKey().option()
+                        + (it.getKey() == Setting.DURABLE ? "" : " " + it.getValue()))
             .collect(Collectors.joining(" "));
     return options.isEmpty() ? "those of its guest, without a network" : options;
   }

@@ -8,19 +8,30 @@ import vmft.channel.HostAndPort;
  * one backup, so the record stays true until the next term.
  *
  * @param copy its disk, which has every flushed write that a client may have heard of
+ * @param store id of its store, which has the log of every output; empty if it has none
  */
-public record Backup(String host, Optional<HostAndPort> address, Optional<Copy> copy) {
+public record Backup(
+    String host, Optional<HostAndPort> address, Optional<Copy> copy, String store) {
+  /** Of a machine that is not durable. */
+  public Backup(String host, Optional<HostAndPort> address, Optional<Copy> copy) {
+    this(host, address, copy, "");
+  }
+
   String text() {
     return Fields.of("backup")
         .put("host", host)
         .put("at", address.map(HostAndPort::toString).orElse(""))
         .put("copy", copy.map(Copy::toString).orElse(""))
+        .put("store", store)
         .toString();
   }
 
   static Backup parse(String text) {
     Fields fields = Fields.parse(text);
     return new Backup(
-        fields.get("host"), Fields.address(fields.get("at")), Copy.parse(fields.get("copy")));
+        fields.get("host"),
+        Fields.address(fields.get("at")),
+        Copy.parse(fields.get("copy")),
+        fields.get("store"));
   }
 }

@@ -1,5 +1,6 @@
 package vmft.fleet;
 
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -30,9 +31,11 @@ public record Blueprint(
   /** Bounds the size of a blueprint. */
   public static final int MAX_PORTS = 100;
 
-  /** Where a machine keeps what it writes. */
+  public static final String DEFAULT_KEEP = "10m";
+
+  /** Where a machine keeps what it writes to its disk. */
   public enum Storage {
-    /** Only in the replicas' memory, so it cannot start again by itself. */
+    /** Only in the replicas' memory, so it cannot boot again by itself. */
     MEMORY,
     /** On a server that fences old replicas, so any host can start it again. */
     SHARED,
@@ -61,6 +64,7 @@ public record Blueprint(
               .allMatch(it -> it.matches("[0-9a-z]{1,32}"))
           && settings.values().stream().allMatch(it -> it != null && it.matches("[ -~]*"))
           && memoryMiB() >= 0
+          && !keep().isNegative()
           && ports().size() <= MAX_PORTS
           && volume().map(VolumeSetting::bytes).orElse(1L) > 0;
     } catch (IllegalArgumentException e) {
@@ -88,6 +92,16 @@ public record Blueprint(
     return sharedDisk().filter(disk -> !disk.endsWith(",mode=ro")).isPresent()
         ? Storage.SHARED
         : Storage.MEMORY;
+  }
+
+  /** Whether each replica keeps a store, from which the machine can be recovered. */
+  public boolean isDurable() {
+    return Setting.YES.equals(settings.get(Setting.DURABLE));
+  }
+
+  /** How far back its stores reach. */
+  public Duration keep() {
+    return TimeSpan.parse(get(Setting.KEEP).orElse(DEFAULT_KEEP)).duration();
   }
 
   public Optional<VolumeSetting> volume() {

@@ -56,6 +56,7 @@ public sealed interface Change {
     if (!answers
         && machine.isLost(Duration.ZERO)
         && blueprint.storage() == Storage.MEMORY
+        && machine.currentStores().isEmpty()
         && now.wanted() == Wanted.RUNNING) {
       return new Refuse(Advice.lost(machine));
     }
@@ -91,6 +92,8 @@ public sealed interface Change {
     }
     if (machine.phase() == Phase.SAVED) {
       data.add("its saved memory on " + machine.holder().host());
+    } else if (!machine.currentStores().isEmpty()) {
+      data.add("its memory, which is stored on " + Advice.hosts(machine.currentStores(), " and "));
     }
     if (!data.isEmpty() && !discards) {
       return new Refuse(

@@ -51,7 +51,8 @@ public record Health(Level level, List<Gap> gaps) {
     BACKUP(Level.NOT_PROTECTED),
     SPARE_VOTE(Level.NOT_PROTECTED),
     SPARE_NETWORK(Level.NOT_PROTECTED),
-    SPARE_DISK(Level.NOT_PROTECTED);
+    SPARE_DISK(Level.NOT_PROTECTED),
+    STORE(Level.NOT_PROTECTED);
 
     private final Level level;
 
@@ -144,6 +145,9 @@ public record Health(Level level, List<Gap> gaps) {
       return new Gap(Kind.POWER, Advice.off(machine));
     }
     Optional<Storage> storage = machine.described().map(it -> it.blueprint().storage());
+    if (!machine.currentStores().isEmpty() && machine.described().isPresent()) {
+      return new Gap(Kind.REPLICA, recovery(machine, seen.fleet()));
+    }
     boolean saved = machine.phase() == Phase.SAVED;
     boolean waits = machine.phase() == Phase.NEW || (seen.fresh() && machine.isLost(Duration.ZERO));
     boolean copies = storage.equals(Optional.of(Storage.COPIES));
@@ -171,5 +175,33 @@ public record Health(Level level, List<Gap> gaps) {
                 .formatted(MachineRecord.LOST.toSeconds(), machine.hostsOfCopies(" or "))
             : "";
     return new Gap(Kind.REPLICA, "it ran on " + machine.holder().host() + next);
+  }
+
+  /** What a machine waits for that is to continue from a store. */
+  private static String recovery(MachineRecord machine, Fleet fleet) {
+    List<Copy> usable =
+        machine.stores().stream().filter(it -> machine.faultOf(it).isEmpty()).toList();
+    List<HostRecord> able =
+        usable.stream()
+            .flatMap(it -> fleet.host(it.host()).stream())
+            .filter(it -> it.present().isPresent())
+            .toList();
+    String next;
+    if (usable.isEmpty()) {
+      next = Advice.withoutStore(machine, machine.described().orElseThrow().blueprint());
+    } else if (able.isEmpty()) {
+      next = Advice.storedOn(machine.name(), usable);
+    } else {
+      next = "It continues from its store: " + Advice.waitsFor(able, machine);
+    }
+    Stream<String> faults =
+        machine.stores().stream()
+            .flatMap(it -> machine.faultOf(it).stream())
+            .map(Advice::storeFault);
+    return Stream.of(Stream.of("it ran on " + machine.holder().host()), faults)
+            .flatMap(it -> it)
+            .collect(Collectors.joining("; "))
+        + ". "
+        + next;
   }
 }

@@ -18,6 +18,7 @@ import vmft.channel.HostAndPort;
  * @param copies of the disk that are current; empty if the machine has none
  * @param version in {@link Phase#NEW}, the description to boot; else 0
  * @param booted whether the running replica has booted the machine, rather than continued it
+ * @param store id of that replica's store; empty if it has none
  */
 public record Holder(
     Phase phase,
@@ -26,7 +27,9 @@ public record Holder(
     Optional<HostAndPort> address,
     List<Copy> copies,
     long version,
-    boolean booted) {
+    boolean booted,
+    String store) {
+
   public static final Holder NOBODY = off(List.of());
 
   /** What has become of the machine. */
@@ -45,22 +48,27 @@ public record Holder(
    * @param command unique id, so that only one of two equal commands wins
    */
   public static Holder booting(String command, long version, List<Copy> copies) {
-    return new Holder(Phase.NEW, command, "", Optional.empty(), copies, version, false);
+    return new Holder(Phase.NEW, command, "", Optional.empty(), copies, version, false, "");
   }
 
   /** The replica appends its address to the {@link #text}. */
   public static Holder running(String replica, String host, Optional<Copy> copy, boolean booted) {
     return new Holder(
-        Phase.RUNNING, replica, host, Optional.empty(), copy.stream().toList(), 0, booted);
+        Phase.RUNNING, replica, host, Optional.empty(), copy.stream().toList(), 0, booted, "");
+  }
+
+  /** The same replica with a store. */
+  public Holder storedIn(String id) {
+    return new Holder(phase, replica, host, address, copies, version, booted, id);
   }
 
   public static Holder off(List<Copy> copies) {
-    return new Holder(Phase.OFF, "", "", Optional.empty(), copies, 0, false);
+    return new Holder(Phase.OFF, "", "", Optional.empty(), copies, 0, false, "");
   }
 
   /** The same replica after it has saved the machine. */
   public Holder saved() {
-    return new Holder(Phase.SAVED, replica, host, Optional.empty(), copies, 0, false);
+    return new Holder(Phase.SAVED, replica, host, Optional.empty(), copies, 0, false, store);
   }
 
   /** Older releases read {@code off}, and the address after the first blank. */
@@ -73,7 +81,8 @@ public record Holder(
           case OFF -> Fields.of("off");
         };
     String all = copies.stream().map(Copy::toString).collect(Collectors.joining(","));
-    return fields.put("host", host).put("copies", all) + address.map(it -> " " + it).orElse("");
+    return fields.put("host", host).put("copies", all).put("store", store)
+        + address.map(it -> " " + it).orElse("");
   }
 
   /**
@@ -89,7 +98,15 @@ public record Holder(
       case "new" -> booting(fields.get("by"), fields.number("version"), copies);
       case "off" -> off(copies);
       case "saved" ->
-          new Holder(Phase.SAVED, fields.get("replica"), host, Optional.empty(), copies, 0, false);
+          new Holder(
+              Phase.SAVED,
+              fields.get("replica"),
+              host,
+              Optional.empty(),
+              copies,
+              0,
+              false,
+              fields.get("store"));
       default -> {
         Optional<HostAndPort> address =
             Fields.address(words[words.length - 1])
@@ -101,7 +118,14 @@ public record Holder(
           copies = List.of(new Copy(host, Copy.UNNAMED));
         }
         yield new Holder(
-            Phase.RUNNING, fields.word(), host, address, copies, 0, fields.flag("booted"));
+            Phase.RUNNING,
+            fields.word(),
+            host,
+            address,
+            copies,
+            0,
+            fields.flag("booted"),
+            fields.get("store"));
       }
     };
   }

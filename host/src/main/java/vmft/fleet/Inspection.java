@@ -10,6 +10,7 @@ import vmft.fleet.Health.Kind;
 import vmft.fleet.Health.Sighting;
 import vmft.nbd.NbdUri;
 import vmft.protocol.ReplicaState;
+import vmft.replica.Durability;
 import vmft.replica.ReplicaStatus;
 import vmft.tas.Majority;
 
@@ -28,6 +29,31 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
         .map(Reach::diskFault)
         .ifPresent(fault -> add(Kind.DISK, "its disk does not answer: %s", fault));
     machine.described().map(Description::blueprint).ifPresent(this::services);
+    if (machine.described().filter(it -> it.blueprint().isDurable()).isPresent()) {
+      store(live, machine.holder().host());
+      follower().ifPresent(it -> machine.backup().ifPresent(backup -> store(it, backup.host())));
+    }
+  }
+
+  /** The replica learns of a fault first, and the arbiter learns last that it has passed. */
+  private void store(Sighting replica, String host) {
+    Optional<Durability.Report> report = replica.reach().map(Reach::store);
+    Optional<String> recorded =
+        machine.stores().stream()
+            .filter(it -> it.host().equals(host))
+            .flatMap(it -> machine.faultOf(it).stream())
+            .map(StoreRecord::why)
+            .findFirst();
+    Optional<String> fault = report.map(Durability.Report::fault).or(() -> recorded);
+    if (fault.isPresent()) {
+      add(
+          Kind.STORE,
+          "its store on %s has lapsed, so a power cut may lose its memory: %s. The host writes a new store when it can",
+          host,
+          fault.get());
+    } else if (report.isEmpty()) {
+      add(Kind.STORE, "its replica on %s keeps no store", host);
+    }
   }
 
   private void add(Kind kind, String text, Object... values) {

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import vmft.fleet.StoreRecord.State;
 
 /**
  * A machine, as the arbiter knows it: its description and the facts.
@@ -15,6 +16,7 @@ import java.util.stream.Stream;
  * @param backup of that term
  * @param silence since the holder or that backup has last repeated its claim
  * @param knownCopies on the present hosts, the newest first
+ * @param storeRecords at most one for each host
  */
 public record MachineRecord(
     String name,
@@ -23,7 +25,8 @@ public record MachineRecord(
     Holder holder,
     Optional<Backup> backup,
     Duration silence,
-    List<KnownCopy> knownCopies) {
+    List<KnownCopy> knownCopies,
+    List<StoreRecord> storeRecords) {
   /**
    * Replicas repeat their claims every few seconds. After this time without one, both have lost
    * their hosts or the arbiter.
@@ -32,7 +35,14 @@ public record MachineRecord(
 
   public static MachineRecord unknown(String name) {
     return new MachineRecord(
-        name, Optional.empty(), 0, Holder.NOBODY, Optional.empty(), Duration.ZERO, List.of());
+        name,
+        Optional.empty(),
+        0,
+        Holder.NOBODY,
+        Optional.empty(),
+        Duration.ZERO,
+        List.of(),
+        List.of());
   }
 
   /** The description, unless the machine has been removed. */
@@ -43,7 +53,7 @@ public record MachineRecord(
   /** The same machine after a claim of this process has won. */
   public MachineRecord claimed(long won, Holder claim) {
     return new MachineRecord(
-        name, description, won, claim, Optional.empty(), Duration.ZERO, knownCopies);
+        name, description, won, claim, Optional.empty(), Duration.ZERO, knownCopies, storeRecords);
   }
 
   /** 0 without a description. */
@@ -73,6 +83,40 @@ public record MachineRecord(
         .toList();
   }
 
+  /** The stores of the holder and its backup, in this order. */
+  public List<Copy> stores() {
+    return Stream.concat(
+            Stream.of(new Copy(holder.host(), holder.store())),
+            backup.map(it -> new Copy(it.host(), it.store())).stream())
+        .filter(it -> !it.id().isEmpty())
+        .toList();
+  }
+
+  /** Those of them that have everything that clients were told. */
+  public List<Copy> currentStores() {
+    return stores().stream()
+        .filter(it -> faultOf(it).filter(fault -> fault.state() == State.LAPSED).isEmpty())
+        .toList();
+  }
+
+  /** Empty if the store is kept. */
+  public Optional<StoreRecord> faultOf(Copy store) {
+    return storeRecords.stream()
+        .filter(it -> it.store().equals(store) && it.state() != State.KEPT)
+        .findFirst();
+  }
+
+  /** What a host has to write to change the state of its store. */
+  public StoreRecord nextRecord(Copy store, State state, String why) {
+    long last =
+        storeRecords.stream()
+            .filter(it -> it.store().host().equals(store.host()))
+            .mapToLong(StoreRecord::version)
+            .max()
+            .orElse(0);
+    return new StoreRecord(store, state, why, last + 1);
+  }
+
   /** For example "a or b". */
   public String hostsOfCopies(String conjunction) {
     return currentCopies().stream().map(Copy::host).collect(Collectors.joining(conjunction));
@@ -89,7 +133,8 @@ public record MachineRecord(
    */
   public MachineRecord watchedFor(Duration time) {
     return time.compareTo(silence) < 0
-        ? new MachineRecord(name, description, term, holder, backup, time, knownCopies)
+        ? new MachineRecord(
+            name, description, term, holder, backup, time, knownCopies, storeRecords)
         : this;
   }
 }

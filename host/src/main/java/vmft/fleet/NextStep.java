@@ -20,6 +20,14 @@ public sealed interface NextStep {
    */
   record Start(Optional<Copy> copy, boolean resumes, Reliance reliance) implements NextStep {}
 
+  /**
+   * Replay this host's store, claim the next term, and continue the machine. It is a takeover from
+   * disk, so it needs no silence: a partner that is alive can release nothing without that term.
+   *
+   * @param copy of the volume that belongs to the store
+   */
+  record Recover(Copy store, Optional<Copy> copy) implements NextStep {}
+
   /** The machine runs without a backup: become it. */
   record Join(HostAndPort live) implements NextStep {}
 
@@ -35,9 +43,13 @@ public sealed interface NextStep {
     public boolean lacksFiles(MachineRecord machine, Here here) {
       boolean hasCopy =
           machine.currentCopies().stream().anyMatch(it -> it.host().equals(here.host()));
+      boolean hasStore =
+          machine.currentStores().stream().anyMatch(it -> it.host().equals(here.host()));
       return switch (reason) {
         case SAVED_ELSEWHERE -> machine.holder().host().equals(here.host());
-        case NO_CURRENT_COPY, NO_GUEST -> hasCopy;
+        case NO_CURRENT_COPY -> hasCopy;
+        case NO_GUEST -> hasCopy || hasStore;
+        case STORED_ELSEWHERE -> hasStore;
         default -> false;
       };
     }
@@ -59,6 +71,8 @@ public sealed interface NextStep {
     /** The holder does not answer this host, but has not been silent for long. */
     NO_ANSWER,
     SAVED_ELSEWHERE,
+    /** Another host has the store that continues the machine. */
+    STORED_ELSEWHERE,
     /** The machine lived in the memory of hosts that are silent. */
     LOST,
     NO_CURRENT_COPY,
@@ -101,7 +115,10 @@ public sealed interface NextStep {
     }
     // What an operator has given to a witness must not be stranded there.
     boolean keeps =
-        holder.isEmpty() && (here.hasMemoryOf(machine) || here.currentCopy(machine).isPresent());
+        holder.isEmpty()
+            && (here.hasMemoryOf(machine)
+                || here.currentCopy(machine).isPresent()
+                || here.currentStore(machine).isPresent());
     boolean excluded =
         fleet
             .host(here.host())
@@ -114,6 +131,9 @@ public sealed interface NextStep {
     if (machine.phase() == Phase.RUNNING && holder.isPresent()) {
       return beside(fleet, machine, here, part, holder.get());
     }
+    if (!machine.currentStores().isEmpty() && !here.hasMemoryOf(machine)) {
+      return recover(machine, description.blueprint().storage(), here);
+    }
     return start(machine, description.blueprint().storage(), here, part.invited());
   }
 
@@ -122,7 +142,11 @@ public sealed interface NextStep {
    * out a silence itself, so that it is ready when the time has come.
    */
   default boolean needsProcess(Here here) {
-    return this instanceof Start || this instanceof Join || (isPending() && here.hasGuest());
+    return runsReplica() || (isPending() && here.hasGuest());
+  }
+
+  default boolean runsReplica() {
+    return this instanceof Start || this instanceof Recover || this instanceof Join;
   }
 
   /** Whether this host may have to act within seconds. */
@@ -151,6 +175,27 @@ public sealed interface NextStep {
     return part.invited() || inTurn
         ? new Join(machine.holder().address().orElseThrow())
         : new Wait(Reason.TURN);
+  }
+
+  /** No replica answers, and a store has the machine. */
+  private static NextStep recover(MachineRecord machine, Storage storage, Here here) {
+    Optional<Copy> store = here.currentStore(machine);
+    Optional<Copy> copy = here.currentCopy(machine).filter(it -> storage == Storage.COPIES);
+    if (store.isEmpty()) {
+      return new Wait(Reason.STORED_ELSEWHERE);
+    }
+    if (storage == Storage.COPIES && copy.isEmpty()) {
+      return new Wait(Reason.NO_CURRENT_COPY);
+    }
+    if (!here.hasGuest()) {
+      return new Wait(Reason.NO_GUEST);
+    }
+    // The holder's host comes first, so that usually only one host does the work.
+    Copy first = machine.currentStores().get(0);
+    boolean hasLead = !first.equals(store.get()) && machine.faultOf(first).isEmpty();
+    return hasLead && machine.silence().compareTo(TURN) < 0
+        ? new Wait(Reason.TURN)
+        : new Recover(store.get(), copy);
   }
 
   /** No replica answers. */

@@ -1,6 +1,7 @@
 package vmft.fleet;
 
 import java.util.List;
+import vmft.replica.Durability;
 
 /**
  * What a replica reaches outside its machine.
@@ -8,8 +9,10 @@ import java.util.List;
  * @param connected whether its network card has a working cable
  * @param gateways the hosts that should publish the machine's ports
  * @param diskFault why its disk does not serve the guest; null if it does
+ * @param store null unless the machine is durable
  */
-public record Reach(boolean connected, List<Gateway> gateways, String diskFault) {
+public record Reach(
+    boolean connected, List<Gateway> gateways, String diskFault, Durability.Report store) {
   /**
    * @param fault why the host does not publish the ports for this replica; null if it does
    */
@@ -17,6 +20,15 @@ public record Reach(boolean connected, List<Gateway> gateways, String diskFault)
 
   public Reach {
     gateways = gateways == null ? List.of() : List.copyOf(gateways);
+  }
+
+  /** Without a store. */
+  public Reach(boolean connected, List<Gateway> gateways, String diskFault) {
+    this(connected, gateways, diskFault, null);
+  }
+
+  public Reach with(Durability.Report report) {
+    return new Reach(connected, gateways, diskFault, report);
   }
 
   /** The hosts through which clients reach this replica. */

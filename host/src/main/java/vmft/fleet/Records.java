@@ -39,6 +39,7 @@ import vmft.tls.Hosts.Host;
  * NAME                term      {@link Holder}
  * NAME+backup         term      {@link Backup}
  * NAME+copy/CHECKSUM  term      {@link KnownCopy} of the host with that checksum
+ * NAME+store/CHECKSUM version   {@link StoreRecord} of the host with that checksum
  * NAME+want           version   {@link Description}, with the digest of its blueprint
  * ~host/HOST          version   {@link HostFacts}
  * ~~text/DIGEST/PART  1         a part of a {@link Blueprint}: JSON in Base64
@@ -54,6 +55,7 @@ public final class Records {
 
   private static final String BACKUP = "+backup";
   private static final String COPY = "+copy/";
+  private static final String STORE = "+store/";
   private static final String WANT = "+want";
   private static final String TEXT = "~~text/";
   private static final int PART_CHARACTERS = 250;
@@ -152,8 +154,18 @@ public final class Records {
 
   /** Records that a copy is current in a term. */
   public Write copy(String machine, KnownCopy known) {
-    String host = Integer.toHexString(Checksum.of(known.copy().host().getBytes(UTF_8)));
-    return new Write(new Term(key(machine + COPY + host), known.term()), known.text(), List.of());
+    Term term = new Term(key(machine + COPY + hostOf(known.copy())), known.term());
+    return new Write(term, known.text(), List.of());
+  }
+
+  /** Records what has become of a store. */
+  public Write store(String machine, StoreRecord next) {
+    Term version = new Term(key(machine + STORE + hostOf(next.store())), next.version());
+    return new Write(version, next.text(), List.of());
+  }
+
+  private static String hostOf(Copy copy) {
+    return Integer.toHexString(Checksum.of(copy.host().getBytes(UTF_8)));
   }
 
   /** Records the facts of a host, or repeats them. */
@@ -245,7 +257,14 @@ public final class Records {
     Winner held = byKey.get(name);
     if (held == null) {
       return new MachineRecord(
-          name, description, 0, Holder.NOBODY, Optional.empty(), Duration.ZERO, List.of());
+          name,
+          description,
+          0,
+          Holder.NOBODY,
+          Optional.empty(),
+          Duration.ZERO,
+          List.of(),
+          List.of());
     }
     Optional<Winner> backup =
         Optional.ofNullable(byKey.get(name + BACKUP)).filter(it -> numberOf(it) == numberOf(held));
@@ -260,6 +279,9 @@ public final class Records {
             .flatMap(it -> KnownCopy.parse(it.claim().claimant(), numberOf(it)).stream())
             .filter(it -> members.stream().anyMatch(host -> host.name().equals(it.copy().host())))
             .sorted(Comparator.comparingLong(KnownCopy::term).reversed())
+            .toList(),
+        byKey.subMap(name + STORE, name + STORE + "~").values().stream()
+            .flatMap(it -> StoreRecord.parse(it.claim().claimant(), numberOf(it)).stream())
             .toList());
   }
 

@@ -27,7 +27,14 @@ public enum Setting {
   DNS("--dns"),
   SEMIHOSTING("--semihosting"),
   /** What the guest runs, with the digest of each image; only for a guest with services. */
-  SERVICES("the services");
+  SERVICES("the services"),
+  /** {@link #YES} if each replica keeps a store. */
+  DURABLE("--durable"),
+  /** A {@link TimeSpan}: how far back the stores reach. */
+  KEEP("--keep");
+
+  public static final String YES = "yes";
+  public static final String NO = "no";
 
   /** Each host names a disk server of its own. */
   public static final String SEPARATE_DISKS = "separate";

@@ -114,9 +114,9 @@ public record Up(
     if (differences.isEmpty() && !discards && !(wish.anew() && needsBoot(now))) {
       return keep(now, now.blueprint());
     }
-    if (differences.equals(List.of(Setting.PUBLISH))
+    if (!differences.isEmpty()
+        && differences.stream().allMatch(it -> wish.keepsMemory(it, now.blueprint()))
         && machine.phase() == Phase.SAVED
-        && now.blueprint().get(Setting.PUBLISH).isPresent()
         && !wish.anew()) {
       return keep(now, wish.applyTo(now.blueprint(), false));
     }
@@ -136,7 +136,10 @@ public record Up(
       case NEW -> false;
       case SAVED -> now.wanted() == Wanted.STOPPED;
       case RUNNING ->
-          !answers && !here.hasMemoryOf(machine) && now.blueprint().storage() == Storage.MEMORY;
+          !answers
+              && !here.hasMemoryOf(machine)
+              && machine.currentStores().isEmpty()
+              && now.blueprint().storage() == Storage.MEMORY;
     };
   }
 
@@ -150,7 +153,10 @@ public record Up(
   }
 
   private Change boot(Blueprint old, boolean detached) {
-    boolean saved = machine.phase() == Phase.SAVED || here.hasMemoryOf(machine);
+    boolean saved =
+        machine.phase() == Phase.SAVED
+            || here.hasMemoryOf(machine)
+            || !machine.currentStores().isEmpty();
     if (saved && !wish.discardsMemory()) {
       return new Refuse(Advice.savedMemory(machine));
     }
@@ -257,6 +263,15 @@ public record Up(
       return new Refuse(
           "--detach cannot be combined with mode=separate, because each host names its own disk;"
               + " use --volume instead");
+    }
+    Blueprint parts = next.blueprint();
+    if (parts.isDurable() && (parts.hasSeparateDisks() || parts.sharedDisk().isPresent())) {
+      return new Refuse(
+          "--durable cannot be combined with a disk on a server, which a recovery could not take"
+              + " back; use --volume instead");
+    }
+    if (!parts.isDurable() && wish.given().containsKey(Setting.KEEP)) {
+      return new Refuse("--keep needs --durable");
     }
     boolean witness =
         fleet.host(here.host()).flatMap(HostRecord::facts).filter(HostFacts::witness).isPresent();

@@ -60,9 +60,29 @@ public record Wish(
   public List<Setting> differences(Blueprint blueprint) {
     return given.keySet().stream()
         .filter(setting -> !isLocal(setting, blueprint))
-        .filter(setting -> !given.get(setting).equals(blueprint.settings().get(setting)))
+        .filter(setting -> !given.get(setting).equals(valueIn(blueprint, setting)))
         .sorted()
         .toList();
+  }
+
+  private static String valueIn(Blueprint blueprint, Setting setting) {
+    String usual =
+        switch (setting) {
+          case DURABLE -> Setting.NO;
+          case KEEP -> blueprint.isDurable() ? Blueprint.DEFAULT_KEEP : null;
+          default -> null;
+        };
+    return blueprint.get(setting).orElse(usual);
+  }
+
+  /** Whether a stopped machine can continue with the given value of this setting. */
+  boolean keepsMemory(Setting setting, Blueprint blueprint) {
+    return switch (setting) {
+      case PUBLISH -> blueprint.get(Setting.PUBLISH).isPresent();
+      case DURABLE -> !blueprint.isDurable();
+      case KEEP -> true;
+      default -> false;
+    };
   }
 
   /** Each {@code vmft up} may know the machine's bridge or switch under another name. */

@@ -102,7 +102,7 @@ final class Supervisor implements AutoCloseable {
     Supervised(String name) {
       this.name = name;
       this.folder = MachineFolder.of(registry.hosts(), name);
-      this.lookout = new Lookout(registry, tls, name);
+      this.lookout = new Lookout(registry, tls, name).withoutReplicaHere();
     }
 
     void attend(Fleet fleet, News news, long began, long ended) {
@@ -177,9 +177,10 @@ final class Supervisor implements AutoCloseable {
       Description description = machine.description().orElseThrow();
       boolean hasBackup =
           machine.backup().isPresent() && machine.silence().compareTo(HostFacts.DEAD) < 0;
+      boolean hasStore = machine.stores().stream().anyMatch(it -> it.host().equals(folder.host()));
       return description.wanted() == Description.Wanted.REMOVED
           ? Files.exists(folder.path())
-          : !hasBackup && (description.detached() || Files.exists(folder.path()));
+          : (hasStore || !hasBackup) && (description.detached() || Files.exists(folder.path()));
     }
 
     private void step(Sight sight) throws IOException {

@@ -5,6 +5,7 @@ import vmft.disk.FileDiskLink;
 import vmft.event.EventSink;
 import vmft.log.MachineIdentity;
 import vmft.replica.runtime.World;
+import vmft.store.StoredVolume;
 
 /** The connection to a machine's disk, if the disk is not part of the machine's state. */
 public interface DiskAttachment extends AutoCloseable {
@@ -22,6 +23,11 @@ public interface DiskAttachment extends AutoCloseable {
 
   /** Lets the replica claim a shared disk itself, once its backup has accepted the machine. */
   default void beginOncePaired() {}
+
+  /** The disk, if it is a volume. */
+  default Optional<StoredVolume> forStore() {
+    return Optional.empty();
+  }
 
   /** Why the disk does not serve the guest now; for any thread. */
   default Optional<Fault> fault() {

@@ -39,7 +39,7 @@ public record GuestCache(Path folder, long maxBytes, LongSupplier freeBytes) {
     this(folder, maxBytes, folder.toFile()::getUsableSpace);
   }
 
-  static GuestCache ofUser(Map<String, String> environment) {
+  public static GuestCache ofUser(Map<String, String> environment) {
     return new GuestCache(UserFolders.cache(environment).resolve("guests"), MAX_BYTES);
   }
 

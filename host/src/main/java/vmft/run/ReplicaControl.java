@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
@@ -69,7 +70,7 @@ public final class ReplicaControl implements Responder, AutoCloseable {
 
   private volatile Runnable look = () -> {};
   private volatile Responder stock = Responder.NONE;
-  private volatile Supplier<Reach> reach = () -> null;
+  private volatile Supplier<Reach> reach = () -> new Reach(false, List.of(), null);
   private volatile String console;
 
   /** Limits the long polls of spares, so that most threads stay free for other questions. */
@@ -349,7 +350,7 @@ public final class ReplicaControl implements Responder, AutoCloseable {
         now - age / 1000,
         watch.takeover(),
         status,
-        reach.get(),
+        reach.get().with(replica.storeReport()),
         console,
         mail.services().orElse(null));
   }

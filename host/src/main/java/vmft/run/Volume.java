@@ -25,6 +25,7 @@ import vmft.nbd.server.netty.ServerSettings;
 import vmft.nbd.store.BlockStore;
 import vmft.nbd.store.RemoteStore;
 import vmft.replica.runtime.World;
+import vmft.store.StoredVolume;
 import vmft.tls.TlsSettings;
 
 /**
@@ -162,6 +163,11 @@ public final class Volume implements DiskAttachment {
     if (event.kind() == ServerEvent.Kind.FAULT) {
       events.note("volume: " + event.detail());
     }
+  }
+
+  @Override
+  public Optional<StoredVolume> forStore() {
+    return Optional.of(new VolumeOfStore(export.localWriter()));
   }
 
   @Override

@@ -19,9 +19,7 @@ import vmft.fleet.Holder.Phase;
 import vmft.fleet.MachineRecord;
 import vmft.fleet.NextStep;
 import vmft.fleet.NextStep.CleanUp;
-import vmft.fleet.NextStep.Join;
 import vmft.fleet.NextStep.Reason;
-import vmft.fleet.NextStep.Start;
 import vmft.fleet.NextStep.Wait;
 import vmft.fleet.Records.Reliance;
 import vmft.protocol.HaltCause;
@@ -94,7 +92,7 @@ public final class Agent {
     this.run = run;
     this.assignment = assignment;
     this.folder = MachineFolder.of(registry.hosts(), assignment.name());
-    this.lookout = new Lookout(registry, tls(), assignment.name());
+    this.lookout = new Lookout(registry, tls(), assignment.name()).withoutReplicaHere();
     this.notes = new Notes(run.setup().events()::note);
   }
 
@@ -151,7 +149,7 @@ public final class Agent {
         }
         replaced = false;
         NextStep step = sight.nextStep(here, assignment.invited(), isShuttingDown());
-        if (step instanceof Start || step instanceof Join) {
+        if (step.runsReplica()) {
           pollMillis = POLL_MILLIS;
           ReplicaEnd end = live(sight, step);
           replaced = end.status().haltCause() == HaltCause.REPLACED;

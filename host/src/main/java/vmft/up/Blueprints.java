@@ -37,7 +37,6 @@ public final class Blueprints {
   /** The name of a disk image among the guest's files. Hosts find it by its digest. */
   private static final Path IMAGE = Path.of("disk.img");
 
-  private static final String YES = "yes";
   private static final String BACKUP_READS = "backup";
 
   private Blueprints() {}
@@ -54,10 +53,10 @@ public final class Blueprints {
     settings.put(Setting.CONSOLE_DEVICE, word(config.console()));
     settings.put(Setting.VIRTIO, config.slots().text());
     if (!config.restarts()) {
-      settings.put(Setting.NO_REBOOT, YES);
+      settings.put(Setting.NO_REBOOT, Setting.YES);
     }
     if (config.semihosting()) {
-      settings.put(Setting.SEMIHOSTING, YES);
+      settings.put(Setting.SEMIHOSTING, Setting.YES);
     }
     if (config.disk().orElse(null) instanceof ImageDisk image) {
       settings.put(Setting.DISK, image.canonicalText());

@@ -141,6 +141,9 @@ public record Checkup(
           .append(spares.size() == 1 ? " is a spare" : " are spares");
     }
     String clients = machine.described().map(it -> clients(it.blueprint(), fleet)).orElse("");
+    if (machine.described().filter(it -> it.blueprint().isDurable()).isPresent()) {
+      text.append(". It is durable");
+    }
     return text + "." + (clients.isEmpty() ? "" : " Clients: " + clients);
   }
 

@@ -24,6 +24,7 @@ public final class Lookout {
   private final TlsSettings tls;
   private final String name;
   private final Watch watch = new Watch();
+  private boolean noReplicaHere;
 
   /**
    * One look at the machine.
@@ -50,6 +51,12 @@ public final class Lookout {
     this.name = name;
   }
 
+  /** For a caller that has the lock of the machine's folder, or has found it free. */
+  public Lookout withoutReplicaHere() {
+    noReplicaHere = true;
+    return this;
+  }
+
   /**
    * @param everything whether the fleet has the other machines, too
    * @param patience with the holder
@@ -69,7 +76,13 @@ public final class Lookout {
   /** Uses a read that another thread has made between two monotonic times. */
   public Sight look(Fleet fleet, long began, long ended, Duration patience) {
     MachineRecord machine = watch.onRead(fleet.machine(name), began, ended);
-    Optional<ReplicaReport> holder = machine.holder().address().flatMap(it -> ask(it, patience));
+    // Replicas of older releases take no lock, but they have no store either.
+    boolean dead =
+        noReplicaHere
+            && !machine.holder().store().isEmpty()
+            && machine.holder().host().equals(registry.hosts().self());
+    Optional<ReplicaReport> holder =
+        machine.holder().address().filter(it -> !dead).flatMap(it -> ask(it, patience));
     return new Sight(
         fleet, machine, holder, watch.watched(), watch.vacant(holder.map(ReplicaReport::status)));
   }

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.function.Function;
 import vmft.core.DurableFile;
 import vmft.core.MachineId;
 import vmft.core.Term;
@@ -12,6 +13,7 @@ import vmft.device.disk.RemoteDisk;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Copy;
 import vmft.image.GuestFiles;
+import vmft.log.MachineIdentity;
 import vmft.nbd.NbdUri;
 import vmft.run.DiskAttachment;
 import vmft.run.DiskConnection;
@@ -23,8 +25,10 @@ import vmft.run.Ports;
 import vmft.run.PreparedMachine;
 import vmft.run.RemoteDiskArgument;
 import vmft.run.Volume;
+import vmft.snapshot.Checkpoint;
 import vmft.store.ImageIdentity;
 import vmft.store.SnapshotFile;
+import vmft.store.StoreException;
 import vmft.tls.TlsSettings;
 import vmft.trace.TraceHeader;
 
@@ -59,12 +63,33 @@ record MachineAssembly(
 
   /** A machine that continues from a snapshot. */
   PreparedMachine resuming(Optional<Copy> copy, SnapshotFile saved) throws IOException {
-    Disk disk = open(copy);
     TraceHeader description = saved.description();
+    return continuing(
+        copy,
+        description.identity(),
+        description.guestFiles(),
+        machine -> {
+          saved.restore(machine.machine());
+          return saved.at();
+        });
+  }
+
+  /**
+   * A machine that has been saved or stored.
+   *
+   * @param restore gives a new machine its state, and says where it stands
+   */
+  PreparedMachine continuing(
+      Optional<Copy> copy,
+      MachineIdentity saved,
+      String guestFiles,
+      Function<PreparedMachine, Checkpoint> restore)
+      throws IOException {
+    Disk disk = open(copy);
     MachineOffer offer =
         new MachineOffer(
-            ImageIdentity.startingFrom(null, description.identity()),
-            GuestFiles.parse(description.guestFiles()).withSnapshot(null).text(),
+            ImageIdentity.startingFrom(null, saved),
+            GuestFiles.parse(guestFiles).withSnapshot(null).text(),
             Services.NONE,
             "");
     return closingOnFailure(
@@ -72,8 +97,12 @@ record MachineAssembly(
         () -> {
           requireSameSize(offer, disk);
           PreparedMachine machine = prepare(offer, disk);
-          saved.restore(machine.machine());
-          return machine.at(saved.at());
+          try {
+            return machine.at(restore.apply(machine));
+          } catch (StoreException e) {
+            machine.machine().close();
+            throw e;
+          }
         });
   }
 

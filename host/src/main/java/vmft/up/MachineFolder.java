@@ -26,6 +26,7 @@ import vmft.fleet.Here;
 import vmft.json.Json;
 import vmft.run.GuestCache;
 import vmft.run.GuestFile;
+import vmft.store.StoreFolder;
 import vmft.tls.Hosts;
 
 /**
@@ -39,11 +40,13 @@ import vmft.tls.Hosts;
  * LIFE/guest/SHA256       the guest's files
  * LIFE/copy-ID/disk.img   the volume; for a separate disk, the file "server" has its address
  * LIFE/copy-ID/incomplete while a new backup overwrites the copy
+ * LIFE/store-ID/          the store of a durable machine
  * LIFE/saved-REPLICA.vm   the memory of a stopped machine
  * </pre>
  */
 public record MachineFolder(String host, Path path) {
   private static final String COPY = "copy-";
+  private static final String STORE = "store-";
   private static final String SAVED = "saved-";
   private static final String SNAPSHOT = ".vm";
   private static final String SERVER = "server";
@@ -115,7 +118,12 @@ public record MachineFolder(String host, Path path) {
     boolean hasGuest =
         Blueprints.guestFiles(blueprint).stream()
             .allMatch(file -> Files.exists(guest(blueprint).resolve(file.sha256())));
-    return new Here(host, copies, names(blueprint, SAVED, SNAPSHOT).stream().findFirst(), hasGuest);
+    return new Here(
+        host,
+        copies,
+        names(blueprint, SAVED, SNAPSHOT).stream().findFirst(),
+        hasGuest,
+        Set.copyOf(names(blueprint, STORE, "")));
   }
 
   /** What stands between a prefix and a suffix in the names of files, the newest first. */
@@ -211,6 +219,29 @@ public record MachineFolder(String host, Path path) {
   /** Where the memory is until the disk is durable, too. */
   Path unfinished(Blueprint blueprint) {
     return life(blueprint).resolve("saving" + SNAPSHOT);
+  }
+
+  // ---- stores ----------------------------------------------------------------------------------
+
+  StoreFolder store(Blueprint blueprint, String id) {
+    return new StoreFolder(life(blueprint).resolve(STORE + id));
+  }
+
+  /** The one that was written last, whether or not it is current. */
+  Optional<StoreFolder> lastStore(Blueprint blueprint) throws IOException {
+    return names(blueprint, STORE, "").stream().findFirst().map(id -> store(blueprint, id));
+  }
+
+  /** The volume that was used last. */
+  Optional<Path> lastVolume(Blueprint blueprint) throws IOException {
+    return names(blueprint, COPY, "").stream().findFirst().map(id -> volume(blueprint, id));
+  }
+
+  /** The replica that comes next needs none of them, so the arbiter names none as current. */
+  void deleteStores(Blueprint blueprint) throws IOException {
+    for (String id : names(blueprint, STORE, "")) {
+      Folders.delete(store(blueprint, id).path());
+    }
   }
 
   // ---- cleaning up -----------------------------------------------------------------------------

@@ -21,6 +21,7 @@ import vmft.fleet.Holder;
 import vmft.fleet.MachineRecord;
 import vmft.fleet.NextStep;
 import vmft.fleet.NextStep.Join;
+import vmft.fleet.NextStep.Recover;
 import vmft.fleet.NextStep.Start;
 import vmft.fleet.Reach;
 import vmft.fleet.Records.Reliance;
@@ -41,7 +42,11 @@ import vmft.run.ProtectedRun;
 import vmft.run.ReplicaEnd;
 import vmft.run.ReplicaSetup.Surroundings;
 import vmft.run.Tracing;
+import vmft.store.ConsoleTail;
+import vmft.store.Recovery;
 import vmft.store.SnapshotFile;
+import vmft.store.SnapshotHeader;
+import vmft.store.StoreException;
 import vmft.tas.TestAndSet.Verdict;
 import vmft.tas.raft.ArbiterGroup;
 import vmft.tls.Hosts;
@@ -66,13 +71,17 @@ final class ManagedReplica implements ProtectedRun.Role {
   private TlsSettings tls;
   private Optional<Copy> copy = Optional.empty();
   private Optional<SnapshotFile> resumed = Optional.empty();
+  private Optional<Recovery> recovered = Optional.empty();
   private Optional<GatewayClient> cable = Optional.empty();
+
+  /** Empty unless the machine is durable. */
+  private final Optional<ReplicaStore> store;
 
   /** Null until the replica runs. */
   private Steward steward;
 
   /**
-   * @param step a start or a join
+   * @param step one that {@linkplain NextStep#runsReplica runs a replica}
    * @param rehearsed whether this JVM has compiled the engine
    */
   ManagedReplica(
@@ -94,6 +103,11 @@ final class ManagedReplica implements ProtectedRun.Role {
     this.rehearsed = rehearsed;
     this.shuttingDown = shuttingDown;
     this.blueprint = sight.machine().description().orElseThrow().blueprint();
+    Copy stored = step instanceof Recover recover ? recover.store() : new Copy(folder.host(), id);
+    this.store =
+        blueprint.isDurable()
+            ? Optional.of(new ReplicaStore(registry, folder, sight.machine(), stored))
+            : Optional.empty();
   }
 
   /** Runs the replica until it ends, and tells the arbiter if the machine has ended with it. */
@@ -107,10 +121,13 @@ final class ManagedReplica implements ProtectedRun.Role {
       if (steward != null) {
         steward.close();
       }
+      store.ifPresent(ReplicaStore::close);
     }
     MachineRecord last = sight.machine().claimed(end.status().term(), holder());
     if (steward.hasSaved()) { // the disk is closed, so it is durable
-      DurableFile.rename(folder.unfinished(blueprint), folder.saved(blueprint, id));
+      if (!steward.hasSavedInStore()) {
+        DurableFile.rename(folder.unfinished(blueprint), folder.saved(blueprint, id));
+      }
       run.setup()
           .events()
           .note("SAVED: %s continues on this host with its next start.".formatted(name()));
@@ -133,7 +150,8 @@ final class ManagedReplica implements ProtectedRun.Role {
   }
 
   private Holder holder() {
-    return Holder.running(id, folder.host(), copy, step instanceof Start start && !start.resumes());
+    return Holder.running(id, folder.host(), copy, step instanceof Start start && !start.resumes())
+        .storedIn(store.map(ReplicaStore::id).orElse(""));
   }
 
   @Override
@@ -154,9 +172,14 @@ final class ManagedReplica implements ProtectedRun.Role {
         new MachineAssembly(
             folder, blueprint, machine, ThisHost.address(hosts), assignment.ownDisk(), tls);
     try {
-      return step instanceof Join join
-          ? joining(assembly, join.live())
-          : starting(assembly, (Start) step).in(new Term(machine, sight.machine().term() + 1));
+      if (step instanceof Join join) {
+        return joining(assembly, join.live());
+      }
+      PreparedMachine prepared =
+          step instanceof Recover recover
+              ? recovering(assembly, recover)
+              : starting(assembly, (Start) step);
+      return prepared.in(new Term(machine, sight.machine().term() + 1));
     } catch (IOException e) {
       throw new VmftException(Failure.UNREACHABLE, e.getMessage(), e);
     }
@@ -171,19 +194,43 @@ final class ManagedReplica implements ProtectedRun.Role {
     if (blueprint.hasSeparateDisks()) {
       var unused = assembly.ownServer(); // refuses before the copy loses its id
     }
+    folder.deleteStores(blueprint);
     if (blueprint.storage() == Blueprint.Storage.COPIES) {
       copy = Optional.of(folder.recycleCopy(blueprint));
     }
-    return assembly.joining(offered, copy);
+    PreparedMachine machine = assembly.joining(offered, copy);
+    store.ifPresent(it -> it.prepareFor(machine));
+    return machine;
   }
 
   private PreparedMachine starting(MachineAssembly assembly, Start start) throws IOException {
     copy = start.copy();
-    if (!start.resumes()) {
-      return assembly.booting(copy);
+    folder.deleteStores(blueprint);
+    resumed = start.resumes() ? Optional.of(SnapshotFile.open(savedFile())) : Optional.empty();
+    PreparedMachine machine =
+        resumed.isPresent() ? assembly.resuming(copy, resumed.get()) : assembly.booting(copy);
+    store.ifPresent(it -> it.begin(machine));
+    return machine;
+  }
+
+  private PreparedMachine recovering(MachineAssembly assembly, Recover recover) throws IOException {
+    copy = recover.copy();
+    ReplicaStore source = store.orElseThrow();
+    try {
+      SnapshotHeader header = source.header();
+      return assembly.continuing(
+          copy,
+          header.continued(),
+          header.guestFiles(),
+          machine -> {
+            recovered = Optional.of(source.recover(machine));
+            return recovered.get().at();
+          });
+    } catch (StoreException e) {
+      throw source.unusable(sight.machine(), e);
+    } catch (IllegalArgumentException e) { // a later release has written it
+      throw source.unusable(sight.machine(), new StoreException(e.getMessage(), e));
     }
-    resumed = Optional.of(SnapshotFile.open(savedFile()));
-    return assembly.resuming(copy, resumed.get());
   }
 
   private Path savedFile() {
@@ -214,7 +261,8 @@ final class ManagedReplica implements ProtectedRun.Role {
   /** The arbiter checks what the decision to start has relied on. */
   @Override
   public boolean winsStart(String claimant) {
-    Write claim = registry.records().claim(sight.machine(), claimant, ((Start) step).reliance());
+    Reliance reliance = step instanceof Start start ? start.reliance() : Reliance.DESCRIPTION;
+    Write claim = registry.records().claim(sight.machine(), claimant, reliance);
     Verdict verdict;
     do {
       verdict = registry.attempt(claim, Registry.TIMEOUT);
@@ -223,7 +271,8 @@ final class ManagedReplica implements ProtectedRun.Role {
   }
 
   @Override
-  public RunningReplica start(RunningReplica.Parts parts, Surroundings with) throws IOException {
+  public RunningReplica start(RunningReplica.Parts plain, Surroundings with) throws IOException {
+    RunningReplica.Parts parts = store.map(it -> plain.storedBy(it.durability())).orElse(plain);
     PreparedMachine machine = with.prepared();
     long process = ProcessHandle.current().pid();
     RunningReplica replica;
@@ -239,9 +288,7 @@ final class ManagedReplica implements ProtectedRun.Role {
       replica =
           elected(parts, with)
               .orElseThrow(() -> new IOException("another host has just started " + name()));
-      ready =
-          "%s %s on this host (process %d)."
-              .formatted(name(), resumed.isPresent() ? "continues" : "starts", process);
+      ready = "%s %s on this host (process %d).".formatted(name(), how(), process);
       if (!sight.machine().description().orElseThrow().detached()) {
         ready += " To protect it, type on another one: ./vmft up " + name();
       }
@@ -254,9 +301,23 @@ final class ManagedReplica implements ProtectedRun.Role {
     return replica;
   }
 
+  private String how() {
+    if (recovered.isPresent()) {
+      return "continues from its store, after %d entries of log,"
+          .formatted(recovered.get().entries());
+    }
+    return resumed.isPresent() ? "continues" : "starts";
+  }
+
   private Optional<RunningReplica> elected(RunningReplica.Parts parts, Surroundings with)
       throws IOException {
     String files = with.prepared().guestFiles();
+    if (recovered.isPresent()) {
+      ConsoleTail console = recovered.get().console();
+      parts.world().console().continueAt(console.written() - console.last().length);
+      parts.world().console().writtenElsewhere(console.last());
+      return RunningReplica.elected(parts, recovered.get().at(), traceFromHere(parts, with));
+    }
     if (resumed.isEmpty()) {
       return RunningReplica.elected(
           assignment.one().isPresent() ? parts.waitingForBackup() : parts,
@@ -266,6 +327,16 @@ final class ManagedReplica implements ProtectedRun.Role {
     return RunningReplica.elected(parts, resumed.get().at(), trace);
   }
 
+  private static Consumer<LogEntry> traceFromHere(RunningReplica.Parts parts, Surroundings with) {
+    Tracing.Origin origin = with.tracing().fromRunningMachine(with.prepared().guestFiles());
+    if (origin == null || parts.machine().poweredOff()) {
+      return entry -> {};
+    }
+    Consumer<LogEntry> trace = origin.begin(parts.own());
+    origin.save(with.prepared().at(), parts.machine().snapshot());
+    return trace;
+  }
+
   @Override
   public void started(RunningReplica replica, Surroundings with) {
     steward =
@@ -273,7 +344,7 @@ final class ManagedReplica implements ProtectedRun.Role {
             registry,
             folder,
             sight,
-            new Steward.Charge(id, copy, replica, with, cable),
+            new Steward.Charge(id, copy, replica, with, cable, store),
             tls,
             shuttingDown);
     steward.start();

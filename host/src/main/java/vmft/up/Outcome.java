@@ -110,6 +110,10 @@ public record Outcome(Registry registry, TlsSettings tls, String name, Consumer<
       if (machine.described().filter(it -> it.wanted() == Description.Wanted.STOPPED).isEmpty()) {
         throw new VmftException(Failure.FAILED, "another command has started " + name + " again");
       }
+      if (machine.isLost(Duration.ZERO) && !machine.currentStores().isEmpty()) {
+        return "%s is stopped. It ran on %s, which is silent. To continue it from its store: ./vmft start %1$s"
+            .formatted(name, machine.holder().host());
+      }
       if (machine.isLost(Duration.ZERO)) {
         return "%s is stopped, but not saved: it ran on %s, which is silent."
             .formatted(name, machine.holder().host());

@@ -35,13 +35,16 @@ import vmft.fleet.Records.Reliance;
 import vmft.image.GuestFiles;
 import vmft.net.netty.GatewayClient;
 import vmft.protocol.ReplicaState;
+import vmft.replay.MachineSnapshot;
 import vmft.replica.ReplicaStatus;
 import vmft.replica.runtime.RunningReplica;
 import vmft.run.GuestFile;
 import vmft.run.Orders;
 import vmft.run.PreparedMachine;
 import vmft.run.ReplicaSetup.Surroundings;
+import vmft.snapshot.Checkpoint;
 import vmft.store.SnapshotFile;
+import vmft.store.Store;
 import vmft.tas.TestAndSet.Verdict;
 import vmft.tls.TlsException;
 import vmft.tls.TlsSettings;
@@ -78,7 +81,8 @@ final class Steward implements AutoCloseable {
       Optional<Copy> copy,
       RunningReplica replica,
       Surroundings with,
-      Optional<GatewayClient> cable) {}
+      Optional<GatewayClient> cable,
+      Optional<ReplicaStore> store) {}
 
   private final Registry registry;
   private final MachineFolder folder;
@@ -99,6 +103,7 @@ final class Steward implements AutoCloseable {
   private final Blueprint blueprint;
   private volatile boolean wasLive;
   private volatile boolean saved;
+  private volatile boolean savedInStore;
   private volatile boolean ended;
 
   Steward(
@@ -128,6 +133,13 @@ final class Steward implements AutoCloseable {
     hasNews.set(true);
     threads.execute(() -> untilClosed(this::keepRecords));
     threads.execute(() -> untilClosed(this::doDuties));
+    charge
+        .store()
+        .ifPresent(
+            store ->
+                threads.execute(
+                    () ->
+                        untilClosed(() -> store.accompany(replica, charge.with().events()::note))));
   }
 
   private interface Loop {
@@ -142,9 +154,13 @@ final class Steward implements AutoCloseable {
     }
   }
 
-  /** Whether the machine's memory is in {@link MachineFolder#unfinished}. */
+  /** Whether the machine's memory is in its store, or else in {@link MachineFolder#unfinished}. */
   boolean hasSaved() {
     return saved;
+  }
+
+  boolean hasSavedInStore() {
+    return savedInStore;
   }
 
   /** Whether the replica has ended because that was its duty. */
@@ -184,7 +200,12 @@ final class Steward implements AutoCloseable {
           complete = true;
         }
         if (currentBackup && now - renewedAt >= RENEWAL_NANOS) {
-          Backup backup = new Backup(folder.host(), Optional.of(replica.address()), charge.copy());
+          Backup backup =
+              new Backup(
+                  folder.host(),
+                  Optional.of(replica.address()),
+                  charge.copy(),
+                  charge.store().map(ReplicaStore::id).orElse(""));
           if (registry.attempt(registry.records().backup(name, status.term(), backup), ANSWER)
               != Verdict.UNKNOWN) {
             renewedAt = now;
@@ -309,25 +330,9 @@ final class Steward implements AutoCloseable {
   }
 
   private void save() throws InterruptedException {
-    PreparedMachine machine = charge.with().prepared();
-    Path file = folder.unfinished(blueprint);
+    boolean hasStore = charge.store().filter(ReplicaStore::isCurrent).isPresent();
     CompletableFuture<Boolean> outcome =
-        replica.shutDown(
-            (at, snapshot) -> {
-              try (snapshot) {
-                SnapshotFile.write(
-                    file, charge.id(), machine.self(), machine.guestFiles(), at, snapshot);
-                saved = true;
-              } catch (IOException e) {
-                charge
-                    .with()
-                    .events()
-                    .note(
-                        "WARNING: %s runs on, because it cannot be saved in %s: %s"
-                            .formatted(name, file, TraceException.reason(e)));
-              }
-              return saved;
-            });
+        hasStore ? replica.shutDownInStore(this::awaitCheckpoint) : replica.shutDown(this::write);
     try {
       if (!outcome.get()) {
         TimeUnit.MILLISECONDS.sleep(5 * RETRY_MILLIS); // each attempt pauses the guest
@@ -335,6 +340,29 @@ final class Steward implements AutoCloseable {
     } catch (ExecutionException e) {
       throw new IllegalStateException(e);
     }
+  }
+
+  private boolean awaitCheckpoint(Store store) {
+    savedInStore = ReplicaStore.isWritten(store);
+    saved = savedInStore;
+    return saved;
+  }
+
+  private boolean write(Checkpoint at, MachineSnapshot snapshot) {
+    PreparedMachine machine = charge.with().prepared();
+    Path file = folder.unfinished(blueprint);
+    try (snapshot) {
+      SnapshotFile.write(file, charge.id(), machine.self(), machine.guestFiles(), at, snapshot);
+      saved = true;
+    } catch (IOException e) {
+      charge
+          .with()
+          .events()
+          .note(
+              "WARNING: %s runs on, because it cannot be saved in %s: %s"
+                  .formatted(name, file, TraceException.reason(e)));
+    }
+    return saved;
   }
 
   private void end() {

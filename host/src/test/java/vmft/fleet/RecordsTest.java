@@ -26,7 +26,8 @@ class RecordsTest {
                 Optional.of(Situation.at("b")),
                 List.of(new Copy("b", Copy.UNNAMED)),
                 0,
-                false));
+                false,
+                ""));
   }
 
   @Test

@@ -67,7 +67,14 @@ class ListedMachineTest {
     Checkup checkup =
         new Checkup(
             new MachineRecord(
-                "kv", Optional.empty(), 1, holder, Optional.empty(), Duration.ZERO, List.of()),
+                "kv",
+                Optional.empty(),
+                1,
+                holder,
+                Optional.empty(),
+                Duration.ZERO,
+                List.of(),
+                List.of()),
             new Health(level, List.of()),
             Optional.of(Reports.replica("a:7200", ReplicaState.PRIMARY, 1))
                 .filter(it -> holder.phase() == Holder.Phase.RUNNING),

@@ -92,6 +92,7 @@ public record ArbiterLoad(int machines, int hosts, long entries, long claims, lo
             Holder.NOBODY,
             Optional.empty(),
             Duration.ZERO,
+            List.of(),
             List.of());
     Fleet fleet = new Fleet(List.of(), Map.of(name, machine));
     Sight sight = new Sight(fleet, machine, Optional.empty(), Duration.ZERO, Duration.ZERO);

@@ -1,0 +1,247 @@
+package vmft.up;
+
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import vmft.control.Registry;
+import vmft.core.Daemon;
+import vmft.core.Failure;
+import vmft.core.VmftException;
+import vmft.fleet.Blueprint;
+import vmft.fleet.Copy;
+import vmft.fleet.MachineRecord;
+import vmft.fleet.StoreRecord;
+import vmft.fleet.StoreRecord.State;
+import vmft.replica.Durability;
+import vmft.replica.Durability.Stage;
+import vmft.replica.Durability.Timing;
+import vmft.replica.runtime.RunningReplica;
+import vmft.run.PreparedMachine;
+import vmft.snapshot.Checkpoint;
+import vmft.store.Catalog;
+import vmft.store.CheckpointReader;
+import vmft.store.Recovery;
+import vmft.store.SnapshotHeader;
+import vmft.store.Store;
+import vmft.store.StoreException;
+import vmft.store.StoreFolder;
+import vmft.store.StoreLimits;
+import vmft.tas.TestAndSet.Verdict;
+
+/** The store of one replica: its folder, its threads, and its record at the arbiter. */
+final class ReplicaStore implements AutoCloseable {
+  private static final long POLL_MILLIS = 5;
+  private static final long TICK_MILLIS = 100;
+  private static final Duration ANSWER = Duration.ofSeconds(5);
+
+  /** For a checkpoint of a large machine on a slow disk. */
+  private static final Duration CHECKPOINT = Duration.ofSeconds(100);
+
+  private static final Duration LAST_WRITES = Duration.ofSeconds(5);
+
+  /** Lets a benchmark show what a longer log costs. */
+  private static final int STRETCH = Integer.getInteger("vmft.checkpointStretch", 1);
+
+  private final Registry registry;
+  private final String name;
+  private final Copy id;
+  private final StoreFolder files;
+  private final Blueprint blueprint;
+  private final ExecutorService log =
+      Executors.newSingleThreadExecutor(Daemon.threads("store-log"));
+  private final ExecutorService checkpoints =
+      Executors.newSingleThreadExecutor(Daemon.threads("store-checkpoints"));
+  private final Durability durability =
+      new Durability(() -> use(Store.create(this.parts)), Timing.DEFAULT.stretched(STRETCH));
+
+  /** Null until the machine is known. */
+  private Store.Parts parts;
+
+  /** The last one; null before the first. */
+  private volatile Store store;
+
+  private volatile Runnable onProgress = () -> {};
+  private volatile boolean recordedAsKept;
+
+  /**
+   * @param id this host, and the name of the folder
+   */
+  ReplicaStore(Registry registry, MachineFolder folder, MachineRecord machine, Copy id) {
+    this.registry = registry;
+    this.name = machine.name();
+    this.id = id;
+    this.blueprint = machine.description().orElseThrow().blueprint();
+    this.files = folder.store(blueprint, id.id());
+    this.recordedAsKept = machine.faultOf(id).isEmpty();
+  }
+
+  String id() {
+    return id.id();
+  }
+
+  Durability durability() {
+    return durability;
+  }
+
+  /** Whether a recovery would use it. */
+  boolean isCurrent() {
+    return recordedAsKept && durability.report().stage() == Stage.KEPT;
+  }
+
+  private Store use(Store next) {
+    next.listen(() -> onProgress.run());
+    store = next;
+    return next;
+  }
+
+  /** For a backup, which gets its first checkpoint when it joins. */
+  void prepareFor(PreparedMachine machine) {
+    parts =
+        new Store.Parts(
+            files,
+            machine.disk().forStore(),
+            machine.self(),
+            machine.guestFiles(),
+            StoreLimits.of(blueprint.keep(), (long) blueprint.memoryMiB() << 20),
+            job -> submit(log, job),
+            job -> submit(checkpoints, job),
+            System::currentTimeMillis,
+            new SecureRandom()::nextInt);
+  }
+
+  private static void submit(ExecutorService worker, Runnable job) {
+    try {
+      worker.execute(job);
+    } catch (RejectedExecutionException e) {
+      // the replica has ended
+    }
+  }
+
+  /** Stores a machine that is about to boot or to continue, before a claim names the store. */
+  void begin(PreparedMachine machine) {
+    prepareFor(machine);
+    Checkpoint at = machine.at();
+    if (at == null) {
+      machine.machine().powerOn(machine.self().powerOnEpochNanos());
+      at = new Checkpoint(0, 0, 0);
+    }
+    Store first = use(Store.create(parts, machine.machine(), at));
+    var unused = isWritten(first); // if not, the machine starts, and the store lapses
+    durability.continueWith(first, false);
+  }
+
+  /** Describes the stored machine. */
+  SnapshotHeader header() {
+    try (CheckpointReader newest = new CheckpointReader(files, Catalog.of(files).newest())) {
+      return newest.header();
+    }
+  }
+
+  /**
+   * @param machine new
+   */
+  Recovery recover(PreparedMachine machine) {
+    prepareFor(machine);
+    Recovery recovery = Recovery.of(parts, machine.machine());
+    durability.continueWith(use(recovery.store()), recovery.off());
+    return recovery;
+  }
+
+  /** Tells the arbiter, and returns what to tell the operator. */
+  VmftException unusable(MachineRecord machine, StoreException cause) {
+    StoreRecord next = machine.nextRecord(id, State.UNUSABLE, cause.getMessage());
+    if (machine.faultOf(id).filter(it -> it.why().equals(next.why())).isEmpty()) {
+      var unused = registry.attempt(registry.records().store(name, next), ANSWER);
+    }
+    return new VmftException(
+        Failure.FAILED,
+        "cannot recover %s from %s: %s".formatted(name, files.path(), cause.getMessage()),
+        cause);
+  }
+
+  /** Waits until a store has written everything, and returns false if it has failed instead. */
+  static boolean isWritten(Store store) {
+    if (!awaitIdle(store, CHECKPOINT)) {
+      store.fail(
+          "its disk needs more than %d s for a checkpoint".formatted(CHECKPOINT.toSeconds()));
+    }
+    return store.failure().isEmpty();
+  }
+
+  private static boolean awaitIdle(Store store, Duration patience) {
+    long end = System.nanoTime() + patience.toNanos();
+    while (!store.isIdle() && System.nanoTime() < end) {
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS));
+    }
+    return store.isIdle();
+  }
+
+  /** Tells the replica of the store's progress, and the arbiter of its state, until interrupted. */
+  void accompany(RunningReplica replica, Consumer<String> operator) throws InterruptedException {
+    onProgress = replica::onStore;
+    replica.onStore();
+    while (true) {
+      Durability.Report report = durability.report();
+      try {
+        if (report.stage() == Stage.FAILED) {
+          recordedAsKept = false;
+          lapse(replica, report.fault(), operator);
+        } else if (report.stage() == Stage.KEPT && !recordedAsKept) {
+          recordedAsKept = keep(operator);
+        }
+      } catch (IOException e) {
+        // the replica itself warns of a missing majority
+      }
+      TimeUnit.MILLISECONDS.sleep(TICK_MILLIS);
+    }
+  }
+
+  /** Always writes a new version, because an older one that says "kept" may still be on its way. */
+  private void lapse(RunningReplica replica, String why, Consumer<String> operator)
+      throws IOException, InterruptedException {
+    if (write(registry.read(name).machine(name).nextRecord(id, State.LAPSED, why))) {
+      operator.accept(
+          "WARNING: the store of %s in %s has lapsed: %s. The machine runs on without it."
+              .formatted(name, files.path(), why));
+      replica.onStoreLapsed();
+      while (durability.report().stage() == Stage.FAILED) {
+        TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+      }
+    }
+  }
+
+  private boolean keep(Consumer<String> operator) throws IOException {
+    MachineRecord machine = registry.read(name).machine(name);
+    if (machine.faultOf(id).isEmpty()) {
+      return true;
+    }
+    boolean written = write(machine.nextRecord(id, State.KEPT, ""));
+    if (written) {
+      operator.accept("This host keeps a store of %s again.".formatted(name));
+    }
+    return written;
+  }
+
+  private boolean write(StoreRecord next) {
+    return registry.attempt(registry.records().store(name, next), ANSWER) == Verdict.WON;
+  }
+
+  /** The next replica on this host must find the folder at rest. */
+  @Override
+  public void close() {
+    onProgress = () -> {};
+    if (store != null) {
+      var unused = awaitIdle(store, LAST_WRITES);
+      store.fail("the replica has ended");
+      unused = awaitIdle(store, LAST_WRITES);
+    }
+    log.shutdown();
+    checkpoints.shutdown();
+  }
+}
