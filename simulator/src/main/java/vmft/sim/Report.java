@@ -13,13 +13,15 @@ import java.util.stream.Collectors;
  * @param hash equal for runs with the same events
  * @param statistics what the run has exercised; see {@link #count}
  * @param lastEvents before the violation, oldest first
+ * @param option of {@code vmft simulate} that chooses this kind of run; may be empty
  */
 public record Report(
     long seed,
     Optional<String> violation,
     long hash,
     Map<Figure, Long> statistics,
-    List<String> lastEvents) {
+    List<String> lastEvents,
+    String option) {
 
   /** What a run can exercise. */
   public enum Figure {
@@ -50,12 +52,36 @@ public record Report(
     /** Power failures of a disk server. */
     POWER_FAILURES,
     /** Times that two separate disks were compared. */
-    DISKS_COMPARED;
+    DISKS_COMPARED,
+    /** Replicas that started a durable machine from a store. */
+    RECOVERIES,
+    /** Power cuts that left a part of what a store had not synced. */
+    TORN,
+    /** Stores that were given up, because their disk was full or slow. */
+    LAPSES,
+    /** Stores that a recovery refused. */
+    DAMAGE_FOUND;
 
     @Override
     public String toString() {
       return name().toLowerCase(Locale.ROOT).replace('_', ' ');
     }
+  }
+
+  /** Carries out a run that writes to this log. */
+  static Report of(long seed, String option, EventLog log, Runnable run) {
+    Optional<String> violation = Optional.empty();
+    try {
+      run.run();
+    } catch (Violation e) {
+      violation = Optional.of(e.getMessage());
+    } catch (RuntimeException | AssertionError e) {
+      StackTraceElement[] trace = e.getStackTrace();
+      String place = trace.length == 0 ? "" : " at " + trace[0];
+      violation = Optional.of("the code under test failed: " + e + place);
+    }
+    List<String> last = violation.isPresent() ? log.lastEvents() : List.of();
+    return new Report(seed, violation, log.hash(), log.statistics(), last, option);
   }
 
   public long count(Figure figure) {
@@ -75,7 +101,11 @@ public record Report(
           .collect(Collectors.joining(", ", "seed " + seed + " passed: Statistics[", "]"));
     }
     return String.format(
-        "Seed %d failed: %s%nLast events:%n  %s%nReproduce: ./vmft simulate --seed %d --verbose",
-        seed, violation.get(), String.join(System.lineSeparator() + "  ", lastEvents), seed);
+        "Seed %d failed: %s%nLast events:%n  %s%nReproduce: ./vmft simulate%s --seed %d --verbose",
+        seed,
+        violation.get(),
+        String.join(System.lineSeparator() + "  ", lastEvents),
+        option,
+        seed);
   }
 }

@@ -124,7 +124,7 @@ final class SimWorld {
   }
 
   /** Legal settings, some of them unusual. */
-  private static ProtocolSettings drawSettings(SimRandom random) {
+  static ProtocolSettings drawSettings(SimRandom random) {
     long silence = random.between(60, 300) * MILLISECOND;
     long keepAlive = silence / random.between(8, 14);
     boolean realBuffers = random.chance(20);

@@ -4,7 +4,6 @@ import static vmft.sim.EventQueue.MILLISECOND;
 import static vmft.sim.EventQueue.SECOND;
 
 import java.util.List;
-import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import vmft.check.HistoryChecker;
@@ -29,13 +28,11 @@ public final class Simulation {
   /** Far above any legitimate run; detects livelocks. */
   private static final long MAX_STEPS = 3_000_000;
 
-  private final long seed;
   private final SimWorld world;
   private final SimRandom random;
   private long steps;
 
   private Simulation(long seed, Consumer<String> listener, PlantedBug bug) {
-    this.seed = seed;
     random = new SimRandom(SimRandom.mix(seed));
     SimRandom replacements = new SimRandom(SimRandom.mix(~seed));
     world = new SimWorld(random.fork(), replacements, listener, bug);
@@ -56,16 +53,7 @@ public final class Simulation {
 
   static Report run(long seed, Consumer<String> listener, PlantedBug bug) {
     Simulation simulation = new Simulation(seed, listener, bug);
-    try {
-      simulation.run();
-      return simulation.report(Optional.empty());
-    } catch (Violation e) {
-      return simulation.report(Optional.of(e.getMessage()));
-    } catch (RuntimeException | AssertionError e) {
-      StackTraceElement[] trace = e.getStackTrace();
-      String place = trace.length == 0 ? "" : " at " + trace[0];
-      return simulation.report(Optional.of("the code under test failed: " + e + place));
-    }
+    return Report.of(seed, "", simulation.world.log, simulation::run);
   }
 
   private void run() {
@@ -191,10 +179,5 @@ public final class Simulation {
         !healthy || world.checkers.holder() == null,
         "healthy replicas do not suspect each other, and power-off causes no takeover",
         () -> world.checkers.holder() + " claimed a term");
-  }
-
-  private Report report(Optional<String> violation) {
-    List<String> last = violation.isPresent() ? world.log.lastEvents() : List.of();
-    return new Report(seed, violation, world.log.hash(), world.log.statistics(), last);
   }
 }

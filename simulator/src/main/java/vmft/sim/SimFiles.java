@@ -1,0 +1,214 @@
+package vmft.sim;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+import vmft.replay.Output;
+import vmft.store.StoreException;
+import vmft.store.StoreFiles;
+
+/**
+ * A store's folder on a disk with a write cache. A power cut loses or tears what was not synced,
+ * and may undo the creation or deletion of any file whose name was not synced.
+ */
+final class SimFiles implements StoreFiles {
+  private static final int SECTOR_BYTES = 16;
+
+  private static final class File {
+    private byte[] content = new byte[0];
+    private int length;
+    private int synced;
+
+    /** A record that is synced says that this much was synced before it. */
+    private int attested;
+  }
+
+  private final SimRandom random;
+  private final Runnable onAccess;
+  private final BooleanSupplier full;
+  private final StoreBug bug;
+  private final NavigableMap<String, File> files = new TreeMap<>();
+  private NavigableMap<String, File> durable = new TreeMap<>();
+
+  /** Whether the simulation has changed something that was synced. */
+  boolean damaged;
+
+  /**
+   * @param onAccess precedes each change; it may cut the power
+   */
+  SimFiles(SimRandom random, Runnable onAccess, BooleanSupplier full, StoreBug bug) {
+    this.random = random;
+    this.onAccess = onAccess;
+    this.full = full;
+    this.bug = bug;
+  }
+
+  @Override
+  public List<String> names() {
+    return List.copyOf(files.keySet());
+  }
+
+  @Override
+  public long bytes(String name) {
+    return files.get(name).length;
+  }
+
+  @Override
+  public Input open(String name) {
+    byte[] content = Arrays.copyOf(files.get(name).content, files.get(name).length);
+    return new Input() {
+      @Override
+      public long bytes() {
+        return content.length;
+      }
+
+      @Override
+      public byte[] read(long offset, int length) {
+        return Arrays.copyOfRange(content, (int) offset, (int) offset + length);
+      }
+
+      @Override
+      public void close() {}
+    };
+  }
+
+  @Override
+  public Output create(String name) {
+    onAccess.run();
+    File file = new File();
+    files.put(name, file);
+    return new Output() {
+      @Override
+      public void append(byte[] bytes) {
+        onAccess.run();
+        int fits = full.getAsBoolean() ? random.below(bytes.length) : bytes.length;
+        if (file.length + fits > file.content.length) {
+          file.content = Arrays.copyOf(file.content, 2 * (file.length + fits));
+        }
+        System.arraycopy(bytes, 0, file.content, file.length, fits);
+        file.length += fits;
+        if (fits < bytes.length) {
+          throw new StoreException("no space left");
+        }
+      }
+
+      @Override
+      public void sync() {
+        boolean skipped =
+            bug
+                == (name.endsWith(".log")
+                    ? StoreBug.LOG_NOT_SYNCED
+                    : StoreBug.CHECKPOINT_NOT_SYNCED);
+        if (!skipped) {
+          SimFiles.this.sync(file);
+        }
+      }
+
+      @Override
+      public void close() {}
+    };
+  }
+
+  @Override
+  public void sync(String name) {
+    if (bug != StoreBug.RECOVERED_LOG_NOT_SYNCED) {
+      sync(files.get(name));
+    }
+  }
+
+  private void sync(File file) {
+    onAccess.run();
+    if (file.synced < file.length) {
+      file.attested = file.synced;
+      file.synced = file.length;
+    }
+  }
+
+  @Override
+  public void syncNames() {
+    onAccess.run();
+    if (bug != StoreBug.NAMES_NOT_SYNCED) {
+      durable = new TreeMap<>(files);
+    }
+  }
+
+  @Override
+  public void rename(String from, String to) {
+    onAccess.run();
+    files.put(to, files.remove(from));
+    syncNames();
+  }
+
+  @Override
+  public void delete(String name) {
+    onAccess.run();
+    files.remove(name);
+  }
+
+  @Override
+  public long freeBytes() {
+    return Integer.MAX_VALUE;
+  }
+
+  // ---- faults ----------------------------------------------------------------------------------
+
+  /** Returns whether a file was torn. */
+  boolean losePower() {
+    NavigableMap<String, File> all = new TreeMap<>(durable);
+    all.putAll(files);
+    boolean torn = false;
+    for (Map.Entry<String, File> named : all.entrySet()) {
+      String name = named.getKey();
+      if ((files.containsKey(name) && durable.containsKey(name)) || random.chance(50)) {
+        torn |= tear(named.getValue());
+        files.put(name, named.getValue());
+      } else {
+        files.remove(name);
+      }
+    }
+    durable = new TreeMap<>(files);
+    return torn;
+  }
+
+  private boolean tear(File file) {
+    file.length = (int) random.between(file.synced, file.length);
+    boolean torn = file.length > file.synced;
+    for (int at = file.synced; at < file.length; at += SECTOR_BYTES) {
+      int end = Math.min(file.length, at + SECTOR_BYTES);
+      if (random.chance(15)) {
+        byte[] instead = random.chance(50) ? new byte[end - at] : random.bytes(end - at);
+        System.arraycopy(instead, 0, file.content, at, instead.length);
+      }
+    }
+    file.synced = file.length;
+    return torn;
+  }
+
+  /**
+   * Flips a bit, or deletes a file. It spares the end of the log, where nothing can tell damage
+   * from a torn write.
+   */
+  void damage() {
+    List<String> names = names();
+    if (names.isEmpty()) {
+      return;
+    }
+    String name = names.get(random.below(names.size()));
+    File file = files.get(name);
+    boolean isLog = name.endsWith(".log");
+    boolean isLast =
+        isLog && files.tailMap(name, false).keySet().stream().noneMatch(it -> it.endsWith(".log"));
+    int bytes = isLog ? file.attested : file.synced;
+    if (!isLast && random.chance(20)) {
+      files.remove(name);
+      durable.remove(name);
+      damaged = true;
+    } else if (bytes > 0) {
+      file.content[random.below(bytes)] ^= (byte) (1 << random.below(Byte.SIZE));
+      damaged = true;
+    }
+  }
+}

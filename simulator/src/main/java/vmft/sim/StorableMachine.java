@@ -1,0 +1,172 @@
+package vmft.sim;
+
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.List;
+import vmft.core.Checksum;
+import vmft.device.StateWriter;
+import vmft.engine.Answers;
+import vmft.log.EntryCodec;
+import vmft.log.LogEntry;
+import vmft.log.LogEntry.ClockRead;
+import vmft.log.LogEntry.SeedRead;
+import vmft.log.MalformedDataException;
+import vmft.replay.MachineSnapshot;
+import vmft.replay.Output;
+import vmft.snapshot.SnapshotReader;
+
+/**
+ * A simulated machine whose snapshots have only what has changed, like real ones. A snapshot is the
+ * input that the machine has taken since an earlier one, so each needs all before it.
+ */
+final class StorableMachine extends SimMachine {
+  private static final int PART_BYTES = 700;
+
+  /** The first byte of a real snapshot's last part. */
+  private static final byte END = 3;
+
+  /** Of all outputs since power-on. */
+  final List<SimGuest.Stamp> stamps = new ArrayList<>();
+
+  private final List<LogEntry> events = new ArrayList<>();
+  private final List<LogEntry> answers = new ArrayList<>();
+
+  /** The numbers of events and answers in each snapshot. */
+  private final List<int[]> snapshots = new ArrayList<>(List.of(new int[2]));
+
+  private final ByteArrayOutputStream received = new ByteArrayOutputStream();
+
+  StorableMachine(Parts parts) {
+    super(parts);
+  }
+
+  @Override
+  public void apply(LogEntry.Event event) {
+    super.apply(event);
+    events.add(event);
+  }
+
+  @Override
+  public void drainAnswers(Answers consumer) {
+    super.drainAnswers(
+        (kind, at, value) -> {
+          answers.add(entryOf(kind, at, value));
+          consumer.answered(kind, at, value);
+        });
+  }
+
+  @Override
+  public boolean offerAnswer(Answers.Kind kind, long at, long value) {
+    return super.offerAnswer(kind, at, value) && answers.add(entryOf(kind, at, value));
+  }
+
+  private static LogEntry entryOf(Answers.Kind kind, long at, long value) {
+    return kind == Answers.Kind.CLOCK ? new ClockRead(at, value) : new SeedRead(at, (int) value);
+  }
+
+  @Override
+  public List<Output> takeOutputs() {
+    List<Output> outputs = super.takeOutputs();
+    outputs.forEach(output -> stamps.add(OutputChecker.stampOf(output)));
+    return outputs;
+  }
+
+  @Override
+  public MachineSnapshot snapshot(int since) {
+    int[] from = snapshots.get(since);
+    int[] to = {events.size(), answers.size() - answersQueued()};
+    snapshots.add(to);
+    StateWriter state = new StateWriter().putLong(count());
+    put(state, events, from[0], to[0]);
+    put(state, answers, from[1], to[1]);
+    ByteBuffer unread = ByteBuffer.wrap(state.toBytes());
+    int number = snapshots.size() - 1;
+    return new MachineSnapshot() {
+      @Override
+      public int number() {
+        return number;
+      }
+
+      @Override
+      public byte[] nextPart() {
+        return unread.hasRemaining() ? part(unread) : null;
+      }
+
+      @Override
+      public void close() {}
+    };
+  }
+
+  private static void put(StateWriter state, List<LogEntry> entries, int from, int to) {
+    byte[] packed = EntryCodec.pack(entries.subList(from, to));
+    state.putInt(from).putInt(to - from).putInt(packed.length).putBytes(packed);
+  }
+
+  /** With the header of a real part, so that a store finds its end. */
+  private static byte[] part(ByteBuffer unread) {
+    byte[] body = new byte[Math.min(PART_BYTES, unread.remaining())];
+    unread.get(body);
+    byte kind = unread.hasRemaining() ? 0 : END;
+    ByteBuffer part = ByteBuffer.allocate(SnapshotReader.HEADER_BYTES + body.length);
+    return part.put(kind).putInt(body.length).putInt(Checksum.of(body) + kind).put(body).array();
+  }
+
+  @Override
+  public boolean restore(byte[] part) throws MalformedDataException {
+    byte[] body = Arrays.copyOfRange(part, SnapshotReader.HEADER_BYTES, part.length);
+    if (ByteBuffer.wrap(part).getInt(1 + Integer.BYTES) != Checksum.of(body) + part[0]) {
+      throw new MalformedDataException("checksum does not match");
+    }
+    received.writeBytes(body);
+    if (part[0] != END) {
+      return false;
+    }
+    ByteBuffer state = ByteBuffer.wrap(received.toByteArray());
+    received.reset();
+    long end = state.getLong();
+    List<LogEntry> newEvents = take(state, events.size());
+    Deque<LogEntry> newAnswers = new ArrayDeque<>(take(state, answers.size()));
+    answerFromLog();
+    for (LogEntry event : newEvents) {
+      runTo(event.count(), newAnswers);
+      apply((LogEntry.Event) event);
+    }
+    runTo(end, newAnswers);
+    return true;
+  }
+
+  private static List<LogEntry> take(ByteBuffer state, int known) throws MalformedDataException {
+    int first = state.getInt();
+    Violation.unless(
+        first == known,
+        "a checkpoint with changes follows the one that it continues",
+        () -> "expected input %d, found %d".formatted(known, first));
+    int count = state.getInt();
+    byte[] packed = new byte[state.getInt()];
+    state.get(packed);
+    return EntryCodec.unpack(packed, count);
+  }
+
+  private void runTo(long end, Deque<LogEntry> unoffered) {
+    while (count() < end) {
+      while (!unoffered.isEmpty() && offer(unoffered.peekFirst())) {
+        unoffered.removeFirst();
+      }
+      long before = count();
+      stopAfter(Integer.MAX_VALUE);
+      run(before + 1);
+      takeOutputs();
+      Violation.unless(count() > before, "snapshots can be restored", () -> "stuck at " + before);
+    }
+  }
+
+  private boolean offer(LogEntry answer) {
+    return answer instanceof ClockRead read
+        ? offerAnswer(Answers.Kind.CLOCK, read.count(), read.ticks())
+        : offerAnswer(Answers.Kind.SEED, answer.count(), ((SeedRead) answer).bits());
+  }
+}
