@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -64,6 +65,8 @@ public final class BenchCommand implements Callable<Integer> {
     PROGRAMS,
     /** Real services under their own clients, compared in the same way. */
     SERVICES,
+    /** Redis with and without a store; needs a guest built by {@code vmft image}. */
+    DURABLE,
     /** The disk server next to nbdkit; needs fio and nbdkit. */
     NBD;
 
@@ -88,6 +91,7 @@ public final class BenchCommand implements Callable<Integer> {
         "LINUX: a complete Linux, compared with QEMU",
         "DISK: a network disk, alone and protected",
         "STREAM: a TCP connection, alone and protected",
+        "DURABLE: Redis with --durable, and with its own sync",
         "NBD: the disk server, compared with nbdkit",
         "(default: the first four)"
       })
@@ -158,7 +162,9 @@ public final class BenchCommand implements Callable<Integer> {
     try (Workbench bench = new Workbench(this::report, false)) {
       for (Topic topic : chosen) {
         List<Section> measured =
-            measure(topic, Topic.REAL.contains(topic) ? bench : bench.withArbiter());
+            measure(
+                topic,
+                Topic.REAL.contains(topic) || topic == Topic.DURABLE ? bench : bench.withArbiter());
         sections.addAll(measured);
         measured.forEach(this::show);
       }
@@ -179,6 +185,13 @@ public final class BenchCommand implements Callable<Integer> {
       case CORNERS -> bare(bench, Guest.corners(images, quick));
       case PROGRAMS -> programs(bench);
       case SERVICES -> services(bench);
+      case DURABLE ->
+          List.of(
+              new DurableBenchmark(
+                      bench,
+                      LinuxBoot.guest("linux --package redis-server", "linux-redis-server"),
+                      quick)
+                  .measure(repetitions));
       case IDLE ->
           List.of(
               new IdleBenchmark(bench, Guest.service(images, "idle"))
@@ -211,8 +224,11 @@ public final class BenchCommand implements Callable<Integer> {
 
   private void checkComparison(Set<Topic> chosen) {
     Ranges.require("--qemu-runs", qemuRuns, 0, Long.MAX_VALUE);
-    if (Collections.disjoint(chosen, Topic.REAL) && (beside != null || !only.isEmpty())) {
-      throw VmftException.badInput("--only and --beside need the topic PROGRAMS or SERVICES");
+    boolean limitsQemu = spec.commandLine().getParseResult().hasMatchedOption("--qemu-runs");
+    if (Collections.disjoint(chosen, Topic.REAL)
+        && (beside != null || !only.isEmpty() || limitsQemu)) {
+      throw VmftException.badInput(
+          "--only, --beside and --qemu-runs need the topic PROGRAMS or SERVICES");
     }
     if (beside != null && !(Files.isRegularFile(beside) && Files.isExecutable(beside))) {
       throw VmftException.badInput(
@@ -262,17 +278,17 @@ public final class BenchCommand implements Callable<Integer> {
   }
 
   private static Path images() {
-    String folders = System.getenv("VMFT_GUESTS");
-    // The last one has vmft's own guests.
-    String folder = folders == null ? null : folders.substring(folders.lastIndexOf(':') + 1);
-    if (folder == null || !Files.isDirectory(Path.of(folder))) {
-      throw new VmftException(
-          Failure.MISSING,
-          "VMFT_GUESTS: expected the folder of guest images, found "
-              + folder
-              + "; start the benchmark with ./vmft bench");
-    }
-    return Path.of(folder);
+    String folders = System.getenv().getOrDefault("VMFT_GUESTS", "");
+    return Stream.of(folders.split(":"))
+        .map(Path::of)
+        .filter(folder -> Files.isRegularFile(folder.resolve("spin.elf")))
+        .findFirst()
+        .orElseThrow(
+            () ->
+                new VmftException(
+                    Failure.MISSING,
+                    "VMFT_GUESTS: expected the folder of vmft's own guests, found '%s'; start the benchmark with ./vmft bench"
+                        .formatted(folders)));
   }
 
   private void report(String progress) {

@@ -20,6 +20,10 @@ final class Comparison {
         .add(value);
   }
 
+  boolean has(Contender contender, String measurement) {
+    return values.getOrDefault(contender.name(), Map.of()).containsKey(measurement);
+  }
+
   /** One value for each run. */
   double[] values(Contender contender, String measurement) {
     return values.get(contender.name()).get(measurement).stream().mapToDouble(it -> it).toArray();

@@ -13,6 +13,7 @@ import vmft.cluster.Cluster;
 import vmft.cluster.Pair;
 import vmft.demo.bank.DemoDiskCommand;
 import vmft.demo.harness.Relay;
+import vmft.demo.hosts.DemoBlackoutCommand;
 import vmft.demo.hosts.DemoShopCommand;
 import vmft.demo.kv.KvWorkload;
 import vmft.demo.linux.DemoDebianCommand;
@@ -33,6 +34,7 @@ import vmft.demo.scenario.SwitchCapture;
       DemoLinuxDiskCommand.class,
       DemoDebianCommand.class,
       DemoShopCommand.class,
+      DemoBlackoutCommand.class,
     },
     description = {
       "See a virtual machine survive the loss of its host. Starts a protected machine on this"

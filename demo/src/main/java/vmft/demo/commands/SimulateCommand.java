@@ -17,6 +17,7 @@ import vmft.cli.Seeds;
 import vmft.sim.Report;
 import vmft.sim.Rule;
 import vmft.sim.Simulation;
+import vmft.sim.StoreSimulation;
 import vmft.sim.Story;
 import vmft.sim.fleet.ArbiterLoad;
 import vmft.sim.fleet.FleetSimulation;
@@ -86,10 +87,19 @@ final class SimulateCommand implements Callable<Integer> {
       description = "Simulate hosts, machines and operators instead of one pair of replicas.")
   private boolean fleet;
 
+  @Option(
+      names = "--stores",
+      description = "Simulate a durable machine whose hosts lose power, and whose disks fail.")
+  private boolean stores;
+
   @Spec private CommandSpec spec;
 
   @Override
   public Integer call() {
+    if (stores && (fleet || (which != null && which.rule != null))) {
+      throw new ParameterException(
+          spec.commandLine(), "--stores cannot be combined with --fleet or --without");
+    }
     if (which != null && (fleet ? which.rule != null : which.load)) {
       throw new ParameterException(
           spec.commandLine(),
@@ -119,7 +129,8 @@ final class SimulateCommand implements Callable<Integer> {
           tells ? FleetSimulation.run(seed, story) : FleetSimulation.run(seed);
       return new Outcome(result.passed(), result);
     }
-    Report report = tells ? Simulation.run(seed, story) : Simulation.run(seed);
+    Consumer<String> listener = tells ? story : null;
+    Report report = stores ? StoreSimulation.run(seed, listener) : Simulation.run(seed, listener);
     return new Outcome(report.passed(), report);
   }
 

@@ -1,6 +1,7 @@
 package vmft.demo.hosts;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import vmft.picture.PictureData.Check;
 
@@ -14,6 +15,16 @@ interface Books {
 
   /** Waits until the service answers. */
   void awaitAnswer(String address) throws IOException, InterruptedException;
+
+  /** About as long as the service needs to come back. */
+  default Duration recovery() {
+    return Duration.ofSeconds(25);
+  }
+
+  /** As {@link #audit}, between two power cuts; the clients may go on. */
+  default List<Check> interimAudit(String address) throws IOException, InterruptedException {
+    return audit(address);
+  }
 
   /** Ends the clients, and compares what they were told with what the service has. */
   List<Check> audit(String address) throws IOException, InterruptedException;

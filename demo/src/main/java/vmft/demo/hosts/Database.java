@@ -99,6 +99,16 @@ final class Database implements Books {
     return hosts.await("PostgreSQL did not answer", () -> Optional.of(query(address, statement)));
   }
 
+  /** As {@link #audit}, after a boot, so that only the volume can know the transactions. */
+  List<Check> auditOnDisk(String address) throws IOException, InterruptedException {
+    for (Pgbench run : runs) {
+      run.stop();
+    }
+    var unused = hosts.type("a", List.of("stop", NAME));
+    unused = hosts.type("a", List.of("up", NAME, "--new", "--discard-memory", "--detach"));
+    return audit(address);
+  }
+
   /** Starts clients that connect to this address. */
   Pgbench load(String address, int count) throws IOException {
     String log = "log-" + runs.size();

@@ -57,6 +57,8 @@ final class LabHosts implements AutoCloseable {
   private final TlsSettings tls;
   private final Registry registry;
   private final Set<String> powered = new TreeSet<>();
+  private Optional<TornLogs> tearing = Optional.empty();
+  private List<String> environment = List.of();
 
   /**
    * Installs the hosts and starts nothing on them.
@@ -129,6 +131,7 @@ final class LabHosts implements AutoCloseable {
   ProcessBuilder command(String host, UnaryOperator<List<String>> release, List<String> arguments) {
     List<String> line = new ArrayList<>(List.of(LAB, "on", host, "env", "-u", "XDG_DATA_HOME"));
     line.addAll(List.of("HOME=" + home(host), "VMFT_CERTS=" + home(host).resolve(CERTS)));
+    line.addAll(environment);
     line.addAll(release.apply(arguments));
     return new ProcessBuilder(line);
   }
@@ -162,7 +165,30 @@ final class LabHosts implements AutoCloseable {
 
   // ---- power -----------------------------------------------------------------------------------
 
+  /** Power cuts tear what stores have not synced, from now on. */
+  void tear(TornLogs logs) {
+    tearing = Optional.of(logs);
+  }
+
+  /** Sets system properties, such as {@code -Da=b}, in every process that starts from now on. */
+  void setProperties(List<String> options) {
+    environment =
+        options.isEmpty() ? List.of() : List.of("JAVA_TOOL_OPTIONS=" + String.join(" ", options));
+  }
+
+  /** All at the same moment, as far as processes can tell. */
+  void freezeAll() throws IOException, InterruptedException {
+    var unused =
+        Programs.output(
+            new ProcessBuilder(
+                "sh", "-c", "for host in a b c; do \"$0\" freeze $host & done; wait", LAB));
+  }
+
   void cutPower(String host) throws IOException, InterruptedException {
+    if (tearing.isPresent()) {
+      lab("freeze", host);
+      tearing.get().beforeCut(home(host));
+    }
     saveLogs(host);
     powered.remove(host);
     lab("off", host);
@@ -171,6 +197,9 @@ final class LabHosts implements AutoCloseable {
   /** The host starts {@code vmft host}, as systemd would. */
   void boot(String host, List<String> service) throws IOException, InterruptedException {
     lab("boot", host);
+    if (tearing.isPresent()) {
+      tearing.get().afterBoot(home(host));
+    }
     connect(host);
     var unused = start(host, THIS_RELEASE, service);
   }

@@ -21,9 +21,6 @@ final class PowerCuts {
   /** Before, while and after a backup joins. */
   private static final int MAX_WORK_MILLIS = 10_000;
 
-  /** About as long as a recovery. */
-  private static final int MAX_RECOVERY_MILLIS = 25_000;
-
   /** One in so many recoveries is cut short. */
   private static final int INTERRUPTED = 3;
 
@@ -61,7 +58,7 @@ final class PowerCuts {
       TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_WORK_MILLIS));
       screen.line("%4d  %s".formatted(++cuts, cut()));
       while (cuts < times && random.nextInt(INTERRUPTED) == 0) {
-        int millis = random.nextInt(MAX_RECOVERY_MILLIS);
+        int millis = random.nextInt((int) books.recovery().toMillis());
         TimeUnit.MILLISECONDS.sleep(millis);
         screen.line("%4d  %d s later, %s".formatted(++cuts, millis / 1_000, cut()));
       }
@@ -70,10 +67,10 @@ final class PowerCuts {
       double seconds = (System.nanoTime() - back) / 1e9;
       recoveries.add(seconds);
 
-      checks = books.audit(address);
+      checks = cuts < times ? books.interimAudit(address) : books.audit(address);
       screen.line(
           String.format(
-              Locale.ROOT, "      answers after %.0f s; %s", seconds, checks.get(0).evidence()));
+              Locale.ROOT, "      answers after %.1f s; %s", seconds, checks.get(0).evidence()));
     }
     return new Totals(cuts, recoveries, checks);
   }
@@ -82,6 +79,9 @@ final class PowerCuts {
   private String cut() throws IOException, InterruptedException {
     List<String> off = shuffled();
     boolean atOnce = random.nextBoolean();
+    if (atOnce) {
+      hosts.freezeAll();
+    }
     for (String host : off) {
       TimeUnit.MILLISECONDS.sleep(atOnce ? 0 : random.nextInt(MAX_GAP_MILLIS));
       hosts.cutPower(host);

@@ -55,6 +55,7 @@ public final class KvWorkload implements Workload {
   private final History history = new History();
   private final AnswerTimes answers = new AnswerTimes();
   private final long seed;
+  private Duration timeout = KvClient.TIMEOUT;
 
   private KvWorkload(long seed) {
     this.seed = seed;
@@ -122,8 +123,18 @@ public final class KvWorkload implements Workload {
 
   private KvClient client(HostStack host) {
     long id = ThreadLocalRandom.current().nextLong();
-    return new KvClient(
-        host, SwitchCapture.GUEST, id, KvClient.RETRY_AFTER, KvClient.TIMEOUT, history);
+    return new KvClient(host, SwitchCapture.GUEST, id, KvClient.RETRY_AFTER, timeout, history);
+  }
+
+  /** Lets the clients repeat a request for so long; before they start. */
+  public KvWorkload patient(Duration time) {
+    timeout = time;
+    return this;
+  }
+
+  /** Requests that have ended. */
+  public int answered() {
+    return threads.answers();
   }
 
   @Override
@@ -133,7 +144,7 @@ public final class KvWorkload implements Workload {
 
   /** Lets every client finish its request. */
   public void stop() throws InterruptedException {
-    threads.stop(KvClient.TIMEOUT.plusSeconds(5));
+    threads.stop(timeout.plusSeconds(5));
   }
 
   @Override
@@ -143,7 +154,7 @@ public final class KvWorkload implements Workload {
   }
 
   /** Checks all answers, and that the machine still has every keepsake. */
-  void check(Proof proof) throws InterruptedException {
+  public void check(Proof proof) throws InterruptedException {
     Keepsakes keepsakes;
     try (KvClient client = client(hosts.get(0))) {
       keepsakes = Keepsakes.check(history, client);

@@ -51,7 +51,9 @@ public final class LocalHosts implements AutoCloseable {
       arguments.addAll(List.of("--dir", home.resolve("arbiter").toString()));
     }
     arguments.addAll(List.of("--json", "--stop-with-stdin"));
-    List<String> line = new ArrayList<>(List.of("env", "HOME=" + home, "VMFT_CERTS=" + home));
+    List<String> line =
+        new ArrayList<>(
+            List.of("env", "-u", "XDG_DATA_HOME", "HOME=" + home, "VMFT_CERTS=" + home));
     line.addAll(release.apply(arguments));
     String name = command.get(0) + "-" + host;
     VmftProcess process =

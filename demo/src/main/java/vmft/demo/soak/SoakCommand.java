@@ -15,6 +15,7 @@ import vmft.cluster.Cluster;
 import vmft.cluster.Pair;
 import vmft.demo.bank.SoakDiskCommand;
 import vmft.demo.bank.SoakPowerCommand;
+import vmft.demo.hosts.SoakBlackoutCommand;
 import vmft.demo.hosts.SoakHostsCommand;
 import vmft.demo.hosts.SoakMachinesCommand;
 import vmft.demo.hosts.SoakUpgradeCommand;
@@ -42,6 +43,7 @@ import vmft.setup.GuestFolder;
       SoakConnectionsCommand.class,
       SoakCompilersCommand.class,
       SoakHostsCommand.class,
+      SoakBlackoutCommand.class,
       SoakMachinesCommand.class,
       SoakUpgradeCommand.class
     },

@@ -1,0 +1,235 @@
+package vmft.bench;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.HdrHistogram.Histogram;
+import org.HdrHistogram.SynchronizedHistogram;
+import vmft.bench.Section.Figure;
+import vmft.channel.HostAndPort;
+import vmft.cluster.Cluster;
+import vmft.cluster.ClusterException;
+import vmft.cluster.VmftProcess;
+import vmft.demo.harness.Await;
+import vmft.demo.harness.RedisClient;
+import vmft.demo.scenario.ClientThreads;
+import vmft.demo.scenario.LocalHosts;
+import vmft.replica.ReplicaStatus;
+
+/** What {@code --durable} costs Redis, beside its own way to survive a power cut. */
+final class DurableBenchmark {
+  private static final List<String> HOSTS = List.of("a", "b", "c");
+  private static final Duration PATIENCE = Duration.ofMinutes(3);
+  private static final int CONNECTIONS = 50;
+  private static final int KEYS = 100_000;
+  private static final int SYNCS = 500;
+  private static final double SECONDS_PER_HOUR = 3600;
+  private static final double GOAL_EXTRA_MICROS = 100;
+
+  /** The machines. Redis syncs each write if it has a volume. */
+  private enum Way {
+    PROTECTED("protected", ""),
+    DURABLE("durable", "--durable"),
+    APPEND_FILE("appendfsync always", "--volume=/data:1G");
+
+    final String text;
+    final String option;
+
+    Way(String text, String option) {
+      this.text = text;
+      this.option = option;
+    }
+  }
+
+  /** What is measured on each. */
+  private enum Measure {
+    LATENCY("latency, 1 connection", "µs"),
+    SLOWEST("slowest answer, 1 connection", "ms"),
+    RATE("50 connections", "1/s"),
+    BUSY("written by one host, busy", "MB/h"),
+    IDLE("written by one host, idle", "MB/h");
+
+    final String text;
+    final String unit;
+
+    Measure(String text, String unit) {
+      this.text = text;
+      this.unit = unit;
+    }
+  }
+
+  private final Workbench bench;
+  private final Path guest;
+  private final Duration load;
+  private final Duration rest;
+  private final Map<String, List<Double>> values = new HashMap<>();
+
+  DurableBenchmark(Workbench bench, Path guest, boolean quick) {
+    this.bench = bench;
+    this.guest = guest;
+    load = Duration.ofSeconds(quick ? 1 : 8);
+    rest = Duration.ofSeconds(quick ? 1 : 65); // an idle machine has a checkpoint a minute
+  }
+
+  Section measure(int repetitions) throws IOException, InterruptedException {
+    double[] syncs = new double[repetitions];
+    double[] extra = new double[repetitions];
+    for (int run = 0; run < repetitions; run++) {
+      for (Way way : Way.values()) {
+        bench.progress("durable, %d of %d: %s".formatted(run + 1, repetitions, way.text));
+        measure(way, bench.scratch(way + "-" + run), run == 0);
+      }
+      syncs[run] = syncMicros();
+      extra[run] =
+          values(Way.DURABLE, Measure.LATENCY).get(run)
+              - values(Way.PROTECTED, Measure.LATENCY).get(run)
+              - syncs[run];
+    }
+    List<Figure> figures = new ArrayList<>();
+    for (Measure measure : Measure.values()) {
+      for (Way way : Way.values()) {
+        double[] all = values(way, measure).stream().mapToDouble(it -> it).toArray();
+        figures.add(Figure.of(measure.text + ": " + way.text, measure.unit, all));
+      }
+    }
+    figures.add(Figure.of("one sync of this disk", "µs", syncs));
+    figures.add(Figure.of("added latency beyond that", "µs", extra).atMost(GOAL_EXTRA_MICROS));
+    return new Section(
+        "Durable: SET of Redis",
+        "in memory with and without --durable, and with a sync of its own on a volume",
+        figures,
+        List.of("all hosts share this machine's cores and its disk"));
+  }
+
+  private List<Double> values(Way way, Measure measure) {
+    return values.computeIfAbsent(way + " " + measure, key -> new ArrayList<>());
+  }
+
+  private void measure(Way way, Path folder, boolean alsoIdle)
+      throws IOException, InterruptedException {
+    try (Cluster network = new Cluster(Files.createDirectories(folder));
+        LocalHosts hosts = new LocalHosts(folder, HOSTS)) {
+      InetSocketAddress redis = network.publish(6379).toSocketAddress();
+      network.startSwitch(false);
+      VmftProcess replica = start(hosts, way, network.switchAddress());
+      RedisClient.awaitServer(redis, PATIENCE);
+      var unused = set(redis, CONNECTIONS); // warms the JVMs up
+      unused = set(redis, 1);
+      Histogram latency = set(redis, 1);
+      values(way, Measure.LATENCY).add((double) latency.getValueAtPercentile(50));
+      values(way, Measure.SLOWEST).add(latency.getMaxValue() / 1e3);
+      long before = written(replica);
+      values(way, Measure.RATE)
+          .add(set(redis, CONNECTIONS).getTotalCount() / (double) load.toSeconds());
+      values(way, Measure.BUSY).add(megabytesAnHour(written(replica) - before, load));
+      if (alsoIdle) {
+        values(way, Measure.IDLE).add(idle(replica, way));
+      }
+      if (replica.status().filter(ReplicaStatus::isProtected).isEmpty()) {
+        throw new ClusterException("the machine has lost its protection");
+      }
+    }
+  }
+
+  private VmftProcess start(LocalHosts hosts, Way way, HostAndPort network)
+      throws IOException, InterruptedException {
+    List<String> up =
+        Stream.of("up", guest.toString(), "--switch=" + network, way.option)
+            .filter(it -> !it.isEmpty())
+            .toList();
+    for (String host : HOSTS) {
+      hosts.start(host, List.of("host"));
+    }
+    VmftProcess first = hosts.start("a", up);
+    first.awaitReady(PATIENCE);
+    hosts.start("b", up);
+    Await.until(
+        () -> first.status().filter(ReplicaStatus::isProtected).isPresent(),
+        PATIENCE,
+        () -> "the machine was not protected");
+    return first;
+  }
+
+  /** A durable machine first rests until its next checkpoint has what the load has changed. */
+  private double idle(VmftProcess replica, Way way) throws IOException, InterruptedException {
+    Duration time = way == Way.DURABLE ? rest : load;
+    TimeUnit.MILLISECONDS.sleep(time.toMillis());
+    long before = written(replica);
+    TimeUnit.MILLISECONDS.sleep(time.toMillis());
+    return megabytesAnHour(written(replica) - before, time);
+  }
+
+  private static double megabytesAnHour(long bytes, Duration time) {
+    return bytes / 1e6 / time.toSeconds() * SECONDS_PER_HOUR;
+  }
+
+  /** In whole pages, as the disk gets them. */
+  private static long written(VmftProcess replica) throws IOException {
+    String counters = Files.readString(Path.of("/proc", Long.toString(replica.pid()), "io"));
+    Matcher bytes = Pattern.compile("(?m)^write_bytes: (\\d+)").matcher(counters);
+    return bytes.find() ? Long.parseLong(bytes.group(1)) : 0;
+  }
+
+  /** Returns the microseconds of each request. */
+  private Histogram set(InetSocketAddress redis, int connections)
+      throws IOException, InterruptedException {
+    Histogram micros = new SynchronizedHistogram(3);
+    List<RedisClient> clients = new ArrayList<>();
+    try (ClientThreads threads = new ClientThreads()) {
+      while (clients.size() < connections) {
+        clients.add(new RedisClient(redis, PATIENCE, PATIENCE));
+        var unused = clients.get(clients.size() - 1).ask("PING");
+      }
+      for (RedisClient client : clients) {
+        threads.start(
+            Integer.MAX_VALUE,
+            () -> {
+              long start = System.nanoTime();
+              var unused =
+                  client.ask("SET", "key:" + ThreadLocalRandom.current().nextInt(KEYS), "xxx");
+              micros.recordValue((System.nanoTime() - start) / 1_000);
+            });
+      }
+      TimeUnit.MILLISECONDS.sleep(load.toMillis());
+      threads.stop(PATIENCE);
+      if (!threads.broken().isEmpty()) {
+        throw new ClusterException("a request has failed: " + threads.broken());
+      }
+    } finally {
+      for (RedisClient client : clients) {
+        client.close();
+      }
+    }
+    return micros;
+  }
+
+  /** The median time to append a few bytes to a file, and to sync it. */
+  private double syncMicros() throws IOException {
+    double[] micros = new double[SYNCS];
+    try (FileChannel file =
+        FileChannel.open(
+            bench.scratch("syncs"), StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
+      for (int i = 0; i < SYNCS; i++) {
+        long start = System.nanoTime();
+        file.write(ByteBuffer.allocate(200));
+        file.force(false);
+        micros[i] = (System.nanoTime() - start) / 1e3;
+      }
+    }
+    return Figure.of("", "", micros).median();
+  }
+}
