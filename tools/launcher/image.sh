@@ -131,7 +131,9 @@ ensure_guest_for() {
       ensure_linux_guest
       ;;&
     " bench"*" services "*) ensure_bench_services "$@" ;;&
+    " bench"*" durable "*) ensure_linux_guest --package redis-server ;;&
     " soak hosts"*" --bank "*) ;;
+    " soak blackout "*) ensure_linux_guest --name linux-blackout --package postgresql --package redis-server ;;
     " soak hosts "* | " soak upgrade "*) ensure_linux_guest --package postgresql ;;
     " soak disk "* | " soak power "* | " soak machines "* | *" --guest"*) ;;
     " soak connections "*) ensure_linux_guest --package dropbear ;;

@@ -12,6 +12,8 @@ public final class Version {
   private static final Pattern COMMIT =
       Pattern.compile("[\\w.-]{1,50}\\+([0-9a-f]{40})(\\.modified)?");
 
+  private static final String OWN = read();
+
   private Version() {}
 
   /**
@@ -19,6 +21,10 @@ public final class Version {
    * 1.2.0+COMMIT}, or {@code 1.2.0+COMMIT.modified} if they had changed.
    */
   public static String ofTheBuild() {
+    return OWN;
+  }
+
+  private static String read() {
     Properties properties = new Properties();
     try (InputStream in = Version.class.getResourceAsStream("version.properties")) {
       properties.load(in);

@@ -79,7 +79,7 @@ public final class Advice {
             ? "Its volume is left, with everything that the guest has flushed"
             : "An earlier state may be left; to save it, type there: ./vmft snapshot %s FILE --at -0s"
                 .formatted(machine.name());
-    return "%s. To give up its memory and boot it: ./vmft up %s --new --discard-memory"
+    return "The hosts keep trying. %s. To give up its memory and boot it: ./vmft up %s --new --discard-memory"
         .formatted(left, machine.name());
   }
 

@@ -38,6 +38,10 @@ import vmft.tas.TestAndSet.Verdict;
 final class ReplicaStore implements AutoCloseable {
   private static final long POLL_MILLIS = 5;
   private static final long TICK_MILLIS = 100;
+
+  /** A record that an earlier process has sent for the same store may arrive late. */
+  private static final int CHECK_TICKS = 600;
+
   private static final Duration ANSWER = Duration.ofSeconds(5);
 
   /** For a checkpoint of a large machine on a slow disk. */
@@ -186,13 +190,13 @@ final class ReplicaStore implements AutoCloseable {
   void accompany(RunningReplica replica, Consumer<String> operator) throws InterruptedException {
     onProgress = replica::onStore;
     replica.onStore();
-    while (true) {
+    for (long tick = 1; ; tick++) {
       Durability.Report report = durability.report();
       try {
         if (report.stage() == Stage.FAILED) {
           recordedAsKept = false;
           lapse(replica, report.fault(), operator);
-        } else if (report.stage() == Stage.KEPT && !recordedAsKept) {
+        } else if (report.stage() == Stage.KEPT && (!recordedAsKept || tick % CHECK_TICKS == 0)) {
           recordedAsKept = keep(operator);
         }
       } catch (IOException e) {

@@ -1,8 +1,8 @@
 package vmft.store;
 
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
-import java.util.Locale;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -29,8 +29,7 @@ public record Catalog(List<CheckpointName> checkpoints, List<LogName> logs) {
   public record CheckpointName(long number, long position, long millis, boolean full) {
     @Override
     public String toString() {
-      return String.format(
-          Locale.ROOT, "%010d-%d-%d.%s", number, position, millis, full ? "full" : "changes");
+      return prefix(number, position) + millis + (full ? ".full" : ".changes");
     }
   }
 
@@ -42,8 +41,13 @@ public record Catalog(List<CheckpointName> checkpoints, List<LogName> logs) {
   public record LogName(long number, long position, int salt) {
     @Override
     public String toString() {
-      return String.format(Locale.ROOT, "%010d-%d-%08x.log", number, position, salt);
+      return prefix(number, position) + HexFormat.of().toHexDigits(salt) + ".log";
     }
+  }
+
+  /** With leading zeros, so that names sort by number. */
+  private static String prefix(long number, long position) {
+    return Long.toString(10_000_000_000L + number).substring(1) + "-" + position + "-";
   }
 
   public static Catalog of(StoreFiles files) {

@@ -1,6 +1,5 @@
 package vmft.store;
 
-
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;

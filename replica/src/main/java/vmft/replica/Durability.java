@@ -87,7 +87,7 @@ public final class Durability {
   public record Report(Stage stage, String fault) {}
 
   /**
-   * A cut for which something waits.
+   * A cut that is to be synced.
    *
    * @param end of the log, as the protocol counts
    */
@@ -254,7 +254,7 @@ public final class Durability {
     boolean news = store.uncutBytes() > 0 || horizon > cutHorizon;
     if (syncWanted || store.uncutBytes() >= CUT_BYTES || (news && now - cutAt >= LINGER)) {
       long cut = store.cut(horizon, ticks, syncWanted);
-      if (syncWanted && (binding || !afterNextSync.isEmpty())) {
+      if (syncWanted) {
         awaited.addLast(new Awaited(cut, end, afterNextSync, now));
         afterNextSync = new ArrayList<>();
       }

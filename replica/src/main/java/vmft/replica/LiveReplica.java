@@ -161,7 +161,7 @@ public final class LiveReplica extends Replica {
         machine,
         ports,
         milestones,
-        LiveProtocol.unprotected(clock, trace, milestones),
+        LiveProtocol.unprotected(clock, stored(trace, ports), milestones),
         clock,
         digests,
         0);
@@ -266,7 +266,7 @@ public final class LiveReplica extends Replica {
         machine,
         ports,
         milestones,
-        LiveProtocol.unprotected(clock, trace, milestones),
+        LiveProtocol.unprotected(clock, stored(trace, ports), milestones),
         clock,
         digests,
         from.consoleTaken());

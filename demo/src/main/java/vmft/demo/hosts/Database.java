@@ -99,6 +99,11 @@ final class Database implements Books {
     return hosts.await("PostgreSQL did not answer", () -> Optional.of(query(address, statement)));
   }
 
+  /** Runs a shell command as the server's user. */
+  void runInGuest(String address, String command) throws InterruptedException {
+    var unused = answer(address, "copy (select where false) to program '%s'".formatted(command));
+  }
+
   /** As {@link #audit}, after a boot, so that only the volume can know the transactions. */
   List<Check> auditOnDisk(String address) throws IOException, InterruptedException {
     for (Pgbench run : runs) {

@@ -5,7 +5,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Random;
-import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import vmft.cli.TlsOptions;
 import vmft.cluster.Cluster;
@@ -40,7 +39,9 @@ public final class DemoBlackoutCommand extends Demo {
   private static final List<String> REPLICAS = HOSTS.subList(0, 2);
   private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final int CLIENTS = 4;
-  private static final int WORK_MILLIS = 1_500;
+
+  /** Before the blackout, at least. */
+  private static final int ANSWERS = 400;
 
   /** The outcome, also printed by {@code --json}. */
   private record Results(boolean verdict, double secondsToAnswer, List<Check> checks)
@@ -71,7 +72,9 @@ public final class DemoBlackoutCommand extends Demo {
   private Result blackout(LocalHosts hosts, List<String> up, KvWorkload clients)
       throws IOException, InterruptedException {
     clients.start();
-    TimeUnit.MILLISECONDS.sleep(WORK_MILLIS + new Random(seed()).nextInt(WORK_MILLIS));
+    int answers = ANSWERS + new Random(seed()).nextInt(ANSWERS);
+    Await.until(
+        () -> clients.answered() >= answers, PATIENCE, () -> "the machine gave too few answers");
     List<VmftProcess> old = REPLICAS.stream().map(host -> hosts.process(host, "up")).toList();
     hosts.close();
     boolean dead = old.stream().noneMatch(VmftProcess::isAlive);

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import vmft.cli.Ranges;
@@ -32,10 +33,11 @@ import vmft.picture.PictureData.Check;
     },
     mixinStandardHelpOptions = true)
 public final class SoakBlackoutCommand extends Demo {
-  static final String BUILD = "linux --package postgresql --package redis-server";
+  private static final String GUEST = "linux-blackout";
+  static final String BUILD =
+      "linux --name " + GUEST + " --package postgresql --package redis-server";
   private static final String ADDRESS = LabHosts.GUEST_ADDRESS;
-  private static final List<String> SERVICE = List.of("host");
-  private static final int MEMORY_MIB = 512;
+  private static final int MEMORY_MIB = 640;
 
   @Option(
       names = "--times",
@@ -62,6 +64,13 @@ public final class SoakBlackoutCommand extends Demo {
       description = "Let the stores leave out their syncs. The proof must then fail.")
   private boolean withoutSync;
 
+  @Option(
+      names = "--host-option",
+      paramLabel = "OPTION",
+      description =
+          "Pass an option on to 'vmft host', without its dashes, such as silence-limit=3000.")
+  private List<String> hostOptions = List.of();
+
   private Path guest;
 
   /**
@@ -78,17 +87,19 @@ public final class SoakBlackoutCommand extends Demo {
     Ranges.require("--fill", fillMiB, 0, 3000);
     Ranges.require("--stretch", stretch, 1, 100);
     LabHosts.requireLab("soak blackout");
-    guest = LinuxBoot.guest(BUILD, "linux-postgresql-redis-server");
+    guest = LinuxBoot.guest(BUILD, GUEST);
   }
 
   @Override
   protected Result run() throws IOException, InterruptedException {
     screen().line("Seed %d; files go to %s".formatted(seed(), folder()));
+    List<String> service =
+        Stream.concat(Stream.of("host"), hostOptions.stream().map(it -> "--" + it)).toList();
     TornLogs logs = new TornLogs(seed());
     try (LabHosts hosts = new LabHosts(folder(), true)) {
       hosts.tear(logs);
       hosts.setProperties(properties());
-      hosts.startAll(SERVICE);
+      hosts.startAll(service);
       screen().line(hosts.type("a", up()));
       Database database =
           new Database(
@@ -98,7 +109,7 @@ public final class SoakBlackoutCommand extends Demo {
               ADDRESS);
       try (WaitingClients clients = new WaitingClients(database, ADDRESS, fillMiB)) {
         PowerCuts.Totals cuts =
-            new PowerCuts(hosts, clients, SERVICE, List.of(ADDRESS), seed()).run(times, screen());
+            new PowerCuts(hosts, clients, service, List.of(ADDRESS), seed()).run(times, screen());
         boolean proved = cuts.lastAudit().stream().allMatch(Check::passed);
         screen().heading("Proof");
         cuts.lastAudit().forEach(screen()::check);

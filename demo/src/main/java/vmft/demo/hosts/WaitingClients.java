@@ -42,9 +42,10 @@ final class WaitingClients implements Books, AutoCloseable {
       throws IOException, InterruptedException {
     this.database = database;
     this.redis = new InetSocketAddress(address, REDIS_PORT);
+    database.runInGuest(
+        address, "redis-server --daemonize yes --protected-mode no --save \"\" --dir /tmp");
     awaitAnswer(address);
     try (RedisClient setup = connect()) {
-      var unused = setup.ask("CONFIG", "SET", "appendonly", "no");
       setup.fill(fillMiB);
     }
   }

@@ -1,0 +1,321 @@
+package vmft.inspect;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import vmft.device.disk.DiskRequest;
+import vmft.device.disk.DiskRequest.Operation;
+import vmft.log.MachineIdentity;
+import vmft.machine.Machine;
+import vmft.nbd.store.BlockStore;
+import vmft.nbd.store.FileStore;
+import vmft.playback.OfflineReplay;
+import vmft.playback.ReplayResult;
+import vmft.playback.StoredPast;
+import vmft.replay.DigestSchedule;
+import vmft.replica.Durability;
+import vmft.replica.Durability.Timing;
+import vmft.replica.runtime.NetworkInput;
+import vmft.replica.runtime.RunningReplica;
+import vmft.replica.runtime.World;
+import vmft.run.ImageCopy;
+import vmft.run.VolumeOfStore;
+import vmft.setup.TestGuests;
+import vmft.snapshot.Checkpoint;
+import vmft.store.Catalog;
+import vmft.store.ConsoleTail;
+import vmft.store.Recovery;
+import vmft.store.Store;
+import vmft.store.StoreException;
+import vmft.store.StoreFolder;
+import vmft.store.StoreLimits;
+import vmft.store.StoredVolume;
+import vmft.store.VolumePast;
+import vmft.trace.TraceHeader;
+
+/** Real machines in real folders. The simulator covers power cuts, and pairs of replicas. */
+class StoreTest {
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
+  private static final Checkpoint START = new Checkpoint(0, 0, 0);
+  private static final Timing OFTEN =
+      new Timing(Duration.ofMillis(10), Duration.ofMillis(30), TIMEOUT, TIMEOUT);
+  private static final Timing NEVER = new Timing(TIMEOUT, TIMEOUT, TIMEOUT, TIMEOUT);
+
+  @TempDir private Path folder;
+  private final ExecutorService log = Executors.newSingleThreadExecutor();
+  private final ExecutorService checkpoints = Executors.newSingleThreadExecutor();
+  private Path image = TestGuests.path("kv");
+  private Duration keep = TIMEOUT;
+
+  @AfterEach
+  void endWorkers() {
+    log.shutdown();
+    checkpoints.shutdown();
+  }
+
+  private StoreFolder files() {
+    return new StoreFolder(folder.resolve("store"));
+  }
+
+  private Store.Parts parts(MachineIdentity machine, String guest) {
+    return new Store.Parts(
+        files(),
+        Optional.empty(),
+        machine,
+        guest,
+        new StoreLimits(keep, 1 << 30, 0, 2_000, 1 << 30, 3),
+        log::execute,
+        checkpoints::execute,
+        System::currentTimeMillis,
+        new Random(1)::nextInt);
+  }
+
+  private Store.Parts parts(Machine machine) {
+    TraceHeader header = TestGuests.header(image, machine);
+    String board = TestGuests.CONFIG.withHarts(machine.harts().size()).canonicalText();
+    return parts(header.identity().withConfiguration(board), header.guestFiles());
+  }
+
+  private static void await(BooleanSupplier condition) {
+    long end = System.nanoTime() + TIMEOUT.toNanos();
+    while (!condition.getAsBoolean()) {
+      assertThat(System.nanoTime()).isLessThan(end);
+      LockSupport.parkNanos(1_000_000);
+    }
+  }
+
+  private static void finish(Store store) {
+    await(store::isIdle);
+    assertThat(store.failure()).isEmpty();
+    store.fail("the test has ended");
+    await(store::isIdle);
+  }
+
+  /**
+   * Lets a guest take random input until its store is as wanted.
+   *
+   * @param stops whether the log ends with a checkpoint
+   */
+  private void record(Timing timing, Predicate<Catalog> enough, boolean stops) throws Exception {
+    DigestSchedule digests = DigestSchedule.every(5_000).withFullEach(1_000);
+    LiveRecording inputs = new LiveRecording(digests, TestGuests.CONFIG.mac(), 5, TIMEOUT);
+    try (Machine machine = TestGuests.machine(image)) {
+      machine.powerOn(1_700_000_000_000_000_000L);
+      Store store = Store.create(parts(machine), machine, START);
+      await(store::isIdle);
+      Durability durability = new Durability(() -> store, timing);
+      durability.continueWith(store, false);
+      World world = World.withoutNetwork(bytes -> {}).storedBy(durability);
+      try (RunningReplica replica =
+          RunningReplica.restored(
+              machine, START, world, new NetworkInput(), entry -> {}, digests, it -> {})) {
+        store.listen(replica::onStore);
+        await(
+            () -> {
+              replica.input(inputs.randomInput());
+              return enough.test(Catalog.of(files()));
+            });
+        if (stops) {
+          assertThat(replica.shutDownInStore(it -> true).get()).isTrue();
+        }
+      }
+      finish(store);
+    }
+  }
+
+  private void recordLongLog(boolean stops) throws Exception {
+    record(NEVER, it -> it.logs().size() > 3 && files().bytes(last(it.logs())) > 1_000, stops);
+  }
+
+  private static String last(List<?> names) {
+    return names.get(names.size() - 1).toString();
+  }
+
+  /** Returns the digest of the recovered machine. */
+  private String recover() {
+    try (Machine machine = TestGuests.machine(image)) {
+      finish(Recovery.of(parts(machine), machine).store());
+      return machine.digest(true).toString();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"kv", "torture-accessed", "harts"})
+  void recoveryAndReplayFromEveryCheckpointReachTheSameState(String guest) throws Exception {
+    image = TestGuests.path(guest);
+    record(OFTEN, it -> it.checkpoints().size() > 5, false);
+
+    String recovered = recover();
+
+    assertThat(recover()).isEqualTo(recovered);
+    try (StoredPast past = new StoredPast(files(), folder)) {
+      assertThat(past.counts()).hasSizeGreaterThan(5).startsWith(0L);
+      for (int start : List.of(0, 2, 5)) {
+        try (OfflineReplay replay = past.replay(start)) {
+          ReplayResult result = replay.run();
+          assertThat(result.same()).as(result.difference()).isTrue();
+          assertThat(result.digest()).isEqualTo(recovered);
+        }
+      }
+    }
+  }
+
+  @Test
+  void tornEndIsCutOffAndTheStoreGoesOn() throws Exception {
+    recordLongLog(false);
+    Path file = files().path().resolve(last(Catalog.of(files()).logs()));
+    byte[] whole = Files.readAllBytes(file);
+    Files.write(file, Arrays.copyOf(whole, whole.length - 7));
+    Files.write(file, new byte[600], StandardOpenOption.APPEND);
+
+    assertThat(recover()).isEqualTo(recover());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 3})
+  void damageInAnyLogFileIsFound(int fromEnd) throws Exception {
+    recordLongLog(false);
+    List<Catalog.LogName> logs = Catalog.of(files()).logs();
+    String name = logs.get(logs.size() - 1 - fromEnd).toString();
+    flipByte(name, 40);
+
+    assertThatThrownBy(this::recover)
+        .isInstanceOf(StoreException.class)
+        .hasMessageContaining("is damaged");
+  }
+
+  @Test
+  void damagedCheckpointIsFoundAndTheEarlierPastIsLeft() throws Exception {
+    recordLongLog(true);
+    String name = Catalog.of(files()).newest().toString();
+    flipByte(name, (int) files().bytes(name) - 30);
+
+    assertThatThrownBy(this::recover).hasMessageStartingWith(name + " is damaged");
+    try (StoredPast past = new StoredPast(files(), folder)) {
+      assertThat(past.damage()).singleElement().asString().contains(name);
+      assertThat(past.counts()).containsExactly(0L);
+    }
+  }
+
+  private void flipByte(String name, int offset) throws IOException {
+    byte[] bytes = Files.readAllBytes(files().path().resolve(name));
+    bytes[offset] ^= 1;
+    Files.write(files().path().resolve(name), bytes);
+  }
+
+  @Test
+  void deletedLastLogFileIsMissed() throws Exception {
+    recordLongLog(false);
+    files().delete(last(Catalog.of(files()).logs()));
+
+    assertThatThrownBy(this::recover).hasMessageContaining("the file that continues it is missing");
+  }
+
+  @Test
+  void releaseWithOtherResultsContinuesOnlyALogThatEndsWithACheckpoint() throws Exception {
+    recordLongLog(false);
+    assertThatThrownBy(this::recoverInLaterRelease).hasMessageContaining("can replay its log");
+
+    var unused = recover();
+    recoverInLaterRelease();
+  }
+
+  private void recoverInLaterRelease() {
+    try (Machine machine = TestGuests.machine(image)) {
+      Store.Parts now = parts(machine);
+      finish(
+          Recovery.of(parts(now.machine().withEngine("jit 999"), now.guestFiles()), machine)
+              .store());
+    }
+  }
+
+  @Test
+  void storeWithoutAPastKeepsOneChainThatOnlyItsOwnerReads() throws Exception {
+    keep = Duration.ZERO;
+    record(OFTEN, it -> it.checkpoints().stream().anyMatch(name -> name.number() > 12), true);
+
+    Catalog left = Catalog.of(files());
+    assertThat(left.checkpoints()).isEqualTo(left.chainOf(left.newest())).hasSizeLessThan(5);
+    assertThat(left.logs()).isEqualTo(left.logsFrom(left.newest().position()));
+    for (String name : files().names()) {
+      assertThat(Files.getPosixFilePermissions(files().path().resolve(name)))
+          .isEqualTo(PosixFilePermissions.fromString("rw-------"));
+    }
+    assertThat(recover()).isNotEmpty();
+  }
+
+  @Test
+  void volumeGoesBackToEachCheckpoint() throws Exception {
+    Random random = new Random(3);
+    Path file = folder.resolve("volume");
+    List<byte[]> before = new ArrayList<>();
+    try (Machine machine = TestGuests.machine(image);
+        BlockStore disk = FileStore.create(file, 300 * 1024 + 512)) {
+      machine.powerOn(0);
+      StoredVolume volume = new VolumeOfStore(disk);
+      Store.Parts plain = parts(machine);
+      Store store =
+          Store.create(
+              new Store.Parts(
+                  files(),
+                  Optional.of(volume),
+                  plain.machine(),
+                  plain.guestFiles(),
+                  plain.limits(),
+                  plain.log(),
+                  plain.checkpoints(),
+                  plain.millis(),
+                  plain.salts()));
+      for (int round = 0; round < 4; round++) {
+        before.add(Files.readAllBytes(file));
+        store.checkpoint(Store.Purpose.ORIGIN, machine, START, ConsoleTail.EMPTY, 0, true);
+        for (int change = 0; change < 12; change++) {
+          DiskRequest request = randomChange(random, (int) volume.bytes() / 512);
+          assertThat(store.beforeChange(request)).isTrue();
+          long cut = store.cut(0, 0, true);
+          await(() -> store.synced() >= cut);
+          volume.change(request);
+        }
+      }
+      finish(store);
+    }
+
+    for (Catalog.CheckpointName checkpoint : Catalog.of(files()).checkpoints()) {
+      try (BlockStore copy = ImageCopy.of(file, folder.resolve("copy"))) {
+        VolumePast.rewind(files(), checkpoint, new VolumeOfStore(copy));
+      }
+      assertThat(folder.resolve("copy")).hasBinaryContent(before.remove(0));
+    }
+    assertThat(before).isEmpty();
+  }
+
+  private static DiskRequest randomChange(Random random, int sectors) {
+    int first = random.nextInt(sectors);
+    byte[] data = new byte[512 * (1 + random.nextInt(sectors - first))];
+    random.nextBytes(data);
+    return random.nextInt(4) == 0
+        ? new DiskRequest(0, Operation.WRITE_ZEROES_AND_UNMAP, first * 512L, data.length)
+        : new DiskRequest(0, Operation.WRITE, first * 512L, data.length, data);
+  }
+}
