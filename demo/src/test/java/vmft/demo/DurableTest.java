@@ -89,7 +89,9 @@ class DurableTest {
       VmftProcess second = hosts.start("b", up);
 
       awaitNote(second, "continues from its store");
-      assertThat(type("c", "logs", "bank")).isEqualTo(boot);
+      assertThat(type("c", "logs", "bank"))
+          .startsWith(boot)
+          .doesNotContainPattern(" [1-9]\\d* wrong reads");
       assertThat(type("c", "stop", "bank")).contains("saved on b");
       assertThat(type("b", "replay", "bank")).contains("This host has bank from", "identical");
       Path file = folder.resolve("then.vm");

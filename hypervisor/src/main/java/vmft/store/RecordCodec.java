@@ -6,7 +6,6 @@ import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import vmft.core.Checksum;
@@ -157,6 +156,8 @@ final class RecordCodec {
   }
 
   private static byte[] rest(ByteBuffer in) {
-    return Arrays.copyOfRange(in.array(), in.position(), in.limit());
+    byte[] rest = new byte[in.remaining()];
+    in.get(rest);
+    return rest;
   }
 }
