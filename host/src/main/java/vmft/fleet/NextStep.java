@@ -82,6 +82,9 @@ public sealed interface NextStep {
   /** How long each host is given to act before the next one in turn does. */
   Duration TURN = Duration.ofSeconds(5);
 
+  /** The same for a host that is up, and has a store to recover. */
+  Duration RECOVERY = Duration.ofSeconds(20);
+
   /**
    * How this host takes part.
    *
@@ -132,7 +135,7 @@ public sealed interface NextStep {
       return beside(fleet, machine, here, part, holder.get());
     }
     if (!machine.currentStores().isEmpty() && !here.hasMemoryOf(machine)) {
-      return recover(machine, description.blueprint().storage(), here);
+      return recover(fleet, machine, description.blueprint().storage(), here);
     }
     return start(machine, description.blueprint().storage(), here, part.invited());
   }
@@ -178,7 +181,7 @@ public sealed interface NextStep {
   }
 
   /** No replica answers, and a store has the machine. */
-  private static NextStep recover(MachineRecord machine, Storage storage, Here here) {
+  private static NextStep recover(Fleet fleet, MachineRecord machine, Storage storage, Here here) {
     Optional<Copy> store = here.currentStore(machine);
     Optional<Copy> copy = here.currentCopy(machine).filter(it -> storage == Storage.COPIES);
     if (store.isEmpty()) {
@@ -193,7 +196,8 @@ public sealed interface NextStep {
     // The holder's host comes first, so that usually only one host does the work.
     Copy first = machine.currentStores().get(0);
     boolean hasLead = !first.equals(store.get()) && machine.faultOf(first).isEmpty();
-    return hasLead && machine.silence().compareTo(TURN) < 0
+    boolean isUp = fleet.host(first.host()).flatMap(HostRecord::present).isPresent();
+    return hasLead && machine.silence().compareTo(isUp ? RECOVERY : TURN) < 0
         ? new Wait(Reason.TURN)
         : new Recover(store.get(), copy);
   }

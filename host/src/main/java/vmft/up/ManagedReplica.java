@@ -3,6 +3,7 @@ package vmft.up;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -72,6 +73,7 @@ final class ManagedReplica implements ProtectedRun.Role {
   private Optional<Copy> copy = Optional.empty();
   private Optional<SnapshotFile> resumed = Optional.empty();
   private Optional<Recovery> recovered = Optional.empty();
+  private long recoveryNanos;
   private Optional<GatewayClient> cable = Optional.empty();
 
   /** Empty unless the machine is durable. */
@@ -223,7 +225,9 @@ final class ManagedReplica implements ProtectedRun.Role {
           header.continued(),
           header.guestFiles(),
           machine -> {
+            long start = System.nanoTime();
             recovered = Optional.of(source.recover(machine));
+            recoveryNanos = System.nanoTime() - start;
             return recovered.get().at();
           });
     } catch (StoreException e) {
@@ -303,8 +307,11 @@ final class ManagedReplica implements ProtectedRun.Role {
 
   private String how() {
     if (recovered.isPresent()) {
-      return "continues from its store, after %d entries of log,"
-          .formatted(recovered.get().entries());
+      return String.format(
+          Locale.ROOT,
+          "continues from its store (checkpoint and %,d log entries in %.1f s)",
+          recovered.get().entries(),
+          recoveryNanos / 1e9);
     }
     return resumed.isPresent() ? "continues" : "starts";
   }

@@ -65,8 +65,8 @@ class DurableMachineTest {
     Situation at = durable(Map.of());
 
     assertThat(at.step(having(ON_A))).isEqualTo(new Recover(ON_A, Optional.empty()));
-    assertThat(at.step(having(ON_B))).isEqualTo(new Wait(Reason.TURN));
-    assertThat(at.passes(5).step(having(ON_B))).isEqualTo(new Recover(ON_B, Optional.empty()));
+    assertThat(at.passes(19).step(having(ON_B))).isEqualTo(new Wait(Reason.TURN));
+    assertThat(at.passes(1).step(having(ON_B))).isEqualTo(new Recover(ON_B, Optional.empty()));
   }
 
   @Test

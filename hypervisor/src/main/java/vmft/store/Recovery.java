@@ -108,7 +108,7 @@ public record Recovery(Store store, Checkpoint at, ConsoleTail console, boolean 
       LogEntry.Control checkpoint = new LogEntry.Control(at.count(), Command.CHECKPOINT);
       store.append(checkpoint);
       machine.apply(checkpoint);
-      store.checkpoint(Store.Purpose.SHORTCUT, machine, at, console, store.end(), true);
+      store.checkpoint(Store.Purpose.RECOVERY, machine, at, console, store.end(), true);
     }
     var unused = store.cut(at.count(), at.guestTicks(), true);
     return new Recovery(store, at, console, replay.endsWithPowerOff(), entries);

@@ -58,7 +58,9 @@ public final class Store {
     /** The log does not lead to it. Nothing can be recovered until it is durable. */
     ORIGIN,
     /** It spares a recovery the log before it. */
-    SHORTCUT
+    SHORTCUT,
+    /** The same at the end of a recovery. It is never full, because clients are waiting. */
+    RECOVERY
   }
 
   private record Taken(SnapshotHeader header, CheckpointName name, MachineSnapshot state) {}
@@ -198,10 +200,10 @@ public final class Store {
     long number = ++lastCheckpoint;
     boolean full;
     synchronized (this) {
-      full =
-          lastSnapshot == 0
-              || changes >= parts.limits.maxChanges()
-              || changesBytes > Math.max(fullBytes, parts.limits.minChangesBytes());
+      boolean chainIsLong =
+          changes >= parts.limits.maxChanges()
+              || changesBytes > Math.max(fullBytes / 2, parts.limits.minChangesBytes());
+      full = lastSnapshot == 0 || (chainIsLong && purpose != Purpose.RECOVERY);
       changesBytes = full ? 0 : changesBytes;
       origin = purpose == Purpose.ORIGIN ? number : origin;
       unwritten++;

@@ -9,7 +9,6 @@ import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
-import java.util.Random;
 import java.util.concurrent.TimeUnit;
 
 /** One connection to Redis. It never connects again. For one thread, except {@link #close}. */
@@ -71,17 +70,6 @@ public final class RedisClient implements AutoCloseable {
     }
     int length = Integer.parseInt(first.substring(1));
     return length < 0 ? "" : new String(in.readNBytes(length + 2), 0, length, ISO_8859_1);
-  }
-
-  /** Stores values that cannot be compressed. */
-  public void fill(int mebibytes) throws IOException {
-    Random random = new Random(0);
-    byte[] value =
-        new byte[(1 << 20) - 64]; // with its header, it fits a size class of the allocator
-    for (int key = 0; key < mebibytes; key++) {
-      random.nextBytes(value);
-      var unused = ask("SET", "fill:" + key, new String(value, ISO_8859_1));
-    }
   }
 
   private String line() throws IOException {

@@ -45,9 +45,10 @@ final class WaitingClients implements Books, AutoCloseable {
     database.runInGuest(
         address, "redis-server --daemonize yes --protected-mode no --save \"\" --dir /tmp");
     awaitAnswer(address);
-    try (RedisClient setup = connect()) {
-      setup.fill(fillMiB);
-    }
+    // With its header, such a value fits a size class of the allocator.
+    String fill =
+        "for key in $(seq %d); do head -c 1048500 /dev/urandom | redis-cli -x set $key; done";
+    database.runInGuest(address, fill.formatted(fillMiB) + " >/dev/null");
   }
 
   private RedisClient connect() throws IOException {
