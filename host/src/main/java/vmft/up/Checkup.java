@@ -20,6 +20,7 @@ import vmft.core.Daemon;
 import vmft.core.MachineId;
 import vmft.fleet.Backup;
 import vmft.fleet.Blueprint;
+import vmft.fleet.Copy;
 import vmft.fleet.Description;
 import vmft.fleet.Fleet;
 import vmft.fleet.Health;
@@ -142,7 +143,10 @@ public record Checkup(
     }
     String clients = machine.described().map(it -> clients(it.blueprint(), fleet)).orElse("");
     if (machine.described().filter(it -> it.blueprint().isDurable()).isPresent()) {
-      text.append(". It is durable");
+      String stores =
+          machine.currentStores().stream().map(Copy::host).collect(Collectors.joining(" and "));
+      text.append(". It is durable, with ")
+          .append(stores.isEmpty() ? "no store" : "stores on " + stores);
     }
     return text + "." + (clients.isEmpty() ? "" : " Clients: " + clients);
   }

@@ -237,11 +237,20 @@ public record MachineFolder(String host, Path path) {
     return names(blueprint, COPY, "").stream().findFirst().map(id -> volume(blueprint, id));
   }
 
-  /** The replica that comes next needs none of them, so the arbiter names none as current. */
-  void deleteStores(Blueprint blueprint) throws IOException {
+  /**
+   * @param kept id of the only one that the arbiter may name as current; empty for none
+   */
+  void deleteStores(Blueprint blueprint, String kept) throws IOException {
     for (String id : names(blueprint, STORE, "")) {
-      Folders.delete(store(blueprint, id).path());
+      if (!id.equals(kept)) {
+        Folders.delete(store(blueprint, id).path());
+      }
     }
+  }
+
+  /** The last one stays, because the claim of the process that wrote it may still win. */
+  void deleteStoresOfFailedStarts(Blueprint blueprint) throws IOException {
+    deleteStores(blueprint, names(blueprint, STORE, "").stream().findFirst().orElse(""));
   }
 
   // ---- cleaning up -----------------------------------------------------------------------------

@@ -196,7 +196,7 @@ final class ManagedReplica implements ProtectedRun.Role {
     if (blueprint.hasSeparateDisks()) {
       var unused = assembly.ownServer(); // refuses before the copy loses its id
     }
-    folder.deleteStores(blueprint);
+    folder.deleteStores(blueprint, "");
     if (blueprint.storage() == Blueprint.Storage.COPIES) {
       copy = Optional.of(folder.recycleCopy(blueprint));
     }
@@ -207,7 +207,7 @@ final class ManagedReplica implements ProtectedRun.Role {
 
   private PreparedMachine starting(MachineAssembly assembly, Start start) throws IOException {
     copy = start.copy();
-    folder.deleteStores(blueprint);
+    folder.deleteStoresOfFailedStarts(blueprint);
     resumed = start.resumes() ? Optional.of(SnapshotFile.open(savedFile())) : Optional.empty();
     PreparedMachine machine =
         resumed.isPresent() ? assembly.resuming(copy, resumed.get()) : assembly.booting(copy);
@@ -231,9 +231,9 @@ final class ManagedReplica implements ProtectedRun.Role {
             return recovered.get().at();
           });
     } catch (StoreException e) {
-      throw source.unusable(sight.machine(), e);
+      throw source.unusable(e);
     } catch (IllegalArgumentException e) { // a later release has written it
-      throw source.unusable(sight.machine(), new StoreException(e.getMessage(), e));
+      throw source.unusable(new StoreException(e.getMessage(), e));
     }
   }
 

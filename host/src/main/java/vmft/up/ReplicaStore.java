@@ -53,6 +53,7 @@ final class ReplicaStore implements AutoCloseable {
   private static final int STRETCH = Integer.getInteger("vmft.checkpointStretch", 1);
 
   private final Registry registry;
+  private final MachineRecord seen;
   private final String name;
   private final Copy id;
   private final StoreFolder files;
@@ -78,6 +79,7 @@ final class ReplicaStore implements AutoCloseable {
    */
   ReplicaStore(Registry registry, MachineFolder folder, MachineRecord machine, Copy id) {
     this.registry = registry;
+    this.seen = machine;
     this.name = machine.name();
     this.id = id;
     this.blueprint = machine.description().orElseThrow().blueprint();
@@ -136,7 +138,9 @@ final class ReplicaStore implements AutoCloseable {
       at = new Checkpoint(0, 0, 0);
     }
     Store first = use(Store.create(parts, machine.machine(), at));
-    var unused = isWritten(first); // if not, the machine starts, and the store lapses
+    if (!isWritten(first)) { // the machine starts without it, and no recovery may wait for it
+      var unused = write(seen.nextRecord(id, State.LAPSED, first.failure().orElseThrow()));
+    }
     durability.continueWith(first, false);
   }
 
@@ -158,10 +162,10 @@ final class ReplicaStore implements AutoCloseable {
   }
 
   /** Tells the arbiter, and returns what to tell the operator. */
-  VmftException unusable(MachineRecord machine, StoreException cause) {
-    StoreRecord next = machine.nextRecord(id, State.UNUSABLE, cause.getMessage());
-    if (machine.faultOf(id).filter(it -> it.why().equals(next.why())).isEmpty()) {
-      var unused = registry.attempt(registry.records().store(name, next), ANSWER);
+  VmftException unusable(StoreException cause) {
+    StoreRecord next = seen.nextRecord(id, State.UNUSABLE, cause.getMessage());
+    if (seen.faultOf(id).filter(it -> it.why().equals(next.why())).isEmpty()) {
+      var unused = write(next);
     }
     return new VmftException(
         Failure.FAILED,

@@ -201,11 +201,7 @@ final class Steward implements AutoCloseable {
         }
         if (currentBackup && now - renewedAt >= RENEWAL_NANOS) {
           Backup backup =
-              new Backup(
-                  folder.host(),
-                  Optional.of(replica.address()),
-                  charge.copy(),
-                  charge.store().map(ReplicaStore::id).orElse(""));
+              new Backup(folder.host(), Optional.of(replica.address()), charge.copy(), storeId());
           if (registry.attempt(registry.records().backup(name, status.term(), backup), ANSWER)
               != Verdict.UNKNOWN) {
             renewedAt = now;
@@ -226,6 +222,7 @@ final class Steward implements AutoCloseable {
         }
         if (!tidy && (status.state() == ReplicaState.BACKUP || status.state().isLive())) {
           tidy = true;
+          folder.deleteStores(blueprint, storeId());
           PreparedMachine machine = charge.with().prepared();
           folder.keepOnly(
               blueprint,
@@ -238,6 +235,10 @@ final class Steward implements AutoCloseable {
       }
       TimeUnit.MILLISECONDS.sleep(TICK_MILLIS);
     }
+  }
+
+  private String storeId() {
+    return charge.store().map(ReplicaStore::id).orElse("");
   }
 
   private void read() throws IOException {

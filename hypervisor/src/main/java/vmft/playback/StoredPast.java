@@ -17,6 +17,7 @@ import vmft.machine.Machine;
 import vmft.store.Catalog;
 import vmft.store.Catalog.CheckpointName;
 import vmft.store.CheckpointReader;
+import vmft.store.LogReader;
 import vmft.store.SnapshotHeader;
 import vmft.store.StoreException;
 import vmft.store.StoreFiles;
@@ -39,6 +40,7 @@ public final class StoredPast implements Recording, Starts, AutoCloseable {
   private final List<CheckpointName> starts = new ArrayList<>();
   private final List<Long> counts = new ArrayList<>();
   private final List<String> damage = new ArrayList<>();
+  private LogReader logFiles;
   private StoredLog log;
   private MachineIdentity identity;
   private TracedMachine machine;
@@ -59,13 +61,18 @@ public final class StoredPast implements Recording, Starts, AutoCloseable {
 
   private void open(Path source) {
     catalog.checkpoints().forEach(name -> readers.put(name, new CheckpointReader(files, name)));
+    if (catalog.starts().isEmpty()) {
+      throw new StoreException("it has no checkpoint with its log");
+    }
+    // Before anything takes time, in which the store could delete them.
+    logFiles = new LogReader(files, catalog, catalog.starts().get(0).position());
     Map<CheckpointName, SnapshotHeader> intact = intactCheckpoints();
     List<CheckpointName> usable =
         catalog.starts().stream()
             .filter(it -> intact.keySet().containsAll(catalog.chainOf(it)))
             .toList();
     if (usable.isEmpty()) {
-      throw new StoreException(damage.stream().findFirst().orElse("it has no checkpoint yet"));
+      throw new StoreException(damage.get(0));
     }
     SnapshotHeader newest = intact.get(usable.get(usable.size() - 1));
     TraceHeader description =
@@ -75,7 +82,7 @@ public final class StoredPast implements Recording, Starts, AutoCloseable {
     try (Machine blank = machine.blank(machine.forDebugger())) {
       identity = description.identity().withEngine(blank.engineIdentity());
     }
-    log = new StoredLog(files, catalog, usable.get(0).position(), identity);
+    log = new StoredLog(logFiles, identity);
     log.damage().ifPresent(damage::add);
     for (int i = 0; i < usable.size(); i++) {
       CheckpointName start = usable.get(i);
@@ -208,8 +215,8 @@ public final class StoredPast implements Recording, Starts, AutoCloseable {
   @Override
   public void close() {
     readers.values().forEach(CheckpointReader::close);
-    if (log != null) {
-      log.close();
+    if (logFiles != null) {
+      logFiles.close();
     }
   }
 }

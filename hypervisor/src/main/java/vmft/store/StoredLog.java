@@ -15,7 +15,7 @@ import vmft.store.LogRecord.Header;
  * The readable part of a store's log, with an index. It ends at damage, and does not grow with the
  * store. For any thread.
  */
-public final class StoredLog implements AutoCloseable {
+public final class StoredLog {
   private static final int RECORDS_PER_MARK = 256;
 
   /**
@@ -43,11 +43,11 @@ public final class StoredLog implements AutoCloseable {
   private long replayableFrom;
 
   /**
-   * @param position of the first entry that is needed
+   * @param reader must stay open
    * @param machine as this release runs it
    */
-  public StoredLog(StoreFiles files, Catalog catalog, long position, MachineIdentity machine) {
-    reader = new LogReader(files, catalog, position);
+  public StoredLog(LogReader reader, MachineIdentity machine) {
+    this.reader = reader;
     try {
       index(reader.fromStart(), Header.replayOf(machine));
     } catch (StoreException e) {
@@ -135,10 +135,5 @@ public final class StoredLog implements AutoCloseable {
         return ready.next();
       }
     };
-  }
-
-  @Override
-  public void close() {
-    reader.close();
   }
 }

@@ -150,7 +150,9 @@ public final class Durability {
     store = ready;
     ended = off;
     binding = true;
-    report = new Report(Stage.KEPT, null);
+    report =
+        new Report(
+            ready.failure().isEmpty() ? Stage.KEPT : Stage.FAILED, ready.failure().orElse(null));
   }
 
   boolean exists() {

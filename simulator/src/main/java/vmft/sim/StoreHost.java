@@ -3,6 +3,7 @@ package vmft.sim;
 import static vmft.sim.EventQueue.MILLISECOND;
 
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,9 +37,12 @@ final class StoreHost {
   /** Null while it has none, like the next two. */
   StoreReplica replica;
 
-  SimFiles files;
   String copy;
-  private String store;
+
+  /** The store that was used last. */
+  SimFiles files;
+
+  private final Map<String, SimFiles> stores = new LinkedHashMap<>();
 
   long fullUntil;
   long slowUntil;
@@ -81,8 +85,10 @@ final class StoreHost {
     end(false);
     offUntil = Math.max(offUntil, world.time.now() + duration);
     volume.losePower(random);
-    if (files != null && files.losePower()) {
-      world.log.count(Figure.TORN);
+    for (SimFiles store : stores.values()) {
+      if (store.losePower()) {
+        world.log.count(Figure.TORN);
+      }
     }
   }
 
@@ -104,7 +110,9 @@ final class StoreHost {
 
   private void takeStep(MachineRecord machine) {
     Optional<StoreReplica> holder = world.replicaOf(machine.holder());
-    Here here = new Here(name, setOf(copy), Optional.empty(), true, setOf(store));
+    Here here =
+        new Here(
+            name, copy == null ? Set.of() : Set.of(copy), Optional.empty(), true, stores.keySet());
     NextStep step =
         NextStep.of(
             new Fleet(List.of(), Map.of(machine.name(), machine)),
@@ -117,23 +125,24 @@ final class StoreHost {
       recover(machine, recover.store());
     } else if (step instanceof NextStep.Join) {
       copy = world.hasVolume ? world.newId() : null;
-      newReplica(false).join(holder.orElseThrow());
+      stores.clear();
+      newReplica(newStore()).join(holder.orElseThrow());
     } else if (step instanceof NextStep.Start && machine.phase() == Holder.Phase.NEW) {
-      newReplica(false).boot(machine.term() + 1);
+      stores.values().removeIf(it -> it != files);
+      newReplica(newStore()).boot(machine.term() + 1);
     }
   }
 
-  private static Set<String> setOf(String id) {
-    return id == null ? Set.of() : Set.of(id);
+  private String newStore() {
+    String id = world.newId();
+    stores.put(
+        id,
+        new SimFiles(random.fork(), this::onAccess, () -> world.time.now() < fullUntil, world.bug));
+    return id;
   }
 
-  private StoreReplica newReplica(boolean keepsStore) {
-    if (!keepsStore) {
-      store = world.newId();
-      files =
-          new SimFiles(
-              random.fork(), this::onAccess, () -> world.time.now() < fullUntil, world.bug);
-    }
+  private StoreReplica newReplica(String store) {
+    files = stores.get(store);
     replica = new StoreReplica(this, new Copy(name, store));
     return replica;
   }
@@ -141,7 +150,7 @@ final class StoreHost {
   private void recover(MachineRecord machine, Copy own) {
     world.log.add(name + " recovers its store", 0, "");
     try {
-      newReplica(true).recover(machine.term() + 1);
+      newReplica(own.id()).recover(machine.term() + 1);
     } catch (StoreException e) {
       end(true);
       world.log.add(name + " cannot recover:", 0, e.getMessage());

@@ -14,6 +14,7 @@ import vmft.device.disk.RemoteDisk.Use;
 import vmft.fleet.Backup;
 import vmft.fleet.Copy;
 import vmft.fleet.Holder;
+import vmft.fleet.StoreRecord;
 import vmft.fleet.StoreRecord.State;
 import vmft.log.MachineIdentity;
 import vmft.protocol.HaltCause;
@@ -141,7 +142,12 @@ final class StoreReplica {
   }
 
   private void startOnceWritten(Store store, long term, Checkpoint at) {
-    if (store.isIdle()) {
+    if (store.isIdle()
+        && store.failure().isPresent()
+        && world.arbiter.read().faultOf(id).isEmpty()) {
+      StoreRecord lapsed = world.arbiter.read().nextRecord(id, State.LAPSED, "");
+      world.arbiter.record(lapsed, it -> alive(() -> startOnceWritten(store, term, at)).run());
+    } else if (store.isIdle()) {
       durability.continueWith(store, false);
       claimAndStart(term, at);
     } else {
