@@ -24,6 +24,7 @@ import vmft.net.Publication;
 import vmft.run.Disks;
 import vmft.run.MachineOffer.Services;
 import vmft.run.Ports;
+import vmft.store.SnapshotFile;
 import vmft.tls.Hosts;
 import vmft.up.Blueprints;
 import vmft.up.MachineFolder;
@@ -318,6 +319,11 @@ final class WishOptions {
     }
     if (content != null && !Files.isRegularFile(content)) {
       throw VmftException.badInput("--volume-from: %s is no file", content);
+    }
+    if (content != null && SnapshotFile.isSnapshot(content)) {
+      throw VmftException.badInput(
+          "--volume-from: expected a raw image, found a saved machine; its volume would be %s",
+          SnapshotFile.volumeOf(content));
     }
     require(
         "--address",
