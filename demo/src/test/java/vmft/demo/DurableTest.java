@@ -22,6 +22,7 @@ import vmft.event.Event;
 import vmft.store.SnapshotFile;
 
 /** A durable machine on three local hosts, with the commands that operators type. */
+@Tag("slow")
 class DurableTest {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final List<String> HOSTS = List.of("a", "b", "c");
@@ -110,7 +111,6 @@ class DurableTest {
   }
 
   @Test
-  @Tag("slow")
   void demoProvesThatNothingIsLost() throws Exception {
     assertThat(type("demo", "demo", "blackout", "--dir", folder.resolve("run").toString()))
         .contains("PROVED: all hosts died");
