@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import vmft.control.MachineReport;
@@ -163,12 +164,14 @@ record ListedMachines(
                 () ->
                     VmftException.badInput(
                         "only a machine of './vmft up --durable' has a past, and that needs a list of hosts"));
-    return FlightRecorder.find(hosts, name)
-        .or(() -> FlightRecorder.find(hosts, MachineId.displayName(name)))
+    Function<String, Optional<MachineRecord>> arbiter =
+        it -> ask(tls, it).fleet().map(fleet -> fleet.machine(it));
+    return FlightRecorder.find(hosts, name, arbiter)
+        .or(() -> FlightRecorder.find(hosts, MachineId.displayName(name), arbiter))
         .orElseGet(
             () -> {
               MachineRecord machine = ask(tls, name).one(name).machine();
-              return FlightRecorder.find(hosts, machine.name())
+              return FlightRecorder.find(hosts, machine.name(), it -> Optional.of(machine))
                   .orElseThrow(() -> FlightRecorder.missing(machine));
             });
   }

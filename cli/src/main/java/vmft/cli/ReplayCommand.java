@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -35,6 +36,7 @@ import vmft.playback.ReplayResult;
 import vmft.playback.TracedMachine;
 import vmft.replay.Output;
 import vmft.setup.Engine;
+import vmft.store.StoreException;
 import vmft.tls.Hosts;
 import vmft.trace.TraceReader;
 import vmft.up.FlightRecorder;
@@ -147,7 +149,8 @@ public final class ReplayCommand implements Callable<Integer> {
     Optional<Hosts> hosts = isName ? ThisHost.list(TlsOptions.usual()) : Optional.empty();
     if (hosts.isPresent()
         && (!file.toString().contains(".")
-            || FlightRecorder.find(hosts.get(), file.toString()).isPresent())) {
+            || FlightRecorder.find(hosts.get(), file.toString(), it -> Optional.empty())
+                .isPresent())) {
       return replayPast(ListedMachines.recorder(TlsOptions.usual(), file.toString()));
     }
     if (at != null) {
@@ -168,17 +171,23 @@ public final class ReplayCommand implements Callable<Integer> {
       throw VmftException.badInput(
           "choose one of --at and --to, and one of --gdb and --last-write");
     }
+    Consumer<String> operator = EventSink.human(System.err)::note;
     return recorder.read(
-        EventSink.human(System.err)::note,
+        operator,
         past -> {
-          to = at == null ? to : new Moment(recorder.cutAt(past, at).horizon(), 0);
+          to = at == null ? to : new Moment(recorder.cutAt(past, at, operator).horizon(), 0);
           if (gdb != null || lastWrite != null) {
             return debug(
                 new TraceDebugger(past.machine(), past, past, spec.commandLine().getOut()));
           }
+          showConsole(past.earlierConsole());
           try (OfflineReplay replay = past.replay(0).onOutput(this::show)) {
             if (to == null) {
-              return report(replay.run());
+              int code = report(replay.run());
+              if (!past.damage().isEmpty()) {
+                throw new StoreException(past.damage().get(0));
+              }
+              return code;
             }
             replay.runTo(to.in(past));
             return ExitStatus.OK.code();
@@ -271,8 +280,14 @@ public final class ReplayCommand implements Callable<Integer> {
   }
 
   private void show(Output output) {
-    if ((console || to != null) && output.kind() == OutputKind.CONSOLE) {
-      System.out.write(output.data(), 0, output.data().length);
+    if (output.kind() == OutputKind.CONSOLE) {
+      showConsole(output.data());
+    }
+  }
+
+  private void showConsole(byte[] bytes) {
+    if (console || to != null) {
+      System.out.write(bytes, 0, bytes.length);
       System.out.flush();
     }
   }

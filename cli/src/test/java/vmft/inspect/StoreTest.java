@@ -186,7 +186,7 @@ class StoreTest {
     recordLongLog(false);
     Path file = files().path().resolve(last(Catalog.of(files()).logs()));
     byte[] whole = Files.readAllBytes(file);
-    Files.write(file, Arrays.copyOf(whole, whole.length - 7));
+    Files.write(file, Arrays.copyOf(whole, 37), StandardOpenOption.APPEND);
     Files.write(file, new byte[600], StandardOpenOption.APPEND);
 
     assertThat(recover()).isEqualTo(recover());
@@ -206,8 +206,14 @@ class StoreTest {
   }
 
   @Test
-  void damagedCheckpointIsFoundAndTheEarlierPastIsLeft() throws Exception {
+  void damagedCheckpointIsFoundAndAnEarlierOneReplacesIt() throws Exception {
     recordLongLog(true);
+    assertThat(Recovery.fallBack(files())).isFalse();
+    String digest;
+    try (StoredPast past = new StoredPast(files(), folder);
+        OfflineReplay replay = past.replay(0)) {
+      digest = replay.run().digest();
+    }
     String name = Catalog.of(files()).newest().toString();
     flipByte(name, (int) files().bytes(name) - 30);
 
@@ -216,6 +222,37 @@ class StoreTest {
       assertThat(past.damage()).singleElement().asString().contains(name);
       assertThat(past.counts()).containsExactly(0L);
     }
+    assertThat(Recovery.fallBack(files())).isTrue();
+    assertThat(recover()).isEqualTo(digest);
+  }
+
+  @Test
+  void damagedCheckpointStaysIfTheLogCannotReplaceIt() throws Exception {
+    recordLongLog(true);
+    Catalog before = Catalog.of(files());
+    flipByte(before.newest().toString(), (int) files().bytes(before.newest().toString()) - 30);
+    flipByte(before.logs().get(1).toString(), 40);
+
+    assertThat(Recovery.fallBack(files())).isFalse();
+    assertThat(Catalog.of(files())).isEqualTo(before);
+  }
+
+  @Test
+  void lostEndThatWasSyncedIsNoTornEnd() throws Exception {
+    recordLongLog(false);
+    Catalog catalog = Catalog.of(files());
+    assertThat(catalog.marks()).hasSize(1);
+    Catalog.SyncMark mark = catalog.marks().get(0);
+    for (Catalog.LogName log : catalog.logs()) {
+      Path file = files().path().resolve(log.toString());
+      if (log.number() == mark.file()) {
+        Files.write(file, Arrays.copyOf(Files.readAllBytes(file), (int) mark.bytes() - 1));
+      } else if (log.number() > mark.file()) {
+        Files.delete(file);
+      }
+    }
+
+    assertThatThrownBy(this::recover).hasMessageContaining("is damaged");
   }
 
   private void flipByte(String name, int offset) throws IOException {

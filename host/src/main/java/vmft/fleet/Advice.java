@@ -172,7 +172,7 @@ public final class Advice {
     String other =
         differences.contains(Setting.GUEST) ? " A second machine needs another --name." : "";
     return what.isEmpty()
-        ? "%s is running. %s".formatted(name, change)
+        ? "%s is %s. %s".formatted(name, stop.isEmpty() ? "not running" : "running", change)
         : "%s has %s.%s To use it as it is: ./vmft up %1$s. %s"
             .formatted(name, what, other, change);
   }

@@ -9,24 +9,11 @@ import java.util.Set;
  * @param copies ids of its copies of the disk
  * @param savedBy the replica whose memory is saved here; empty if there is none
  * @param hasGuest whether it has all files of the guest
- * @param stores ids of its stores
  */
-public record Here(
-    String host,
-    Set<String> copies,
-    Optional<String> savedBy,
-    boolean hasGuest,
-    Set<String> stores) {
-  /** Without a store. */
-  public Here(String host, Set<String> copies, Optional<String> savedBy, boolean hasGuest) {
-    this(host, copies, savedBy, hasGuest, Set.of());
-  }
-
-  /** This host's store, if the machine may be recovered from it. */
+public record Here(String host, Set<String> copies, Optional<String> savedBy, boolean hasGuest) {
+  /** This host's store, if it counts. Whether its files are there, only a recovery finds out. */
   public Optional<Copy> currentStore(MachineRecord machine) {
-    return machine.currentStores().stream()
-        .filter(store -> store.host().equals(host) && stores.contains(store.id()))
-        .findFirst();
+    return machine.currentStores().stream().filter(store -> store.host().equals(host)).findFirst();
   }
 
   /** This host's copy, if it is current. */

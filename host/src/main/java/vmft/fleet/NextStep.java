@@ -49,7 +49,7 @@ public sealed interface NextStep {
         case SAVED_ELSEWHERE -> machine.holder().host().equals(here.host());
         case NO_CURRENT_COPY -> hasCopy;
         case NO_GUEST -> hasCopy || hasStore;
-        case STORED_ELSEWHERE -> hasStore;
+
         default -> false;
       };
     }

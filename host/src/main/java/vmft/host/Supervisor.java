@@ -167,8 +167,8 @@ final class Supervisor implements AutoCloseable {
       startedAt = System.nanoTime();
       if (code != 0) {
         notes.accept(
-            "The replica of %s has ended: %s See %s"
-                .formatted(name, folder.lastWords(), folder.log()));
+            "The replica of %s has ended; see %s. Its last line: %s"
+                .formatted(name, folder.log(), folder.lastWords()));
       }
     }
 

@@ -12,6 +12,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import vmft.core.DurableFile;
 import vmft.core.Failure;
 import vmft.core.VmftException;
@@ -41,9 +43,25 @@ public final class FlightRecorder {
       DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss", Locale.ROOT)
           .withZone(ZoneId.systemDefault());
 
+  /** A machine that runs logs something every second. */
+  private static final long GAP_MILLIS = 5_000;
+
   private final String name;
   private final StoreFolder store;
   private final Optional<Path> volume;
+  private final Supplier<Optional<Stores>> stores;
+
+  /**
+   * Which stores count, as the arbiter knows it.
+   *
+   * @param others hosts
+   */
+  private record Stores(boolean here, List<String> others) {
+    static Stores of(MachineRecord machine, String host) {
+      List<String> all = machine.currentStores().stream().map(Copy::host).toList();
+      return new Stores(all.contains(host), all.stream().filter(it -> !it.equals(host)).toList());
+    }
+  }
 
   /** Something that reads the past. */
   @FunctionalInterface
@@ -51,14 +69,20 @@ public final class FlightRecorder {
     T read(StoredPast past) throws IOException;
   }
 
-  private FlightRecorder(String name, StoreFolder store, Optional<Path> volume) {
+  private FlightRecorder(
+      String name, StoreFolder store, Optional<Path> volume, Supplier<Optional<Stores>> stores) {
     this.name = name;
     this.store = store;
     this.volume = volume;
+    this.stores = stores;
   }
 
-  /** Empty unless this host has a store of such a machine. */
-  public static Optional<FlightRecorder> find(Hosts hosts, String name) {
+  /**
+   * @param arbiter asked only if the store lacks something; empty without a majority
+   * @return empty unless this host has a store of such a machine
+   */
+  public static Optional<FlightRecorder> find(
+      Hosts hosts, String name, Function<String, Optional<MachineRecord>> arbiter) {
     if (!Records.MACHINE_NAME.matcher(name).matches()) {
       return Optional.empty();
     }
@@ -69,7 +93,11 @@ public final class FlightRecorder {
         return Optional.empty();
       }
       Optional<Path> volume = folder.lastVolume(blueprint.get()).filter(Files::exists);
-      return folder.lastStore(blueprint.get()).map(it -> new FlightRecorder(name, it, volume));
+      Supplier<Optional<Stores>> stores =
+          () -> arbiter.apply(name).map(machine -> Stores.of(machine, folder.host()));
+      return folder
+          .lastStore(blueprint.get())
+          .map(it -> new FlightRecorder(name, it, volume, stores));
     } catch (IOException e) {
       throw new VmftException(
           Failure.FAILED,
@@ -105,7 +133,7 @@ public final class FlightRecorder {
     } catch (StoreException | IllegalArgumentException e) {
       throw new VmftException(
           Failure.FAILED,
-          "the store of %s in %s: %s".formatted(name, store.path(), e.getMessage()),
+          "the store of %s in %s: %s%s".formatted(name, store.path(), e.getMessage(), otherStore()),
           e);
     } catch (IOException e) {
       throw new VmftException(Failure.FAILED, e.getMessage(), e);
@@ -115,15 +143,42 @@ public final class FlightRecorder {
   /**
    * The last point of the past by that time.
    *
-   * @throws VmftException if the past begins later
+   * @param operator is warned if that is long before
+   * @throws VmftException if the past begins later, or another host has continued it
    */
-  public Cut cutAt(StoredPast past, Instant time) {
-    return past.cutAt(time.toEpochMilli())
-        .orElseThrow(
-            () ->
-                VmftException.badInput(
-                    "this host has %s only from %s on, not at %s; choose a later time",
-                    name, clock(past.firstMillis()), clock(time.toEpochMilli())));
+  public Cut cutAt(StoredPast past, Instant time, Consumer<String> operator) {
+    long millis = time.toEpochMilli();
+    Cut cut =
+        past.cutAt(millis)
+            .orElseThrow(
+                () ->
+                    VmftException.badInput(
+                        "this host has %s only from %s on, not at %s; choose a later time%s",
+                        name, clock(past.firstMillis()), clock(millis), otherStore()));
+    if (millis - cut.millis() <= GAP_MILLIS) {
+      return cut;
+    }
+    if (past.cutAt(Long.MAX_VALUE).equals(Optional.of(cut))) {
+      Optional<Stores> known = stores.get().filter(it -> !it.here && !it.others.isEmpty());
+      if (known.isPresent()) {
+        throw VmftException.badInput(
+            "this host has %s only until %s, not at %s; type this command on %s, or choose an earlier time",
+            name, clock(cut.millis()), clock(millis), String.join(" or ", known.get().others));
+      }
+    }
+    operator.accept(
+        "WARNING: this host has nothing of %s between %s and %s, so the earlier time counts."
+            .formatted(name, clock(cut.millis()), clock(millis)));
+    return cut;
+  }
+
+  /** The end of a message about something that this store lacks. */
+  private String otherStore() {
+    return stores
+        .get()
+        .filter(it -> !it.others.isEmpty())
+        .map(it -> ". Or try the store on " + String.join(" or ", it.others))
+        .orElse("");
   }
 
   /**
@@ -135,7 +190,7 @@ public final class FlightRecorder {
     return read(
         operator,
         past -> {
-          Cut cut = cutAt(past, time);
+          Cut cut = cutAt(past, time, operator);
           Path image = SnapshotFile.volumeOf(file);
           Path unfinished = image.resolveSibling(image.getFileName() + DurableFile.UNFINISHED);
           try {

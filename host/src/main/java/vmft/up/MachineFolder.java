@@ -118,12 +118,7 @@ public record MachineFolder(String host, Path path) {
     boolean hasGuest =
         Blueprints.guestFiles(blueprint).stream()
             .allMatch(file -> Files.exists(guest(blueprint).resolve(file.sha256())));
-    return new Here(
-        host,
-        copies,
-        names(blueprint, SAVED, SNAPSHOT).stream().findFirst(),
-        hasGuest,
-        Set.copyOf(names(blueprint, STORE, "")));
+    return new Here(host, copies, names(blueprint, SAVED, SNAPSHOT).stream().findFirst(), hasGuest);
   }
 
   /** What stands between a prefix and a suffix in the names of files, the newest first. */

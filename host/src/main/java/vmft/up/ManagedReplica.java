@@ -74,6 +74,7 @@ final class ManagedReplica implements ProtectedRun.Role {
   private Optional<SnapshotFile> resumed = Optional.empty();
   private Optional<Recovery> recovered = Optional.empty();
   private long recoveryNanos;
+  private Optional<String> replacedDamage = Optional.empty();
   private Optional<GatewayClient> cable = Optional.empty();
 
   /** Empty unless the machine is durable. */
@@ -231,6 +232,10 @@ final class ManagedReplica implements ProtectedRun.Role {
             return recovered.get().at();
           });
     } catch (StoreException e) {
+      if (source.fallBack()) {
+        replacedDamage = Optional.of(e.getMessage());
+        return recovering(assembly, recover);
+      }
       throw source.unusable(e);
     } catch (IllegalArgumentException e) { // a later release has written it
       throw source.unusable(new StoreException(e.getMessage(), e));
@@ -309,9 +314,10 @@ final class ManagedReplica implements ProtectedRun.Role {
     if (recovered.isPresent()) {
       return String.format(
           Locale.ROOT,
-          "continues from its store (checkpoint and %,d log entries in %.1f s)",
+          "continues from its store (checkpoint and %,d log entries in %.1f s%s)",
           recovered.get().entries(),
-          recoveryNanos / 1e9);
+          recoveryNanos / 1e9,
+          replacedDamage.map(it -> "; an earlier one, because " + it).orElse(""));
     }
     return resumed.isPresent() ? "continues" : "starts";
   }

@@ -161,6 +161,11 @@ final class ReplicaStore implements AutoCloseable {
     return recovery;
   }
 
+  /** See {@link Recovery#fallBack}. */
+  boolean fallBack() {
+    return Recovery.fallBack(files);
+  }
+
   /** Tells the arbiter, and returns what to tell the operator. */
   VmftException unusable(StoreException cause) {
     StoreRecord next = seen.nextRecord(id, State.UNUSABLE, cause.getMessage());

@@ -40,7 +40,7 @@ class DurableMachineTest {
   }
 
   private static Here having(Copy store) {
-    return new Here(store.host(), Set.of("disk"), Optional.empty(), true, Set.of(store.id()));
+    return new Here(store.host(), Set.of("disk"), Optional.empty(), true);
   }
 
   private static String status(Situation at, Optional<Durability.Report> store) {
@@ -73,8 +73,8 @@ class DurableMachineTest {
   void hostWithOnlyTheVolumeNeverBootsWhileAStoreCounts() {
     Situation at = durable(Situation.VOLUME).passes(600);
 
-    assertThat(at.step(Situation.here("b"))).isEqualTo(new Wait(Reason.STORED_ELSEWHERE));
-    assertThat(at.step(having(new Copy("a", "older"))))
+    assertThat(at.step(Situation.here("b"))).isInstanceOf(Recover.class);
+    assertThat(with(at, ON_B, State.LAPSED).step(Situation.here("b")))
         .isEqualTo(new Wait(Reason.STORED_ELSEWHERE));
   }
 
@@ -141,6 +141,15 @@ class DurableMachineTest {
     assertThat(at.up("a", false, Situation.wish(Map.of(Setting.DURABLE, Setting.YES), false)))
         .isInstanceOfSatisfying(
             Change.Describe.class, it -> assertThat(it.next().blueprint().isDurable()).isTrue());
+  }
+
+  @Test
+  void stoppedMachineIsNotCalledRunning() {
+    Situation at = durable(Map.of());
+    at.claimed(at.machine().holder().saved().text());
+    Wish discarding = new Wish(Map.of(), Optional.empty(), false, false, true, Set.of(), false);
+
+    assertThat(at.up("a", false, discarding)).asString().contains("is not running", "--new");
   }
 
   @Test

@@ -128,6 +128,11 @@ public final class StoredPast implements Recording, Starts, AutoCloseable {
     return starts.get(0).millis();
   }
 
+  /** The end of what the guest had written to its console by then. */
+  public byte[] earlierConsole() {
+    return readers.get(starts.get(0)).header().console().last();
+  }
+
   /** The last point by a time of the wall clock; empty if the past begins later. */
   public Optional<Cut> cutAt(long millis) {
     return log.cutAt(millis).filter(it -> startOf(it) >= 0);

@@ -14,10 +14,11 @@ import java.util.stream.Stream;
  * @param checkpoints oldest first
  * @param logs oldest first
  */
-public record Catalog(List<CheckpointName> checkpoints, List<LogName> logs) {
+public record Catalog(List<CheckpointName> checkpoints, List<LogName> logs, List<SyncMark> marks) {
   private static final String NUMBERS = "(\\d{10})-(\\d{1,18})-";
   private static final Pattern CHECKPOINT =
       Pattern.compile(NUMBERS + "(\\d{1,18})\\.(full|changes)");
+  private static final Pattern MARK = Pattern.compile(NUMBERS + "synced");
   private static final Pattern LOG = Pattern.compile(NUMBERS + "([0-9a-f]{8})\\.log");
 
   /**
@@ -45,6 +46,19 @@ public record Catalog(List<CheckpointName> checkpoints, List<LogName> logs) {
     }
   }
 
+  /**
+   * An empty file that says how much of a log file has been durable. Nothing in that file could
+   * tell the loss of its end from a write that a power cut has prevented.
+   *
+   * @param file number of the log file
+   */
+  public record SyncMark(long file, long bytes) {
+    @Override
+    public String toString() {
+      return prefix(file, bytes) + "synced";
+    }
+  }
+
   /** With leading zeros, so that names sort by number. */
   private static String prefix(long number, long position) {
     return Long.toString(10_000_000_000L + number).substring(1) + "-" + position + "-";
@@ -53,9 +67,11 @@ public record Catalog(List<CheckpointName> checkpoints, List<LogName> logs) {
   public static Catalog of(StoreFiles files) {
     List<CheckpointName> checkpoints = new ArrayList<>();
     List<LogName> logs = new ArrayList<>();
+    List<SyncMark> marks = new ArrayList<>();
     for (String name : new TreeSet<>(files.names())) {
       Matcher checkpoint = CHECKPOINT.matcher(name);
       Matcher log = LOG.matcher(name);
+      Matcher mark = MARK.matcher(name);
       if (checkpoint.matches()) {
         checkpoints.add(
             new CheckpointName(
@@ -66,9 +82,11 @@ public record Catalog(List<CheckpointName> checkpoints, List<LogName> logs) {
       } else if (log.matches()) {
         int salt = Integer.parseUnsignedInt(log.group(3), 16);
         logs.add(new LogName(number(log, 1), number(log, 2), salt));
+      } else if (mark.matches()) {
+        marks.add(new SyncMark(number(mark, 1), number(mark, 2)));
       }
     }
-    return new Catalog(List.copyOf(checkpoints), List.copyOf(logs));
+    return new Catalog(List.copyOf(checkpoints), List.copyOf(logs), List.copyOf(marks));
   }
 
   private static long number(Matcher name, int group) {

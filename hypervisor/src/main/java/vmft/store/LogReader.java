@@ -6,17 +6,19 @@ import java.util.List;
 import java.util.Optional;
 import vmft.log.MalformedDataException;
 import vmft.store.Catalog.LogName;
+import vmft.store.Catalog.SyncMark;
 import vmft.store.LogRecord.Header;
 import vmft.store.RecordCodec.Found;
 
 /**
  * Reads the log files of a store as they were when it was opened. It tells a torn end from damage:
- * a record is damaged if a later one says that it had been synced.
+ * a record is damaged if a later one or a {@link SyncMark} says that it had been synced.
  */
 public final class LogReader implements AutoCloseable {
   private static final int SCAN_BYTES = 1 << 20;
 
   private final List<LogName> names;
+  private final List<SyncMark> marks;
   private final List<StoreFiles.Input> files = new ArrayList<>();
 
   /**
@@ -33,6 +35,7 @@ public final class LogReader implements AutoCloseable {
    */
   public LogReader(StoreFiles folder, Catalog catalog, long position) {
     names = catalog.logsFrom(position);
+    marks = catalog.marks();
     if (names.isEmpty()) {
       throw new StoreException("a file of its log is missing");
     }
@@ -110,8 +113,12 @@ public final class LogReader implements AutoCloseable {
       if (limit >= 0 || offset == 0 || wasSynced(file, offset)) {
         throw damaged(file, "no intact record is at byte " + offset);
       }
-      if (continued) {
+      long number = names.get(file).number();
+      if (continued || marks.stream().anyMatch(it -> it.file() > number)) {
         throw damaged(file, "the file that continues it is missing or damaged");
+      }
+      if (marks.stream().anyMatch(it -> it.file() == number && it.bytes() > offset)) {
+        throw damaged(file, "what was synced after byte %d is missing".formatted(offset));
       }
     }
 

@@ -1,12 +1,17 @@
 package vmft.store;
 
+import java.util.List;
 import vmft.core.Version;
+import vmft.store.Catalog.SyncMark;
 import vmft.store.LogRecord.Header;
 
 /** Appends records to the log files of a store. For one thread at a time. */
 final class LogWriter implements AutoCloseable {
   /** Old log is deleted file by file. */
   private static final long FILE_MILLIS = 60_000;
+
+  /** Between two {@link SyncMark}s. */
+  private static final long MARK_MILLIS = 100;
 
   /**
    * Where a log ends.
@@ -30,6 +35,11 @@ final class LogWriter implements AutoCloseable {
   private long synced;
   private long position;
   private long createdMillis;
+
+  /** Null before the first. */
+  private SyncMark mark;
+
+  private long markedMillis;
 
   /**
    * @param end up to which the log is durable. It continues in a new file, so nothing is truncated.
@@ -65,6 +75,20 @@ final class LogWriter implements AutoCloseable {
       file.sync();
       synced = bytes;
     }
+  }
+
+  /** A mark needs no sync: it is true before it exists. */
+  void markIfDue() {
+    SyncMark next = new SyncMark(number, synced);
+    long now = parts.millis().getAsLong();
+    if (file == null || next.equals(mark) || Math.abs(now - markedMillis) < MARK_MILLIS) {
+      return;
+    }
+    List<SyncMark> old = mark == null ? Catalog.of(parts.files()).marks() : List.of(mark);
+    parts.files().create(next.toString()).close();
+    old.forEach(it -> parts.files().delete(it.toString()));
+    mark = next;
+    markedMillis = now;
   }
 
   /** The old file is durable before the new one refers to it, and the other way round. */

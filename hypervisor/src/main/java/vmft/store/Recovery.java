@@ -1,6 +1,8 @@
 package vmft.store;
 
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import vmft.core.DurableFile;
 import vmft.log.LogEntry;
 import vmft.log.LogEntry.Command;
@@ -55,6 +57,59 @@ public record Recovery(Store store, Checkpoint at, ConsoleTail console, boolean 
       replay.runTo(log, Long.MAX_VALUE);
       Store store = Store.resume(parts, end, chain, restored);
       return finish(store, machine, replay, end.position() - last.position());
+    }
+  }
+
+  /**
+   * After a recovery has failed: deletes the checkpoints that cannot be restored, if an earlier one
+   * and the log can replace them.
+   *
+   * @return whether it has, so that another recovery is worth trying
+   */
+  public static boolean fallBack(StoreFiles files) {
+    try {
+      Catalog catalog = Catalog.of(files);
+      List<CheckpointName> all = catalog.checkpoints();
+      Map<CheckpointName, Boolean> intact = new HashMap<>();
+      int kept = all.size();
+      while (kept > 0 && !isRestorable(files, catalog.chainOf(all.get(kept - 1)), intact)) {
+        kept--;
+      }
+      // No log leads from one snapshot of an upgrade to the next, which has the same position.
+      if (kept == 0
+          || kept == all.size()
+          || all.get(kept - 1).position() == all.get(kept).position()) {
+        return false;
+      }
+      try (LogReader log = new LogReader(files, catalog, all.get(kept - 1).position())) {
+        LogReader.Cursor cursor = log.fromStart();
+        while (cursor.next() != null) {}
+        if (cursor.place().position() < catalog.newest().position()) {
+          return false;
+        }
+      }
+      for (int last = all.size() - 1; last >= kept; last--) {
+        files.delete(all.get(last).toString());
+      }
+      files.syncNames();
+      return true;
+    } catch (StoreException e) {
+      return false;
+    }
+  }
+
+  private static boolean isRestorable(
+      StoreFiles files, List<CheckpointName> chain, Map<CheckpointName, Boolean> intact) {
+    return !chain.isEmpty()
+        && chain.stream().allMatch(name -> intact.computeIfAbsent(name, it -> isIntact(files, it)));
+  }
+
+  private static boolean isIntact(StoreFiles files, CheckpointName name) {
+    try (CheckpointReader checkpoint = new CheckpointReader(files, name)) {
+      var unused = checkpoint.verify();
+      return true;
+    } catch (StoreException e) {
+      return false;
     }
   }
 

@@ -30,6 +30,9 @@ public final class Store {
   /** Bounds what waits for a disk that stands still. */
   private static final long MAX_QUEUED_BYTES = 128 << 20;
 
+  /** Lets {@code vmft soak blackout --without-sync} show that its power cuts lose data. */
+  private static final boolean SYNCS_FOR_OUTPUTS = !Boolean.getBoolean("vmft.withoutSync");
+
   /** Runs jobs one after another, not on the caller's thread. */
   @FunctionalInterface
   public interface Worker {
@@ -320,8 +323,11 @@ public final class Store {
         () -> {
           jobs.forEach(Runnable::run);
           if (syncs) {
-            log.sync();
-            onSynced(last);
+            sync(last, !checkpoints.isEmpty());
+            listener.run();
+          }
+          if (!jobs.isEmpty()) {
+            log.markIfDue();
           }
         });
     checkpoints.forEach(it -> parts.checkpoints.run(() -> write(it)));
@@ -335,13 +341,18 @@ public final class Store {
         parts.log.run(this::drain);
       }
     }
-    if (syncs || failed) {
+    if (failed) {
       listener.run();
     }
   }
 
-  private synchronized void onSynced(long cut) {
-    synced = cut;
+  private void sync(long cut, boolean forCheckpoint) {
+    if (SYNCS_FOR_OUTPUTS || forCheckpoint) {
+      log.sync();
+    }
+    synchronized (this) {
+      synced = cut;
+    }
   }
 
   /** A bug or a lack of memory must not leave clients waiting either. */

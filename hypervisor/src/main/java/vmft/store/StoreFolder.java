@@ -19,8 +19,6 @@ import vmft.trace.TraceException;
 
 /** The files of a store on the host's disk. Only this user can read them. */
 public record StoreFolder(Path path) implements StoreFiles {
-  /** Lets {@code vmft soak hosts --without-sync} show that its power cuts lose data. */
-  private static final boolean SYNCS = !Boolean.getBoolean("vmft.withoutSync");
 
   @FunctionalInterface
   private interface Access<T> {
@@ -118,9 +116,7 @@ public record StoreFolder(Path path) implements StoreFiles {
 
       @Override
       public void sync() {
-        if (SYNCS) {
-          run(what, () -> file.force(false));
-        }
+        run(what, () -> file.force(false));
       }
 
       @Override

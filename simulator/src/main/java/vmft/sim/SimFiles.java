@@ -192,7 +192,7 @@ final class SimFiles implements StoreFiles {
    * from a torn write.
    */
   void damage() {
-    List<String> names = names();
+    List<String> names = names().stream().filter(it -> files.get(it).length > 0).toList();
     if (names.isEmpty()) {
       return;
     }

@@ -16,6 +16,7 @@ import vmft.fleet.MachineRecord;
 import vmft.fleet.NextStep;
 import vmft.fleet.StoreRecord;
 import vmft.sim.Report.Figure;
+import vmft.store.Recovery;
 import vmft.store.StoreException;
 
 /** A host of a durable machine: its disk, and the agent that takes its {@link NextStep}. */
@@ -110,9 +111,7 @@ final class StoreHost {
 
   private void takeStep(MachineRecord machine) {
     Optional<StoreReplica> holder = world.replicaOf(machine.holder());
-    Here here =
-        new Here(
-            name, copy == null ? Set.of() : Set.of(copy), Optional.empty(), true, stores.keySet());
+    Here here = new Here(name, copy == null ? Set.of() : Set.of(copy), Optional.empty(), true);
     NextStep step =
         NextStep.of(
             new Fleet(List.of(), Map.of(machine.name(), machine)),
@@ -149,6 +148,8 @@ final class StoreHost {
 
   private void recover(MachineRecord machine, Copy own) {
     world.log.add(name + " recovers its store", 0, "");
+    Violation.unless(
+        stores.containsKey(own.id()), "no host deletes a store that counts", own::toString);
     try {
       newReplica(own.id()).recover(machine.term() + 1);
     } catch (StoreException e) {
@@ -158,7 +159,9 @@ final class StoreHost {
           files.damaged || world.time.now() < fullUntil,
           "a store that is not damaged can be recovered",
           e::getMessage);
-      if (files.damaged && machine.faultOf(own).isEmpty()) {
+      if (files.damaged && Recovery.fallBack(files)) {
+        world.log.add(name + " falls back to an earlier checkpoint", 0, "");
+      } else if (files.damaged && machine.faultOf(own).isEmpty()) {
         world.log.count(Figure.DAMAGE_FOUND);
         world.arbiter.record(machine.nextRecord(own, StoreRecord.State.UNUSABLE, ""), it -> {});
       }

@@ -61,7 +61,7 @@ public final class SoakBlackoutCommand extends Demo {
 
   @Option(
       names = "--without-sync",
-      description = "Let the stores leave out their syncs. The proof must then fail.")
+      description = "Let answers leave without a sync. The proof must then fail.")
   private boolean withoutSync;
 
   @Option(
