@@ -155,7 +155,7 @@ archive_classes() {
 # One run lists the classes that it loads; a second one writes the libraries' among them to the archive.
 archive_libraries() {
   local list=$LIBRARY_ARCHIVE.list
-  java_with '' -XX:DumpLoadedClassList="$list" warm-up &&
+  java_with '' -XX:DumpLoadedClassList="$list" warm-up --tls &&
     grep -vE '(^| )vmft/' "$list" >"$list.kept" &&
     "$JAVA_HOME/bin/java" -XX:+UseSerialGC -Xshare:dump -Xlog:cds=error -XX:SharedClassListFile="$list.kept" \
       -XX:SharedArchiveFile="$LIBRARY_ARCHIVE.new" -cp "$LIBRARIES" &&

@@ -21,6 +21,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
 import vmft.cluster.Cluster;
 import vmft.net.netty.AttachedHost;
@@ -29,6 +30,7 @@ import vmft.packet.Ipv4Address;
 import vmft.packet.MacAddress;
 import vmft.tas.raft.ArbiterGroup;
 import vmft.tas.raft.ArbiterServer;
+import vmft.tls.CertificateAuthority;
 import vmft.tls.TlsSettings;
 
 /**
@@ -53,12 +55,20 @@ final class WarmUpCommand implements Callable<Integer> {
           "c",
           "D");
 
+  @Option(names = "--tls", description = "Connect as different hosts do. It takes seconds longer.")
+  private boolean encrypts;
+
+  private TlsSettings tls = TlsSettings.LOCAL_ONLY;
+
   @Override
   public Integer call() throws Exception {
     Path folder = Files.createTempDirectory("vmft-warm-up");
+    if (encrypts) {
+      CertificateAuthority authority = CertificateAuthority.in(folder.resolve("certs"));
+      tls = TlsSettings.everywhere(authority.certify(List.of("warm-up")));
+    }
     InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    try (SwitchServer ethernet =
-        SwitchServer.start(anyPort, TlsSettings.LOCAL_ONLY, Optional.empty())) {
+    try (SwitchServer ethernet = SwitchServer.start(anyPort, tls, Optional.empty())) {
       ping(ethernet);
       String group =
           Stream.of("t1=", "t2=", "t3=")
@@ -80,18 +90,18 @@ final class WarmUpCommand implements Callable<Integer> {
     }
   }
 
-  private static void ping(SwitchServer ethernet) throws IOException, InterruptedException {
+  private void ping(SwitchServer ethernet) throws IOException, InterruptedException {
     try (AttachedHost one = attach(ethernet, 1);
         AttachedHost two = attach(ethernet, 2)) {
       one.stack().ping(two.stack().address(), TIMEOUT);
     }
   }
 
-  private static AttachedHost attach(SwitchServer ethernet, int number)
+  private AttachedHost attach(SwitchServer ethernet, int number)
       throws IOException, InterruptedException {
     MacAddress mac = new MacAddress(0x02_00_00_00_00_00L + number);
     Ipv4Address address = Ipv4Address.parse("10.0.2." + number);
-    return AttachedHost.attach(ethernet.address(), TlsSettings.LOCAL_ONLY, mac, address, TIMEOUT);
+    return AttachedHost.attach(ethernet.address(), tls, mac, address, TIMEOUT);
   }
 
   /** Sends what gdb sends to look at a guest, step it and let it run to its end. */
@@ -130,7 +140,7 @@ final class WarmUpCommand implements Callable<Integer> {
   }
 
   /** Ends the primary while the guest runs. */
-  private static int failOver(String group, String ethernet, Path folder) throws Exception {
+  private int failOver(String group, String ethernet, Path folder) throws Exception {
     String address = freeAddress();
     List<String> pair =
         List.of(GUEST, "--tas", group, "--switch", ethernet, "--silence-limit", "60000");
@@ -147,10 +157,11 @@ final class WarmUpCommand implements Callable<Integer> {
     return backup.get();
   }
 
-  private static FutureTask<Integer> start(
+  private FutureTask<Integer> start(
       List<String> pair, String role, String option, String address, Path folder) {
     List<String> args = new ArrayList<>(List.of(role, option, address));
     args.addAll(pair);
+    tls.folder().ifPresent(certs -> args.addAll(List.of("--certs", certs.toString())));
     args.addAll(List.of("--console", folder.resolve(role).toString()));
     FutureTask<Integer> replica = new FutureTask<>(() -> run(args.toArray(String[]::new)));
     new Thread(replica, role).start();
@@ -161,13 +172,10 @@ final class WarmUpCommand implements Callable<Integer> {
     return Main.commandLineFor(args).execute(args);
   }
 
-  private static List<ArbiterServer> startArbiter(ArbiterGroup group, Path folder)
-      throws IOException {
+  private List<ArbiterServer> startArbiter(ArbiterGroup group, Path folder) throws IOException {
     List<ArbiterServer> replicas = new ArrayList<>();
     for (ArbiterGroup.Member member : group.members()) {
-      replicas.add(
-          ArbiterServer.start(
-              group, TlsSettings.LOCAL_ONLY, member.id(), folder.resolve(member.id())));
+      replicas.add(ArbiterServer.start(group, tls, member.id(), folder.resolve(member.id())));
     }
     return replicas;
   }
