@@ -16,13 +16,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.cluster.Cluster;
 import vmft.cluster.VmftProcess;
+import vmft.demo.bank.PoweredHosts;
 import vmft.demo.harness.Await;
 import vmft.demo.scenario.LocalHosts;
 import vmft.event.Event;
+import vmft.protocol.ReplicaState;
 import vmft.store.SnapshotFile;
 
 /** A durable machine on three local hosts, with the commands that operators type. */
-@Tag("slow")
 class DurableTest {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final List<String> HOSTS = List.of("a", "b", "c");
@@ -31,6 +32,18 @@ class DurableTest {
 
   /** Returns what the command has printed. */
   private String type(String host, String... arguments) throws Exception {
+    return type(0, host, arguments);
+  }
+
+  private String type(int exitCode, String host, String... arguments) throws Exception {
+    Typed typed = run(host, arguments);
+    assertThat(typed.exitCode).as(typed.output).isEqualTo(exitCode);
+    return typed.output;
+  }
+
+  private record Typed(int exitCode, String output) {}
+
+  private Typed run(String host, String... arguments) throws Exception {
     Path home = folder.resolve(host);
     ProcessBuilder command =
         new ProcessBuilder(VmftProcess.commandLine(Cluster.SMALL_JVM, List.of(arguments)));
@@ -40,8 +53,7 @@ class DurableTest {
     Process process = command.redirectErrorStream(true).redirectOutput(log.toFile()).start();
     try {
       assertThat(process.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isTrue();
-      assertThat(process.exitValue()).as(Files.readString(log)).isZero();
-      return Files.readString(log);
+      return new Typed(process.exitValue(), Files.readString(log));
     } finally {
       process.destroyForcibly();
     }
@@ -75,13 +87,14 @@ class DurableTest {
   }
 
   @Test
+  @Tag("slow")
   void backupsStoreServesWhenThePrimarysIsDamagedAndKeepsThePast() throws Exception {
     List<String> up = List.of("up", "bank", "--durable", "--volume=/data:16M");
     try (LocalHosts hosts = new LocalHosts(folder, HOSTS)) {
       powerOn(hosts, up);
       hosts.process("a", "up").awaitReady(PATIENCE);
       hosts.start("b", up);
-      Await.until(() -> isProtected(), PATIENCE, () -> "the machine was not protected");
+      awaitStatus("is PROTECTED");
       String boot = type("b", "logs", "bank");
 
       hosts.close();
@@ -99,15 +112,90 @@ class DurableTest {
       assertThat(type("b", "snapshot", "bank", file.toString(), "--at", "-0s"))
           .contains("with its volume");
       assertThat(SnapshotFile.volumeOf(file)).hasSize(16 << 20);
+
+      assertThat(type(2, "b", "up", "bank", "--new", "--volume-from", file.toString()))
+          .contains("saved machine");
+      assertThat(type(2, "b", "snapshot", "bank", file.toString(), "--at", "-1h"))
+          .contains("only from");
+      Files.write(newest("b", "\\.(changes|full)"), new byte[9]);
+      assertThat(type(1, "b", "replay", "bank")).contains("identical", "is damaged");
     }
   }
 
-  private boolean isProtected() {
-    try {
-      return type("c", "status", "bank").contains("is PROTECTED");
-    } catch (Exception e) {
-      throw new IllegalStateException(e);
+  private Path newest(String host, String ending) throws IOException {
+    try (Stream<Path> files = Files.walk(folder.resolve(host))) {
+      return files
+          .filter(it -> it.toString().matches(".*" + ending))
+          .max(Path::compareTo)
+          .orElseThrow();
     }
+  }
+
+  @Test
+  @Tag("slow")
+  void laterReleaseTakesOverAndOnlyItReplaysItsLog() throws Exception {
+    List<String> up = List.of("up", "kv", "--durable");
+    try (LocalHosts hosts = new LocalHosts(folder, HOSTS)) {
+      powerOn(hosts, up);
+      hosts.process("a", "up").awaitReady(PATIENCE);
+      String boot = type("c", "logs", "kv");
+
+      hosts.use(PoweredHosts.laterRelease(1));
+      VmftProcess later = hosts.start("b", up);
+      Await.until(
+          () -> later.status().filter(it -> it.state() == ReplicaState.UNPROTECTED).isPresent(),
+          PATIENCE,
+          () -> "the later release did not take over");
+      awaitStatus("it runs on b");
+      hosts.close();
+
+      hosts.use(PoweredHosts.laterRelease(2));
+      powerOn(hosts, up);
+      hosts.start("b", up);
+      awaitStatus("can replay its log");
+      hosts.close();
+
+      hosts.use(PoweredHosts.laterRelease(1));
+      powerOn(hosts, up);
+      awaitNote(hosts.start("b", up), "continues from its store");
+      awaitStatus("is PROTECTED");
+      assertThat(type("c", "stop", "kv")).contains("saved on");
+      hosts.close();
+
+      hosts.use(PoweredHosts.laterRelease(2));
+      powerOn(hosts, up);
+      hosts.start("b", up);
+      awaitStatus("is PROTECTED");
+      assertThat(type("c", "logs", "kv")).isEqualTo(boot);
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void statusNamesAStoreWhoseFolderIsGone() throws Exception {
+    List<String> up = List.of("up", "kv", "--durable");
+    try (LocalHosts hosts = new LocalHosts(folder, HOSTS)) {
+      powerOn(hosts, up);
+      hosts.process("a", "up").awaitReady(PATIENCE);
+      hosts.close();
+      Path store = newest("a", "/store-\\w+");
+      Path away = Files.move(store, folder.resolve("away"));
+
+      powerOn(hosts, up);
+      awaitStatus("its store on a cannot be recovered");
+
+      Files.move(away, store);
+      awaitNote(hosts.process("a", "up"), "continues from its store");
+    }
+  }
+
+  private void awaitStatus(String text) throws Exception {
+    long end = System.nanoTime() + PATIENCE.toNanos();
+    String status;
+    do {
+      status = run("c", "status").output();
+    } while (!status.contains(text) && System.nanoTime() < end);
+    assertThat(status).contains(text);
   }
 
   @Test

@@ -1,7 +1,6 @@
 package vmft.demo.hosts;
 
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import vmft.picture.PictureData.Check;
 
@@ -15,11 +14,6 @@ interface Books {
 
   /** Waits until the service answers. */
   void awaitAnswer(String address) throws IOException, InterruptedException;
-
-  /** About as long as the service needs to come back. */
-  default Duration recovery() {
-    return Duration.ofSeconds(25);
-  }
 
   /** As {@link #audit}, between two power cuts; the clients may go on. */
   default List<Check> interimAudit(String address) throws IOException, InterruptedException {

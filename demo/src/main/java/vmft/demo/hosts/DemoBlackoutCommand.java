@@ -23,7 +23,7 @@ import vmft.replica.ReplicaStatus;
     description = {
       "See a virtual machine survive the loss of all its hosts, with its memory. Starts a durable"
           + " machine on three local hosts, kills all their processes while clients work, starts"
-          + " them again, and proves that nothing was lost.",
+          + " two hosts again, and proves that nothing was lost.",
       ""
     },
     footer = {
@@ -52,10 +52,11 @@ public final class DemoBlackoutCommand extends Demo {
     screen().line("Starting six processes. Logs and the hosts' disks go to " + folder());
     try (Cluster network = new Cluster(folder());
         LocalHosts hosts = new LocalHosts(folder(), HOSTS)) {
+      hosts.use(arguments -> VmftProcess.commandLine(Cluster.SMALL_JVM, arguments));
       network.startSwitch(false);
       List<String> up =
           List.of("up", "kv", "--durable", "--switch", network.switchAddress().toString());
-      powerOn(hosts, up);
+      powerOn(hosts, HOSTS, up);
       network.networkSwitch().awaitReady(PATIENCE);
       Await.until(() -> isProtected(hosts), PATIENCE, () -> "the machine was not protected");
       printProtected("the guest kv has its data only in memory; two hosts keep its log on disk");
@@ -81,8 +82,8 @@ public final class DemoBlackoutCommand extends Demo {
     printProgress(
         "BLACKOUT after %d answers: all three hosts are killed".formatted(clients.answered()));
     long start = System.nanoTime();
-    powerOn(hosts, up);
-    printProgress("the hosts start again, and the clients keep asking");
+    powerOn(hosts, REPLICAS, up);
+    printProgress("two of the hosts start again, and the clients keep asking");
     clients.awaitGuest();
     double seconds = (System.nanoTime() - start) / 1e9;
     int before = clients.answered();
@@ -108,8 +109,9 @@ public final class DemoBlackoutCommand extends Demo {
     return new Results(proof.passed(), seconds, proof.checks());
   }
 
-  private static void powerOn(LocalHosts hosts, List<String> up) throws IOException {
-    for (String host : HOSTS) {
+  private static void powerOn(LocalHosts hosts, List<String> names, List<String> up)
+      throws IOException {
+    for (String host : names) {
       hosts.start(host, List.of("host"));
     }
     for (String host : REPLICAS) {

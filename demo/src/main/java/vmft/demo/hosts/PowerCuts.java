@@ -5,8 +5,11 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Random;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import vmft.demo.hosts.Moments.Moment;
 import vmft.demo.scenario.Screen;
 import vmft.picture.PictureData.Check;
 
@@ -18,9 +21,6 @@ final class PowerCuts {
   /** Between two hosts. Long enough for a takeover. */
   private static final int MAX_GAP_MILLIS = 1_500;
 
-  /** Before, while and after a backup joins. */
-  private static final int MAX_WORK_MILLIS = 10_000;
-
   /** One in so many recoveries is cut short. */
   private static final int INTERRUPTED = 3;
 
@@ -28,14 +28,20 @@ final class PowerCuts {
    * How the cuts went.
    *
    * @param secondsToAnswer from the return of the last host, for each recovery that has ended
+   * @param moments how often the power has failed at each
    */
-  record Totals(int cuts, List<Double> secondsToAnswer, List<Check> lastAudit) {}
+  record Totals(
+      int cuts,
+      List<Double> secondsToAnswer,
+      List<Check> lastAudit,
+      Map<String, Integer> moments) {}
 
   private final LabHosts hosts;
   private final Books books;
   private final List<String> service;
   private final List<String> addresses;
   private final Random random;
+  private final Map<String, Integer> counts = new TreeMap<>();
 
   /** The other arguments are those of {@link HostFaults}. */
   PowerCuts(LabHosts hosts, Books books, List<String> service, List<String> addresses, long seed) {
@@ -47,7 +53,7 @@ final class PowerCuts {
   }
 
   /** Stops when the service has lost something. */
-  Totals run(int times, Screen screen) throws IOException, InterruptedException {
+  Totals run(int times, Moments moments, Screen screen) throws IOException, InterruptedException {
     List<Double> recoveries = new ArrayList<>();
     List<Check> checks = List.of();
     int cuts = 0;
@@ -55,12 +61,9 @@ final class PowerCuts {
       String address = addresses.get(random.nextInt(addresses.size()));
       books.awaitAnswer(address);
       books.work(address);
-      TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_WORK_MILLIS));
-      screen.line("%4d  %s".formatted(++cuts, cut()));
+      screen.line("%4d  %s".formatted(++cuts, cut(moments.duringWork(random))));
       while (cuts < times && random.nextInt(INTERRUPTED) == 0) {
-        int millis = random.nextInt((int) books.recovery().toMillis());
-        TimeUnit.MILLISECONDS.sleep(millis);
-        screen.line("%4d  %d s later, %s".formatted(++cuts, millis / 1_000, cut()));
+        screen.line("%4d  %s".formatted(++cuts, cut(moments.duringRecovery(random))));
       }
       long back = System.nanoTime();
       books.awaitAnswer(address);
@@ -72,13 +75,19 @@ final class PowerCuts {
           String.format(
               Locale.ROOT, "      answers after %.1f s; %s", seconds, checks.get(0).evidence()));
     }
-    return new Totals(cuts, recoveries, checks);
+    return new Totals(cuts, recoveries, checks, counts);
   }
 
   /** Takes the power of all hosts, gives it back, and says in which order. */
-  private String cut() throws IOException, InterruptedException {
+  private String cut(Moment moment) throws IOException, InterruptedException {
+    counts.merge(moment.name(), 1, Integer::sum);
     List<String> off = shuffled();
-    boolean atOnce = random.nextBoolean();
+    if (moment.first().isPresent()) {
+      off.remove(moment.first().get());
+      hosts.cutPower(moment.first().get());
+      TimeUnit.MILLISECONDS.sleep(moment.lead().toMillis());
+    }
+    boolean atOnce = moment.first().isEmpty() && random.nextBoolean();
     if (atOnce) {
       hosts.freezeAll();
     }
@@ -92,9 +101,13 @@ final class PowerCuts {
       TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_GAP_MILLIS / 3));
       hosts.boot(host, service);
     }
-    return "%s lose power %s; %s return"
+    moment.first().ifPresent(first -> off.add(0, first));
+    return "%s: %s lose power %s; %s return"
         .formatted(
-            String.join(", ", off), atOnce ? "at once" : "one by one", String.join(", ", on));
+            moment.name(),
+            String.join(", ", off),
+            atOnce ? "at once" : "one by one",
+            String.join(", ", on));
   }
 
   private List<String> shuffled() {

@@ -109,8 +109,11 @@ public final class SoakBlackoutCommand extends Demo {
               ADDRESS);
       try (WaitingClients clients = new WaitingClients(database, ADDRESS, fillMiB)) {
         PowerCuts.Totals cuts =
-            new PowerCuts(hosts, clients, service, List.of(ADDRESS), seed()).run(times, screen());
+            new PowerCuts(hosts, clients, service, List.of(ADDRESS), seed())
+                .run(times, new AimedMoments(hosts, Database.NAME), screen());
         boolean proved = cuts.lastAudit().stream().allMatch(Check::passed);
+        screen().heading("The power has failed");
+        cuts.moments().forEach((name, count) -> screen().line("%4d  %s".formatted(count, name)));
         screen().heading("Proof");
         cuts.lastAudit().forEach(screen()::check);
         printVerdict(proved, summary(cuts, logs.torn()));

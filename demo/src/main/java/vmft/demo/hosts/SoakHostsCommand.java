@@ -95,7 +95,9 @@ public final class SoakHostsCommand extends Demo {
       PowerCuts.Totals cuts = null;
       if (all) {
         Books books = bank ? new Bank() : database(hosts, addresses.get(0));
-        cuts = new PowerCuts(hosts, books, service, addresses, seed()).run(times, screen());
+        cuts =
+            new PowerCuts(hosts, books, service, addresses, seed())
+                .run(times, Moments.BLIND, screen());
         cuts.lastAudit().forEach(proof::add);
       } else {
         Database database = database(hosts, addresses.get(0));

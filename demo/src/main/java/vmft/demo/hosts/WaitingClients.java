@@ -56,11 +56,6 @@ final class WaitingClients implements Books, AutoCloseable {
   }
 
   @Override
-  public Duration recovery() {
-    return Duration.ofSeconds(12);
-  }
-
-  @Override
   public void work(String address) throws IOException, InterruptedException {
     if (bankers != null) {
       return;
