@@ -12,6 +12,11 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
@@ -106,7 +111,7 @@ final class DurableBenchmark {
         figures.add(Figure.of(measure.text + ": " + way.text, measure.unit, all));
       }
     }
-    figures.add(Figure.of("one sync of this disk", "µs", syncs));
+    figures.add(Figure.of("one sync of both stores, on this disk", "µs", syncs));
     figures.add(Figure.of("added latency beyond that", "µs", extra).atMost(GOAL_EXTRA_MICROS));
     return new Section(
         "Durable: SET of Redis",
@@ -217,19 +222,39 @@ final class DurableBenchmark {
     return micros;
   }
 
-  /** The median time to append a few bytes to a file, and to sync it. */
-  private double syncMicros() throws IOException {
+  /**
+   * The median time until two files have appended a few bytes and synced them, as the stores do for
+   * each request. A disk that syncs one file back to back is many times faster.
+   */
+  private double syncMicros() throws IOException, InterruptedException {
     double[] micros = new double[SYNCS];
-    try (FileChannel file =
-        FileChannel.open(
-            bench.scratch("syncs"), StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
+    ExecutorService threads = Executors.newFixedThreadPool(2);
+    try (FileChannel one = appendTo("one");
+        FileChannel two = appendTo("two")) {
+      List<Callable<Long>> both = List.of(() -> syncNanos(one), () -> syncNanos(two));
       for (int i = 0; i < SYNCS; i++) {
-        long start = System.nanoTime();
-        file.write(ByteBuffer.allocate(200));
-        file.force(false);
-        micros[i] = (System.nanoTime() - start) / 1e3;
+        TimeUnit.MILLISECONDS.sleep(1); // about what the rest of a request takes
+        for (Future<Long> nanos : threads.invokeAll(both)) {
+          micros[i] = Math.max(micros[i], nanos.get() / 1e3);
+        }
       }
+    } catch (ExecutionException e) {
+      throw new IOException("cannot sync a file: " + e.getCause().getMessage(), e);
+    } finally {
+      threads.shutdown();
     }
     return Figure.of("", "", micros).median();
+  }
+
+  private FileChannel appendTo(String name) throws IOException {
+    return FileChannel.open(
+        bench.scratch(name), StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+  }
+
+  private static long syncNanos(FileChannel file) throws IOException {
+    long start = System.nanoTime();
+    file.write(ByteBuffer.allocate(200));
+    file.force(false);
+    return System.nanoTime() - start;
   }
 }

@@ -41,14 +41,26 @@ final class AimedMoments implements Moments {
 
   private final LabHosts hosts;
   private final String machine;
+  private final int stretch;
 
-  AimedMoments(LabHosts hosts, String machine) {
+  /**
+   * @param stretch see {@code --stretch}; the clients work for longer, so that the log grows
+   */
+  AimedMoments(LabHosts hosts, String machine, int stretch) {
+    this.stretch = stretch;
     this.hosts = hosts;
     this.machine = machine;
   }
 
+  /** About the share of its time that such a campaign spends on them. */
+  @Override
+  public double interrupted() {
+    return 0.6;
+  }
+
   @Override
   public Moment duringWork(Random random) throws IOException, InterruptedException {
+    TimeUnit.MILLISECONDS.sleep((stretch - 1L) * WORK_MILLIS);
     Aim aim = Aim.values()[random.nextInt(Aim.values().length)];
     switch (aim) {
       case ANY -> {}

@@ -19,6 +19,9 @@ interface Moments {
     }
   }
 
+  /** The share of the recoveries that are cut short. */
+  double interrupted();
+
   /** Clients get answers. */
   Moment duringWork(Random random) throws IOException, InterruptedException;
 
@@ -28,6 +31,11 @@ interface Moments {
   /** For a machine that boots again: before, while and after a backup joins. */
   Moments BLIND =
       new Moments() {
+        @Override
+        public double interrupted() {
+          return 1 / 3.0;
+        }
+
         @Override
         public Moment duringWork(Random random) throws InterruptedException {
           TimeUnit.MILLISECONDS.sleep(random.nextInt(10_000));

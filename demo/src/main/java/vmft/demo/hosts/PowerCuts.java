@@ -21,9 +21,6 @@ final class PowerCuts {
   /** Between two hosts. Long enough for a takeover. */
   private static final int MAX_GAP_MILLIS = 1_500;
 
-  /** One in so many recoveries is cut short. */
-  private static final int INTERRUPTED = 3;
-
   /**
    * How the cuts went.
    *
@@ -62,7 +59,7 @@ final class PowerCuts {
       books.awaitAnswer(address);
       books.work(address);
       screen.line("%4d  %s".formatted(++cuts, cut(moments.duringWork(random))));
-      while (cuts < times && random.nextInt(INTERRUPTED) == 0) {
+      while (cuts < times && random.nextDouble() < moments.interrupted()) {
         screen.line("%4d  %s".formatted(++cuts, cut(moments.duringRecovery(random))));
       }
       long back = System.nanoTime();

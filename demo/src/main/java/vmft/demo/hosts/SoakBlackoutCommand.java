@@ -110,7 +110,7 @@ public final class SoakBlackoutCommand extends Demo {
       try (WaitingClients clients = new WaitingClients(database, ADDRESS, fillMiB)) {
         PowerCuts.Totals cuts =
             new PowerCuts(hosts, clients, service, List.of(ADDRESS), seed())
-                .run(times, new AimedMoments(hosts, Database.NAME), screen());
+                .run(times, new AimedMoments(hosts, Database.NAME, stretch), screen());
         boolean proved = cuts.lastAudit().stream().allMatch(Check::passed);
         screen().heading("The power has failed");
         cuts.moments().forEach((name, count) -> screen().line("%4d  %s".formatted(count, name)));
