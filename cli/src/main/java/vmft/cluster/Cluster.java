@@ -1,10 +1,6 @@
 package vmft.cluster;
 
 import java.io.IOException;
-import java.net.DatagramSocket;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -13,15 +9,13 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import vmft.channel.HostAndPort;
 import vmft.core.DurableFile;
+import vmft.core.FreePorts;
 import vmft.core.VmftException;
 import vmft.tls.CertificateAuthority;
 import vmft.tls.Hosts;
@@ -57,14 +51,6 @@ public final class Cluster implements AutoCloseable {
 
   /** The path of tools/lab if it runs this process, which is then on the host {@code witness}. */
   private static final String LAB = System.getenv("VMFT_LAB");
-
-  /**
-   * Below the ephemeral range, where an outgoing connection could take a port before it is used.
-   */
-  private static final int FIRST_PORT = 12_000;
-
-  private static final int PORTS_END = 32_000;
-  private static final Set<Integer> PORTS_GIVEN = ConcurrentHashMap.newKeySet();
 
   private final Path folder;
   private final List<String> commonOptions;
@@ -121,23 +107,7 @@ public final class Cluster implements AutoCloseable {
    * @param host a host of the lab; without a lab, all are this computer
    */
   static HostAndPort freePort(String host) {
-    for (int attempt = 0; attempt < 10_000; attempt++) {
-      int port = ThreadLocalRandom.current().nextInt(FIRST_PORT, PORTS_END);
-      if (PORTS_GIVEN.add(port) && isFree(port)) {
-        return new HostAndPort(LAB == null ? "127.0.0.1" : host, port);
-      }
-    }
-    throw new ClusterException("found no free port between 12000 and 32000");
-  }
-
-  private static boolean isFree(int port) {
-    InetAddress loopback = InetAddress.getLoopbackAddress();
-    try (ServerSocket tcp = new ServerSocket(port, 1, loopback);
-        DatagramSocket udp = new DatagramSocket(new InetSocketAddress(loopback, port))) {
-      return tcp.isBound() && udp.isBound();
-    } catch (IOException e) {
-      return false;
-    }
+    return new HostAndPort(LAB == null ? "127.0.0.1" : host, FreePorts.next());
   }
 
   /**

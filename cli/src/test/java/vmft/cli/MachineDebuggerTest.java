@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import vmft.cluster.VmftProcess;
+import vmft.core.FreePorts;
 import vmft.debug.Gdb;
 import vmft.setup.TestGuests;
 
@@ -41,7 +42,7 @@ class MachineDebuggerTest {
   private String debug(String guest, String... commands) throws Exception {
     Path image = TestGuests.path(guest);
     Path trace = folder.resolve("trace");
-    int port = freePort();
+    int port = FreePorts.next();
     CompletableFuture<Integer> machine =
         CompletableFuture.supplyAsync(
             () ->
@@ -99,7 +100,7 @@ class MachineDebuggerTest {
   @Test
   void whatGdbHasNotSeenNeverLeaves() throws Exception {
     Path image = TestGuests.path("hello");
-    int port = freePort();
+    int port = FreePorts.next();
     Process machine =
         new ProcessBuilder(
                 VmftProcess.commandLine(
@@ -138,7 +139,7 @@ class MachineDebuggerTest {
     Path image = TestGuests.path("hello");
     Path trace = folder.resolve("trace");
     assertThat(vmft("run", "" + image, "--trace=" + trace, "--console=/dev/null")).isZero();
-    int port = freePort();
+    int port = FreePorts.next();
     CompletableFuture<Integer> machine =
         CompletableFuture.supplyAsync(
             () ->
@@ -163,7 +164,7 @@ class MachineDebuggerTest {
   @ValueSource(booleans = {false, true})
   void clientThatBeginsWithContinueCanGoBack(boolean interrupts) throws Exception {
     Path image = Files.copy(TestGuests.path("hello"), folder.resolve("kernel"));
-    int port = freePort();
+    int port = FreePorts.next();
     CompletableFuture<Integer> machine =
         CompletableFuture.supplyAsync(
             () -> vmft("run", "" + image, "--gdb=" + port, "--stopped", "--console=" + console()));
@@ -298,11 +299,5 @@ class MachineDebuggerTest {
   private int vmft(String... arguments) {
     PrintWriter out = new PrintWriter(err, true);
     return Main.commandLineFor(arguments).setOut(out).setErr(out).execute(arguments);
-  }
-
-  private static int freePort() throws Exception {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return socket.getLocalPort();
-    }
   }
 }

@@ -8,7 +8,6 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.ConnectException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import vmft.cli.Main;
+import vmft.core.FreePorts;
 import vmft.machine.MemoryMap;
 import vmft.setup.TestGuests;
 
@@ -44,10 +44,7 @@ class RandomChangesTest {
   @CsvSource({"torture-short, 1", "privileged-traps, 1", "privileged-paging, 1", "harts-short, 4"})
   void eachChangeLeavesTheRestAlone(String guest, int harts) throws Exception {
     String trace = folder.resolve("trace").toString();
-    int port;
-    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      port = free.getLocalPort();
-    }
+    int port = FreePorts.next();
     CompletableFuture<Integer> machine =
         CompletableFuture.supplyAsync(
             () ->

@@ -10,7 +10,6 @@ import static vmft.packet.TcpSegment.SYN;
 
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
@@ -23,6 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import vmft.core.FreePorts;
 import vmft.net.GatewayPort;
 import vmft.net.Publication;
 import vmft.net.Segment;
@@ -57,10 +57,7 @@ class PasstTcpTest {
   void connect() throws Exception {
     assumeThat(PasstUplink.find()).as("passt is installed").isPresent();
     InetAddress loopback = InetAddress.getLoopbackAddress();
-    int port;
-    try (ServerSocket free = new ServerSocket(0, 1, loopback)) {
-      port = free.getLocalPort();
-    }
+    int port = FreePorts.next();
     TlsSettings tls = TlsSettings.LOCAL_ONLY;
     server = SwitchServer.start(new InetSocketAddress(loopback, 0), tls, Optional.empty());
     List<Publication> publications = List.of(Publication.parse(port + ":25"));

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.core.FreePorts;
 import vmft.core.Term;
 import vmft.net.GatewayPort;
 import vmft.net.Publication;
@@ -65,7 +66,7 @@ class PasstUplinkTest {
 
   @Test
   void publishedPortSurvivesTakeoverAndPasstRestart() throws Exception {
-    int port = freePort();
+    int port = FreePorts.next();
     PasstUplink uplink = start(port);
     Replica primary = new Replica("primary", 1);
     try (DatagramSocket client = new DatagramSocket(local(0))) {
@@ -90,7 +91,7 @@ class PasstUplinkTest {
 
   @Test
   void passtExitsWithItsConnection() throws Exception {
-    PasstUplink uplink = start(freePort());
+    PasstUplink uplink = start(FreePorts.next());
     server.close();
     assertThat(uplink.passt().awaitExit()).isNotNegative();
   }
@@ -146,12 +147,6 @@ class PasstUplinkTest {
       }
     }
     throw new AssertionError("no answer within " + DEADLINE);
-  }
-
-  private static int freePort() throws IOException {
-    try (DatagramSocket socket = new DatagramSocket(local(0))) {
-      return socket.getLocalPort();
-    }
   }
 
   private static InetSocketAddress local(int port) {

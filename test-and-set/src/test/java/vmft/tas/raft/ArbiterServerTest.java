@@ -14,7 +14,7 @@ import vmft.tls.TlsSettings;
 
 class ArbiterServerTest {
   @TempDir Path directory;
-  private final ArbiterGroup group = FreePorts.group();
+  private final ArbiterGroup group = LocalGroups.next();
 
   @Test
   void reportsPortInUse() throws Exception {
@@ -68,7 +68,7 @@ class ArbiterServerTest {
     ArbiterServer.start(group, TlsSettings.LOCAL_ONLY, "t1", directory).close();
 
     assertRefused(
-        FreePorts.group(),
+        LocalGroups.next(),
         "t1",
         directory,
         "belongs to replica t1, group " + group + ", not to replica t");
@@ -76,7 +76,7 @@ class ArbiterServerTest {
 
   @Test
   void refusesDirectoryInUse() throws Exception {
-    ArbiterGroup sameDirectory = FreePorts.group();
+    ArbiterGroup sameDirectory = LocalGroups.next();
     try (ArbiterServer running =
         ArbiterServer.start(group, TlsSettings.LOCAL_ONLY, "t1", directory)) {
       assertRefused(sameDirectory, "t1", directory, "in use by another replica process");

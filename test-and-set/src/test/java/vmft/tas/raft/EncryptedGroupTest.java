@@ -19,6 +19,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.core.FreePorts;
 import vmft.core.Term;
 import vmft.tas.TestAndSet.Verdict;
 import vmft.tls.CertificateAuthority;
@@ -36,7 +37,7 @@ final class EncryptedGroupTest {
 
   /** Every certificate names 127.0.0.1, but only that of the group names this address. */
   private final ArbiterGroup group =
-      ArbiterGroup.parse(FreePorts.group().toString().replace("127.0.0.1", "127.0.0.2"));
+      ArbiterGroup.parse(LocalGroups.next().toString().replace("127.0.0.1", "127.0.0.2"));
 
   private final List<ArbiterServer> replicas = new ArrayList<>();
   private static TlsSettings own;

@@ -13,7 +13,7 @@ final class ReplicaGroup implements AutoCloseable {
 
   ReplicaGroup(Path directory) {
     this.directory = directory;
-    this.group = FreePorts.group();
+    this.group = LocalGroups.next();
   }
 
   /** Starts the replicas that are not running and waits until all are ready. */

@@ -37,7 +37,7 @@ class SnapshotsInTheGroupTest {
   private static final String LONG_NAME = "n".repeat(200);
 
   @TempDir Path directory;
-  private final ArbiterGroup group = FreePorts.group();
+  private final ArbiterGroup group = LocalGroups.next();
   private final Map<String, ArbiterServer> running = new LinkedHashMap<>();
   private RaftTestAndSet client;
 

@@ -27,7 +27,7 @@ class TornEntryTest {
   /** Makes its entry longer than a block. */
   private static final String LAST = "m".repeat(255);
 
-  private static final ArbiterGroup GROUP = FreePorts.group();
+  private static final ArbiterGroup GROUP = LocalGroups.next();
 
   /** What t1 had in its log after two claims, while it ran. */
   private static byte[] written;

@@ -4,7 +4,6 @@ import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,6 +12,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import vmft.core.FreePorts;
 import vmft.nbd.NbdUri;
 
 /** A standard NBD server in its own process. */
@@ -38,7 +38,7 @@ final class ForeignServer implements AutoCloseable {
   }
 
   static ForeignServer nbdkit(String... arguments) throws IOException {
-    int port = freePort();
+    int port = FreePorts.next();
     List<String> command =
         new ArrayList<>(List.of("nbdkit", "-f", "-i", "127.0.0.1", "-p", String.valueOf(port)));
     command.addAll(List.of(arguments));
@@ -46,7 +46,7 @@ final class ForeignServer implements AutoCloseable {
   }
 
   static ForeignServer qemuNbd(Path image, String... arguments) throws IOException {
-    int port = freePort();
+    int port = FreePorts.next();
     List<String> command =
         new ArrayList<>(
             List.of("qemu-nbd", "-t", "-f", "raw", "-b", "127.0.0.1", "-p", String.valueOf(port)));
@@ -59,7 +59,7 @@ final class ForeignServer implements AutoCloseable {
    * Starts nbd-server. In the foreground it serves a single connection, so it must not be probed.
    */
   static ForeignServer nbdServer(Path image, Path settings, String more) throws IOException {
-    int port = freePort();
+    int port = FreePorts.next();
     Files.writeString(
         settings,
         """
@@ -76,12 +76,6 @@ final class ForeignServer implements AutoCloseable {
             true,
             List.of("nbd-server", "-d", "-C", settings.toString(), "-p", settings + ".pid"))
         .started();
-  }
-
-  private static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return socket.getLocalPort();
-    }
   }
 
   ForeignServer started() throws IOException {
