@@ -126,6 +126,7 @@ final class ArchitectureTest {
               "vmft.engine.jit..",
               "vmft.net.tap..",
               "vmft.nbd.sparse..",
+              "vmft.store.linux..",
               "vmft.replica.runtime..")
           .should()
           .onlyDependOnClassesThat(not(resideInAPackage("com.sun.jna..")));

@@ -11,10 +11,14 @@ import vmft.store.Catalog.CheckpointName;
 
 /** Reads one checkpoint of a store. Failures are {@link StoreException}s. For any thread. */
 public final class CheckpointReader implements AutoCloseable {
+  private static final int PASSED_BYTES = 8 << 20;
+
+  private final StoreFiles files;
   private final CheckpointName name;
   private final StoreFiles.Input file;
 
   public CheckpointReader(StoreFiles files, CheckpointName name) {
+    this.files = files;
     this.name = name;
     this.file = files.open(name.toString());
   }
@@ -75,6 +79,9 @@ public final class CheckpointReader implements AutoCloseable {
     public int read(byte[] into, int at, int length) {
       int count = (int) Math.min(length, file.bytes() - offset);
       System.arraycopy(file.read(offset, count), 0, into, at, count);
+      if ((offset + count) / PASSED_BYTES > offset / PASSED_BYTES) {
+        files.passed(name.toString(), offset);
+      }
       offset += count;
       return count == 0 && length > 0 ? -1 : count;
     }

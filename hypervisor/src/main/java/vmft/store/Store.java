@@ -397,6 +397,7 @@ public final class Store {
         unsynced += part.length;
         if (unsynced >= CHECKPOINT_SYNC_BYTES) {
           file.sync();
+          parts.files.passed(name, bytes);
           unsynced = 0;
         }
       }

@@ -42,6 +42,12 @@ public interface StoreFiles {
   /** Makes the content of a file durable that another process has written. */
   void sync(String name);
 
+  /**
+   * Says that the first bytes of a file are durable, and will not be read soon. Otherwise
+   * checkpoints would fill the host's memory with copies of the guest's.
+   */
+  default void passed(String name, long bytes) {}
+
   /** Makes durable which files exist. */
   void syncNames();
 

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import vmft.core.DurableFile;
+import vmft.store.linux.FileCache;
 import vmft.trace.TraceException;
 
 /** The files of a store on the host's disk. Only this user can read them. */
@@ -129,6 +130,11 @@ public record StoreFolder(Path path) implements StoreFiles {
   @Override
   public void sync(String name) {
     run("sync " + name, () -> DurableFile.adopt(path.resolve(name)));
+  }
+
+  @Override
+  public void passed(String name, long bytes) {
+    FileCache.forget(path.resolve(name), bytes);
   }
 
   @Override

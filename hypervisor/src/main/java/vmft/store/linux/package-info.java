@@ -1,0 +1,2 @@
+/** What stores need from Linux beyond the JDK. */
+package vmft.store.linux;
