@@ -29,6 +29,7 @@ import vmft.channel.HostAndPort;
 import vmft.cluster.Cluster;
 import vmft.cluster.ClusterException;
 import vmft.cluster.VmftProcess;
+import vmft.core.Folders;
 import vmft.demo.harness.Await;
 import vmft.demo.harness.RedisClient;
 import vmft.demo.scenario.ClientThreads;
@@ -39,6 +40,7 @@ import vmft.replica.ReplicaStatus;
 final class DurableBenchmark {
   private static final List<String> HOSTS = List.of("a", "b", "c");
   private static final Duration PATIENCE = Duration.ofMinutes(3);
+  private static final String MEMORY_FOLDER = "/dev/shm";
   private static final int CONNECTIONS = 50;
   private static final int KEYS = 100_000;
   private static final int SYNCS = 500;
@@ -49,6 +51,8 @@ final class DurableBenchmark {
   private enum Way {
     PROTECTED("protected", ""),
     DURABLE("durable", "--durable"),
+    /** A sync costs nothing there, so this shows what vmft itself adds. */
+    WITHOUT_DISK("durable, stores in " + MEMORY_FOLDER, "--durable"),
     APPEND_FILE("appendfsync always", "--volume=/data:1G");
 
     final String text;
@@ -96,7 +100,11 @@ final class DurableBenchmark {
     for (int run = 0; run < repetitions; run++) {
       for (Way way : Way.values()) {
         bench.progress("durable, %d of %d: %s".formatted(run + 1, repetitions, way.text));
-        measure(way, bench.scratch(way + "-" + run), run == 0);
+        if (way == Way.WITHOUT_DISK) {
+          measureWithoutDisk();
+        } else {
+          measure(way, bench.scratch(way + "-" + run), run == 0);
+        }
       }
       syncs[run] = syncMicros();
       extra[run] =
@@ -108,7 +116,9 @@ final class DurableBenchmark {
     for (Measure measure : Measure.values()) {
       for (Way way : Way.values()) {
         double[] all = values(way, measure).stream().mapToDouble(it -> it).toArray();
-        figures.add(Figure.of(measure.text + ": " + way.text, measure.unit, all));
+        if (all.length > 0) {
+          figures.add(Figure.of(measure.text + ": " + way.text, measure.unit, all));
+        }
       }
     }
     figures.add(Figure.of("one sync of both stores, on this disk", "µs", syncs));
@@ -122,6 +132,15 @@ final class DurableBenchmark {
 
   private List<Double> values(Way way, Measure measure) {
     return values.computeIfAbsent(way + " " + measure, key -> new ArrayList<>());
+  }
+
+  private void measureWithoutDisk() throws IOException, InterruptedException {
+    Path folder = Files.createTempDirectory(Path.of(MEMORY_FOLDER), "vmft-bench");
+    try {
+      measure(Way.WITHOUT_DISK, folder, false);
+    } finally {
+      Folders.delete(folder);
+    }
   }
 
   private void measure(Way way, Path folder, boolean alsoIdle)
@@ -140,7 +159,9 @@ final class DurableBenchmark {
       long before = written(replica);
       values(way, Measure.RATE)
           .add(set(redis, CONNECTIONS).getTotalCount() / (double) load.toSeconds());
-      values(way, Measure.BUSY).add(megabytesAnHour(written(replica) - before, load));
+      if (way != Way.WITHOUT_DISK) {
+        values(way, Measure.BUSY).add(megabytesAnHour(written(replica) - before, load));
+      }
       if (alsoIdle) {
         values(way, Measure.IDLE).add(idle(replica, way));
       }
@@ -169,10 +190,13 @@ final class DurableBenchmark {
     return first;
   }
 
-  /** A durable machine first rests until its next checkpoint has what the load has changed. */
+  /**
+   * A durable machine first rests for two checkpoints: one has what the load has changed, and the
+   * next may be full for that reason.
+   */
   private double idle(VmftProcess replica, Way way) throws IOException, InterruptedException {
     Duration time = way == Way.DURABLE ? rest : load;
-    TimeUnit.MILLISECONDS.sleep(time.toMillis());
+    TimeUnit.MILLISECONDS.sleep(time.toMillis() * (way == Way.DURABLE ? 2 : 1));
     long before = written(replica);
     TimeUnit.MILLISECONDS.sleep(time.toMillis());
     return megabytesAnHour(written(replica) - before, time);
