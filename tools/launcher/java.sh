@@ -66,15 +66,20 @@ java_options() {
   ((${JDK_VERSION%%.*} < 23)) || options+=" --sun-misc-unsafe-memory-access=allow"
   # Mapping the archive of classes at a random address would copy all of it: 60 ms and 55 MB for each process.
   options+=" -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0"
-  # Options are separated by blanks, so a path with a blank cannot be one.
-  if [[ $VMFT_HOME != *[[:space:]]* ]]; then
-    # The JVM would print that it has read the file.
+  # The JVM prints that it has read its directives, unless it prints nothing at all. So do without them where it may fail to start.
+  if lacks_address_space; then
+    options+=" -XX:+DisplayVMOutputToStderr"
+  elif [[ $VMFT_HOME != *[[:space:]]* ]]; then # options are separated by blanks
     options+=" -XX:-DisplayVMOutput -XX:CompilerDirectivesFile=$VMFT_HOME/tools/launcher/compilers.json"
   fi
   if [[ -s $1 && $1 != *[[:space:]]* ]]; then
     options+=" -XX:SharedArchiveFile=$1 -Xlog:cds=off -Xlog:cds+dynamic=off -Xlog:class+path=off"
   fi
   JAVA_OPTIONS="$options ${VMFT_EXTRA_JAVA_OPTS-}"
+}
+
+lacks_address_space() {
+  [[ $(ulimit -v) != unlimited ]]
 }
 
 # Sets CLASS_PATH, and WORKSHOP for what only developers need. Libraries come first, because their archive stays valid only if the

@@ -222,6 +222,8 @@ ask_to_install() {
 
 doctor() {
   local status=0
+  ! lacks_address_space ||
+    printf "limited  memory   'ulimit -v' allows %s KiB of addresses; if Java or a machine does not start, lift that limit\n" "$(ulimit -v)"
   report missing java guests || status=3
   if needs_unicorn doctor; then
     report missing shim || status=3
@@ -256,7 +258,7 @@ report() {
 found() {
   case $1 in
     jdk) find_jdk && echo "$JDK_VERSION in $JAVA_HOME" ;;
-    maven) first_line mvn -B --version ;;
+    maven) first_line mvn -B --version | grep Maven || command -v mvn ;;
     libc) echo "/usr/include" ;;
     riscv) first_line riscv64-unknown-elf-gcc --version ;;
     unicorn) echo "$(unicorn_version "$(unicorn_root)") in $(unicorn_root)" ;;

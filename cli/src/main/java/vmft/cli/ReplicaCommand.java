@@ -29,7 +29,12 @@ abstract class ReplicaCommand implements Callable<Integer> {
   @Mixin private ConsoleOptions consoleOptions;
   @Mixin private EventOptions events;
 
-  @Option(names = "--trace", paramLabel = "FILE", description = "Record the log to a trace file.")
+  @Option(
+      names = "--trace",
+      paramLabel = "FILE",
+      description =
+          "Record the log to a trace file. Beside it, 'run' keeps FILE.checkpoints, which can be"
+              + " larger than the guest's memory.")
   private Path trace;
 
   /**

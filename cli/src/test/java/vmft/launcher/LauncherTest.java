@@ -67,6 +67,15 @@ class LauncherTest {
   }
 
   @Test
+  void javaMaySayWhyItCannotStartUnderALimitOfAddresses() throws Exception {
+    machine.withAllTools("17.0.1");
+    assertThat(machine.bash("ulimit -v 2000000; ./vmft run hello").exit()).isZero();
+    assertThat(machine.callsOf("java")).last().asString().doesNotContain("-XX:-DisplayVMOutput");
+    assertThat(machine.bash("ulimit -v 2000000; ./vmft doctor").out())
+        .contains("'ulimit -v' allows 2000000 KiB");
+  }
+
+  @Test
   void usesPasswordlessSudoOnly() throws Exception {
     machine.withUser(1000).tool("sudo", "exit 1").tool("apt-get", "");
     assertThat(machine.vmft("demo").exit()).isEqualTo(3);

@@ -6,8 +6,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -24,6 +26,7 @@ import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.demo.linux.LinuxBoot;
 import vmft.json.Json;
+import vmft.setup.Engine;
 import vmft.setup.GuestFolder;
 import vmft.setup.Guests;
 
@@ -99,7 +102,9 @@ public final class BenchCommand implements Callable<Integer> {
 
   @Option(
       names = "--quick",
-      description = "Use short guests, fewer samples and no warm-up; leave out zstd and Node.js.")
+      description =
+          "Use short guests, fewer samples and no warm-up; leave out zstd and Node.js, unless --only"
+              + " names them.")
   private boolean quick;
 
   @Option(
@@ -163,8 +168,13 @@ public final class BenchCommand implements Callable<Integer> {
       for (Topic topic : chosen) {
         List<Section> measured =
             measure(
-                topic,
-                Topic.REAL.contains(topic) || topic == Topic.DURABLE ? bench : bench.withArbiter());
+                    topic,
+                    Topic.REAL.contains(topic) || topic == Topic.DURABLE
+                        ? bench
+                        : bench.withArbiter())
+                .stream()
+                .map(it -> it.withNotes(conditions()))
+                .toList();
         sections.addAll(measured);
         measured.forEach(this::show);
       }
@@ -175,6 +185,18 @@ public final class BenchCommand implements Callable<Integer> {
       print(Json.pretty(sections));
     }
     return ExitStatus.OK.code();
+  }
+
+  /** What makes the figures differ from those in the manual. */
+  private List<String> conditions() {
+    List<String> notes = new ArrayList<>();
+    if (quick) {
+      notes.add("--quick: short runs, before the JVMs have warmed up");
+    }
+    if (Engine.DEFAULT.lacksWindows()) {
+      notes.add("this host has no windows, so Linux guests run slower; see ./vmft doctor");
+    }
+    return notes;
   }
 
   private List<Section> measure(Topic topic, Workbench bench)
@@ -223,10 +245,9 @@ public final class BenchCommand implements Callable<Integer> {
   }
 
   private void checkComparison(Set<Topic> chosen) {
-    Ranges.require("--qemu-runs", qemuRuns, 0, Long.MAX_VALUE);
-    boolean limitsQemu = spec.commandLine().getParseResult().hasMatchedOption("--qemu-runs");
+    Ranges.require("--qemu-runs", qemuRuns, 0, repetitions);
     if (Collections.disjoint(chosen, Topic.REAL)
-        && (beside != null || !only.isEmpty() || limitsQemu)) {
+        && (beside != null || isGiven("--only") || isGiven("--qemu-runs"))) {
       throw VmftException.badInput(
           "--only, --beside and --qemu-runs need the topic PROGRAMS or SERVICES");
     }
@@ -234,16 +255,34 @@ public final class BenchCommand implements Callable<Integer> {
       throw VmftException.badInput(
           "--beside: expected the launcher of a vmft, such as ../old/vmft, found %s", beside);
     }
-    List<String> known =
-        Workbench.concat(
-            chosen.contains(Topic.PROGRAMS) ? ProgramResults.ALL : List.of(),
-            chosen.contains(Topic.SERVICES) ? Service.NAMES : List.of());
-    for (String name : only) {
+    if (isGiven("--only")) {
+      checkSelection(chosen);
+    }
+  }
+
+  private boolean isGiven(String option) {
+    return spec.commandLine().getParseResult().hasMatchedOption(option);
+  }
+
+  private void checkSelection(Set<Topic> chosen) {
+    Map<Topic, List<String>> names =
+        new EnumMap<>(Map.of(Topic.PROGRAMS, ProgramResults.ALL, Topic.SERVICES, Service.NAMES));
+    names.keySet().retainAll(chosen);
+    List<String> known = names.values().stream().flatMap(List::stream).toList();
+    for (String name : only.isEmpty() ? List.of("") : only) {
       if (!known.contains(name)) {
         throw VmftException.badInput(
             "--only: expected some of %s, found '%s'", String.join(", ", known), name);
       }
     }
+    names.forEach(
+        (topic, ofTopic) -> {
+          if (selected(ofTopic).isEmpty()) {
+            throw VmftException.badInput(
+                "--only names none of the %s; add one of %s, or leave that topic out",
+                topic, String.join(", ", ofTopic));
+          }
+        });
   }
 
   private List<String> selected(List<String> names) {
@@ -259,9 +298,7 @@ public final class BenchCommand implements Callable<Integer> {
     if (quick && only.isEmpty()) {
       names.removeAll(LONGEST_PROGRAMS);
     }
-    if (names.isEmpty()) {
-      return List.of();
-    }
+
     NativePackages packages = NativePackages.of(Guests.resolve("linux-bench"), "PROGRAMS");
     return new ProgramsBenchmark(bench, lineup(), packages, linux).measure(names);
   }

@@ -54,11 +54,20 @@ final class Session implements AutoCloseable {
   }
 
   ClusterException failure(String problem) {
-    return new ClusterException("%s: %s; last line: %s".formatted(name, problem, process.last()));
+    String last = process.last().isEmpty() ? "" : "; last line: " + process.last();
+    String end =
+        process.isAlive() ? "" : "; it has exited with " + process.exitCode().orElseThrow();
+    return new ClusterException(name + ": " + problem + end + last);
   }
 
+  /** Also kills its children, which would disturb the next run while they end. */
   @Override
   public void close() {
+    List<ProcessHandle> children =
+        ProcessHandle.of(process.pid()).filter(it -> process.isAlive()).stream()
+            .flatMap(ProcessHandle::descendants)
+            .toList();
     process.close();
+    children.forEach(ProcessHandle::destroyForcibly);
   }
 }

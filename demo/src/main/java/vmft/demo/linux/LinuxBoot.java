@@ -44,7 +44,7 @@ public final class LinuxBoot {
     }
     throw new VmftException(
         Failure.MISSING,
-        "No guest named '%s'. Build it with: ./vmft image %s".formatted(names[0], build));
+        "No Linux guest named '%s'. Build it with: ./vmft image %s".formatted(names[0], build));
   }
 
   /** Waits until a guest of {@code vmft image linux} is ready and the backup has caught up. */

@@ -29,7 +29,9 @@ record NativeMemory(ByteBuffer bytes, long address) {
   private static final int HUGE_PAGES = 14;
   private static final int COLLAPSE = 25;
   private static final int CLOSE_ON_EXEC = 1;
+  private static final int NO_MEMORY = 12;
   private static final int INVALID_ARGUMENT = 22;
+  private static final int FILE_TOO_LARGE = 27;
   private static final int NO_FILE = -1;
   static final int HUGE_PAGE = 2 << 20;
 
@@ -171,10 +173,16 @@ record NativeMemory(ByteBuffer bytes, long address) {
   }
 
   private static EngineUnavailableException unavailable(String what) {
+    int error = Native.getLastError();
     return new EngineUnavailableException(
-        String.format(
-            "engine jit: cannot %s (error %d); use --engine interpreter",
-            what, Native.getLastError()));
+        switch (error) {
+          case NO_MEMORY ->
+              "the host has no room for the machine's memory; lift 'ulimit -v', or give the machine less";
+          case FILE_TOO_LARGE ->
+              "engine jit: cannot %s: file too large; lift 'ulimit -f'".formatted(what);
+          default ->
+              "engine jit: cannot %s (error %d); use --engine interpreter".formatted(what, error);
+        });
   }
 
   private static void unmap(long address, long size) {
