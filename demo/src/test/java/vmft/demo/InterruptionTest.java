@@ -19,6 +19,7 @@ class InterruptionTest {
   }
 
   @Test
+  @Tag("slow")
   void killedDemoLeavesNoProcessBehind() throws Exception {
     assertNothingSurvives("KILL");
   }

@@ -14,6 +14,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.cluster.Cluster;
@@ -160,6 +161,7 @@ class ServicesTest {
   }
 
   @Test
+  @Tag("slow")
   void serviceWhoseDependencyHasFailedEndsTheRun() throws Exception {
     shell(IMAGE);
     Files.writeString(

@@ -105,6 +105,7 @@ class StrangersTest {
   }
 
   @Test
+  @Tag("slow")
   void newBackupJoinsDuringAFloodOnEveryPort() throws Exception {
     try (Pair pair = test.startPair("kv");
         KvWorkload clients = test.attachClients(4, 4)) {

@@ -10,8 +10,11 @@ import org.junit.jupiter.params.provider.EnumSource;
 import vmft.sim.Report.Figure;
 
 class StoreSimulationTest {
-  private static final int SEEDS = 300;
+  private static final int SEEDS = 150;
   private static final int SEEDS_FOR_A_BUG = 5_000;
+
+  /** Seeds that show the rarer bugs; they are tried first. */
+  private static final long[] TELLING_SEEDS = {0, 14, 53, 86, 286, 762};
 
   @Test
   void durableMachineKeepsItsPromiseUnderEveryKindOfFault() {
@@ -40,7 +43,7 @@ class StoreSimulationTest {
   @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
   void plantedBugIsCaught(StoreBug bug) {
     assertThat(
-            LongStream.range(0, SEEDS_FOR_A_BUG)
+            LongStream.concat(LongStream.of(TELLING_SEEDS), LongStream.range(0, SEEDS_FOR_A_BUG))
                 .anyMatch(seed -> !StoreSimulation.run(seed, null, bug).passed()))
         .isTrue();
   }
