@@ -25,7 +25,7 @@ public final class FreePorts {
   private static final int END = 32_000;
 
   /** A process owns a block of ports by binding the last one. */
-  static final int BLOCK = 20;
+  private static final int BLOCK = 20;
 
   private static final List<Socket> OWNED = new ArrayList<>();
   private static final Deque<Integer> UNUSED = new ArrayDeque<>();

@@ -298,7 +298,6 @@ public final class BenchCommand implements Callable<Integer> {
     if (quick && only.isEmpty()) {
       names.removeAll(LONGEST_PROGRAMS);
     }
-
     NativePackages packages = NativePackages.of(Guests.resolve("linux-bench"), "PROGRAMS");
     return new ProgramsBenchmark(bench, lineup(), packages, linux).measure(names);
   }
