@@ -110,7 +110,7 @@ extra_needs() {
       "demo linux "* | "soak power "*) echo passt ;;
     "soak connections "*) echo passt ssh ;;
     "soak machines "*) echo passt e2fsprogs ;;
-    "soak hosts "* | "soak upgrade "*) echo passt e2fsprogs postgresql ;;
+    "soak hosts "* | "soak upgrade "* | "soak blackout "*) echo passt e2fsprogs postgresql ;;
     "host "*--switch* | "up "*--publish*) echo passt ;;
     # A host may be asked to publish a machine's ports at any time. Where passt cannot be had, all else still works.
     "host " | "host -"* | "up "*) has passt || [[ " $* " =~ \ (-h|--help)\  ]] || ! can_install || echo passt ;;
@@ -120,7 +120,7 @@ extra_needs() {
     "test "*) on_debian && echo passt e2fsprogs nbdinfo nbdkit qemu-io fio wirefilter dtc chromedriver gdb-multiarch postgresql sqfstar skopeo umoci docker-registry ;;
     "demo shop "*) echo passt e2fsprogs sqfstar skopeo umoci ;;
     "bench "*[nN][bB][dD]*) echo nbdkit fio ;;&
-    "bench "*[sS][eE][rR][vV][iI][cC][eE][sS]*) echo passt ;;
+    "bench "*[sS][eE][rR][vV][iI][cC][eE][sS]* | "bench "*[dD][uU][rR][aA][bB][lL][eE]*) echo passt ;;
   esac
 }
 

@@ -149,6 +149,7 @@ final class DurableBenchmark {
         LocalHosts hosts = new LocalHosts(folder, HOSTS)) {
       InetSocketAddress redis = network.publish(6379).toSocketAddress();
       network.startSwitch(false);
+      network.networkSwitch().awaitReady(PATIENCE);
       VmftProcess replica = start(hosts, way, network.switchAddress());
       RedisClient.awaitServer(redis, PATIENCE);
       var unused = set(redis, CONNECTIONS); // warms the JVMs up

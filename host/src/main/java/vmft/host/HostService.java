@@ -88,7 +88,11 @@ public record HostService(
       if (alarms.any() && !offersNetworks && disks.isEmpty() && ThisHost.list(tls).isEmpty()) {
         watchThisComputer(tls, sink);
       } else {
-        serve(ThisHost.hosts(tls), tls, sink);
+        Hosts hosts = ThisHost.hosts(tls);
+        try (FolderLock lock = lock(hosts)) {
+          Supervisor.prepareRecoveries(hosts, launcher);
+          serve(hosts, tls, sink);
+        }
       }
     } catch (VmftException | InterruptedException e) {
       throw e;
@@ -108,8 +112,7 @@ public record HostService(
 
   private void serve(Hosts hosts, TlsSettings settings, EventSink sink) throws Exception {
     ArbiterGroup cluster = ArbiterGroup.of(hosts);
-    try (FolderLock lock = lock(hosts);
-        Registry registry = new Registry(hosts, settings);
+    try (Registry registry = new Registry(hosts, settings);
         ArbiterServer arbiter =
             ArbiterServer.join(
                 cluster,

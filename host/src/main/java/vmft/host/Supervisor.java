@@ -1,4 +1,5 @@
 package vmft.host;
+import vmft.tls.Hosts;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -46,7 +47,9 @@ final class Supervisor implements AutoCloseable {
   /** A machine that cannot start must not keep the host busy. */
   private static final long LAST_RETRY_NANOS = TimeUnit.SECONDS.toNanos(32);
 
-  private final JoinLimit joins = new JoinLimit(Runtime.getRuntime().availableProcessors());
+  private static final int PROCESSORS = Runtime.getRuntime().availableProcessors();
+
+  private final JoinLimit joins = new JoinLimit(PROCESSORS);
   private final Registry registry;
   private final TlsSettings tls;
   private final HostService.Launcher launcher;
@@ -66,6 +69,24 @@ final class Supervisor implements AutoCloseable {
     this.tls = tls;
     this.launcher = launcher;
     this.notes = notes;
+  }
+
+  /**
+   * Starts the processes of stored machines before the arbiter has answered, because they need as
+   * long to start as it does. Each decides for itself, and ends if it has nothing to do.
+   */
+  static void prepareRecoveries(Hosts hosts, HostService.Launcher launcher) {
+    try {
+      List<String> stored = MachineFolder.withStores(hosts);
+      for (String name : stored.subList(0, Math.min(stored.size(), PROCESSORS))) {
+        MachineFolder folder = MachineFolder.of(hosts, name);
+        if (!FolderLock.isTaken(folder.path())) {
+          var unused = launcher.start(name, folder.startLog());
+        }
+      }
+    } catch (IOException e) {
+      // the first step for that machine fails in the same way, and says so
+    }
   }
 
   /** Acts on a read between two monotonic times, without blocking. */

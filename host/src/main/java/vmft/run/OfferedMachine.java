@@ -204,7 +204,15 @@ public record OfferedMachine(
 
   /** Creates the machine for a disk that is open. */
   public PreparedMachine prepare(Services services, DiskAttachment disk) {
-    Machine machine = create();
+    return prepare(create(), services, disk);
+  }
+
+  /** The same for a machine that is about to be restored. */
+  public PreparedMachine prepareToRestore(Services services, DiskAttachment disk) {
+    return prepare(traced().toRestore(engine()), services, disk);
+  }
+
+  private PreparedMachine prepare(Machine machine, Services services, DiskAttachment disk) {
     MachineIdentity self =
         offer
             .machine()
@@ -220,10 +228,17 @@ public record OfferedMachine(
   }
 
   private Machine create() {
+    return traced().create(engine());
+  }
+
+  private TracedMachine traced() {
     TraceHeader description =
         new TraceHeader("", offer.machine(), TraceHeader.Role.UNPROTECTED, 0, files.text());
-    Engine recorded = Engine.of(offer.machine().engine());
-    return TracedMachine.of(Path.of(live.toString()), description, files).create(recorded.here());
+    return TracedMachine.of(Path.of(live.toString()), description, files);
+  }
+
+  private Engine engine() {
+    return Engine.of(offer.machine().engine()).here();
   }
 
   private Services services(Services given) {

@@ -58,7 +58,7 @@ record MachineAssembly(
   /** A machine that is about to boot. */
   PreparedMachine booting(Optional<Copy> copy) throws IOException {
     Disk disk = open(copy);
-    return closingOnFailure(disk, () -> prepare(Blueprints.offer(blueprint, id, disk.kind), disk));
+    return closingOnFailure(disk, () -> prepare(inFolder(Blueprints.offer(blueprint, id, disk.kind)), disk));
   }
 
   /** A machine that continues from a snapshot. */
@@ -96,7 +96,10 @@ record MachineAssembly(
         disk,
         () -> {
           requireSameSize(offer, disk);
-          PreparedMachine machine = prepare(offer, disk);
+          PreparedMachine machine =
+              inFolder(offer)
+                  .prepareToRestore(Blueprints.services(blueprint, disk.uri), disk.attachment)
+                  .in(new Term(id, 1));
           try {
             return machine.at(restore.apply(machine));
           } catch (StoreException e) {
@@ -115,8 +118,8 @@ record MachineAssembly(
     }
   }
 
-  private PreparedMachine prepare(MachineOffer offer, Disk disk) throws IOException {
-    return prepare(OfferedMachine.inFolder(offer, folder.guest(blueprint), tls), disk);
+  private OfferedMachine inFolder(MachineOffer offer) throws IOException {
+    return OfferedMachine.inFolder(offer, folder.guest(blueprint), tls);
   }
 
   private PreparedMachine prepare(OfferedMachine offered, Disk disk) {

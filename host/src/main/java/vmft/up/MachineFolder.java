@@ -1,4 +1,5 @@
 package vmft.up;
+import java.nio.file.DirectoryStream;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.toSet;
@@ -45,6 +46,7 @@ import vmft.tls.Hosts;
  * </pre>
  */
 public record MachineFolder(String host, Path path) {
+  private static final String MACHINE = "machine-";
   private static final String COPY = "copy-";
   private static final String STORE = "store-";
   private static final String SAVED = "saved-";
@@ -61,7 +63,23 @@ public record MachineFolder(String host, Path path) {
   }
 
   public static MachineFolder of(Hosts hosts, String machine) {
-    return new MachineFolder(hosts.self(), ofHost(hosts).resolve("machine-" + machine));
+    return new MachineFolder(hosts.self(), ofHost(hosts).resolve(MACHINE + machine));
+  }
+
+  /** Names of the machines that have a store here, and whose replicas {@code vmft host} starts. */
+  public static List<String> withStores(Hosts hosts) throws IOException {
+    List<String> found = new ArrayList<>();
+    try (DirectoryStream<Path> all = Files.newDirectoryStream(ofHost(hosts), MACHINE + "?*")) {
+      for (Path path : all) {
+        MachineFolder folder = new MachineFolder(hosts.self(), path);
+        Optional<Blueprint> last =
+            Files.exists(folder.log()) ? folder.remembered() : Optional.empty();
+        if (last.isPresent() && folder.lastStore(last.get()).isPresent()) {
+          found.add(path.getFileName().toString().substring(MACHINE.length()));
+        }
+      }
+    }
+    return found;
   }
 
   /** An id for a life, a copy or a replica. */

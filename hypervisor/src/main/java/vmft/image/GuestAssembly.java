@@ -109,13 +109,13 @@ final class GuestAssembly {
     }
   }
 
-  void initrd(String file, byte[] bytes) throws BadImageException {
-    if (bytes.length == 0) {
+  void initrd(String file, ByteBuffer bytes, String sha256) throws BadImageException {
+    if (!bytes.hasRemaining()) {
       throw new BadImageException(file, "expected an initial file system, found an empty file");
     }
-    initrd = takeFromTop(file, bytes.length);
-    segments.add(new Segment(initrd.base(), ByteBuffer.wrap(bytes), bytes.length));
-    digests.put("initrd", GuestImage.digest(bytes));
+    initrd = takeFromTop(file, bytes.remaining());
+    segments.add(new Segment(initrd.base(), bytes, bytes.remaining()));
+    digests.put("initrd", sha256);
   }
 
   /** Leaves the space behind the kernel free, because kernels allocate their first memory there. */

@@ -143,7 +143,8 @@ public record GuestFiles(
       assembly.kernel(kernel.toString(), GuestImage.read(kernel, ram), LOWEST_ENTRY.equals(entry));
     }
     if (initrd != null) {
-      assembly.initrd(initrd.toString(), GuestImage.read(initrd, ram));
+      GuestImage.Content content = GuestImage.content(initrd, ram);
+      assembly.initrd(initrd.toString(), content.bytes(), content.sha256());
     }
     if (deviceTree != null) {
       assembly.deviceTree(deviceTree.toString(), GuestImage.read(deviceTree, ram));

@@ -1,4 +1,6 @@
 package vmft.image;
+import java.nio.channels.FileChannel;
+import vmft.core.FileDigest;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -111,7 +113,39 @@ public record GuestImage(
     return FlatBinary.load(name, bytes, ram, digest(file));
   }
 
+  record Content(ByteBuffer bytes, String sha256) {}
+
+  /**
+   * For a large file. One that cannot change is mapped instead of read, because a machine that is
+   * restored needs it only if its guest reboots.
+   */
+  static Content content(Path path, AddressRange ram) throws BadImageException {
+    return read(
+        path,
+        ram,
+        () -> {
+          if (!FileDigest.isFrozen(path) || Files.size(path) > Integer.MAX_VALUE) {
+            byte[] bytes = Files.readAllBytes(path);
+            return new Content(ByteBuffer.wrap(bytes), digest(bytes));
+          }
+          try (FileChannel file = FileChannel.open(path)) {
+            return new Content(
+                file.map(FileChannel.MapMode.READ_ONLY, 0, file.size()), FileDigest.of(path, file));
+          }
+        });
+  }
+
   static byte[] read(Path path, AddressRange ram) throws BadImageException {
+    return read(path, ram, () -> Files.readAllBytes(path));
+  }
+
+  @FunctionalInterface
+  private interface Reading<T> {
+    T read() throws IOException;
+  }
+
+  private static <T> T read(Path path, AddressRange ram, Reading<T> file)
+      throws BadImageException {
     String name = path.toString();
     if (!Files.isRegularFile(path)) {
       String found = Files.exists(path) ? "a directory or device" : "none of this name";
@@ -127,7 +161,7 @@ public record GuestImage(
                     + " memory or strip the image",
                 ram.length(), bytes));
       }
-      return Files.readAllBytes(path);
+      return file.read();
     } catch (IOException e) {
       String reason = e instanceof AccessDeniedException ? "no permission" : e.toString();
       throw new BadImageException(name, "expected a readable file, found: " + reason);

@@ -1,4 +1,5 @@
 package vmft.machine;
+import vmft.engine.MemorySnapshot;
 
 import java.nio.ByteBuffer;
 import java.util.BitSet;
@@ -59,6 +60,10 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
   private final CpuEngine engine;
   private final Harts harts;
   private final GuestLoader loader;
+
+  /** Whether it was created with its guest in RAM. */
+  private final boolean boots;
+
   private final Function<CpuEngine.Factory, Machine> blanks;
 
   /** Null if the guest brings its own software for machine mode. */
@@ -141,6 +146,22 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
       DiskImage disk,
       List<PlatformBus.Plug> plugs,
       CpuEngine.Factory engines) {
+    this(config, image, disk, plugs, engines, true);
+  }
+
+  /** Creates a machine that can only be {@linkplain #restore restored}, so its RAM stays empty. */
+  public static Machine toRestore(
+      MachineConfig config, GuestImage image, DiskImage disk, CpuEngine.Factory engines) {
+    return new Machine(config, image, disk, List.of(), engines, false);
+  }
+
+  private Machine(
+      MachineConfig config,
+      GuestImage image,
+      DiskImage disk,
+      List<PlatformBus.Plug> plugs,
+      CpuEngine.Factory engines,
+      boolean boots) {
     Invariants.check(
         plugs.size() == config.devices().size(),
         "devices: expected %s, found %d",
@@ -185,7 +206,10 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
         config.disk().orElse(null) instanceof RemoteDisk remote
             ? remote.use()
             : RemoteDisk.Use.SHARED;
-    loader.load();
+    this.boots = boots;
+    if (boots) {
+      loader.load();
+    }
     board.updateInterrupts();
     harts.chooseNext();
   }
@@ -197,6 +221,7 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
   @Override
   public void powerOn(long epochNanos) {
     Invariants.check(count() == 0, "power-on: expected at count 0, found count=%d", count());
+    Invariants.check(boots || restored, "power-on: expected a guest in RAM, found none");
     board.rtc.powerOn(epochNanos);
     atCheckpoint = true;
   }
@@ -559,12 +584,13 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
   /** Checksums do not protect from forged snapshots, so everything is checked again. */
   private final class Restoring implements SnapshotReader.Target {
     @Override
-    public void restorePage(long number, byte[] content) throws MalformedDataException {
+    public void restorePage(long number, byte[] data, int at) throws MalformedDataException {
       GuestMemory memory = engine.memory();
-      if (number >= memory.size() / content.length) {
+      if (number >= memory.size() / MemorySnapshot.PAGE_BYTES) {
         throw new MalformedDataException("the machine has less memory");
       }
-      memory.write(memory.base() + number * content.length, content, 0, content.length);
+      long address = memory.base() + number * MemorySnapshot.PAGE_BYTES;
+ memory.write(address, data, at, MemorySnapshot.PAGE_BYTES);
     }
 
     @Override

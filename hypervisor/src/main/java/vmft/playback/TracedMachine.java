@@ -151,6 +151,11 @@ public final class TracedMachine {
     return engine.machine(config, image, disk);
   }
 
+  /** See {@link Machine#toRestore}. */
+  public Machine toRestore(Engine engine) {
+    return Machine.toRestore(config, image, disk, engine.factory());
+  }
+
   /** Creates a new machine on the engine that recorded the trace. May be called repeatedly. */
   public Machine start() {
     return start(null);

@@ -70,8 +70,7 @@ record Part(Kind kind, ByteBuffer body) {
   }
 
   /** Decompresses the rest of a body, which must yield exactly {@code size} bytes. */
-  static byte[] decompress(ByteBuffer in, int size) throws MalformedDataException {
-    byte[] data = new byte[size];
+  static void decompress(ByteBuffer in, byte[] data, int size) throws MalformedDataException {
     long found;
     try {
       found =
@@ -84,6 +83,5 @@ record Part(Kind kind, ByteBuffer body) {
       throw new MalformedDataException(
           "expected a part with " + size + " bytes of data, found " + found);
     }
-    return data;
   }
 }

@@ -20,6 +20,10 @@ public final class SnapshotReader {
   private final Target target;
   private final StateWriter state = new StateWriter();
   private int stateBytes;
+
+  /** For the data of one part after another. */
+  private byte[] data = new byte[0];
+
   private Kind lastKind = Kind.PAGES;
   private long lastNumber = -1;
   private long parts;
@@ -27,9 +31,10 @@ public final class SnapshotReader {
   /** The machine to be restored. Its memory and disk are in their initial state. */
   public interface Target {
     /**
+     * @param data has the page from {@code at} on, until this method returns
      * @throws MalformedDataException if the machine has no such page
      */
-    void restorePage(long number, byte[] content) throws MalformedDataException;
+    void restorePage(long number, byte[] data, int at) throws MalformedDataException;
 
     /**
      * @throws MalformedDataException if the guest cannot have written such a block
@@ -111,7 +116,8 @@ public final class SnapshotReader {
       if (stateBytes > MAX_STATE_BYTES) {
         throw new MalformedDataException("too much state of devices");
       }
-      state.putBytes(Part.decompress(in, length));
+      decompress(in, length);
+      state.putBytes(Arrays.copyOf(data, length));
     } else {
       restoreBlocks(kind, in, length);
     }
@@ -126,15 +132,19 @@ public final class SnapshotReader {
       }
       lastNumber = numbers[i];
     }
-    byte[] data = Part.decompress(in, length);
+    decompress(in, length);
     for (int i = 0; i < numbers.length; i++) {
       int at = i * SnapshotWriter.BLOCK_BYTES;
-      byte[] block = Arrays.copyOfRange(data, at, at + SnapshotWriter.BLOCK_BYTES);
       if (kind == Kind.PAGES) {
-        target.restorePage(numbers[i], block);
+        target.restorePage(numbers[i], data, at);
       } else {
-        target.restoreDiskBlock(numbers[i], block);
+        target.restoreDiskBlock(numbers[i], Arrays.copyOfRange(data, at, at + SnapshotWriter.BLOCK_BYTES));
       }
     }
+  }
+
+  private void decompress(ByteBuffer in, int length) throws MalformedDataException {
+    data = data.length < length ? new byte[length] : data;
+    Part.decompress(in, data, length);
   }
 }

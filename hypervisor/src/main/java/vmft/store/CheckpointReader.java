@@ -13,6 +13,9 @@ import vmft.store.Catalog.CheckpointName;
 public final class CheckpointReader implements AutoCloseable {
   private static final int PASSED_BYTES = 8 << 20;
 
+  /** A smaller file is read in less time than a thread saves. */
+  private static final int READ_AHEAD_FROM = 4 << 20;
+
   private final StoreFiles files;
   private final CheckpointName name;
   private final StoreFiles.Input file;
@@ -31,7 +34,14 @@ public final class CheckpointReader implements AutoCloseable {
    * @param machine new for a full checkpoint; otherwise it has restored the one before
    */
   public SnapshotHeader restore(ReplayableMachine machine) {
-    SnapshotHeader header = read(in -> machine.restore(TraceCheckpoints.readPart(in)));
+    SnapshotHeader header;
+    if (file.bytes() < READ_AHEAD_FROM) {
+      header = read(in -> machine.restore(TraceCheckpoints.readPart(in)));
+    } else {
+      try (PartsAhead parts = new PartsAhead()) {
+        header = read(in -> machine.restore(parts.next(in)));
+      }
+    }
     if (machine.count() != header.at().count()) {
       throw StoreException.damaged(name.toString(), "the header belongs to another machine");
     }
@@ -78,7 +88,7 @@ public final class CheckpointReader implements AutoCloseable {
     @Override
     public int read(byte[] into, int at, int length) {
       int count = (int) Math.min(length, file.bytes() - offset);
-      System.arraycopy(file.read(offset, count), 0, into, at, count);
+      file.read(offset, into, at, count);
       if ((offset + count) / PASSED_BYTES > offset / PASSED_BYTES) {
         files.passed(name.toString(), offset);
       }

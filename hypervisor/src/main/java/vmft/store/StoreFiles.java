@@ -12,7 +12,13 @@ public interface StoreFiles {
     long bytes();
 
     /** The range lies within the file. For any thread. */
-    byte[] read(long offset, int length);
+    void read(long offset, byte[] into, int at, int length);
+
+    default byte[] read(long offset, int length) {
+      byte[] bytes = new byte[length];
+      read(offset, bytes, 0, length);
+      return bytes;
+    }
 
     @Override
     void close();

@@ -82,14 +82,13 @@ public record StoreFolder(Path path) implements StoreFiles {
       }
 
       @Override
-      public byte[] read(long offset, int length) {
-        ByteBuffer into = ByteBuffer.allocate(length);
-        while (into.hasRemaining()) {
-          if (get(what, () -> file.read(into, offset + into.position())) < 0) {
+      public void read(long offset, byte[] into, int at, int length) {
+        ByteBuffer rest = ByteBuffer.wrap(into, at, length).slice();
+        while (rest.hasRemaining()) {
+          if (get(what, () -> file.read(rest, offset + rest.position())) < 0) {
             throw StoreException.damaged(name, "it is cut off");
           }
         }
-        return into.array();
       }
 
       @Override

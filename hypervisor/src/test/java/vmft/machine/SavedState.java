@@ -21,7 +21,7 @@ final class SavedState {
         new SnapshotReader(
             new SnapshotReader.Target() {
               @Override
-              public void restorePage(long number, byte[] content) {}
+              public void restorePage(long number, byte[] data, int at) {}
 
               @Override
               public void restoreDiskBlock(long number, byte[] content) {}

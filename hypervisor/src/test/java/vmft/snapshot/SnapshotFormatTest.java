@@ -38,7 +38,8 @@ class SnapshotFormatTest {
     byte[] state;
 
     @Override
-    public void restorePage(long number, byte[] content) throws MalformedDataException {
+    public void restorePage(long number, byte[] data, int at) throws MalformedDataException {
+ byte[] content = Arrays.copyOfRange(data, at, at + SnapshotWriter.BLOCK_BYTES);
       if (number >= PAGES) {
         throw new MalformedDataException("no such page");
       }

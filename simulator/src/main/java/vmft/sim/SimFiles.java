@@ -66,8 +66,8 @@ final class SimFiles implements StoreFiles {
       }
 
       @Override
-      public byte[] read(long offset, int length) {
-        return Arrays.copyOfRange(content, (int) offset, (int) offset + length);
+      public void read(long offset, byte[] into, int at, int length) {
+        System.arraycopy(content, (int) offset, into, at, length);
       }
 
       @Override

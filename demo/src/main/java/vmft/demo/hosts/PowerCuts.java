@@ -21,6 +21,12 @@ final class PowerCuts {
   /** Between two hosts. Long enough for a takeover. */
   private static final int MAX_GAP_MILLIS = 1_500;
 
+  /** The usual time between two checkpoints of a busy guest. */
+  private static final int WORK_MILLIS = 3_000;
+
+  /** More than {@code vmft host} needs when it starts alone. */
+  private static final int HOST_START_MILLIS = 8_000;
+
   /**
    * How the cuts went.
    *
@@ -62,17 +68,61 @@ final class PowerCuts {
       while (cuts < times && random.nextDouble() < moments.interrupted()) {
         screen.line("%4d  %s".formatted(++cuts, cut(moments.duringRecovery(random))));
       }
-      long back = System.nanoTime();
-      books.awaitAnswer(address);
-      double seconds = (System.nanoTime() - back) / 1e9;
-      recoveries.add(seconds);
-
-      checks = cuts < times ? books.interimAudit(address) : books.audit(address);
-      screen.line(
-          String.format(
-              Locale.ROOT, "      answers after %.1f s; %s", seconds, checks.get(0).evidence()));
+      recoveries.add(secondsToAnswer(address));
+      checks = audit(address, recoveries, cuts == times, screen);
     }
     return new Totals(cuts, recoveries, checks, counts);
+  }
+
+  /**
+   * The hosts return one after another, so that the one that recovers the machine has the cores to
+   * itself, as on a computer of its own. The time runs from its return, which makes a majority.
+   */
+  Totals runInTurn(int times, String machine, int stretch, Screen screen)
+      throws IOException, InterruptedException {
+    String address = addresses.get(0);
+    List<Double> recoveries = new ArrayList<>();
+    List<Check> checks = List.of();
+    while (recoveries.size() < times && checks.stream().allMatch(Check::passed)) {
+      books.work(address);
+      String primary = hosts.awaitProtection().machine().holder().host();
+      TimeUnit.MILLISECONDS.sleep(stretch * (long) WORK_MILLIS + random.nextInt(WORK_MILLIS));
+      String backup = hosts.fleet().machine(machine).backup().orElseThrow().host();
+      List<String> spare = new ArrayList<>(LabHosts.NAMES);
+      spare.removeAll(List.of(primary, backup));
+      hosts.freezeAll();
+      for (String host : shuffled()) {
+        hosts.cutPower(host);
+      }
+      books.onPowerCut();
+      counts.merge("while protected", 1, Integer::sum);
+      hosts.boot(spare.get(0), service);
+      TimeUnit.MILLISECONDS.sleep(HOST_START_MILLIS);
+      hosts.boot(primary, service);
+      recoveries.add(secondsToAnswer(address));
+      hosts.boot(backup, service);
+      screen.line("%4d  %s returns after %s".formatted(recoveries.size(), primary, spare.get(0)));
+      checks = audit(address, recoveries, recoveries.size() == times, screen);
+    }
+    return new Totals(recoveries.size(), recoveries, checks, counts);
+  }
+
+  private double secondsToAnswer(String address) throws IOException, InterruptedException {
+    long back = System.nanoTime();
+    books.awaitAnswer(address);
+    return (System.nanoTime() - back) / 1e9;
+  }
+
+  private List<Check> audit(String address, List<Double> recoveries, boolean last, Screen screen)
+      throws IOException, InterruptedException {
+    List<Check> checks = last ? books.audit(address) : books.interimAudit(address);
+    screen.line(
+        String.format(
+            Locale.ROOT,
+            "      answers after %.1f s; %s",
+            recoveries.get(recoveries.size() - 1),
+            checks.get(0).evidence()));
+    return checks;
   }
 
   /** Takes the power of all hosts, gives it back, and says in which order. */

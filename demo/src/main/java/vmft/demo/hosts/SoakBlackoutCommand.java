@@ -60,6 +60,13 @@ public final class SoakBlackoutCommand extends Demo {
   private int stretch;
 
   @Option(
+      names = "--in-turn",
+      description =
+          "Time recoveries as if each host had its own cores: the spare returns first, then the"
+              + " primary's host, and the third one after the first answer.")
+  private boolean inTurn;
+
+  @Option(
       names = "--without-sync",
       description = "Let answers leave without a sync. The proof must then fail.")
   private boolean withoutSync;
@@ -108,9 +115,11 @@ public final class SoakBlackoutCommand extends Demo {
               () -> Optional.of(hosts.type("b", List.of("logs", Database.NAME))),
               ADDRESS);
       try (WaitingClients clients = new WaitingClients(database, ADDRESS, fillMiB)) {
+        PowerCuts power = new PowerCuts(hosts, clients, service, List.of(ADDRESS), seed());
         PowerCuts.Totals cuts =
-            new PowerCuts(hosts, clients, service, List.of(ADDRESS), seed())
-                .run(times, new AimedMoments(hosts, Database.NAME, stretch), screen());
+            inTurn
+                ? power.runInTurn(times, Database.NAME, stretch, screen())
+                : power.run(times, new AimedMoments(hosts, Database.NAME, stretch), screen());
         boolean proved = cuts.lastAudit().stream().allMatch(Check::passed);
         screen().heading("The power has failed");
         cuts.moments().forEach((name, count) -> screen().line("%4d  %s".formatted(count, name)));

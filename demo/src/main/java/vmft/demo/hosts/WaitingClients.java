@@ -1,4 +1,6 @@
 package vmft.demo.hosts;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import java.util.Random;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -20,6 +22,11 @@ final class WaitingClients implements Books, AutoCloseable {
   private static final int REDIS_PORT = 6379;
   private static final int WRITERS = 3;
   private static final int WRITES_PER_SECOND = 40;
+
+  /** With its header, such a value fits the allocator's size class of 1 MiB. */
+  private static final int VALUE_BYTES = 1_048_500;
+
+  private static final int DIFFERENT_VALUES = 32;
 
   /** A connection that the machine has forgotten or set back may hang instead of breaking. */
   private static final Duration SILENCE = Duration.ofMinutes(3);
@@ -45,10 +52,23 @@ final class WaitingClients implements Books, AutoCloseable {
     database.runInGuest(
         address, "redis-server --daemonize yes --protected-mode no --save \"\" --dir /tmp");
     awaitAnswer(address);
-    // With its header, such a value fits a size class of the allocator.
-    String fill =
-        "for key in $(seq %d); do head -c 1048500 /dev/urandom | redis-cli -x set $key; done";
-    database.runInGuest(address, fill.formatted(fillMiB) + " >/dev/null");
+    fill(fillMiB);
+  }
+
+  /** Most values are copies, which lie too far apart for a checkpoint's compression. */
+  private void fill(int mebibytes) throws IOException {
+    byte[] value = new byte[VALUE_BYTES];
+    Random random = new Random(1);
+    try (RedisClient filler = connect()) {
+      for (int key = 0; key < mebibytes; key++) {
+        if (key < DIFFERENT_VALUES) {
+          random.nextBytes(value);
+          var unused = filler.ask("SET", "fill:" + key, new String(value, ISO_8859_1));
+        } else {
+          var unused = filler.ask("COPY", "fill:" + key % DIFFERENT_VALUES, "fill:" + key);
+        }
+      }
+    }
   }
 
   private RedisClient connect() throws IOException {

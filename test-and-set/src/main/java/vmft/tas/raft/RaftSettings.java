@@ -38,6 +38,9 @@ final class RaftSettings {
     // Without any report, Ratis starts Java's management extensions for its metrics, which takes
     // tenths of a second of a new backup's time.
     MetricRegistries.global().addReporterRegistration(metrics -> {}, metrics -> {});
+    // Its copy of Netty would record a stack trace for some of the buffers.
+    System.getProperties()
+        .putIfAbsent("org.apache.ratis.thirdparty.io.netty.leakDetection.level", "disabled");
     // By default gRPC prints a stack trace for every port scan.
     if (GRPC_LOG.getLevel() == null) {
       GRPC_LOG.setLevel(Level.SEVERE);

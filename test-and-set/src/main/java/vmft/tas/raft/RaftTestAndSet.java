@@ -308,7 +308,7 @@ public final class RaftTestAndSet implements TestAndSet {
     if (timeout.toMillis() < 1) {
       throw new IllegalArgumentException("expected a timeout of at least 1 ms, found " + timeout);
     }
-    Request request = new Request(command.encodeRequest(), conditions, toAll);
+    Request request = new Request(command, conditions, toAll);
     pending.add(request);
     var unused =
         request.reply.whenComplete(
@@ -356,6 +356,13 @@ public final class RaftTestAndSet implements TestAndSet {
     private final byte[] command;
     private final List<Condition> conditions;
     private final boolean toAll;
+
+    /**
+     * Clients may wait for a claim or a probe. A read waits for a slow leader instead: on busy
+     * hosts, questions to the followers would only take the processors from it.
+     */
+    private final boolean urgent;
+
     private final CompletableFuture<Optional<Answer>> reply = new CompletableFuture<>();
 
     private final Set<Member> asked = ConcurrentHashMap.newKeySet();
@@ -363,9 +370,10 @@ public final class RaftTestAndSet implements TestAndSet {
     /** Why each replica did not answer, for the log. */
     private final Map<String, String> failures = new ConcurrentSkipListMap<>();
 
-    Request(byte[] command, List<Condition> conditions, boolean toAll) {
+    Request(Command command, List<Condition> conditions, boolean toAll) {
       this.conditions = conditions;
-      this.command = command;
+      this.command = command.encodeRequest();
+      this.urgent = !(command instanceof Command.Read);
       this.toAll = toAll;
     }
 
@@ -390,7 +398,7 @@ public final class RaftTestAndSet implements TestAndSet {
     private void askUntilAnswered(Member member) {
       Member likelyLeader = leader;
       if (!toAll && likelyLeader != null && !likelyLeader.equals(member)) {
-        pause(HEAD_START_MILLIS);
+        pause(urgent ? HEAD_START_MILLIS : SLOW_RETRY_MILLIS);
       }
       for (boolean first = true; !reply.isDone() || (first && toAll); first = false) {
         refresh();
@@ -409,7 +417,7 @@ public final class RaftTestAndSet implements TestAndSet {
     }
 
     private boolean expectsLeaderSoon() {
-      return leader != null && System.nanoTime() - began < ELECTION_NANOS;
+      return urgent && leader != null && System.nanoTime() - began < ELECTION_NANOS;
     }
 
     private ByteBuffer execute(Member member) throws IOException {
