@@ -59,6 +59,8 @@ java_options() {
   if [[ $temporary != *[[:space:]]* ]] && { [[ -d $temporary ]] || mkdir -p "$temporary" 2>/dev/null; }; then
     options+=" -Djava.io.tmpdir=$temporary"
   fi
+  # Netty passes each key through a key store in memory, which would derive a secret from its empty password 10,000 times.
+  options+=" -Dkeystore.pkcs12.keyPbeIterationCount=1"
   # JNA would run ldconfig to find the system's libraries; vmft needs only libc and files that it names.
   options+=" -Djna.platform.library.path=/usr/lib"
   # JNA and Netty cause warnings on newer releases; older ones reject the options that silence them.

@@ -181,6 +181,51 @@ class StoreTest {
     }
   }
 
+  /** Stores a machine whose checkpoint is large enough to be read ahead, and returns its name. */
+  private String storeLargeMachine(byte[] data) {
+    try (Machine machine = TestGuests.machine(image)) {
+      machine.powerOn(0);
+      machine.memory().write(machine.memory().base() + (2 << 20), data, 0, data.length);
+      finish(Store.create(parts(machine), machine, START));
+    }
+    return Catalog.of(files()).newest().toString();
+  }
+
+  private static byte[] incompressible() {
+    byte[] data = new byte[5 << 20];
+    new Random(1).nextBytes(data);
+    return data;
+  }
+
+  @Test
+  void largeCheckpointIsRestoredIntoAMachineWithoutItsGuest() {
+    byte[] data = incompressible();
+    var unused = storeLargeMachine(data);
+    String digest = recover();
+
+    try (Machine machine =
+        Machine.toRestore(TestGuests.CONFIG, TestGuests.image(image), null, TestGuests.ENGINE)) {
+      assertThatThrownBy(() -> machine.powerOn(0)).hasMessageContaining("a guest in RAM");
+      finish(Recovery.of(parts(machine), machine).store());
+      byte[] found = new byte[data.length];
+      machine.memory().read(machine.memory().base() + (2 << 20), found, 0, found.length);
+      assertThat(Arrays.mismatch(found, data)).isEqualTo(-1);
+      assertThat(machine.digest(true).toString()).isEqualTo(digest);
+    }
+  }
+
+  @Test
+  void damageInALargeCheckpointIsFound() throws Exception {
+    String name = storeLargeMachine(incompressible());
+    Path file = files().path().resolve(name);
+    byte[] whole = Files.readAllBytes(file);
+
+    flipByte(name, whole.length / 2);
+    assertThatThrownBy(this::recover).hasMessageContainingAll(name, "checksum");
+    Files.write(file, Arrays.copyOf(whole, whole.length - 100_000));
+    assertThatThrownBy(this::recover).hasMessageContainingAll(name, "cut off");
+  }
+
   @Test
   void tornEndIsCutOffAndTheStoreGoesOn() throws Exception {
     recordLongLog(false);

@@ -209,6 +209,8 @@ public final class BenchCommand implements Callable<Integer> {
       case SERVICES -> services(bench);
       case DURABLE ->
           List.of(
+              new DurableLatency(bench, images.resolve("kv.elf"))
+                  .measure(quick ? 200 : PINGS_UNTIL_COMPILED, quick ? 200 : 5000),
               new DurableBenchmark(
                       bench,
                       LinuxBoot.guest("linux --package redis-server", "linux-redis-server"),

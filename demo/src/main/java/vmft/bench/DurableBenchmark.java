@@ -2,21 +2,13 @@ package vmft.bench;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
@@ -29,7 +21,6 @@ import vmft.channel.HostAndPort;
 import vmft.cluster.Cluster;
 import vmft.cluster.ClusterException;
 import vmft.cluster.VmftProcess;
-import vmft.core.Folders;
 import vmft.demo.harness.Await;
 import vmft.demo.harness.RedisClient;
 import vmft.demo.scenario.ClientThreads;
@@ -40,19 +31,20 @@ import vmft.replica.ReplicaStatus;
 final class DurableBenchmark {
   private static final List<String> HOSTS = List.of("a", "b", "c");
   private static final Duration PATIENCE = Duration.ofMinutes(3);
-  private static final String MEMORY_FOLDER = "/dev/shm";
+
   private static final int CONNECTIONS = 50;
   private static final int KEYS = 100_000;
-  private static final int SYNCS = 500;
+
+  /** Latency is measured for so many times as long as the rest, which gives several checkpoints. */
+  private static final int LATENCY_LOADS = 4;
+
   private static final double SECONDS_PER_HOUR = 3600;
-  private static final double GOAL_EXTRA_MICROS = 100;
+  private static final double GOAL_PAUSE_MILLIS = 20;
 
   /** The machines. Redis syncs each write if it has a volume. */
   private enum Way {
     PROTECTED("protected", ""),
     DURABLE("durable", "--durable"),
-    /** A sync costs nothing there, so this shows what vmft itself adds. */
-    WITHOUT_DISK("durable, stores in " + MEMORY_FOLDER, "--durable"),
     APPEND_FILE("appendfsync always", "--volume=/data:1G");
 
     final String text;
@@ -68,6 +60,8 @@ final class DurableBenchmark {
   private enum Measure {
     LATENCY("latency, 1 connection", "µs"),
     SLOWEST("slowest answer, 1 connection", "ms"),
+    PAUSE("slowest answer in each checkpoint", "ms"),
+    OTHERWISE("slowest answer between checkpoints", "ms"),
     RATE("50 connections", "1/s"),
     BUSY("written by one host, busy", "MB/h"),
     IDLE("written by one host, idle", "MB/h");
@@ -95,22 +89,11 @@ final class DurableBenchmark {
   }
 
   Section measure(int repetitions) throws IOException, InterruptedException {
-    double[] syncs = new double[repetitions];
-    double[] extra = new double[repetitions];
     for (int run = 0; run < repetitions; run++) {
       for (Way way : Way.values()) {
         bench.progress("durable, %d of %d: %s".formatted(run + 1, repetitions, way.text));
-        if (way == Way.WITHOUT_DISK) {
-          measureWithoutDisk();
-        } else {
-          measure(way, bench.scratch(way + "-" + run), run == 0);
-        }
+        measure(way, bench.scratch(way + "-" + run), run == 0);
       }
-      syncs[run] = syncMicros();
-      extra[run] =
-          values(Way.DURABLE, Measure.LATENCY).get(run)
-              - values(Way.PROTECTED, Measure.LATENCY).get(run)
-              - syncs[run];
     }
     List<Figure> figures = new ArrayList<>();
     for (Measure measure : Measure.values()) {
@@ -121,8 +104,10 @@ final class DurableBenchmark {
         }
       }
     }
-    figures.add(Figure.of("one sync of both stores, on this disk", "µs", syncs));
-    figures.add(Figure.of("added latency beyond that", "µs", extra).atMost(GOAL_EXTRA_MICROS));
+    values(Way.DURABLE, Measure.PAUSE).stream()
+        .max(Double::compare)
+        .map(it -> Figure.of("slowest answer in any checkpoint", "ms", it))
+        .ifPresent(it -> figures.add(it.atMost(GOAL_PAUSE_MILLIS)));
     return new Section(
         "Durable: SET of Redis",
         "in memory with and without --durable, and with a sync of its own on a volume",
@@ -134,15 +119,6 @@ final class DurableBenchmark {
     return values.computeIfAbsent(way + " " + measure, key -> new ArrayList<>());
   }
 
-  private void measureWithoutDisk() throws IOException, InterruptedException {
-    Path folder = Files.createTempDirectory(Path.of(MEMORY_FOLDER), "vmft-bench");
-    try {
-      measure(Way.WITHOUT_DISK, folder, false);
-    } finally {
-      Folders.delete(folder);
-    }
-  }
-
   private void measure(Way way, Path folder, boolean alsoIdle)
       throws IOException, InterruptedException {
     try (Cluster network = new Cluster(Files.createDirectories(folder));
@@ -152,17 +128,21 @@ final class DurableBenchmark {
       network.networkSwitch().awaitReady(PATIENCE);
       VmftProcess replica = start(hosts, way, network.switchAddress());
       RedisClient.awaitServer(redis, PATIENCE);
-      var unused = set(redis, CONNECTIONS); // warms the JVMs up
-      unused = set(redis, 1);
-      Histogram latency = set(redis, 1);
+      var unused = set(redis, CONNECTIONS, load, new CheckpointPauses()); // warms the JVMs up
+      unused = set(redis, 1, load.multipliedBy(2), new CheckpointPauses());
+      CheckpointPauses pauses = new CheckpointPauses();
+      Histogram latency = set(redis, 1, load.multipliedBy(LATENCY_LOADS), pauses);
+      if (way == Way.DURABLE) {
+        CheckpointPauses.Slowest slowest = pauses.in(folder);
+        values(way, Measure.PAUSE).addAll(slowest.during());
+        values(way, Measure.OTHERWISE).add(slowest.outside());
+      }
       values(way, Measure.LATENCY).add((double) latency.getValueAtPercentile(50));
       values(way, Measure.SLOWEST).add(latency.getMaxValue() / 1e3);
       long before = written(replica);
-      values(way, Measure.RATE)
-          .add(set(redis, CONNECTIONS).getTotalCount() / (double) load.toSeconds());
-      if (way != Way.WITHOUT_DISK) {
-        values(way, Measure.BUSY).add(megabytesAnHour(written(replica) - before, load));
-      }
+      long answers = set(redis, CONNECTIONS, load, new CheckpointPauses()).getTotalCount();
+      values(way, Measure.RATE).add(answers / (double) load.toSeconds());
+      values(way, Measure.BUSY).add(megabytesAnHour(written(replica) - before, load));
       if (alsoIdle) {
         values(way, Measure.IDLE).add(idle(replica, way));
       }
@@ -215,7 +195,8 @@ final class DurableBenchmark {
   }
 
   /** Returns the microseconds of each request. */
-  private Histogram set(InetSocketAddress redis, int connections)
+  private Histogram set(
+      InetSocketAddress redis, int connections, Duration time, CheckpointPauses pauses)
       throws IOException, InterruptedException {
     Histogram micros = new SynchronizedHistogram(3);
     List<RedisClient> clients = new ArrayList<>();
@@ -231,10 +212,12 @@ final class DurableBenchmark {
               long start = System.nanoTime();
               var unused =
                   client.ask("SET", "key:" + ThreadLocalRandom.current().nextInt(KEYS), "xxx");
-              micros.recordValue((System.nanoTime() - start) / 1_000);
+              long took = (System.nanoTime() - start) / 1_000;
+              micros.recordValue(took);
+              pauses.onAnswer(System.currentTimeMillis(), took);
             });
       }
-      TimeUnit.MILLISECONDS.sleep(load.toMillis());
+      TimeUnit.MILLISECONDS.sleep(time.toMillis());
       threads.stop(PATIENCE);
       if (!threads.broken().isEmpty()) {
         throw new ClusterException("a request has failed: " + threads.broken());
@@ -245,41 +228,5 @@ final class DurableBenchmark {
       }
     }
     return micros;
-  }
-
-  /**
-   * The median time until two files have appended a few bytes and synced them, as the stores do for
-   * each request. A disk that syncs one file back to back is many times faster.
-   */
-  private double syncMicros() throws IOException, InterruptedException {
-    double[] micros = new double[SYNCS];
-    ExecutorService threads = Executors.newFixedThreadPool(2);
-    try (FileChannel one = appendTo("one");
-        FileChannel two = appendTo("two")) {
-      List<Callable<Long>> both = List.of(() -> syncNanos(one), () -> syncNanos(two));
-      for (int i = 0; i < SYNCS; i++) {
-        TimeUnit.MILLISECONDS.sleep(1); // about what the rest of a request takes
-        for (Future<Long> nanos : threads.invokeAll(both)) {
-          micros[i] = Math.max(micros[i], nanos.get() / 1e3);
-        }
-      }
-    } catch (ExecutionException e) {
-      throw new IOException("cannot sync a file: " + e.getCause().getMessage(), e);
-    } finally {
-      threads.shutdown();
-    }
-    return Figure.of("", "", micros).median();
-  }
-
-  private FileChannel appendTo(String name) throws IOException {
-    return FileChannel.open(
-        bench.scratch(name), StandardOpenOption.CREATE, StandardOpenOption.APPEND);
-  }
-
-  private static long syncNanos(FileChannel file) throws IOException {
-    long start = System.nanoTime();
-    file.write(ByteBuffer.allocate(200));
-    file.force(false);
-    return System.nanoTime() - start;
   }
 }

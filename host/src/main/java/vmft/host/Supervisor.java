@@ -1,5 +1,4 @@
 package vmft.host;
-import vmft.tls.Hosts;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -26,6 +25,7 @@ import vmft.fleet.HostRecord;
 import vmft.fleet.MachineRecord;
 import vmft.fleet.NextStep;
 import vmft.run.Orders;
+import vmft.tls.Hosts;
 import vmft.tls.TlsSettings;
 import vmft.up.Agent;
 import vmft.up.FolderLock;

@@ -58,7 +58,8 @@ record MachineAssembly(
   /** A machine that is about to boot. */
   PreparedMachine booting(Optional<Copy> copy) throws IOException {
     Disk disk = open(copy);
-    return closingOnFailure(disk, () -> prepare(inFolder(Blueprints.offer(blueprint, id, disk.kind)), disk));
+    return closingOnFailure(
+        disk, () -> prepare(inFolder(Blueprints.offer(blueprint, id, disk.kind)), disk));
   }
 
   /** A machine that continues from a snapshot. */

@@ -1,10 +1,10 @@
 package vmft.up;
-import java.nio.file.DirectoryStream;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.toSet;
 
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -68,10 +68,14 @@ public record MachineFolder(String host, Path path) {
 
   /** Names of the machines that have a store here, and whose replicas {@code vmft host} starts. */
   public static List<String> withStores(Hosts hosts) throws IOException {
+    return withStores(hosts.self(), ofHost(hosts));
+  }
+
+  static List<String> withStores(String host, Path folderOfHost) throws IOException {
     List<String> found = new ArrayList<>();
-    try (DirectoryStream<Path> all = Files.newDirectoryStream(ofHost(hosts), MACHINE + "?*")) {
+    try (DirectoryStream<Path> all = Files.newDirectoryStream(folderOfHost, MACHINE + "?*")) {
       for (Path path : all) {
-        MachineFolder folder = new MachineFolder(hosts.self(), path);
+        MachineFolder folder = new MachineFolder(host, path);
         Optional<Blueprint> last =
             Files.exists(folder.log()) ? folder.remembered() : Optional.empty();
         if (last.isPresent() && folder.lastStore(last.get()).isPresent()) {

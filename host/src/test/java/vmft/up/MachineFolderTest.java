@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,5 +29,24 @@ class MachineFolderTest {
     assertThat(folder.isIncomplete(blueprint, second)).isTrue();
     folder.markComplete(blueprint, second);
     assertThat(folder.isIncomplete(blueprint, second)).isFalse();
+  }
+
+  @Test
+  void onlyDetachedMachinesWithAStoreAreStartedWithTheirHost() throws IOException {
+    Blueprint blueprint = Situation.blueprint(Map.of());
+    for (String name : List.of("stored", "attached", "plain")) {
+      MachineFolder folder = new MachineFolder("a", path.resolve("machine-" + name));
+      Path log = folder.startLog();
+      folder.remember(blueprint);
+      if (!name.equals("attached")) {
+        Files.createFile(log);
+      }
+      if (!name.equals("plain")) {
+        Files.createDirectories(folder.store(blueprint, "1").path());
+      }
+    }
+    Files.createDirectory(path.resolve("machine-removed"));
+
+    assertThat(MachineFolder.withStores("a", path)).containsExactly("stored");
   }
 }

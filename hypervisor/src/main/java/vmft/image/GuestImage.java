@@ -1,15 +1,15 @@
 package vmft.image;
-import java.nio.channels.FileChannel;
-import vmft.core.FileDigest;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import vmft.core.FileDigest;
 import vmft.core.Sha256;
 import vmft.engine.AddressRange;
 
@@ -144,8 +144,7 @@ public record GuestImage(
     T read() throws IOException;
   }
 
-  private static <T> T read(Path path, AddressRange ram, Reading<T> file)
-      throws BadImageException {
+  private static <T> T read(Path path, AddressRange ram, Reading<T> file) throws BadImageException {
     String name = path.toString();
     if (!Files.isRegularFile(path)) {
       String found = Files.exists(path) ? "a directory or device" : "none of this name";

@@ -1,5 +1,4 @@
 package vmft.machine;
-import vmft.engine.MemorySnapshot;
 
 import java.nio.ByteBuffer;
 import java.util.BitSet;
@@ -21,6 +20,7 @@ import vmft.engine.DebugStops;
 import vmft.engine.GuestClock;
 import vmft.engine.GuestMemory;
 import vmft.engine.HartState;
+import vmft.engine.MemorySnapshot;
 import vmft.engine.StopReason;
 import vmft.engine.Watchpoint;
 import vmft.image.GuestImage;
@@ -590,7 +590,7 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
         throw new MalformedDataException("the machine has less memory");
       }
       long address = memory.base() + number * MemorySnapshot.PAGE_BYTES;
- memory.write(address, data, at, MemorySnapshot.PAGE_BYTES);
+      memory.write(address, data, at, MemorySnapshot.PAGE_BYTES);
     }
 
     @Override

@@ -138,7 +138,8 @@ public final class SnapshotReader {
       if (kind == Kind.PAGES) {
         target.restorePage(numbers[i], data, at);
       } else {
-        target.restoreDiskBlock(numbers[i], Arrays.copyOfRange(data, at, at + SnapshotWriter.BLOCK_BYTES));
+        target.restoreDiskBlock(
+            numbers[i], Arrays.copyOfRange(data, at, at + SnapshotWriter.BLOCK_BYTES));
       }
     }
   }

@@ -8,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
@@ -240,5 +241,17 @@ class GuestAssemblyTest {
     assertThat(GuestFiles.parse(many.text())).isEqualTo(many);
     assertThat(GuestFiles.parse(one.withDisk(Path.of("/d")).text()))
         .isEqualTo(one.withDisk(Path.of("/d")));
+  }
+
+  @Test
+  void frozenInitrdGivesTheSameImage() throws Exception {
+    GuestFiles files = files(linux(), CODE, null);
+    GuestImage read = files.load(RAM);
+    Files.setPosixFilePermissions(files.initrd(), PosixFilePermissions.fromString("r--------"));
+    GuestImage mapped = files.load(RAM);
+    Files.delete(files.initrd());
+
+    assertThat(last(mapped).data().isDirect()).isTrue();
+    assertThat(mapped).isEqualTo(read);
   }
 }

@@ -39,7 +39,7 @@ class SnapshotFormatTest {
 
     @Override
     public void restorePage(long number, byte[] data, int at) throws MalformedDataException {
- byte[] content = Arrays.copyOfRange(data, at, at + SnapshotWriter.BLOCK_BYTES);
+      byte[] content = Arrays.copyOfRange(data, at, at + SnapshotWriter.BLOCK_BYTES);
       if (number >= PAGES) {
         throw new MalformedDataException("no such page");
       }

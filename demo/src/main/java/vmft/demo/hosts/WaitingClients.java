@@ -1,12 +1,13 @@
 package vmft.demo.hosts;
+
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import java.util.Random;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.stream.IntStream;
 import vmft.demo.harness.Await;

@@ -55,8 +55,8 @@ final class RaftSettings {
    * @param segmentBytes size of a log file
    */
   record LogLimits(int snapshotEveryEntries, int segmentBytes) {
-    /** About 500 kB of probes between snapshots, so that a restart has little to read. */
-    static final LogLimits DEFAULT = new LogLimits(4096, 1 << 20);
+    /** Some minutes of reads and probes between snapshots, so that a restart has little to read. */
+    static final LogLimits DEFAULT = new LogLimits(1024, 1 << 20);
   }
 
   /** The least and usual time that a leader may be silent. */
@@ -163,8 +163,9 @@ final class RaftSettings {
     // a leader steps down, so pauses shorter than 2 s are not reported at all.
     RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, millis(100));
     RaftServerConfigKeys.setSleepDeviationThreshold(properties, millis(2000));
-    // Reconnect to a returning follower within 100 ms rather than one to five seconds.
-    RaftServerConfigKeys.Log.Appender.setRetryPolicy(properties, "1ms,10, 100ms,1000000000");
+    // Reconnect to a returning follower soon, rather than after one to five seconds.
+    RaftServerConfigKeys.Log.Appender.setRetryPolicy(
+        properties, "1ms,3, 100ms,10, 400ms,1000000000");
     // Never shut down after a long pause: Raft is safe, and the replica continues as a follower.
     RaftServerConfigKeys.setCloseThreshold(properties, TimeDuration.valueOf(365, TimeUnit.DAYS));
     // Retries need no cache, because the state remembers each winner.

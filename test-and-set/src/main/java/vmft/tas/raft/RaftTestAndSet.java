@@ -19,7 +19,6 @@ import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.protocol.exceptions.RaftException;
 import org.apache.ratis.protocol.exceptions.StateMachineException;
@@ -63,7 +62,7 @@ public final class RaftTestAndSet implements TestAndSet {
   private final TlsSettings tls;
   private final ThreadPoolExecutor threads;
   private final Set<Request> pending = ConcurrentHashMap.newKeySet();
-  private final AtomicBoolean reachedBefore = new AtomicBoolean();
+  private final AtomicLong probesAnswered = new AtomicLong();
   private final Command probe = Command.Probe.create();
 
   private final AtomicLong refreshed = new AtomicLong(System.nanoTime());
@@ -217,8 +216,8 @@ public final class RaftTestAndSet implements TestAndSet {
   }
 
   /**
-   * Some seconds after the first success, further probes start in the background, for about half a
-   * second.
+   * Some seconds after the second success, further probes start in the background, for about half a
+   * second. The first one only connects, perhaps long before a recovery has ended.
    *
    * <p>Asks every replica, because the connections to the others are needed when the leader dies.
    */
@@ -228,7 +227,7 @@ public final class RaftTestAndSet implements TestAndSet {
     var unused =
         reached.thenAccept(
             yes -> {
-              if (yes && reachedBefore.compareAndSet(false, true)) {
+              if (yes && probesAnswered.incrementAndGet() == 2) {
                 CompletableFuture.delayedExecutor(SECONDS_TO_WARM_UP, TimeUnit.SECONDS)
                     .execute(() -> warmUp(WARM_UP_PROBES));
               }

@@ -92,7 +92,8 @@ final class TermStateMachine extends BaseStateMachine {
   @Override
   public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
     LogEntryProto entry = transaction.getLogEntry();
-    byte[] answer = apply(entry.getStateMachineLogEntry().getLogData().toByteArray());
+    byte[] command = entry.getStateMachineLogEntry().getLogData().toByteArray();
+    byte[] answer = apply(command, transaction.getClientRequest() != null);
     updateLastAppliedTermIndex(TermIndex.valueOf(entry));
     checkReady();
     return CompletableFuture.completedFuture(Message.valueOf(ByteString.copyFrom(answer)));
@@ -104,10 +105,17 @@ final class TermStateMachine extends BaseStateMachine {
    * @return a {@link Reply} and what belongs to it
    */
   byte[] apply(byte[] encoded) {
+    return apply(encoded, true);
+  }
+
+  /**
+   * @param asked whether a client waits here. A follower or a restart need not repeat reads.
+   */
+  private byte[] apply(byte[] encoded, boolean asked) {
     try {
       Command command = Command.decode(encoded);
       if (command instanceof Command.Read read) {
-        return table.answer(read);
+        return asked ? table.answer(read) : Reply.REFUSED.bytes();
       }
       if (command instanceof Command.Set set) {
         return switch (table.claim(set.claim().term(), set.claim().claimant())) {
