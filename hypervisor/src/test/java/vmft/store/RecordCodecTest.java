@@ -3,7 +3,6 @@ package vmft.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
@@ -21,8 +20,8 @@ class RecordCodecTest {
       }
 
       @Override
-      public byte[] read(long offset, int length) {
-        return Arrays.copyOfRange(bytes, (int) offset, (int) offset + length);
+      public void read(long offset, byte[] into, int at, int length) {
+        System.arraycopy(bytes, (int) offset, into, at, length);
       }
 
       @Override
