@@ -27,6 +27,7 @@ class ProtectTest {
 
   /** Another process tells the operator about each failure, and shows it on a page. */
   @Test
+  @Tag("slow")
   void protectionReturnsAfterEachFailure() throws Exception {
     String run = folder.resolve("run").toString();
     Map<String, String> withoutList = Map.of("VMFT_CERTS", folder.resolve("none").toString());

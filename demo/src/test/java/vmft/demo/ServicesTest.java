@@ -66,6 +66,7 @@ class ServicesTest {
   @TempDir private Path folder;
 
   @Test
+  @Tag("slow")
   void servicesOfAComposeFileStartInOrderFindEachOtherAndEndCleanly() throws Exception {
     shell(IMAGE);
     int port = Cluster.freePort().port();

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.nio.file.Path;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.cli.Main;
@@ -17,6 +18,7 @@ class DemoLinuxTest {
   @TempDir private Path folder;
 
   @Test
+  @Tag("slow")
   void connectionCounterShellAndClockSurviveTheirHost() {
     assumeTrue(
         Stream.of(LinuxServer.values()).anyMatch(server -> GuestFolder.isOne(server.folder())),
