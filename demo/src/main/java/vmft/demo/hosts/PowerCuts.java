@@ -102,6 +102,7 @@ final class PowerCuts {
       recoveries.add(secondsToAnswer(address));
       hosts.boot(backup, service);
       screen.line("%4d  %s returns after %s".formatted(recoveries.size(), primary, spare.get(0)));
+      var unused = hosts.awaitProtection(); // the audit types commands, and a join needs all cores
       checks = audit(address, recoveries, recoveries.size() == times, screen);
     }
     return new Totals(recoveries.size(), recoveries, checks, counts);
