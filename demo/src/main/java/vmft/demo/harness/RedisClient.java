@@ -40,7 +40,7 @@ public final class RedisClient implements AutoCloseable {
     Await.until(
         () -> {
           try (RedisClient probe = new RedisClient(server, attempt, attempt)) {
-            // passt spins for minutes on a connection that was closed before the guest took it.
+            // passt keeps spinning on a connection that was closed before the guest took it.
             probe.socket.setSoLinger(true, 0);
             return probe.ask("PING").equals("PONG");
           } catch (IOException e) {
