@@ -24,6 +24,7 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.security.TlsConf.CertificatesConf;
 import org.apache.ratis.security.TlsConf.PrivateKeyConf;
 import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.OpenSsl;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
@@ -117,6 +118,10 @@ final class RaftSettings {
     setTimes(properties, silence.toMillis());
     setSizes(properties);
     setLogLimits(properties, limits);
+    // Each commit would be logged, too: a second sync and round trip for every command.
+    RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
+    // Heartbeats on a connection of their own overtake entries, which are then sent again.
+    GrpcConfigKeys.Server.setHeartbeatChannel(properties, false);
     return properties;
   }
 
@@ -137,9 +142,8 @@ final class RaftSettings {
               .setKeyCertificates(new CertificatesConf(tls.certificate()))
               .setTrustCertificates(new CertificatesConf(tls.authorities()))
               .setMutualTls(true)
-              // By default servers insist on OpenSSL, and unpack it into a folder for temporary
-              // files.
-              .setSslProvider(SslProvider.JDK)
+              // The BoringSSL of Ratis is fast in a cold JVM, but needs a folder to run from.
+              .setSslProvider(OpenSsl.isAvailable() ? SslProvider.OPENSSL : SslProvider.JDK)
               .build());
     }
     return parameters;

@@ -16,6 +16,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.FileInfo;
 import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.statemachine.StateMachineStorage;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
@@ -41,6 +42,9 @@ final class TermStateMachine extends BaseStateMachine {
   private final Consumer<String> onStopped;
   private volatile TermTable table = new TermTable();
   private volatile boolean leaderKnown;
+
+  /** Null if there is none. The storage would list its folder for each entry to find that out. */
+  private volatile SnapshotInfo latest;
 
   /**
    * @param onReady runs when this replica knows a leader and has at least one log entry, and
@@ -136,12 +140,17 @@ final class TermStateMachine extends BaseStateMachine {
   }
 
   @Override
+  public SnapshotInfo getLatestSnapshot() {
+    return latest;
+  }
+
+  @Override
   public long takeSnapshot() throws IOException {
     TermIndex applied = getLastAppliedTermIndex();
     Path file = storage.getSnapshotFile(applied.getTerm(), applied.getIndex()).toPath();
     table.save(file);
     FileInfo info = new FileInfo(file, MD5FileUtil.computeAndSaveMd5ForFile(file.toFile()));
-    storage.updateLatestSnapshot(new SingleFileSnapshotInfo(info, applied));
+    latest = storage.updateLatestSnapshot(new SingleFileSnapshotInfo(info, applied));
     return applied.getIndex();
   }
 
@@ -196,6 +205,7 @@ final class TermStateMachine extends BaseStateMachine {
 
   private void loadLatestSnapshot() throws IOException {
     SingleFileSnapshotInfo snapshot = storage.loadLatestSnapshot();
+    latest = snapshot;
     if (snapshot == null) {
       return;
     }
