@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,6 +15,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
@@ -45,7 +45,10 @@ import vmft.setup.TestGuests;
 import vmft.snapshot.Checkpoint;
 import vmft.store.Catalog;
 import vmft.store.ConsoleTail;
+import vmft.store.LogReader;
+import vmft.store.LogRecord;
 import vmft.store.Recovery;
+import vmft.store.RestoredChain;
 import vmft.store.Store;
 import vmft.store.StoreException;
 import vmft.store.StoreFolder;
@@ -65,6 +68,7 @@ class StoreTest {
   @TempDir private Path folder;
   private final ExecutorService log = Executors.newSingleThreadExecutor();
   private final ExecutorService checkpoints = Executors.newSingleThreadExecutor();
+  private final ExecutorService rewrites = Executors.newSingleThreadExecutor();
   private Path image = TestGuests.path("kv");
   private Duration keep = TIMEOUT;
 
@@ -72,6 +76,7 @@ class StoreTest {
   void endWorkers() {
     log.shutdown();
     checkpoints.shutdown();
+    rewrites.shutdown();
   }
 
   private StoreFolder files() {
@@ -87,6 +92,7 @@ class StoreTest {
         new StoreLimits(keep, 1 << 30, 0, 2_000, 1 << 30, 3),
         log::execute,
         checkpoints::execute,
+        rewrites::execute,
         System::currentTimeMillis,
         new Random(1)::nextInt);
   }
@@ -226,13 +232,100 @@ class StoreTest {
     assertThatThrownBy(this::recover).hasMessageContainingAll(name, "cut off");
   }
 
+  /** Changes a page, and stores a checkpoint with it. */
+  private void checkpointChange(Store store, Machine machine, int value) {
+    machine.memory().putInt(machine.memory().base() + (2 << 20) + 4096L * value, value);
+    store.checkpoint(Store.Purpose.SHORTCUT, machine, START, ConsoleTail.EMPTY, 0, true);
+    var unused = store.cut(0, 0, true);
+    await(store::isWritten);
+  }
+
+  private String restoredDigest() {
+    try (Machine machine = TestGuests.machine(image)) {
+      var unused = RestoredChain.of(files(), machine, () -> true);
+      return machine.digest(true).toString();
+    }
+  }
+
+  private List<String> kindsOfChain() {
+    Catalog catalog = Catalog.of(files());
+    return catalog.chainOf(catalog.newest()).stream()
+        .map(it -> it.number() + (it.full() ? " full" : ""))
+        .toList();
+  }
+
+  @Test
+  void checkpointsGoOnWhileAFullOneIsWritten() throws Exception {
+    Semaphore disk = new Semaphore(0);
+    rewrites.execute(disk::acquireUninterruptibly);
+    try (Machine machine = TestGuests.machine(image)) {
+      machine.powerOn(0);
+      Store store = Store.create(parts(machine), machine, START);
+      for (int number = 2; number <= 7; number++) {
+        checkpointChange(store, machine, number);
+        assertThat(store.isCheckpointing()).isFalse();
+      }
+      assertThat(store.isIdle()).isFalse();
+      assertThat(kindsOfChain()).containsExactly("1 full", "2", "3", "4", "5", "6", "7");
+      assertThat(restoredDigest()).isEqualTo(machine.digest(true).toString());
+      checkpointChange(store, machine, 8);
+      assertThat(store.isCheckpointing()).as("the next chain is long, too").isTrue();
+      Path changes = files().path().resolve(Catalog.of(files()).checkpoints().get(4).toString());
+      byte[] replaced = Files.readAllBytes(changes);
+
+      disk.release();
+      finish(store);
+
+      assertThat(changes).doesNotExist();
+      Files.write(changes, replaced); // as after a power cut
+      assertThat(kindsOfChain()).containsExactly("5 full", "6", "7", "8");
+      assertThat(restoredDigest()).isEqualTo(machine.digest(true).toString());
+    } finally {
+      disk.release();
+    }
+  }
+
+  @Test
+  void readerIgnoresWhatIsWrittenIntoTheReservedEndLater() {
+    try (Machine machine = TestGuests.machine(image)) {
+      machine.powerOn(0);
+      Store store = Store.create(parts(machine), machine, START);
+      await(store::isIdle);
+      Catalog catalog = Catalog.of(files());
+      String name = last(catalog.logs());
+      long reserved = files().bytes(name);
+      try (LogReader reader = new LogReader(files(), catalog, 0)) {
+        long first = store.cut(1, 0, true);
+        await(() -> store.synced() >= first);
+        assertThat(files().bytes(name)).isEqualTo(reserved);
+        while (Catalog.of(files()).logs().size() == 1) {
+          long cut = store.cut(1, 0, true);
+          await(() -> store.synced() >= cut);
+        }
+
+        LogReader.Cursor cursor = reader.fromStart();
+        assertThat(cursor.next()).isInstanceOf(LogRecord.Header.class);
+        assertThat(cursor.next()).isInstanceOf(LogRecord.Entries.class);
+        assertThat(cursor.next()).isNull();
+      }
+      finish(store);
+    }
+  }
+
   @Test
   void tornEndIsCutOffAndTheStoreGoesOn() throws Exception {
     recordLongLog(false);
     Path file = files().path().resolve(last(Catalog.of(files()).logs()));
     byte[] whole = Files.readAllBytes(file);
-    Files.write(file, Arrays.copyOf(whole, 37), StandardOpenOption.APPEND);
-    Files.write(file, new byte[600], StandardOpenOption.APPEND);
+    int end;
+    try (LogReader log = new LogReader(files(), Catalog.of(files()), 0)) {
+      LogReader.Cursor cursor = log.fromStart();
+      while (cursor.next() != null) {}
+      end = (int) cursor.place().offset();
+    }
+    byte[] torn = Arrays.copyOf(whole, whole.length + 600);
+    System.arraycopy(whole, 0, torn, end, 37);
+    Files.write(file, torn);
 
     assertThat(recover()).isEqualTo(recover());
   }
@@ -367,6 +460,7 @@ class StoreTest {
                   plain.limits(),
                   plain.log(),
                   plain.checkpoints(),
+                  plain.rewrites(),
                   plain.millis(),
                   plain.salts()));
       for (int round = 0; round < 4; round++) {

@@ -207,12 +207,15 @@ public record OfferedMachine(
     return prepare(create(), services, disk);
   }
 
-  /** The same for a machine that is about to be restored. */
-  public PreparedMachine prepareToRestore(Services services, DiskAttachment disk) {
-    return prepare(traced().toRestore(engine()), services, disk);
+  /** Creates a machine that can only be restored. */
+  public Machine toRestore() {
+    return traced().toRestore(engine());
   }
 
-  private PreparedMachine prepare(Machine machine, Services services, DiskAttachment disk) {
+  /**
+   * @param machine made by {@link #toRestore}
+   */
+  public PreparedMachine prepare(Machine machine, Services services, DiskAttachment disk) {
     MachineIdentity self =
         offer
             .machine()

@@ -48,6 +48,7 @@ public final class Agent {
   private final Lookout lookout;
   private final Notes notes;
   private final CountDownLatch shutdown = new CountDownLatch(1);
+  private final EarlyRestore early = new EarlyRestore();
   private boolean rehearsed;
 
   /** Whether the last replica here has just lost the machine to another one. */
@@ -113,7 +114,9 @@ public final class Agent {
       try {
         Optional<FolderLock> taken = folder.lock();
         if (taken.isPresent()) {
-          try (FolderLock lock = taken.get()) {
+          try (FolderLock lock = taken.get();
+              early) {
+            early.start(folder, tls());
             return takeSteps();
           }
         }
@@ -149,6 +152,10 @@ public final class Agent {
         }
         replaced = false;
         NextStep step = sight.nextStep(here, assignment.invited(), isShuttingDown());
+        if (!(step instanceof NextStep.Recover)
+            && (sight.holder().isPresent() || !step.isPending())) {
+          early.close();
+        }
         if (step.runsReplica()) {
           pollMillis = POLL_MILLIS;
           ReplicaEnd end = live(sight, step);
@@ -300,6 +307,7 @@ public final class Agent {
             sight,
             step,
             assignment.withDisk(ownDisk(blueprint)),
+            early,
             rehearsed,
             this::isShuttingDown);
     ReplicaEnd end = replica.runWith(run.forReplica(replicas + 1));

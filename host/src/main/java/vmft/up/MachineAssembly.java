@@ -14,6 +14,7 @@ import vmft.fleet.Blueprint;
 import vmft.fleet.Copy;
 import vmft.image.GuestFiles;
 import vmft.log.MachineIdentity;
+import vmft.machine.Machine;
 import vmft.nbd.NbdUri;
 import vmft.run.DiskAttachment;
 import vmft.run.DiskConnection;
@@ -28,7 +29,6 @@ import vmft.run.Volume;
 import vmft.snapshot.Checkpoint;
 import vmft.store.ImageIdentity;
 import vmft.store.SnapshotFile;
-import vmft.store.StoreException;
 import vmft.tls.TlsSettings;
 import vmft.trace.TraceHeader;
 
@@ -65,49 +65,54 @@ record MachineAssembly(
   /** A machine that continues from a snapshot. */
   PreparedMachine resuming(Optional<Copy> copy, SnapshotFile saved) throws IOException {
     TraceHeader description = saved.description();
+    OfferedMachine offered = inFolder(offerOf(description.identity(), description.guestFiles()));
     return continuing(
         copy,
-        description.identity(),
-        description.guestFiles(),
+        offered,
+        offered.toRestore(),
         machine -> {
           saved.restore(machine.machine());
           return saved.at();
         });
   }
 
+  /** Describes a machine that has been saved or stored. */
+  static MachineOffer offerOf(MachineIdentity saved, String guestFiles) {
+    return new MachineOffer(
+        ImageIdentity.startingFrom(null, saved),
+        GuestFiles.parse(guestFiles).withSnapshot(null).text(),
+        Services.NONE,
+        "");
+  }
+
   /**
-   * A machine that has been saved or stored.
+   * Gives such a machine its disk.
    *
-   * @param restore gives a new machine its state, and says where it stands
+   * @param machine closed after a failure
+   * @param restore completes its state, and says where it stands
    */
   PreparedMachine continuing(
       Optional<Copy> copy,
-      MachineIdentity saved,
-      String guestFiles,
+      OfferedMachine offered,
+      Machine machine,
       Function<PreparedMachine, Checkpoint> restore)
       throws IOException {
-    Disk disk = open(copy);
-    MachineOffer offer =
-        new MachineOffer(
-            ImageIdentity.startingFrom(null, saved),
-            GuestFiles.parse(guestFiles).withSnapshot(null).text(),
-            Services.NONE,
-            "");
-    return closingOnFailure(
-        disk,
-        () -> {
-          requireSameSize(offer, disk);
-          PreparedMachine machine =
-              inFolder(offer)
-                  .prepareToRestore(Blueprints.services(blueprint, disk.uri), disk.attachment)
-                  .in(new Term(id, 1));
-          try {
-            return machine.at(restore.apply(machine));
-          } catch (StoreException e) {
-            machine.machine().close();
-            throw e;
-          }
-        });
+    try {
+      Disk disk = open(copy);
+      return closingOnFailure(
+          disk,
+          () -> {
+            requireSameSize(offered.offer(), disk);
+            PreparedMachine prepared =
+                offered
+                    .prepare(machine, Blueprints.services(blueprint, disk.uri), disk.attachment)
+                    .in(new Term(id, 1));
+            return prepared.at(restore.apply(prepared));
+          });
+    } catch (IOException | RuntimeException e) {
+      machine.close();
+      throw e;
+    }
   }
 
   private static void requireSameSize(MachineOffer saved, Disk disk) throws IOException {

@@ -46,7 +46,6 @@ import vmft.run.Tracing;
 import vmft.store.ConsoleTail;
 import vmft.store.Recovery;
 import vmft.store.SnapshotFile;
-import vmft.store.SnapshotHeader;
 import vmft.store.StoreException;
 import vmft.tas.TestAndSet.Verdict;
 import vmft.tas.raft.ArbiterGroup;
@@ -65,6 +64,7 @@ final class ManagedReplica implements ProtectedRun.Role {
   private final Sight sight;
   private final NextStep step;
   private final Agent.Assignment assignment;
+  private final EarlyRestore early;
   private final boolean rehearsed;
   private final BooleanSupplier shuttingDown;
   private final Blueprint blueprint;
@@ -93,6 +93,7 @@ final class ManagedReplica implements ProtectedRun.Role {
       Sight sight,
       NextStep step,
       Agent.Assignment assignment,
+      EarlyRestore early,
       boolean rehearsed,
       BooleanSupplier shuttingDown) {
     this.registry = registry;
@@ -103,6 +104,7 @@ final class ManagedReplica implements ProtectedRun.Role {
             ? assignment.one().flatMap(Agent.OneReplica::via).<NextStep>map(Join::new).orElse(step)
             : step;
     this.assignment = assignment;
+    this.early = early;
     this.rehearsed = rehearsed;
     this.shuttingDown = shuttingDown;
     this.blueprint = sight.machine().description().orElseThrow().blueprint();
@@ -220,15 +222,20 @@ final class ManagedReplica implements ProtectedRun.Role {
     copy = recover.copy();
     ReplicaStore source = store.orElseThrow();
     try {
-      SnapshotHeader header = source.header();
+
+      Optional<StoredMachine> ready = early.take(source.files());
+      StoredMachine stored =
+          ready.isPresent()
+              ? ready.get()
+              : StoredMachine.restore(source.files(), folder.guest(blueprint), tls, () -> true);
+      long start = System.nanoTime();
       return assembly.continuing(
           copy,
-          header.continued(),
-          header.guestFiles(),
+          stored.offered(),
+          stored.machine(),
           machine -> {
-            long start = System.nanoTime();
-            recovered = Optional.of(source.recover(machine));
-            recoveryNanos = System.nanoTime() - start;
+            recovered = Optional.of(source.recover(machine, stored.restored()));
+            recoveryNanos = stored.nanos() + System.nanoTime() - start;
             return recovered.get().at();
           });
     } catch (StoreException e) {

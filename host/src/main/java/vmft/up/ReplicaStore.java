@@ -8,6 +8,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import vmft.control.Registry;
 import vmft.core.Daemon;
@@ -24,14 +25,13 @@ import vmft.replica.Durability.Timing;
 import vmft.replica.runtime.RunningReplica;
 import vmft.run.PreparedMachine;
 import vmft.snapshot.Checkpoint;
-import vmft.store.Catalog;
-import vmft.store.CheckpointReader;
 import vmft.store.Recovery;
-import vmft.store.SnapshotHeader;
+import vmft.store.RestoredChain;
 import vmft.store.Store;
 import vmft.store.StoreException;
 import vmft.store.StoreFolder;
 import vmft.store.StoreLimits;
+import vmft.store.linux.Background;
 import vmft.tas.TestAndSet.Verdict;
 
 /** The store of one replica: its folder, its threads, and its record at the arbiter. */
@@ -49,6 +49,9 @@ final class ReplicaStore implements AutoCloseable {
 
   private static final Duration LAST_WRITES = Duration.ofSeconds(5);
 
+  /** After a checkpoint the guest fills its caches again, and needs the processors for that. */
+  private static final Duration REFILL = Duration.ofMillis(30);
+
   /** Lets a benchmark show what a longer log costs. */
   private static final int STRETCH = Integer.getInteger("vmft.checkpointStretch", 1);
 
@@ -61,7 +64,9 @@ final class ReplicaStore implements AutoCloseable {
   private final ExecutorService log =
       Executors.newSingleThreadExecutor(Daemon.threads("store-log"));
   private final ExecutorService checkpoints =
-      Executors.newSingleThreadExecutor(Daemon.threads("store-checkpoints"));
+      Executors.newSingleThreadExecutor(Background.threads("store-checkpoints", 5));
+  private final ExecutorService rewrites =
+      Executors.newSingleThreadExecutor(Background.threads("store-rewrites", 10));
   private final Durability durability =
       new Durability(() -> use(Store.create(this.parts)), Timing.DEFAULT.stretched(STRETCH));
 
@@ -116,9 +121,15 @@ final class ReplicaStore implements AutoCloseable {
             machine.guestFiles(),
             StoreLimits.of(blueprint.keep(), (long) blueprint.memoryMiB() << 20),
             job -> submit(log, job),
-            job -> submit(checkpoints, job),
+            job -> submit(checkpoints, () -> afterRefill(job)),
+            job -> submit(rewrites, job),
             System::currentTimeMillis,
             new SecureRandom()::nextInt);
+  }
+
+  private static void afterRefill(Runnable job) {
+    LockSupport.parkNanos(REFILL.toNanos());
+    job.run();
   }
 
   private static void submit(ExecutorService worker, Runnable job) {
@@ -144,19 +155,14 @@ final class ReplicaStore implements AutoCloseable {
     durability.continueWith(first, false);
   }
 
-  /** Describes the stored machine. */
-  SnapshotHeader header() {
-    try (CheckpointReader newest = new CheckpointReader(files, Catalog.of(files).newest())) {
-      return newest.header();
-    }
+  StoreFolder files() {
+    return files;
   }
 
-  /**
-   * @param machine new
-   */
-  Recovery recover(PreparedMachine machine) {
+  /** See {@link Recovery#of(Store.Parts, vmft.replay.ReplayableMachine, RestoredChain)}. */
+  Recovery recover(PreparedMachine machine, RestoredChain restored) {
     prepareFor(machine);
-    Recovery recovery = Recovery.of(parts, machine.machine());
+    Recovery recovery = Recovery.of(parts, machine.machine(), restored);
     durability.continueWith(use(recovery.store()), recovery.off());
     return recovery;
   }
@@ -180,19 +186,19 @@ final class ReplicaStore implements AutoCloseable {
 
   /** Waits until a store has written everything, and returns false if it has failed instead. */
   static boolean isWritten(Store store) {
-    if (!awaitIdle(store, CHECKPOINT)) {
+    if (!await(store::isWritten, CHECKPOINT)) {
       store.fail(
           "its disk needs more than %d s for a checkpoint".formatted(CHECKPOINT.toSeconds()));
     }
     return store.failure().isEmpty();
   }
 
-  private static boolean awaitIdle(Store store, Duration patience) {
+  private static boolean await(BooleanSupplier done, Duration patience) {
     long end = System.nanoTime() + patience.toNanos();
-    while (!store.isIdle() && System.nanoTime() < end) {
+    while (!done.getAsBoolean() && System.nanoTime() < end) {
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS));
     }
-    return store.isIdle();
+    return done.getAsBoolean();
   }
 
   /** Tells the replica of the store's progress, and the arbiter of its state, until interrupted. */
@@ -250,11 +256,12 @@ final class ReplicaStore implements AutoCloseable {
   public void close() {
     onProgress = () -> {};
     if (store != null) {
-      var unused = awaitIdle(store, LAST_WRITES);
+      var unused = await(store::isWritten, LAST_WRITES);
       store.fail("the replica has ended");
-      unused = awaitIdle(store, LAST_WRITES);
+      unused = await(store::isIdle, LAST_WRITES);
     }
     log.shutdown();
     checkpoints.shutdown();
+    rewrites.shutdown();
   }
 }

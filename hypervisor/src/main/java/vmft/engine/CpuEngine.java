@@ -224,6 +224,12 @@ public interface CpuEngine extends AutoCloseable {
   void clearMemory();
 
   /**
+   * Lets the host allocate pages of RAM that are about to be written, which takes longer than to
+   * write them. It is a hint, for any thread and any numbers.
+   */
+  default void reservePages(long[] numbers) {}
+
+  /**
    * Numbers of the pages that may have changed since the last call, or since RAM was last full of
    * zeros: at the creation of the engine or {@link #clearMemory}. Has no effect on the guest.
    */

@@ -20,7 +20,6 @@ import vmft.engine.DebugStops;
 import vmft.engine.GuestClock;
 import vmft.engine.GuestMemory;
 import vmft.engine.HartState;
-import vmft.engine.MemorySnapshot;
 import vmft.engine.StopReason;
 import vmft.engine.Watchpoint;
 import vmft.image.GuestImage;
@@ -34,7 +33,7 @@ import vmft.packet.MacAddress;
 import vmft.replay.MachineSnapshot;
 import vmft.replay.Output;
 import vmft.replay.ReplayableMachine;
-import vmft.snapshot.SnapshotReader;
+import vmft.snapshot.DecodedPart;
 import vmft.snapshot.SnapshotWriter;
 
 /**
@@ -113,9 +112,7 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
 
   private int snapshotsTaken;
 
-  /** Null unless a snapshot is incomplete. */
-  private SnapshotReader restoring;
-
+  private final Restorer restorer;
   private boolean restored;
   private boolean poweredOff;
   private boolean dead;
@@ -179,6 +176,7 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
     mac = config.mac();
     engine = board.engine;
     harts = board.harts;
+    restorer = new Restorer(board, this::restoreRegisters);
     checksums = new PageChecksums(engine.memory());
     checkpoints = new CheckpointMemory(engine.memory());
     loader = new GuestLoader(config, image, engine, harts);
@@ -566,63 +564,44 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
 
   @Override
   public boolean restore(byte[] part) throws MalformedDataException {
-    if (restoring == null) {
+    return restore(restorer.decode(part));
+  }
+
+  @Override
+  public PreparedPart prepare(byte[] part) throws MalformedDataException {
+    DecodedPart decoded = restorer.decode(part);
+    engine.reservePages(decoded.pages());
+    return () -> restore(decoded);
+  }
+
+  private boolean restore(DecodedPart part) throws MalformedDataException {
+    if (!restorer.isWithinSnapshot()) {
       Invariants.check(
           restored ? atCheckpoint : count() == 0,
           "restore: expected a machine that has not run, found count=%d",
           count());
-      if (!restored) {
+      if (!restored && boots) {
         clearMemory();
       }
-      restoring = new SnapshotReader(new Restoring());
     }
-    restored = restoring.accept(part);
-    restoring = restored ? null : restoring;
+    restored = restorer.accept(part);
     return restored;
   }
 
-  /** Checksums do not protect from forged snapshots, so everything is checked again. */
-  private final class Restoring implements SnapshotReader.Target {
-    @Override
-    public void restorePage(long number, byte[] data, int at) throws MalformedDataException {
-      GuestMemory memory = engine.memory();
-      if (number >= memory.size() / MemorySnapshot.PAGE_BYTES) {
-        throw new MalformedDataException("the machine has less memory");
-      }
-      long address = memory.base() + number * MemorySnapshot.PAGE_BYTES;
-      memory.write(address, data, at, MemorySnapshot.PAGE_BYTES);
+  private void restoreRegisters(ByteBuffer in) {
+    harts.restore(in);
+    uartSendsAt = in.getLong();
+    MachineState state = MachineState.restore(in, harts.number());
+    if (uartSendsAt <= state.harts().get(0).count()) {
+      throw new IllegalArgumentException("expected a UART that sends later");
     }
-
-    @Override
-    public void restoreDiskBlock(long number, byte[] content) throws MalformedDataException {
-      try {
-        board.restoreDiskBlock(number, content);
-      } catch (IllegalArgumentException e) {
-        throw new MalformedDataException(e.getMessage());
-      }
+    if (firmware != null && state.harts().stream().anyMatch(hart -> hart.privilege() > 1)) {
+      throw new IllegalArgumentException("expected no machine mode beside the firmware");
     }
-
-    @Override
-    public void restoreState(byte[] state) throws MalformedDataException {
-      try {
-        ByteBuffer in = ByteBuffer.wrap(state);
-        harts.restore(in);
-        uartSendsAt = in.getLong();
-        MachineState restored = MachineState.restore(in, harts.number());
-        if (uartSendsAt <= restored.harts().get(0).count()) {
-          throw new IllegalArgumentException("expected a UART that sends later");
-        }
-        if (firmware != null && restored.harts().stream().anyMatch(hart -> hart.privilege() > 1)) {
-          throw new IllegalArgumentException("expected no machine mode beside the firmware");
-        }
-        harts.load(restored.harts(), engine::importState);
-        board.restore(restored.devices());
-        atCheckpoint = true;
-        schedulePostponed();
-      } catch (RuntimeException e) {
-        throw new MalformedDataException("registers or devices are not valid: " + e.getMessage());
-      }
-    }
+    harts.load(state.harts(), engine::importState);
+    board.restore(state.devices());
+    atCheckpoint = true;
+    schedulePostponed();
   }
 
   // ---- Debugging -------------------------------------------------------------------------------

@@ -181,4 +181,18 @@ public interface ReplayableMachine {
   default boolean restore(byte[] part) throws MalformedDataException {
     throw new UnsupportedOperationException("restore of " + getClass().getSimpleName());
   }
+
+  /** What is left to do for a part; see {@link #restore}. */
+  @FunctionalInterface
+  interface PreparedPart {
+    boolean restore() throws MalformedDataException;
+  }
+
+  /**
+   * Does the work for a part that needs no order. Any number of threads may call it, while the
+   * machine's thread restores earlier parts.
+   */
+  default PreparedPart prepare(byte[] part) throws MalformedDataException {
+    return () -> restore(part);
+  }
 }

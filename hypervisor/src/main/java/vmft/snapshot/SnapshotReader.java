@@ -1,6 +1,5 @@
 package vmft.snapshot;
 
-import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import vmft.device.StateWriter;
@@ -20,9 +19,6 @@ public final class SnapshotReader {
   private final Target target;
   private final StateWriter state = new StateWriter();
   private int stateBytes;
-
-  /** For the data of one part after another. */
-  private byte[] data = new byte[0];
 
   private Kind lastKind = Kind.PAGES;
   private long lastNumber = -1;
@@ -82,70 +78,54 @@ public final class SnapshotReader {
    * @return whether it was the last
    */
   public boolean accept(byte[] bytes) throws MalformedDataException {
-    Part part = Part.decode(bytes);
+    return accept(DecodedPart.of(bytes, null));
+  }
+
+  /** The same for a part that has been decoded. */
+  public boolean accept(DecodedPart part) throws MalformedDataException {
     if (part.kind().compareTo(lastKind) < 0 || lastKind == Kind.END) {
       throw new MalformedDataException("part " + part.kind() + " after " + lastKind);
     }
     lastNumber = part.kind() == lastKind ? lastNumber : -1;
     lastKind = part.kind();
-    try {
-      restore(part.kind(), part.body());
-    } catch (BufferUnderflowException e) {
-      throw new MalformedDataException("part " + part.kind() + " is too short");
+    switch (part.kind()) {
+      case PAGES, BLOCKS -> restoreBlocks(part);
+      case STATE -> addState(Arrays.copyOf(part.data(), part.length()));
+      case END -> end(part.numbers()[0]);
     }
     parts++;
     return lastKind == Kind.END;
   }
 
-  private void restore(Kind kind, ByteBuffer in) throws MalformedDataException {
-    if (kind == Kind.END) {
-      long expected = in.getLong();
-      if (expected != parts) {
-        throw new MalformedDataException("expected " + expected + " parts, found " + parts);
+  private void restoreBlocks(DecodedPart part) throws MalformedDataException {
+    int at = 0;
+    for (long number : part.numbers()) {
+      if (number <= lastNumber) { // so that the amount of work is limited
+        throw new MalformedDataException(part.kind() + " are not in order");
       }
-      target.restoreState(state.toBytes());
-      return;
-    }
-    int length = in.getInt();
-    boolean whole = kind == Kind.STATE || length % SnapshotWriter.BLOCK_BYTES == 0;
-    if (length <= 0 || length > SnapshotWriter.MAX_DATA_BYTES || !whole) {
-      throw new MalformedDataException("part with " + length + " bytes of data");
-    }
-    if (kind == Kind.STATE) {
-      stateBytes += length;
-      if (stateBytes > MAX_STATE_BYTES) {
-        throw new MalformedDataException("too much state of devices");
-      }
-      decompress(in, length);
-      state.putBytes(Arrays.copyOf(data, length));
-    } else {
-      restoreBlocks(kind, in, length);
-    }
-  }
-
-  private void restoreBlocks(Kind kind, ByteBuffer in, int length) throws MalformedDataException {
-    long[] numbers = new long[length / SnapshotWriter.BLOCK_BYTES];
-    for (int i = 0; i < numbers.length; i++) {
-      numbers[i] = in.getLong();
-      if (numbers[i] <= lastNumber) { // so that the amount of work is limited
-        throw new MalformedDataException("" + kind + " are not in order");
-      }
-      lastNumber = numbers[i];
-    }
-    decompress(in, length);
-    for (int i = 0; i < numbers.length; i++) {
-      int at = i * SnapshotWriter.BLOCK_BYTES;
-      if (kind == Kind.PAGES) {
-        target.restorePage(numbers[i], data, at);
+      lastNumber = number;
+      if (part.kind() == Kind.PAGES) {
+        target.restorePage(number, part.data(), at);
       } else {
         target.restoreDiskBlock(
-            numbers[i], Arrays.copyOfRange(data, at, at + SnapshotWriter.BLOCK_BYTES));
+            number, Arrays.copyOfRange(part.data(), at, at + SnapshotWriter.BLOCK_BYTES));
       }
+      at += SnapshotWriter.BLOCK_BYTES;
     }
   }
 
-  private void decompress(ByteBuffer in, int length) throws MalformedDataException {
-    data = data.length < length ? new byte[length] : data;
-    Part.decompress(in, data, length);
+  private void addState(byte[] more) throws MalformedDataException {
+    stateBytes += more.length;
+    if (stateBytes > MAX_STATE_BYTES) {
+      throw new MalformedDataException("too much state of devices");
+    }
+    state.putBytes(more);
+  }
+
+  private void end(long expected) throws MalformedDataException {
+    if (expected != parts) {
+      throw new MalformedDataException("expected " + expected + " parts, found " + parts);
+    }
+    target.restoreState(state.toBytes());
   }
 }

@@ -37,6 +37,7 @@ public final class SnapshotWriter implements MachineSnapshot {
   // The part being filled. Allocated late, because the guest stands still during construction.
   private long[] numbers;
   private byte[] data;
+  private byte[] body;
 
   private int nextPage;
   private long parts;
@@ -75,6 +76,7 @@ public final class SnapshotWriter implements MachineSnapshot {
     if (data == null) {
       numbers = new long[MAX_BLOCKS];
       data = new byte[MAX_DATA_BYTES];
+      body = new byte[Part.MAX_BYTES];
     }
     Part part = next();
     parts++;
@@ -130,7 +132,7 @@ public final class SnapshotWriter implements MachineSnapshot {
    */
   private Part compressed(Kind kind, ByteBuffer head, int length) {
     int start = head.capacity();
-    byte[] body = new byte[start + (int) Zstd.compressBound(length)];
+
     head.putInt(0, length).get(0, body, 0, start);
     long size =
         Zstd.compressByteArray(

@@ -3,7 +3,9 @@ package vmft.store;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -12,9 +14,14 @@ import java.util.stream.Stream;
  * What the names of a store's files say.
  *
  * @param checkpoints oldest first
+ * @param replaced changes whose checkpoint exists in full, too
  * @param logs oldest first
  */
-public record Catalog(List<CheckpointName> checkpoints, List<LogName> logs, List<SyncMark> marks) {
+public record Catalog(
+    List<CheckpointName> checkpoints,
+    List<CheckpointName> replaced,
+    List<LogName> logs,
+    List<SyncMark> marks) {
   private static final String NUMBERS = "(\\d{10})-(\\d{1,18})-";
   private static final Pattern CHECKPOINT =
       Pattern.compile(NUMBERS + "(\\d{1,18})\\.(full|changes)");
@@ -28,6 +35,10 @@ public record Catalog(List<CheckpointName> checkpoints, List<LogName> logs, List
    * @param full false if it has only what has changed since the checkpoint before
    */
   public record CheckpointName(long number, long position, long millis, boolean full) {
+    CheckpointName as(boolean inFull) {
+      return new CheckpointName(number, position, millis, inFull);
+    }
+
     @Override
     public String toString() {
       return prefix(number, position) + millis + (full ? ".full" : ".changes");
@@ -86,7 +97,13 @@ public record Catalog(List<CheckpointName> checkpoints, List<LogName> logs, List
         marks.add(new SyncMark(number(mark, 1), number(mark, 2)));
       }
     }
-    return new Catalog(List.copyOf(checkpoints), List.copyOf(logs), List.copyOf(marks));
+    Set<CheckpointName> all = Set.copyOf(checkpoints);
+    Predicate<CheckpointName> isReplaced = it -> !it.full() && all.contains(it.as(true));
+    return new Catalog(
+        checkpoints.stream().filter(isReplaced.negate()).toList(),
+        checkpoints.stream().filter(isReplaced).toList(),
+        List.copyOf(logs),
+        List.copyOf(marks));
   }
 
   private static long number(Matcher name, int group) {
@@ -140,8 +157,15 @@ public record Catalog(List<CheckpointName> checkpoints, List<LogName> logs, List
 
   /** The checkpoints from which a replay can start, oldest first. */
   public List<CheckpointName> starts() {
-    return checkpoints.stream()
-        .filter(it -> !chainOf(it).isEmpty() && !logsFrom(it.position()).isEmpty())
-        .toList();
+    List<CheckpointName> restorable = new ArrayList<>();
+    long previous = -1;
+    for (CheckpointName next : checkpoints) {
+      boolean hasChain = next.full() || next.number() == previous + 1;
+      previous = hasChain ? next.number() : -1;
+      if (hasChain) {
+        restorable.add(next);
+      }
+    }
+    return restorable.stream().filter(it -> !logsFrom(it.position()).isEmpty()).toList();
   }
 }

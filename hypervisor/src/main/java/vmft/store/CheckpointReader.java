@@ -4,6 +4,8 @@ import java.io.DataInput;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import vmft.log.MalformedDataException;
 import vmft.replay.ReplayableMachine;
 import vmft.snapshot.SnapshotReader;
@@ -14,11 +16,12 @@ public final class CheckpointReader implements AutoCloseable {
   private static final int PASSED_BYTES = 8 << 20;
 
   /** A smaller file is read in less time than a thread saves. */
-  private static final int READ_AHEAD_FROM = 4 << 20;
+  private static final int READ_AHEAD_FROM = 512 << 10;
 
   private final StoreFiles files;
   private final CheckpointName name;
   private final StoreFiles.Input file;
+  private final AtomicLong partsRead = new AtomicLong();
 
   public CheckpointReader(StoreFiles files, CheckpointName name) {
     this.files = files;
@@ -34,18 +37,30 @@ public final class CheckpointReader implements AutoCloseable {
    * @param machine new for a full checkpoint; otherwise it has restored the one before
    */
   public SnapshotHeader restore(ReplayableMachine machine) {
+    return restore(machine, () -> true);
+  }
+
+  /**
+   * @param wanted asked before each part; false ends with an exception
+   */
+  SnapshotHeader restore(ReplayableMachine machine, BooleanSupplier wanted) {
     SnapshotHeader header;
     if (file.bytes() < READ_AHEAD_FROM) {
-      header = read(in -> machine.restore(TraceCheckpoints.readPart(in)));
+      header = read(in -> machine.restore(TraceCheckpoints.readPart(in)), wanted);
     } else {
-      try (PartsAhead parts = new PartsAhead()) {
-        header = read(in -> machine.restore(parts.next(in)));
+      try (PartsAhead parts = new PartsAhead(machine)) {
+        header = read(in -> parts.next(in).restore(), wanted);
       }
     }
     if (machine.count() != header.at().count()) {
       throw StoreException.damaged(name.toString(), "the header belongs to another machine");
     }
     return header;
+  }
+
+  /** Over all calls. */
+  long partsRead() {
+    return partsRead.get();
   }
 
   /** Finds damage without a machine. */
@@ -60,6 +75,10 @@ public final class CheckpointReader implements AutoCloseable {
   }
 
   private SnapshotHeader read(PartReader parts) {
+    return read(parts, () -> true);
+  }
+
+  private SnapshotHeader read(PartReader parts, BooleanSupplier wanted) {
     try {
       DataInput in = new DataInputStream(new Content());
       SnapshotHeader header = SnapshotHeader.read(in);
@@ -67,7 +86,11 @@ public final class CheckpointReader implements AutoCloseable {
         throw new MalformedDataException("it is another checkpoint than its name says");
       }
       for (boolean last = false; !last; ) {
+        if (!wanted.getAsBoolean()) {
+          throw new StoreException(name + " is not wanted any more");
+        }
         last = parts.read(in);
+        partsRead.incrementAndGet();
       }
       return header;
     } catch (IOException e) {

@@ -16,10 +16,14 @@ import vmft.store.RecordCodec.Found;
  */
 public final class LogReader implements AutoCloseable {
   private static final int SCAN_BYTES = 1 << 20;
+  private static final byte[] ZEROS = new byte[16 << 10];
 
   private final List<LogName> names;
   private final List<SyncMark> marks;
   private final List<StoreFiles.Input> files = new ArrayList<>();
+
+  /** By file: no record began here or later when it was opened, but one may be written since. */
+  private final List<Long> used = new ArrayList<>();
 
   /**
    * A place between two records.
@@ -41,10 +45,27 @@ public final class LogReader implements AutoCloseable {
     }
     try {
       names.forEach(name -> files.add(folder.open(name.toString())));
+      files.forEach(file -> used.add(endOfData(file)));
     } catch (StoreException e) {
       close();
       throw e;
     }
+  }
+
+  /** It searches backwards, so all that lies before the result has been written. */
+  private static long endOfData(StoreFiles.Input file) {
+    for (long end = file.bytes(); end > 0; end -= ZEROS.length) {
+      int length = (int) Math.min(ZEROS.length, end);
+      byte[] part = file.read(end - length, length);
+      if (!Arrays.equals(part, 0, length, ZEROS, 0, length)) {
+        int last = length - 1;
+        while (part[last] == 0) {
+          last--;
+        }
+        return end - length + last + 1;
+      }
+    }
+    return 0;
   }
 
   public Cursor fromStart() {
@@ -150,7 +171,9 @@ public final class LogReader implements AutoCloseable {
 
   private Optional<Found> read(int file, long offset, long limit) {
     StoreFiles.Input in = files.get(file);
-    return RecordCodec.read(in, names.get(file).salt(), offset, Math.min(limit, in.bytes()));
+    return offset >= used.get(file)
+        ? Optional.empty()
+        : RecordCodec.read(in, names.get(file).salt(), offset, Math.min(limit, in.bytes()));
   }
 
   private LogRecord decode(int file, Found found) {
@@ -171,7 +194,7 @@ public final class LogReader implements AutoCloseable {
   private boolean wasSynced(int file, long offset) {
     StoreFiles.Input in = files.get(file);
     byte[] magic = RecordCodec.MAGIC;
-    for (long start = offset + 1; start < in.bytes(); start += SCAN_BYTES) {
+    for (long start = offset + 1; start < used.get(file); start += SCAN_BYTES) {
       byte[] part = in.read(start, (int) Math.min(SCAN_BYTES + magic.length, in.bytes() - start));
       for (int at = 0; at + magic.length <= part.length; at++) {
         if (part[at] == magic[0]

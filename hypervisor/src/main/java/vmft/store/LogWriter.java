@@ -13,6 +13,12 @@ final class LogWriter implements AutoCloseable {
   /** Between two {@link SyncMark}s. */
   private static final long MARK_MILLIS = 100;
 
+  /** At most so many zeros lie behind the end of a file. */
+  private static final int RESERVED_BYTES = 256 << 10;
+
+  /** A sync of more gains too little from them, and everything would be written twice. */
+  private static final int SMALL_SYNC_BYTES = 16 << 10;
+
   /**
    * Where a log ends.
    *
@@ -33,6 +39,7 @@ final class LogWriter implements AutoCloseable {
   private int salt;
   private long bytes;
   private long synced;
+  private long reservedEnd;
   private long position;
   private long createdMillis;
 
@@ -72,8 +79,18 @@ final class LogWriter implements AutoCloseable {
 
   void sync() {
     if (file != null && synced < bytes) {
+      reserve();
       file.sync();
       synced = bytes;
+    }
+  }
+
+  /** A sync that does not enlarge the file needs no second write, for its size and its blocks. */
+  private void reserve() {
+    if (bytes > reservedEnd && bytes - synced <= SMALL_SYNC_BYTES) {
+      int more = (int) Math.min(bytes, RESERVED_BYTES); // an idle machine needs little
+      file.reserve(more);
+      reservedEnd = bytes + more;
     }
   }
 
@@ -103,6 +120,7 @@ final class LogWriter implements AutoCloseable {
       salt = parts.salts().getAsInt();
       bytes = 0;
       synced = 0;
+      reservedEnd = 0;
       createdMillis = parts.millis().getAsLong();
       file = parts.files().create(new Catalog.LogName(number, position, salt).toString());
       write(header);

@@ -10,27 +10,47 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import vmft.core.Daemon;
 import vmft.log.MalformedDataException;
+import vmft.replay.ReplayableMachine;
+import vmft.replay.ReplayableMachine.PreparedPart;
 
-/** Reads the parts of one snapshot on another thread, while the caller restores earlier ones. */
+/**
+ * Reads and prepares the parts of one snapshot on other threads, while the caller restores earlier
+ * ones.
+ */
 final class PartsAhead implements AutoCloseable {
-  /** Few enough to stay in the processor's cache. */
-  private static final int PARTS = 4;
+  /** Each waits for the disk or the host's memory at times. More than eight gain nothing. */
+  private static final int THREADS = Math.min(Runtime.getRuntime().availableProcessors() + 1, 8);
 
+  /** A huge page of RAM for each thread. */
+  private static final int PARTS = 4 * THREADS;
+
+  private final ReplayableMachine machine;
   private final ExecutorService reader =
       Executors.newSingleThreadExecutor(Daemon.threads("store-reader"));
-  private final Deque<Future<byte[]>> ahead = new ArrayDeque<>();
+  private final ExecutorService preparers =
+      Executors.newFixedThreadPool(THREADS, Daemon.threads("store-restore"));
+  private final Deque<Future<PreparedPart>> ahead = new ArrayDeque<>();
+
+  PartsAhead(ReplayableMachine machine) {
+    this.machine = machine;
+  }
 
   /**
    * The next part. A failure shows only when its part is due, so reading past the end is harmless.
    *
    * @param in the same in each call; nobody else may use it from the first call on
    */
-  byte[] next(DataInput in) throws IOException, MalformedDataException {
+  PreparedPart next(DataInput in) throws IOException, MalformedDataException {
     while (ahead.size() < PARTS) {
-      ahead.addLast(reader.submit(() -> TraceCheckpoints.readPart(in)));
+      Future<byte[]> part = reader.submit(() -> TraceCheckpoints.readPart(in));
+      ahead.addLast(preparers.submit(() -> machine.prepare(await(part))));
     }
+    return await(ahead.removeFirst());
+  }
+
+  private static <T> T await(Future<T> result) throws IOException, MalformedDataException {
     try {
-      return ahead.removeFirst().get();
+      return result.get();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("interrupted while reading a checkpoint", e);
@@ -45,9 +65,17 @@ final class PartsAhead implements AutoCloseable {
     }
   }
 
+  /** Afterwards no thread uses the file or the machine. An interrupt would close the file. */
   @Override
   public void close() {
-    ahead.forEach(part -> part.cancel(false)); // an interrupt would close the file
+    for (Future<PreparedPart> part : ahead) {
+      try {
+        var unused = await(part);
+      } catch (IOException | MalformedDataException | StoreException e) {
+        // it lies behind the end, or behind a failure
+      }
+    }
+    preparers.shutdown();
     reader.shutdown();
   }
 }

@@ -4,6 +4,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import vmft.core.DurableFile;
+import vmft.log.Invariants;
 import vmft.log.LogEntry;
 import vmft.log.LogEntry.Command;
 import vmft.log.MachineIdentity;
@@ -33,29 +34,26 @@ public record Recovery(Store store, Checkpoint at, ConsoleTail console, boolean 
    * @throws StoreException with one line if the store is damaged, or needs another release
    */
   public static Recovery of(Store.Parts parts, ReplayableMachine machine) {
-    StoreFiles files = parts.files();
-    Catalog catalog = Catalog.of(files);
-    CheckpointName last = catalog.newest();
-    List<CheckpointName> chain = catalog.chainOf(last);
-    if (chain.isEmpty()) {
-      throw new StoreException("a checkpoint before " + last + " is missing");
-    }
-    try (LogReader log = new LogReader(files, catalog, last.position())) {
-      SnapshotHeader header = null;
-      for (CheckpointName name : chain) {
-        try (CheckpointReader checkpoint = new CheckpointReader(files, name)) {
-          header = checkpoint.restore(machine);
-        }
-      }
+    return of(parts, machine, RestoredChain.of(parts.files(), machine, () -> true));
+  }
+
+  /** The same for a machine that has restored the newest checkpoint already. */
+  public static Recovery of(Store.Parts parts, ReplayableMachine machine, RestoredChain restored) {
+    Catalog catalog = Catalog.of(parts.files());
+    CheckpointName last = restored.last();
+    SnapshotHeader header = restored.header();
+    Invariants.check(
+        last.equals(catalog.newest()), "recovery: expected %s, found %s", catalog.newest(), last);
+    try (LogReader log = new LogReader(parts.files(), catalog, last.position())) {
       LogWriter.End end = verify(log, last.position(), header.at(), parts.machine());
       end = reopen(parts, catalog, end);
-      int restored;
+      int snapshot;
       try (MachineSnapshot unread = machine.snapshot()) {
-        restored = unread.number();
+        snapshot = unread.number();
       }
       StoreReplay replay = new StoreReplay(machine, header, last.position(), parts.volume());
       replay.runTo(log, Long.MAX_VALUE);
-      Store store = Store.resume(parts, end, chain, restored);
+      Store store = Store.resume(parts, end, restored, snapshot);
       return finish(store, machine, replay, end.position() - last.position());
     }
   }

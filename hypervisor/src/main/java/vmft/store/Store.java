@@ -5,28 +5,23 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
-import vmft.core.DurableFile;
 import vmft.device.disk.DiskRequest;
 import vmft.log.EntryEncoder;
 import vmft.log.LogEntry;
 import vmft.log.MachineIdentity;
-import vmft.replay.MachineSnapshot;
 import vmft.replay.ReplayableMachine;
 import vmft.snapshot.Checkpoint;
-import vmft.store.Catalog.CheckpointName;
+import vmft.store.CheckpointWriter.Taken;
 
 /**
  * Keeps a running machine on this host's disk: checkpoints, and the log since. {@link Recovery}
  * turns them into the machine again.
  *
  * <p>The replica's thread calls it, and never waits. One worker writes the log, and syncs at once
- * whatever has gathered during its last sync. Another one writes checkpoints. After a failure, a
- * store writes nothing more.
+ * whatever has gathered during its last sync. Two more write checkpoints. After a failure, a store
+ * writes nothing more.
  */
 public final class Store {
-  /** A sync of the log may have to wait for what a checkpoint has not synced. */
-  private static final int CHECKPOINT_SYNC_BYTES = 2 << 20;
-
   /** Bounds what waits for a disk that stands still. */
   private static final long MAX_QUEUED_BYTES = 128 << 20;
 
@@ -42,6 +37,7 @@ public final class Store {
   /**
    * @param machine as this release runs it
    * @param guestFiles see {@link vmft.image.GuestFiles#text}
+   * @param rewrites writes full checkpoints, for which nobody waits
    * @param millis the wall clock, since 1970 UTC
    * @param salts numbers that no guest can guess
    */
@@ -53,6 +49,7 @@ public final class Store {
       StoreLimits limits,
       Worker log,
       Worker checkpoints,
+      Worker rewrites,
       LongSupplier millis,
       IntSupplier salts) {}
 
@@ -66,18 +63,14 @@ public final class Store {
     RECOVERY
   }
 
-  private record Taken(SnapshotHeader header, CheckpointName name, MachineSnapshot state) {}
-
   private final Parts parts;
+  private final CheckpointWriter checkpoints;
   private volatile Runnable listener = () -> {};
 
   // Of the replica's thread
   private final EntryEncoder uncut = new EntryEncoder();
   private final List<Taken> uncutCheckpoints = new ArrayList<>();
   private long end;
-  private long lastCheckpoint;
-  private int lastSnapshot;
-  private int changes;
   private boolean tracksVolume;
 
   // Of the log's worker
@@ -92,16 +85,12 @@ public final class Store {
   private long wantedSync;
   private long synced;
   private final List<Taken> awaitingSync = new ArrayList<>();
-  private int unwritten;
-  private long origin = Long.MAX_VALUE;
-  private long lastWritten;
-  private long fullBytes;
-  private long changesBytes;
   private String failure;
 
   private Store(Parts parts, LogWriter.End from) {
     this.parts = parts;
     log = new LogWriter(parts, from);
+    checkpoints = new CheckpointWriter(this, parts);
     end = from.position();
     volumePast =
         parts
@@ -135,15 +124,9 @@ public final class Store {
    * @param chain the checkpoints that the machine has restored
    * @param snapshot number of a snapshot that it has taken right after that
    */
-  static Store resume(Parts parts, LogWriter.End from, List<CheckpointName> chain, int snapshot) {
+  static Store resume(Parts parts, LogWriter.End from, RestoredChain chain, int snapshot) {
     Store store = new Store(parts, from);
-    store.lastSnapshot = snapshot;
-    store.changes = chain.size() - 1;
-    store.lastCheckpoint = chain.get(chain.size() - 1).number();
-    synchronized (store) {
-      store.origin = 0;
-    }
-    chain.forEach(it -> store.onWritten(it, parts.files.bytes(it.toString())));
+    store.checkpoints.resume(chain, snapshot);
     return store;
   }
 
@@ -200,27 +183,11 @@ public final class Store {
       ConsoleTail console,
       long position,
       boolean volumeIsCurrent) {
-    long number = ++lastCheckpoint;
-    boolean full;
-    synchronized (this) {
-      boolean chainIsLong =
-          changes >= parts.limits.maxChanges()
-              || changesBytes > Math.max(fullBytes / 2, parts.limits.minChangesBytes());
-      full = lastSnapshot == 0 || (chainIsLong && purpose != Purpose.RECOVERY);
-      changesBytes = full ? 0 : changesBytes;
-      origin = purpose == Purpose.ORIGIN ? number : origin;
-      unwritten++;
-    }
-    MachineSnapshot state = machine.snapshot(full ? 0 : lastSnapshot);
-    lastSnapshot = state.number();
-    changes = full ? 0 : changes + 1;
-    CheckpointName name = new CheckpointName(number, position, parts.millis.getAsLong(), full);
-    SnapshotHeader header =
-        SnapshotHeader.of(name.toString(), name.millis(), parts.machine, parts.guestFiles, at);
-    uncutCheckpoints.add(new Taken(header.inStore(full, console), name, state));
+    Taken taken = checkpoints.take(purpose, machine, at, console, position);
+    uncutCheckpoints.add(taken);
     if (volumeIsCurrent && volumePast.isPresent()) {
       tracksVolume = true;
-      enqueue(() -> volumePast.get().onCheckpoint(number), 0);
+      enqueue(() -> volumePast.get().onCheckpoint(taken.name().number()), 0);
     }
   }
 
@@ -254,18 +221,30 @@ public final class Store {
   }
 
   /** Whether the checkpoint at which the log begins is durable. */
-  public synchronized boolean hasOrigin() {
-    return lastWritten >= origin;
+  public boolean hasOrigin() {
+    return checkpoints.hasOrigin();
   }
 
-  /** Whether a checkpoint has been taken that is not durable yet. */
-  public synchronized boolean isCheckpointing() {
-    return unwritten > 0;
+  /**
+   * Whether another checkpoint should wait: the last one is not durable yet, or changes pile up
+   * faster than a full one is written.
+   */
+  public boolean isCheckpointing() {
+    return checkpoints.isBusy();
   }
 
-  /** Whether both workers have done everything. */
-  public synchronized boolean isIdle() {
-    return !draining && unwritten == 0;
+  /** Whether the workers have done everything that a recovery needs. */
+  public boolean isWritten() {
+    return checkpoints.isWritten() && !isDraining();
+  }
+
+  /** Whether they have done everything. */
+  public boolean isIdle() {
+    return checkpoints.isIdle() && !isDraining();
+  }
+
+  private synchronized boolean isDraining() {
+    return draining;
   }
 
   /** Why it has stopped writing, in one line. */
@@ -286,7 +265,7 @@ public final class Store {
 
   /** Frees the space of a store that has failed, and that no recovery will use. */
   public void discard() {
-    uncutCheckpoints.forEach(this::drop);
+    uncutCheckpoints.forEach(checkpoints::drop);
     uncutCheckpoints.clear();
     parts.log.run(() -> attempt(this::deleteFiles));
   }
@@ -307,14 +286,14 @@ public final class Store {
 
   private void drain() {
     List<Runnable> jobs;
-    List<Taken> checkpoints;
+    List<Taken> taken;
     long last;
     boolean syncs;
     synchronized (this) {
       jobs = failure == null ? queue : List.of();
       queue = new ArrayList<>();
       queuedBytes = 0;
-      checkpoints = List.copyOf(awaitingSync);
+      taken = List.copyOf(awaitingSync);
       awaitingSync.clear();
       last = cuts;
       syncs = failure == null && wantedSync > synced;
@@ -323,14 +302,14 @@ public final class Store {
         () -> {
           jobs.forEach(Runnable::run);
           if (syncs) {
-            sync(last, !checkpoints.isEmpty());
+            sync(last, !taken.isEmpty());
             listener.run();
           }
           if (!jobs.isEmpty()) {
             log.markIfDue();
           }
         });
-    checkpoints.forEach(it -> parts.checkpoints.run(() -> write(it)));
+    taken.forEach(checkpoints::write);
     boolean failed = failure().isPresent();
     if (failed) {
       attempt(log::close);
@@ -356,7 +335,7 @@ public final class Store {
   }
 
   /** A bug or a lack of memory must not leave clients waiting either. */
-  private void attempt(Runnable job) {
+  void attempt(Runnable job) {
     try {
       job.run();
     } catch (StoreException e) {
@@ -366,65 +345,8 @@ public final class Store {
     }
   }
 
-  private void write(Taken taken) {
-    String unfinished = taken.name + DurableFile.UNFINISHED;
-    attempt(
-        () -> {
-          long bytes = failure().isEmpty() ? writeFile(taken, unfinished) : 0;
-          if (failure().isEmpty()) {
-            // A recovery repeats only the changes that were not complete at the checkpoint.
-            parts.volume.ifPresent(StoredVolume::flush);
-            parts.files.rename(unfinished, taken.name.toString());
-            onWritten(taken.name, bytes);
-            prune();
-          }
-        });
-    if (failure().isPresent()) {
-      attempt(() -> parts.files.delete(unfinished));
-    }
-    drop(taken);
+  void onProgress() {
     listener.run();
-  }
-
-  private long writeFile(Taken taken, String name) {
-    long bytes = 0;
-    long unsynced = 0;
-    try (StoreFiles.Output file = parts.files.create(name)) {
-      byte[] part = taken.header.encode();
-      for (; part != null && failure().isEmpty(); part = taken.state.nextPart()) {
-        file.append(part);
-        bytes += part.length;
-        unsynced += part.length;
-        if (unsynced >= CHECKPOINT_SYNC_BYTES) {
-          file.sync();
-          parts.files.passed(name, bytes);
-          unsynced = 0;
-        }
-      }
-      file.sync();
-    }
-    return bytes;
-  }
-
-  private synchronized void onWritten(CheckpointName name, long bytes) {
-    lastWritten = name.number();
-    fullBytes = name.full() ? bytes : fullBytes;
-    changesBytes = name.full() ? 0 : changesBytes + bytes;
-  }
-
-  private void drop(Taken taken) {
-    taken.state.close();
-    synchronized (this) {
-      unwritten--;
-    }
-  }
-
-  private void prune() {
-    StoreFiles files = parts.files;
-    parts
-        .limits
-        .outdated(Catalog.of(files), files::bytes, files.freeBytes(), parts.millis.getAsLong())
-        .forEach(files::delete);
   }
 
   private void deleteFiles() {

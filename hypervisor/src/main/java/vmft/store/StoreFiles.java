@@ -28,6 +28,9 @@ public interface StoreFiles {
   interface Output extends AutoCloseable {
     void append(byte[] bytes);
 
+    /** Writes zeros behind the end. Later appends overwrite them. */
+    void reserve(int bytes);
+
     /** Makes the content durable, but not the name. */
     void sync();
 

@@ -115,6 +115,14 @@ public record StoreFolder(Path path) implements StoreFiles {
       }
 
       @Override
+      public void reserve(int bytes) {
+        ByteBuffer rest = ByteBuffer.allocate(bytes);
+        while (rest.hasRemaining()) {
+          run(what, () -> file.write(rest, file.position() + rest.position()));
+        }
+      }
+
+      @Override
       public void sync() {
         run(what, () -> file.force(false));
       }

@@ -17,7 +17,7 @@ import vmft.store.Catalog.CheckpointName;
  * @param spareBytes and instead of leaving the disk with less than this
  * @param fileBytes a larger log file is continued in a new one, as is one that is a minute old
  * @param minChangesBytes checkpoints with changes are followed by a full one once they are larger
- *     than this, and than half of the last full one
+ *     than this, and than half of the last full one; see {@link CheckpointSize}
  * @param maxChanges or once there are so many
  */
 public record StoreLimits(

@@ -69,6 +69,19 @@ class MemorySnapshotTest extends EveryEngineTest {
   }
 
   @Test
+  void reservingPagesChangesNothingWhateverTheirNumbers() {
+    try (Guest guest = paged(Pages.MANY)) {
+      runWithDevice(guest, 100_000, new Random(3));
+      byte[] before = ram(guest);
+      long pages = before.length / PAGE;
+
+      guest.engine.reservePages(new long[] {0, pages - 1, pages, -1, Long.MAX_VALUE});
+
+      assertThat(Arrays.mismatch(ram(guest), before)).isEqualTo(-1);
+    }
+  }
+
+  @Test
   void severalSnapshotsDoNotDisturbEachOther() {
     try (Guest guest = paged(Pages.MANY)) {
       Random random = new Random(4);

@@ -22,6 +22,11 @@ final class SimFiles implements StoreFiles {
     private int length;
     private int synced;
 
+    /** With the zeros that are reserved behind {@link #length}: now, and at the last sync. */
+    private int size;
+
+    private int syncedSize;
+
     /** A record that is synced says that this much was synced before it. */
     private int attested;
   }
@@ -53,12 +58,12 @@ final class SimFiles implements StoreFiles {
 
   @Override
   public long bytes(String name) {
-    return files.get(name).length;
+    return files.get(name).size;
   }
 
   @Override
   public Input open(String name) {
-    byte[] content = Arrays.copyOf(files.get(name).content, files.get(name).length);
+    byte[] content = Arrays.copyOf(files.get(name).content, files.get(name).size);
     return new Input() {
       @Override
       public long bytes() {
@@ -90,9 +95,19 @@ final class SimFiles implements StoreFiles {
         }
         System.arraycopy(bytes, 0, file.content, file.length, fits);
         file.length += fits;
+        file.size = Math.max(file.size, file.length);
         if (fits < bytes.length) {
           throw new StoreException("no space left");
         }
+      }
+
+      @Override
+      public void reserve(int bytes) {
+        onAccess.run();
+        if (full.getAsBoolean()) {
+          throw new StoreException("no space left");
+        }
+        file.size = Math.max(file.size, file.length + bytes);
       }
 
       @Override
@@ -121,6 +136,7 @@ final class SimFiles implements StoreFiles {
 
   private void sync(File file) {
     onAccess.run();
+    file.syncedSize = file.size;
     if (file.synced < file.length) {
       file.attested = file.synced;
       file.synced = file.length;
@@ -174,7 +190,9 @@ final class SimFiles implements StoreFiles {
   }
 
   private boolean tear(File file) {
-    file.length = (int) random.between(file.synced, file.length);
+    file.size = (int) random.between(file.syncedSize, file.size);
+    file.length = (int) random.between(file.synced, Math.min(file.length, file.size));
+    file.content = Arrays.copyOf(file.content, file.length);
     boolean torn = file.length > file.synced;
     for (int at = file.synced; at < file.length; at += SECTOR_BYTES) {
       int end = Math.min(file.length, at + SECTOR_BYTES);
@@ -184,6 +202,7 @@ final class SimFiles implements StoreFiles {
       }
     }
     file.synced = file.length;
+    file.syncedSize = file.size;
     return torn;
   }
 

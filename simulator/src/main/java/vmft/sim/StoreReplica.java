@@ -96,6 +96,7 @@ final class StoreReplica {
             world.limits,
             worker(MILLISECOND),
             worker(40 * MILLISECOND),
+            worker(400 * MILLISECOND),
             () -> time.now() / MILLISECOND,
             () -> (int) random.nextLong());
     durability = new Durability(() -> heard(Store.create(parts)), world.timing);

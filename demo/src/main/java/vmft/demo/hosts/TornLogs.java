@@ -20,8 +20,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Tears the log files of stores at a power cut. ext4 loses an append that was not synced as a
- * whole. Other file systems keep some of its sectors, and zeros or old data in the others.
+ * Tears the log files of stores at a power cut. The lab loses a write that was not synced as a
+ * whole. Real disks keep some of its sectors, and zeros or old data in the others.
  *
  * <p>The lab stops a host's processes before its disk, so a sync that has begun still completes. No
  * process has learned that, so such a sync is undone here.
@@ -38,7 +38,7 @@ final class TornLogs {
   private static final int MAGIC = 0xd56c6f67;
 
   /**
-   * The end of a file, as the host's memory had it.
+   * The end of a file, as the host's memory had it, without the zeros that are reserved behind it.
    *
    * @param syncing whether its sync had not returned
    */
@@ -53,6 +53,17 @@ final class TornLogs {
         }
       }
       return offset + bytes.length;
+    }
+
+    /** How far the file still has these bytes. */
+    long kept() throws IOException {
+      try (RandomAccessFile log = new RandomAccessFile(file.toFile(), "r")) {
+        byte[] found = new byte[(int) Math.max(0, Math.min(bytes.length, log.length() - offset))];
+        log.seek(offset);
+        log.readFully(found);
+        int differs = Arrays.mismatch(bytes, found);
+        return Math.min(log.length(), offset + (differs < 0 ? bytes.length : differs));
+      }
     }
   }
 
@@ -80,7 +91,16 @@ final class TornLogs {
           byte[] bytes = new byte[(int) Math.min(TAIL_BYTES, log.length())];
           log.seek(log.length() - bytes.length);
           log.readFully(bytes);
-          found.add(new Tail(file, log.length() - bytes.length, bytes, syncing.contains(file)));
+          int used = bytes.length;
+          while (used > 0 && bytes[used - 1] == 0) {
+            used--;
+          }
+          found.add(
+              new Tail(
+                  file,
+                  log.length() - bytes.length,
+                  Arrays.copyOf(bytes, used),
+                  syncing.contains(file)));
         }
       }
     }
@@ -112,8 +132,8 @@ final class TornLogs {
   /** The disk is mounted again. Only what was not known to be durable is changed. */
   void afterBoot(Path home) throws IOException {
     for (Tail tail : tails.getOrDefault(home, List.of())) {
-      long kept = Math.min(tail.file.toFile().length(), tail.known());
-      if (Files.exists(tail.file) && kept < tail.offset + tail.bytes.length) {
+      long kept = Files.exists(tail.file) ? Math.min(tail.kept(), tail.known()) : Long.MAX_VALUE;
+      if (kept < tail.offset + tail.bytes.length) {
         torn++;
         tear(tail, Math.max(kept, tail.offset));
       }
@@ -123,12 +143,14 @@ final class TornLogs {
   private void tear(Tail tail, long from) throws IOException {
     long end = from + 1 + random.nextInt((int) (tail.offset + tail.bytes.length - from));
     try (RandomAccessFile log = new RandomAccessFile(tail.file.toFile(), "rw")) {
+      long length = log.length();
       log.setLength(from);
+      log.setLength(Math.max(from, length));
       log.seek(from);
       for (long at = from; at < end; at = log.getFilePointer()) {
         int start = (int) (at - tail.offset);
-        int length = (int) Math.min(end - at, SECTOR - at % SECTOR);
-        byte[] sector = Arrays.copyOfRange(tail.bytes, start, start + length);
+        int count = (int) Math.min(end - at, SECTOR - at % SECTOR);
+        byte[] sector = Arrays.copyOfRange(tail.bytes, start, start + count);
         switch (random.nextInt(6)) {
           case 0 -> Arrays.fill(sector, (byte) 0);
           case 1 -> random.nextBytes(sector);

@@ -15,13 +15,16 @@ import vmft.engine.MemorySnapshot;
 final class CopyOnWrite implements MemorySnapshot {
   // What has happened to a page since the snapshot
   private static final int UNCHANGED = 0;
-  private static final int COPIED = 1;
-  private static final int READ = 2;
+  private static final int READ = -1; // any other: it is that copy, counted from 1
+
+  /** Stays allocated for the next snapshot. The guest would wait for each page again. */
+  private static final int KEPT_BYTES = 4 << 20;
 
   private final LargeBuffer ram;
   final NativeMemory.Large copies;
   private final BitSet changed;
   private final AtomicIntegerArray pages;
+  private int copied;
   private volatile boolean closed;
   private volatile boolean free;
 
@@ -40,9 +43,12 @@ final class CopyOnWrite implements MemorySnapshot {
   void copy(int page) {
     if (pages.get(page) == UNCHANGED) {
       long at = (long) page * PAGE_BYTES;
-      int index = LargeBuffer.index(at);
-      copies.bytes().part(at).put(index, ram.part(at), index, PAGE_BYTES);
-      pages.compareAndSet(page, UNCHANGED, COPIED);
+      long to = (long) copied++ * PAGE_BYTES;
+      copies
+          .bytes()
+          .part(to)
+          .put(LargeBuffer.index(to), ram.part(at), LargeBuffer.index(at), PAGE_BYTES);
+      pages.compareAndSet(page, UNCHANGED, copied);
     }
   }
 
@@ -64,8 +70,8 @@ final class CopyOnWrite implements MemorySnapshot {
     if (state == READ) {
       throw new IllegalStateException("memory snapshot: page " + page + " has been read before");
     }
-    if (state == COPIED) {
-      copies.bytes().get(from, into, at, PAGE_BYTES);
+    if (state != UNCHANGED) {
+      copies.bytes().get((state - 1L) * PAGE_BYTES, into, at, PAGE_BYTES);
     }
     if (closed) { // so the bytes may have been freed before they were read
       throw new IllegalStateException("memory snapshot: the machine ended before it was read");
@@ -81,7 +87,7 @@ final class CopyOnWrite implements MemorySnapshot {
   public synchronized void close() {
     if (!closed) {
       closed = true;
-      copies.discard();
+      copies.discardFrom(KEPT_BYTES);
       free = true;
     }
   }

@@ -607,6 +607,15 @@ public final class JitEngine implements CpuEngine {
   }
 
   @Override
+  public void reservePages(long[] numbers) {
+    for (long number : numbers) {
+      if (number >= 0 && number < ram.size / PAGE) {
+        ram.allocate(ram.base + number * PAGE, PAGE);
+      }
+    }
+  }
+
+  @Override
   public BitSet takeChangedPages() {
     checkOpen();
     cores.forEach(core -> core.spaces.protectAll());

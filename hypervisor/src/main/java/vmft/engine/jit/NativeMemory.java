@@ -104,7 +104,13 @@ record NativeMemory(ByteBuffer bytes, long address) {
 
     /** See {@link NativeMemory#discard}. */
     void discard() {
-      advise(address, bytes.size(), isFile() ? REMOVE : DONT_NEED);
+      discardFrom(0);
+    }
+
+    void discardFrom(long offset) {
+      if (offset < bytes.size()) {
+        advise(address + offset, bytes.size() - offset, isFile() ? REMOVE : DONT_NEED);
+      }
     }
 
     /** The same for good. */

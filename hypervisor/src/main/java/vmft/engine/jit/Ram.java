@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import vmft.engine.LargeBuffer;
 import vmft.engine.MemorySnapshot;
 
@@ -17,6 +18,8 @@ import vmft.engine.MemorySnapshot;
  * page table walk, and the entry of a writable page into a TLB or a window.
  */
 final class Ram {
+  private static final int PAGES_OF_HUGE = NativeMemory.HUGE_PAGE / MemorySnapshot.PAGE_BYTES;
+
   final long base;
   final long size;
   final long address;
@@ -34,13 +37,16 @@ final class Ram {
   /** Number of snapshots taken before the last change of each page; 0 for pages never changed. */
   private final int[] changedAfter;
 
+  /** The largest of these in each huge page. */
+  private final int[] hugeChangedAfter;
+
   private final List<CopyOnWrite> snapshots = new ArrayList<>();
 
-  /** Memory of old snapshots for new ones. Its pages have been given back to the host. */
+  /** Memory of old snapshots for new ones. Most of its pages have been given back to the host. */
   private final Deque<NativeMemory.Large> unused = new ArrayDeque<>();
 
-  /** Huge pages of the file that exist. */
-  private final BitSet allocated = new BitSet();
+  /** By huge page of the file: whether it exists. Also its lock. */
+  private final AtomicBoolean[] allocated;
 
   private boolean watched;
 
@@ -54,6 +60,9 @@ final class Ram {
     bytes = memory.bytes();
     address = memory.address();
     changedAfter = new int[(int) (size / MemorySnapshot.PAGE_BYTES)];
+    allocated = new AtomicBoolean[(int) ((size - 1) / NativeMemory.HUGE_PAGE) + 1];
+    hugeChangedAfter = new int[allocated.length];
+    Arrays.setAll(allocated, i -> new AtomicBoolean());
   }
 
   boolean isFile() {
@@ -69,13 +78,26 @@ final class Ram {
     return watched;
   }
 
-  /** Lets the host use huge pages for this range, which it does not do by itself in a file. */
+  /**
+   * Lets the host use huge pages for this range, which it does not do by itself in a file. For any
+   * thread.
+   */
   void allocate(long physical, long length) {
     int last = (int) ((physical - base + length - 1) / NativeMemory.HUGE_PAGE);
     for (int i = (int) ((physical - base) / NativeMemory.HUGE_PAGE); i <= last && isFile(); i++) {
-      if (!allocated.get(i)) {
-        allocated.set(i);
-        memory.allocate((long) i * NativeMemory.HUGE_PAGE);
+      if (!allocated[i].get()) {
+        allocateHugePage(i);
+      }
+    }
+  }
+
+  /** Linux gives up if another thread touches the page meanwhile. */
+  private void allocateHugePage(int number) {
+    AtomicBoolean exists = allocated[number];
+    synchronized (exists) {
+      if (!exists.get()) {
+        memory.allocate((long) number * NativeMemory.HUGE_PAGE);
+        exists.set(true);
       }
     }
   }
@@ -132,10 +154,9 @@ final class Ram {
    * @param since see {@link vmft.engine.CpuEngine#snapshotMemory}
    */
   MemorySnapshot snapshot(int since) {
-    BitSet pages = (BitSet) used.clone();
-    pages.or(changed);
-    for (int page = 0; page < changedAfter.length && since > 0; page++) {
-      pages.set(page, changedAfter[page] >= since);
+    BitSet pages = since == 0 ? (BitSet) used.clone() : changedSince(since);
+    if (since == 0) {
+      pages.or(changed);
     }
     NativeMemory.Large copies = unused.isEmpty() ? NativeMemory.Large.data(size) : unused.pop();
     CopyOnWrite snapshot = new CopyOnWrite(bytes, copies, pages);
@@ -143,6 +164,28 @@ final class Ram {
     snapshotsTaken++;
     watched = true;
     return snapshot;
+  }
+
+  /** The guest waits for this, so it looks only at the huge pages that have changed. */
+  private BitSet changedSince(int snapshot) {
+    BitSet pages = new BitSet(changedAfter.length);
+    for (int huge = 0; huge < hugeChangedAfter.length; huge++) {
+      int end =
+          hugeChangedAfter[huge] < snapshot
+              ? 0
+              : Math.min((huge + 1) * PAGES_OF_HUGE, changedAfter.length);
+      for (int page = huge * PAGES_OF_HUGE; page < end; page++) {
+        if (changedAfter[page] >= snapshot) {
+          pages.set(page);
+        }
+      }
+    }
+    return pages;
+  }
+
+  private void markChanged(int first, int last) {
+    Arrays.fill(changedAfter, first, last + 1, snapshotsTaken);
+    Arrays.fill(hugeChangedAfter, first / PAGES_OF_HUGE, last / PAGES_OF_HUGE + 1, snapshotsTaken);
   }
 
   void changing(long physical, long length) {
@@ -153,7 +196,7 @@ final class Ram {
     int first = page(physical);
     int last = page(physical + length - 1);
     changed.set(first, last + 1);
-    Arrays.fill(changedAfter, first, last + 1, snapshotsTaken);
+    markChanged(first, last);
     if (!snapshots.isEmpty()) {
       copy(first, last);
     }
@@ -186,14 +229,14 @@ final class Ram {
     used.or(changed);
     for (int next = used.nextSetBit(0); next >= 0 && snapshotsTaken > 0; ) {
       int end = used.nextClearBit(next);
-      Arrays.fill(changedAfter, next, end, snapshotsTaken);
+      markChanged(next, end - 1);
       copy(next, end - 1);
       next = used.nextSetBit(end);
     }
     used.clear();
     changed.clear();
-    allocated.clear();
     memory.discard();
+    Arrays.stream(allocated).forEach(it -> it.set(false));
   }
 
   int page(long physical) {
@@ -201,7 +244,11 @@ final class Ram {
   }
 
   void discard() {
-    snapshots.forEach(CopyOnWrite::close);
+    for (CopyOnWrite snapshot : snapshots) {
+      snapshot.close();
+      unused.push(snapshot.copies);
+    }
+    unused.forEach(NativeMemory.Large::discard);
     memory.release();
   }
 }

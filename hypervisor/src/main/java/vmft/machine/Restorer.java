@@ -1,0 +1,89 @@
+package vmft.machine;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.function.Consumer;
+import vmft.engine.GuestMemory;
+import vmft.engine.MemorySnapshot;
+import vmft.log.MalformedDataException;
+import vmft.snapshot.DecodedPart;
+import vmft.snapshot.SnapshotReader;
+
+/**
+ * Puts the parts of snapshots into a {@link Machine}. Checksums do not protect from forged
+ * snapshots, so everything is checked again.
+ */
+final class Restorer implements SnapshotReader.Target {
+  private final Board board;
+  private final Consumer<ByteBuffer> registers;
+
+  /** Of parts that have been restored, for later ones. Guarded by this object. */
+  private final Deque<byte[]> spareData = new ArrayDeque<>();
+
+  /** Null between two snapshots. */
+  private SnapshotReader reader;
+
+  /**
+   * @param registers restores them and the devices, and may throw any exception
+   */
+  Restorer(Board board, Consumer<ByteBuffer> registers) {
+    this.board = board;
+    this.registers = registers;
+  }
+
+  /** For any thread. */
+  DecodedPart decode(byte[] part) throws MalformedDataException {
+    return DecodedPart.of(part, takeSpare());
+  }
+
+  private synchronized byte[] takeSpare() {
+    return spareData.poll();
+  }
+
+  boolean isWithinSnapshot() {
+    return reader != null;
+  }
+
+  /** Returns whether that was the last part of its snapshot. */
+  boolean accept(DecodedPart part) throws MalformedDataException {
+    reader = reader == null ? new SnapshotReader(this) : reader;
+    boolean last = reader.accept(part);
+    synchronized (this) {
+      spareData.add(part.data());
+      if (last) {
+        reader = null;
+        spareData.clear();
+      }
+    }
+    return last;
+  }
+
+  @Override
+  public void restorePage(long number, byte[] data, int at) throws MalformedDataException {
+    GuestMemory memory = board.engine.memory();
+    if (number >= memory.size() / MemorySnapshot.PAGE_BYTES) {
+      throw new MalformedDataException("the machine has less memory");
+    }
+    long address = memory.base() + number * MemorySnapshot.PAGE_BYTES;
+    memory.write(address, data, at, MemorySnapshot.PAGE_BYTES);
+  }
+
+  @Override
+  public void restoreDiskBlock(long number, byte[] content) throws MalformedDataException {
+    try {
+      board.restoreDiskBlock(number, content);
+    } catch (IllegalArgumentException e) {
+      throw new MalformedDataException(e.getMessage());
+    }
+  }
+
+  @Override
+  public void restoreState(byte[] state) throws MalformedDataException {
+    try {
+      registers.accept(ByteBuffer.wrap(state));
+    } catch (RuntimeException e) {
+      throw new MalformedDataException("registers or devices are not valid: " + e.getMessage());
+    }
+  }
+}
