@@ -153,7 +153,7 @@ archive_classes() {
     say "preparing libraries for faster starts (up to a minute, once)"
     run_logged "$JARS/archive.log" archive_libraries || : >"$LIBRARY_ARCHIVE"
   fi
-  run_logged "$JARS/archive.log" java_with "$LIBRARY_ARCHIVE" -XX:ArchiveClassesAtExit="$CLASS_ARCHIVE.new" warm-up ||
+  run_logged "$JARS/archive.log" warm_up "$LIBRARY_ARCHIVE" -XX:ArchiveClassesAtExit="$CLASS_ARCHIVE.new" ||
     rm -f "$CLASS_ARCHIVE.new"
   [[ -e $CLASS_ARCHIVE.new ]] || : >"$CLASS_ARCHIVE.new"
   mv -f "$CLASS_ARCHIVE.new" "$CLASS_ARCHIVE" # whole, because others may be starting
@@ -162,16 +162,21 @@ archive_classes() {
 # One run lists the classes that it loads; a second one writes the libraries' among them to the archive.
 archive_libraries() {
   local list=$LIBRARY_ARCHIVE.list
-  java_with '' -XX:DumpLoadedClassList="$list" warm-up --tls &&
+  warm_up '' -XX:DumpLoadedClassList="$list" --tls &&
     grep -vE '(^| )vmft/' "$list" >"$list.kept" &&
     "$JAVA_HOME/bin/java" -XX:+UseSerialGC -Xshare:dump -Xlog:cds=error -XX:SharedClassListFile="$list.kept" \
       -XX:SharedArchiveFile="$LIBRARY_ARCHIVE.new" -cp "$LIBRARIES" &&
     mv -f "$LIBRARY_ARCHIVE.new" "$LIBRARY_ARCHIVE" && rm "$list" "$list.kept"
 }
 
-# java_with ARCHIVE JVM-OPTION COMMAND...
-java_with() {
+# warm_up ARCHIVE JVM-OPTION OPTION...: a host and its machine keep their files apart from the user's.
+warm_up() {
+  local home=$JARS/warm-up status=0
   java_options "$1"
+  rm -rf "$home"
   # shellcheck disable=SC2086  # options are words
-  VMFT_GUESTS=$GUESTS "$JAVA_HOME/bin/java" $JAVA_OPTIONS "$2" -cp "$CLASS_PATH" vmft.cli.Main "${@:3}"
+  XDG_DATA_HOME=$home VMFT_CERTS=$home/certs VMFT_GUESTS=$GUESTS "$JAVA_HOME/bin/java" $JAVA_OPTIONS "$2" -cp "$CLASS_PATH" \
+    vmft.cli.Main warm-up --host "$home/certs" "${@:3}" || status=$?
+  rm -rf "$home"
+  return "$status"
 }

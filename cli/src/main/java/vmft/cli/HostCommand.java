@@ -17,6 +17,7 @@ import vmft.core.UserFolders;
 import vmft.host.Drain;
 import vmft.host.ExportArgument;
 import vmft.host.HostService;
+import vmft.tls.TlsSettings;
 
 /** Runs the {@link HostService} until the process ends. */
 @Command(
@@ -77,6 +78,7 @@ final class HostCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     Duration silenceLimit = protocol.settings().silence().limit();
+    TlsSettings.ignoreSystemAuthorities();
     events.watchStdin();
     new HostService(
             directory,

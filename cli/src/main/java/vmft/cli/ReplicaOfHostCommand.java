@@ -9,6 +9,7 @@ import vmft.cluster.VmftProcess;
 import vmft.host.HostService;
 import vmft.protocol.ProtocolSettings;
 import vmft.run.MachineOffer.Services;
+import vmft.tls.TlsSettings;
 import vmft.up.Agent;
 
 /** The process that {@code vmft host} starts for one replica. */
@@ -53,6 +54,7 @@ final class ReplicaOfHostCommand extends AgentCommand {
 
   @Override
   public Integer call() throws InterruptedException {
+    TlsSettings.ignoreSystemAuthorities();
     watchStdin();
     Agent.Assignment assignment =
         new Agent.Assignment(

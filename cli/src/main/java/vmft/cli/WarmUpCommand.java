@@ -58,6 +58,12 @@ final class WarmUpCommand implements Callable<Integer> {
   @Option(names = "--tls", description = "Connect as different hosts do. It takes seconds longer.")
   private boolean encrypts;
 
+  @Option(
+      names = "--host",
+      paramLabel = "DIR",
+      description = "Also be a host, with its list there.")
+  private Path host;
+
   private TlsSettings tls = TlsSettings.LOCAL_ONLY;
 
   @Override
@@ -70,6 +76,9 @@ final class WarmUpCommand implements Callable<Integer> {
     InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     try (SwitchServer ethernet = SwitchServer.start(anyPort, tls, Optional.empty())) {
       ping(ethernet);
+      if (host != null) {
+        WarmUpHost.run(host, folder.resolve("host"));
+      }
       String group =
           Stream.of("t1=", "t2=", "t3=")
               .map(id -> id + freeAddress())
@@ -181,7 +190,7 @@ final class WarmUpCommand implements Callable<Integer> {
   }
 
   /** On this computer, also in tools/lab. */
-  private static String freeAddress() {
+  static String freeAddress() {
     return "127.0.0.1:" + Cluster.freePort().port();
   }
 

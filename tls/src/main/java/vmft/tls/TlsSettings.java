@@ -153,6 +153,14 @@ public final class TlsSettings {
     return new TlsSettings(files, use, true, searched);
   }
 
+  /**
+   * Spares a process that trusts only a folder's authority from reading those of the system, which
+   * Netty does at its start. It takes a tenth of a second.
+   */
+  public static void ignoreSystemAuthorities() {
+    System.getProperties().putIfAbsent("javax.net.ssl.trustStore", "NONE");
+  }
+
   /** The folder with this host's certificate; empty without one, or if the files are separate. */
   public Optional<Path> folder() {
     return Optional.ofNullable(files).map(Files::folder);

@@ -1,0 +1,73 @@
+package vmft.cli;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import vmft.control.Registry;
+import vmft.core.Daemon;
+import vmft.core.DurableFile;
+import vmft.core.VmftException;
+import vmft.tls.Hosts;
+import vmft.tls.TlsSettings;
+import vmft.up.Lookout;
+
+/** The part of {@link WarmUpCommand} in which a host starts a durable machine, and recovers it. */
+final class WarmUpHost {
+  private static final String NAME = "warm-up";
+  private static final String GUEST = "kv";
+  private static final Duration PATIENCE = Duration.ofSeconds(20);
+
+  private WarmUpHost() {}
+
+  /**
+   * @param certs a new folder, which VMFT_CERTS names. As an option, it would demand TLS.
+   */
+  static void run(Path certs, Path arbiter) throws IOException, InterruptedException {
+    if (Files.exists(certs) || !certs.toString().equals(System.getenv("VMFT_CERTS"))) {
+      throw VmftException.badInput("--host: expected a new folder that VMFT_CERTS names");
+    }
+    Hosts hosts = Hosts.create(NAME, List.of(new Hosts.Host(NAME, WarmUpCommand.freeAddress())));
+    hosts.write(DurableFile.createFolders(certs));
+    TlsSettings tls = TlsSettings.betweenHosts(certs);
+    Thread host = start("host", "--dir=" + arbiter);
+    try (Registry registry = new Registry(hosts, tls)) {
+      for (int term = 1; term <= 2; term++) {
+        Thread up = start("up", GUEST, "--durable", "--one-replica", "--console=/dev/null");
+        long end = System.nanoTime() + PATIENCE.toNanos();
+        while (up.isAlive()
+            && System.nanoTime() < end
+            && !runs(new Lookout(registry, tls, GUEST), term)) {
+          TimeUnit.MILLISECONDS.sleep(100);
+        }
+        stop(up);
+      }
+    } catch (IOException e) {
+      // on a very busy computer; the archive gets fewer classes
+    } finally {
+      stop(host);
+    }
+  }
+
+  private static boolean runs(Lookout machine, int term) throws IOException {
+    return machine
+        .look(false, Duration.ofMillis(100))
+        .holder()
+        .filter(it -> it.status().term() >= term)
+        .isPresent();
+  }
+
+  private static Thread start(String... args) {
+    Thread thread =
+        Daemon.threads(args[0]).newThread(() -> Main.commandLineFor(args).execute(args));
+    thread.start();
+    return thread;
+  }
+
+  private static void stop(Thread command) throws InterruptedException {
+    command.interrupt();
+    command.join(PATIENCE.toMillis());
+  }
+}
