@@ -8,13 +8,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import vmft.store.Catalog;
 import vmft.store.Catalog.CheckpointName;
 import vmft.store.StoreFolder;
 
-/** Tells the answers that were given during a checkpoint from the others. */
+/** Tells the answers that were given during a checkpoint from those just before it. */
 final class CheckpointPauses {
   /** The guest's caches are warm again by then. */
   private static final long AFTERMATH_MILLIS = 100;
@@ -26,9 +25,9 @@ final class CheckpointPauses {
    * The slowest answers, in milliseconds.
    *
    * @param during of each checkpoint that a host has written
-   * @param outside of all other times
+   * @param before of the same time before each, which shows what else disturbs clients
    */
-  record Slowest(List<Double> during, double outside) {}
+  record Slowest(List<Double> during, List<Double> before) {}
 
   void onAnswer(long atMillis, long micros) {
     answers.merge(atMillis, micros, Math::max);
@@ -39,7 +38,7 @@ final class CheckpointPauses {
    */
   Slowest in(Path folder) throws IOException {
     List<Double> during = new ArrayList<>();
-    NavigableMap<Long, Long> outside = new TreeMap<>(answers);
+    List<Double> before = new ArrayList<>();
     for (Path store : stores(folder)) {
       for (CheckpointName name : Catalog.of(new StoreFolder(store)).checkpoints()) {
         long written = store.resolve(name.toString()).toFile().lastModified();
@@ -47,11 +46,11 @@ final class CheckpointPauses {
         Map<Long, Long> window = answers.subMap(name.millis(), end);
         if (!window.isEmpty()) {
           during.add(slowest(window));
-          outside.subMap(name.millis(), end).clear();
+          before.add(slowest(answers.subMap(2 * name.millis() - end, name.millis())));
         }
       }
     }
-    return new Slowest(during, slowest(outside));
+    return new Slowest(during, before);
   }
 
   private static List<Path> stores(Path folder) throws IOException {

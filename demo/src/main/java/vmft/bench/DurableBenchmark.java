@@ -35,8 +35,8 @@ final class DurableBenchmark {
   private static final int CONNECTIONS = 50;
   private static final int KEYS = 100_000;
 
-  /** Latency is measured for so many times as long as the rest, which gives several checkpoints. */
-  private static final int LATENCY_LOADS = 4;
+  /** A durable machine answers for so many times as long, which gives several checkpoints. */
+  private static final int LATENCY_LOADS = 8;
 
   private static final double SECONDS_PER_HOUR = 3600;
   private static final double GOAL_PAUSE_MILLIS = 20;
@@ -61,7 +61,7 @@ final class DurableBenchmark {
     LATENCY("latency, 1 connection", "µs"),
     SLOWEST("slowest answer, 1 connection", "ms"),
     PAUSE("slowest answer in each checkpoint", "ms"),
-    OTHERWISE("slowest answer between checkpoints", "ms"),
+    BEFORE("slowest answer in the same time before it", "ms"),
     RATE("50 connections", "1/s"),
     BUSY("written by one host, busy", "MB/h"),
     IDLE("written by one host, idle", "MB/h");
@@ -131,11 +131,12 @@ final class DurableBenchmark {
       var unused = set(redis, CONNECTIONS, load, new CheckpointPauses()); // warms the JVMs up
       unused = set(redis, 1, load.multipliedBy(2), new CheckpointPauses());
       CheckpointPauses pauses = new CheckpointPauses();
-      Histogram latency = set(redis, 1, load.multipliedBy(LATENCY_LOADS), pauses);
+      Histogram latency =
+          set(redis, 1, load.multipliedBy(way == Way.DURABLE ? LATENCY_LOADS : 2), pauses);
       if (way == Way.DURABLE) {
         CheckpointPauses.Slowest slowest = pauses.in(folder);
         values(way, Measure.PAUSE).addAll(slowest.during());
-        values(way, Measure.OTHERWISE).add(slowest.outside());
+        values(way, Measure.BEFORE).addAll(slowest.before());
       }
       values(way, Measure.LATENCY).add((double) latency.getValueAtPercentile(50));
       values(way, Measure.SLOWEST).add(latency.getMaxValue() / 1e3);

@@ -119,8 +119,8 @@ final class DurableLatency {
     clients.forEach(Pinger::reset);
     syncNanos.reset();
     ExecutorService threads = Executors.newFixedThreadPool(2);
-    try (FileChannel one = appendTo("one");
-        FileChannel two = appendTo("two")) {
+    try (FileChannel one = filled("one", samples);
+        FileChannel two = filled("two", samples)) {
       List<Callable<Long>> both = List.of(() -> sync(one), () -> sync(two));
       for (int done = 0; done < samples; done += PER_TURN) {
         for (Pinger client : clients) {
@@ -139,9 +139,12 @@ final class DurableLatency {
     }
   }
 
-  private FileChannel appendTo(String name) throws IOException {
-    return FileChannel.open(
-        bench.scratch(name), StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+  /** Like the log of a store, it has its blocks already. */
+  private FileChannel filled(String name, int records) throws IOException {
+    Path file = Files.write(bench.scratch(name), new byte[(records + PER_TURN) * RECORD_BYTES]);
+    FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE);
+    channel.force(true);
+    return channel;
   }
 
   /** Returns its nanoseconds. */

@@ -18,12 +18,14 @@ class CheckpointPausesTest {
     checkpoint(store, new CheckpointName(1, 0, 1_000, true), 1_500);
     checkpoint(store, new CheckpointName(2, 9, 5_000, false), 5_200);
     CheckpointPauses pauses = new CheckpointPauses();
+    pauses.onAnswer(4_600, 40_000);
     pauses.onAnswer(4_999, 30_000);
     pauses.onAnswer(5_010, 2_000);
     pauses.onAnswer(5_250, 12_000);
     pauses.onAnswer(5_400, 25_000);
 
-    assertThat(pauses.in(folder)).isEqualTo(new CheckpointPauses.Slowest(List.of(12.0), 30.0));
+    assertThat(pauses.in(folder))
+        .isEqualTo(new CheckpointPauses.Slowest(List.of(12.0), List.of(30.0)));
   }
 
   private static void checkpoint(Path store, CheckpointName name, long written) throws IOException {

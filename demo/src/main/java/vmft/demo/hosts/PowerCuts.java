@@ -1,6 +1,8 @@
 package vmft.demo.hosts;
 
+import com.sun.management.OperatingSystemMXBean;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -9,6 +11,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import vmft.demo.harness.Await;
 import vmft.demo.hosts.Moments.Moment;
 import vmft.demo.scenario.Screen;
 import vmft.picture.PictureData.Check;
@@ -24,8 +27,8 @@ final class PowerCuts {
   /** The usual time between two checkpoints of a busy guest. */
   private static final int WORK_MILLIS = 3_000;
 
-  /** More than {@code vmft host} needs when it starts alone. */
-  private static final int HOST_START_MILLIS = 8_000;
+  /** Of all cores. A host that waits for the others needs less. */
+  private static final double QUIET_LOAD = 0.25;
 
   /**
    * How the cuts went.
@@ -97,7 +100,7 @@ final class PowerCuts {
       books.onPowerCut();
       counts.merge("while protected", 1, Integer::sum);
       hosts.boot(spare.get(0), service);
-      TimeUnit.MILLISECONDS.sleep(HOST_START_MILLIS);
+      awaitFreeCores();
       hosts.boot(primary, service);
       recoveries.add(secondsToAnswer(address));
       hosts.boot(backup, service);
@@ -106,6 +109,19 @@ final class PowerCuts {
       checks = audit(address, recoveries, recoveries.size() == times, screen);
     }
     return new Totals(recoveries.size(), recoveries, checks, counts);
+  }
+
+  private void awaitFreeCores() throws InterruptedException {
+    OperatingSystemMXBean computer =
+        ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
+    Await.until(
+        () -> {
+          var unused = computer.getCpuLoad(); // the next call tells the load since this one
+          TimeUnit.SECONDS.sleep(2);
+          return computer.getCpuLoad() < QUIET_LOAD;
+        },
+        LabHosts.PATIENCE,
+        () -> "this computer stays busy");
   }
 
   private double secondsToAnswer(String address) throws IOException, InterruptedException {
