@@ -1,11 +1,8 @@
 package vmft.bench;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,6 +19,8 @@ import vmft.cluster.VmftProcess;
 import vmft.demo.harness.Await;
 import vmft.demo.scenario.LocalHosts;
 import vmft.replica.ReplicaStatus;
+import vmft.store.StoreFiles;
+import vmft.store.StoreFolder;
 
 /**
  * The latency that {@code --durable} adds. Pings go in turn to a protected and a durable machine on
@@ -119,8 +118,8 @@ final class DurableLatency {
     clients.forEach(Pinger::reset);
     syncNanos.reset();
     ExecutorService threads = Executors.newFixedThreadPool(2);
-    try (FileChannel one = filled("one", samples);
-        FileChannel two = filled("two", samples)) {
+    try (StoreFiles.Output one = filled("one", samples);
+        StoreFiles.Output two = filled("two", samples)) {
       List<Callable<Long>> both = List.of(() -> sync(one), () -> sync(two));
       for (int done = 0; done < samples; done += PER_TURN) {
         for (Pinger client : clients) {
@@ -140,18 +139,18 @@ final class DurableLatency {
   }
 
   /** Like the log of a store, it has its blocks already. */
-  private FileChannel filled(String name, int records) throws IOException {
-    Path file = Files.write(bench.scratch(name), new byte[(records + PER_TURN) * RECORD_BYTES]);
-    FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE);
-    channel.force(true);
-    return channel;
+  private StoreFiles.Output filled(String name, int records) {
+    StoreFiles.Output file = new StoreFolder(bench.scratch("syncs")).create(name);
+    file.reserve((records + PER_TURN) * RECORD_BYTES);
+    file.sync();
+    return file;
   }
 
   /** Returns its nanoseconds. */
-  private static long sync(FileChannel file) throws IOException {
+  private static long sync(StoreFiles.Output file) {
     long start = System.nanoTime();
-    file.write(ByteBuffer.allocate(RECORD_BYTES));
-    file.force(false);
+    file.append(new byte[RECORD_BYTES]);
+    file.sync();
     return System.nanoTime() - start;
   }
 

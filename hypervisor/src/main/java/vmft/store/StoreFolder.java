@@ -20,6 +20,7 @@ import vmft.trace.TraceException;
 
 /** The files of a store on the host's disk. Only this user can read them. */
 public record StoreFolder(Path path) implements StoreFiles {
+  private static final int PAGE_BYTES = 4096;
 
   @FunctionalInterface
   private interface Access<T> {
@@ -116,9 +117,13 @@ public record StoreFolder(Path path) implements StoreFiles {
 
       @Override
       public void reserve(int bytes) {
-        ByteBuffer rest = ByteBuffer.allocate(bytes);
-        while (rest.hasRemaining()) {
-          run(what, () -> file.write(rest, file.position() + rest.position()));
+        // After one large write, Linux would cache them in one piece, and handle it all in each
+        // sync.
+        long end = get(what, file::position) + bytes;
+        for (long next = end - bytes; next < end; ) {
+          long at = next;
+          int length = (int) Math.min(end - at, PAGE_BYTES - at % PAGE_BYTES);
+          next += get(what, () -> file.write(ByteBuffer.allocate(length), at));
         }
       }
 

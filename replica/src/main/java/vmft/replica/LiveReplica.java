@@ -478,15 +478,26 @@ public final class LiveReplica extends Replica {
         handOverFlush.isDone(protocol.guestRests() && sharesDisk() && isDiskOpen(), ports::submit);
     // A disk that is not open yet would refuse the backup.
     protocol.onDiskFlushed(isDiskOpen() && (flushed || protocol.hasLostDisk()));
-    advanceStore(now); // first, so that both hosts sync at the same time
-    protocol.afterRun(now, machine.count(), ran);
-    carryOutActions();
+    passOnLog(now, ran);
     ports.tether().afterTurn(this);
     openDiskOncePaired();
     if (ran || sending) {
       return now;
     }
     return Math.min(Math.min(protocol.nextDeadline(), durability.nextDeadline(now)), guestDue(now));
+  }
+
+  /** The backup comes first if outputs wait for both stores, because its way is the longer one. */
+  private void passOnLog(long now, boolean ran) {
+    boolean waitsForStore = durability.isBinding();
+    if (!waitsForStore) {
+      advanceStore(now);
+    }
+    protocol.afterRun(now, machine.count(), ran);
+    carryOutActions();
+    if (waitsForStore) {
+      onStore(now);
+    }
   }
 
   @Override
