@@ -154,6 +154,9 @@ final class SimFiles implements StoreFiles {
   @Override
   public void rename(String from, String to) {
     onAccess.run();
+    if (!files.containsKey(from)) {
+      throw new StoreException("no such file: " + from);
+    }
     files.put(to, files.remove(from));
     syncNames();
   }

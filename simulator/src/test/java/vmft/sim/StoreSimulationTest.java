@@ -35,6 +35,14 @@ class StoreSimulationTest {
   }
 
   @Test
+  void fullCheckpointThatIsDeletedBeforeItGetsItsNameOnlyLetsTheStoreLapse() {
+    Report report = StoreSimulation.run(49_209, null);
+
+    assertThat(report.passed()).isTrue();
+    assertThat(report.count(Figure.LAPSES)).isPositive();
+  }
+
+  @Test
   void seedDeterminesTheRun() {
     assertThat(StoreSimulation.run(7, null).hash()).isEqualTo(StoreSimulation.run(7, null).hash());
   }
