@@ -36,6 +36,7 @@ import vmft.tas.TestAndSet.Verdict;
 
 /** The store of one replica: its folder, its threads, and its record at the arbiter. */
 final class ReplicaStore implements AutoCloseable {
+  private static final String LOG_THREAD = "store-log";
   private static final long POLL_MILLIS = 5;
   private static final long TICK_MILLIS = 100;
 
@@ -61,8 +62,7 @@ final class ReplicaStore implements AutoCloseable {
   private final Copy id;
   private final StoreFolder files;
   private final Blueprint blueprint;
-  private final ExecutorService log =
-      Executors.newSingleThreadExecutor(Daemon.threads("store-log"));
+  private final ExecutorService log = Executors.newSingleThreadExecutor(Daemon.threads(LOG_THREAD));
   private final ExecutorService checkpoints =
       Executors.newSingleThreadExecutor(Background.threads("store-checkpoints", 5));
   private final ExecutorService rewrites =
@@ -106,9 +106,18 @@ final class ReplicaStore implements AutoCloseable {
   }
 
   private Store use(Store next) {
-    next.listen(() -> onProgress.run());
+    next.listen(this::tellReplica);
     store = next;
     return next;
+  }
+
+  /** The caller may do the replica's work, which must not get the priority of a checkpoint. */
+  private void tellReplica() {
+    if (Thread.currentThread().getName().equals(LOG_THREAD)) {
+      onProgress.run();
+    } else {
+      submit(log, onProgress);
+    }
   }
 
   /** For a backup, which gets its first checkpoint when it joins. */
