@@ -194,6 +194,7 @@ final class CheckpointWriter {
     return size.get();
   }
 
+  @SuppressWarnings("ThreadPriorityCheck") // only latency depends on it
   private CheckpointSize writeParts(Taken taken) {
     CheckpointSize size = CheckpointSize.NONE;
     long unsynced = 0;
