@@ -29,8 +29,8 @@ public final class Background {
   /**
    * Makes the daemon threads of an executor. Java's own priorities have no effect on Linux.
    *
-   * @param nicer as for {@code nice}: at 5, a thread gets a third of another one's time, and at 10
-   *     a ninth
+   * @param nicer as for nice(1): at 5, a thread gets a third of another one's time, and at 10 a
+   *     ninth
    */
   public static ThreadFactory threads(String name, int nicer) {
     return task ->
