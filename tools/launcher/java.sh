@@ -28,7 +28,7 @@ export_java_command() {
   java_options "$CLASS_ARCHIVE"
   class_path
   case ${1-} in
-    run | up | image | exec | qemu | protect | primary | backup | host | tas | switch | disk | console | status) ;;
+    run | up | start | image | exec | qemu | protect | primary | backup | host | tas | switch | disk | console | status) ;;
     *) CLASS_PATH+=$WORKSHOP ;;
   esac
   export VMFT_JAVA_OPTS=$JAVA_OPTIONS

@@ -127,7 +127,7 @@ extra_needs() {
 # service_needs COMMAND ARGUMENT...: for a guest with services.
 service_needs() {
   local options=" $* "
-  [[ $1 =~ ^(up|run|image)$ && ! ${options%% -- *}\  =~ \ (-h|--help)\  ]] || return 0
+  [[ $1 =~ ^(up|protect|run|image)$ && ! ${options%% -- *}\  =~ \ (-h|--help)\  ]] || return 0
   if [[ ${options%% -- *} =~ \ (--container|--file|-f)[\ =] ]]; then
     echo sqfstar skopeo passt
   elif [[ $options =~ \ --(package|copy)[\ =] ]]; then

@@ -30,6 +30,7 @@ import vmft.event.EventSink;
 import vmft.protocol.ReplicaState;
 import vmft.run.Orders;
 import vmft.tls.Hosts;
+import vmft.tls.TlsSettings;
 import vmft.up.Checkup;
 
 /**
@@ -81,12 +82,14 @@ abstract class ChangeCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() {
-    Optional<Hosts> hosts = ThisHost.list(tls.settings());
+  public Integer call() throws InterruptedException {
+    TlsSettings own = tls.settings();
     Path file = file();
     if (past().isPresent()) {
-      return saveFromStore(past().get(), file);
+      return saveFromStore(own, name, past().get(), file);
     }
+    tls.select(name);
+    Optional<Hosts> hosts = ThisHost.list(tls.settings());
     ReplicaReport live;
     ReplicaReport after;
     try {
@@ -95,7 +98,7 @@ abstract class ChangeCommand implements Callable<Integer> {
         if (kind == Kind.SNAPSHOT
             && machine.machine().described().flatMap(it -> it.blueprint().volume()).isPresent()) {
           if (machine.machine().described().orElseThrow().blueprint().isDurable()) {
-            return saveFromStore(Instant.now(), file);
+            return saveFromStore(own, machine.machine().name(), Instant.now(), file);
           }
           throw VmftException.badInput(
               "%s has a volume, which a snapshot would lack. To save that: ./vmft disk copy %1$s FILE",
@@ -129,10 +132,10 @@ abstract class ChangeCommand implements Callable<Integer> {
     return ExitStatus.OK.code();
   }
 
-  private int saveFromStore(Instant time, Path file) {
+  private int saveFromStore(TlsSettings own, String machine, Instant time, Path file)
+      throws InterruptedException {
     String saved =
-        ListedMachines.recorder(tls.settings(), name)
-            .save(time, file, EventSink.human(System.err)::note);
+        ListedMachines.recorder(own, machine).save(time, file, EventSink.human(System.err)::note);
     spec.commandLine().getOut().println(saved);
     return ExitStatus.OK.code();
   }
@@ -222,7 +225,7 @@ abstract class ChangeCommand implements Callable<Integer> {
 
   @Command(
       name = "reprotect",
-      description = "Let 'vmft protect' start a new backup after 'vmft unprotect'.",
+      description = "Let the hosts start a new backup after 'vmft unprotect'.",
       mixinStandardHelpOptions = true)
   static final class Reprotect extends ChangeCommand {
     Reprotect() {

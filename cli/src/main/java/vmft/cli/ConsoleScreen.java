@@ -1,10 +1,15 @@
 package vmft.cli;
 
+import java.io.IOException;
 import java.io.PrintStream;
 import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import vmft.channel.HostAndPort;
 import vmft.cli.terminal.TerminalQueries;
@@ -14,7 +19,9 @@ import vmft.core.VmftException;
 
 /** Shows output and decides when the session ends. */
 final class ConsoleScreen implements ConsoleClient.Listener {
-  static final int MAX_UNACCEPTED = 64 << 10;
+  private static final int MAX_UNACCEPTED = 64 << 10;
+  private static final byte QUIT_KEY = 0x1d; // Ctrl-]
+  private static final int CHUNK_BYTES = 1024;
 
   private final PrintStream out = System.out;
   private final boolean terminal;
@@ -22,7 +29,7 @@ final class ConsoleScreen implements ConsoleClient.Listener {
   private final TerminalQueries queries;
 
   /** One permit for each byte that may be typed before the machine accepts it. */
-  final Semaphore unaccepted = new Semaphore(MAX_UNACCEPTED);
+  private final Semaphore unaccepted = new Semaphore(MAX_UNACCEPTED);
 
   private boolean ended;
   private boolean reachable;
@@ -39,6 +46,43 @@ final class ConsoleScreen implements ConsoleClient.Listener {
     this.follows = follows;
     this.terminal = terminal;
     this.queries = terminal ? null : TerminalQueries.filterForStdout();
+    if (terminal) {
+      note("Ctrl-] quits");
+    }
+  }
+
+  /**
+   * Types what arrives at stdin, until that ends and the machine has accepted all of it.
+   *
+   * @return whether the user has pressed Ctrl-] instead
+   */
+  boolean forwardInput(Consumer<byte[]> machine) {
+    try {
+      byte[] chunk = new byte[CHUNK_BYTES];
+      for (int length = System.in.read(chunk); length >= 0; length = System.in.read(chunk)) {
+        int end = terminal ? indexOfQuitKey(chunk, length) : length;
+        unaccepted.acquireUninterruptibly(end);
+        machine.accept(Arrays.copyOf(chunk, end));
+        if (end < length) {
+          return true;
+        }
+      }
+      unaccepted.acquireUninterruptibly(MAX_UNACCEPTED);
+    } catch (IOException e) {
+      note("cannot read stdin: " + e.getMessage() + "; input is no longer forwarded");
+    } catch (RejectedExecutionException e) {
+      // the session has ended
+    }
+    return false;
+  }
+
+  private static int indexOfQuitKey(byte[] chunk, int length) {
+    for (int i = 0; i < length; i++) {
+      if (chunk[i] == QUIT_KEY) {
+        return i;
+      }
+    }
+    return length;
   }
 
   synchronized void note(String text) {
@@ -98,6 +142,14 @@ final class ConsoleScreen implements ConsoleClient.Listener {
     lingerNanos = TimeUnit.SECONDS.toNanos(seconds);
     lastOutput = System.nanoTime();
     notifyAll();
+  }
+
+  /** Waits until a replica has said that the machine is off, for at most this long. */
+  synchronized void awaitEnd(Duration patience) throws InterruptedException {
+    long deadline = System.nanoTime() + patience.toNanos();
+    while (!ended && System.nanoTime() < deadline) {
+      TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
+    }
   }
 
   /**

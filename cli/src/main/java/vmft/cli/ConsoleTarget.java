@@ -82,7 +82,7 @@ final class ConsoleTarget implements AutoCloseable {
     return consoles;
   }
 
-  private static List<HostAndPort> consoles(Checkup machine) {
+  static List<HostAndPort> consoles(Checkup machine) {
     return Stream.concat(machine.holder().stream(), machine.backup().stream())
         .map(ReplicaReport::console)
         .filter(Objects::nonNull)
@@ -101,7 +101,7 @@ final class ConsoleTarget implements AutoCloseable {
     return client;
   }
 
-  private static List<InetSocketAddress> sockets(List<HostAndPort> consoles) {
+  static List<InetSocketAddress> sockets(List<HostAndPort> consoles) {
     return consoles.stream().map(HostAndPort::toSocketAddress).toList();
   }
 

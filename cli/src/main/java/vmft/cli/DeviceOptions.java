@@ -111,6 +111,14 @@ final class DeviceOptions {
     }
   }
 
+  void useServer(String uri) {
+    disk = uri;
+  }
+
+  void useHostsIn(Path folder) {
+    tls.useHostsIn(folder);
+  }
+
   /** Adds the devices to a configuration. */
   MachineConfig addTo(MachineConfig config, boolean withOutsideDisk) {
     try {

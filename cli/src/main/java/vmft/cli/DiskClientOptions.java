@@ -12,6 +12,7 @@ import vmft.fleet.Description;
 import vmft.fleet.Holder;
 import vmft.fleet.MachineRecord;
 import vmft.fleet.Records;
+import vmft.local.LocalMachine;
 import vmft.nbd.NbdUri;
 import vmft.nbd.client.ClientSettings;
 import vmft.nbd.store.BlockStore;
@@ -54,9 +55,24 @@ final class DiskClientOptions {
 
   /** Where a machine's disk is, if the word is no file but the name of one. */
   private String ofMachine(String word) {
-    if (!Records.MACHINE_NAME.matcher(word).matches()
-        || Files.exists(Path.of(word))
-        || ThisHost.list(tls.settings()).isEmpty()) {
+    if (!Records.MACHINE_NAME.matcher(word).matches() || Files.exists(Path.of(word))) {
+      return word;
+    }
+    LocalMachine local = LocalMachine.named(word);
+    if (local.exists()
+        && !local.hasRunningHosts()
+        && !ListedMachines.isListed(tls.settings(), word)) {
+      if (local.owner().isPresent()) {
+        throw local.isRunning();
+      }
+      if (!local.volume().exists()) {
+        throw VmftException.badInput(
+            "%s is not off, and does not run; first: ./vmft start %1$s", word);
+      }
+      return local.volume().image().toString();
+    }
+    tls.select(word);
+    if (ThisHost.list(tls.settings()).isEmpty()) {
       return word;
     }
     ListedMachines listed = ListedMachines.ask(tls.settings(), word);

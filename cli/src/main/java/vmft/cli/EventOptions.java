@@ -1,6 +1,7 @@
 package vmft.cli;
 
 import java.io.IOException;
+import java.util.function.IntConsumer;
 import picocli.CommandLine.Option;
 import vmft.core.Daemon;
 import vmft.core.VmftException;
@@ -26,23 +27,31 @@ final class EventOptions {
     return json;
   }
 
-  /** Like {@link #watchStdin()}, for a command that can also forward stdin to a guest. */
-  void watchStdin(ConsoleOptions console) {
+  /**
+   * Like {@link #watchStdin()}, for a command that can also forward stdin to a guest.
+   *
+   * @param records whether it has a trace, which a shutdown hook completes
+   */
+  void watchStdin(ConsoleOptions console, boolean records) {
     if (stopWithStdin && console.interactive()) {
       throw VmftException.badInput(
           "--interactive and --stop-with-stdin cannot be combined: both read stdin");
     }
-    watchStdin();
+    watchStdin(records ? System::exit : Runtime.getRuntime()::halt);
   }
 
   /** With {@code --stop-with-stdin}, ends this process when its parent dies, however it dies. */
   void watchStdin() {
+    watchStdin(Runtime.getRuntime()::halt);
+  }
+
+  private void watchStdin(IntConsumer exit) {
     if (stopWithStdin) {
-      Daemon.start("stdin-watcher", EventOptions::exitAtEndOfInput);
+      Daemon.start("stdin-watcher", () -> exitAtEndOfInput(exit));
     }
   }
 
-  private static void exitAtEndOfInput() {
+  private static void exitAtEndOfInput(IntConsumer exit) {
     try {
       while (System.in.read() >= 0) {
         // input has no meaning here
@@ -50,6 +59,6 @@ final class EventOptions {
     } catch (IOException e) {
       // a broken stdin counts as closed
     }
-    Runtime.getRuntime().halt(0);
+    exit.accept(0);
   }
 }

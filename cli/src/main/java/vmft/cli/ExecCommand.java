@@ -20,7 +20,9 @@ import vmft.cli.terminal.Terminal;
 import vmft.control.ReplicaReport;
 import vmft.core.Daemon;
 import vmft.core.Failure;
+import vmft.core.MachineId;
 import vmft.core.VmftException;
+import vmft.local.LocalMachine;
 import vmft.mail.GuestCommand;
 import vmft.mail.ServicesReport;
 import vmft.tls.TlsSettings;
@@ -90,9 +92,12 @@ final class ExecCommand implements Callable<Integer> {
     if (outside && (service != null || user != null)) {
       throw VmftException.badInput("--machine cannot be combined with --service or --user");
     }
+    tls.select(name);
     TlsSettings settings = tls.settings();
     ListedMachines listed = ListedMachines.ask(settings, name);
-    if (listed.fleet().filter(it -> it.names().contains(name)).isPresent()) {
+    String plain = MachineId.displayName(name);
+    if (listed.checkups().stream()
+        .anyMatch(it -> it.machine().name().equals(name) || it.machine().name().equals(plain))) {
       List<String> words =
           words(
               listed
@@ -104,7 +109,9 @@ final class ExecCommand implements Callable<Integer> {
               ListedMachines.live(listed.one(name)),
               () -> ListedMachines.live(ListedMachines.ask(settings, name).one(name)));
       return ListedHosts.with(
-          settings, registry -> run(new ListedRoute(registry, settings, name), words));
+          settings,
+          registry ->
+              run(new ListedRoute(registry, settings, listed.one(name).machine().name()), words));
     }
     Look local =
         () ->
@@ -116,7 +123,8 @@ final class ExecCommand implements Callable<Integer> {
                       return VmftException.badInput(
                           "no machine named '%s' runs on this computer; see ./vmft status", name);
                     });
-    return run(new LocalRoute(name, spec), words(LocalMachine.exists(name), local.live(), local));
+    boolean hasVolume = LocalMachine.named(plain).volume().exists();
+    return run(new LocalRoute(name, spec), words(hasVolume, local.live(), local));
   }
 
   /**

@@ -88,19 +88,23 @@ final class HostCommand implements Callable<Integer> {
             watching.alarms(),
             witness,
             silenceLimit,
-            ReplicaOfHostCommand.launcher(replicaOptions()))
+            ReplicaOfHostCommand.launcher(replicaOptions(spec)))
         .run(tls.settings(), events.sink());
     return ExitStatus.OK.code();
   }
 
-  /** The options that the replicas share with this command. */
-  private List<String> replicaOptions() {
+  /** The options that the replicas share with a command. */
+  static List<String> replicaOptions(CommandSpec spec) {
     List<String> options = new ArrayList<>();
     for (OptionSpec option : spec.commandLine().getParseResult().matchedOptions()) {
       if (MachineOptions.belongsTo(ProtocolOptions.class, option)
           || MachineOptions.belongsTo(TlsOptions.class, option)
           || option.longestName().equals("--stop-with-stdin")) {
-        options.add(option.longestName() + "=" + option.getValue());
+        Object value = option.getValue();
+        options.add(
+            option.longestName()
+                + "="
+                + (value instanceof Path path ? path.toAbsolutePath() : value));
       }
     }
     return options;

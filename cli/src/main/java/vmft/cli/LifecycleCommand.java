@@ -1,8 +1,11 @@
 package vmft.cli;
 
 import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -10,11 +13,19 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
+import vmft.control.Registry;
+import vmft.control.ThisHost;
+import vmft.core.Failure;
 import vmft.core.MachineId;
+import vmft.core.Spelling;
 import vmft.core.VmftException;
 import vmft.event.EventSink;
 import vmft.fleet.Change;
-import vmft.fleet.MachineRecord;
+import vmft.local.LocalMachine;
+import vmft.local.LocalMachine.Owner;
+import vmft.local.LocalMachine.State;
+import vmft.mail.GuestCommand;
+import vmft.tls.TlsSettings;
 import vmft.up.Operator;
 import vmft.up.Outcome;
 import vmft.up.ServiceOperator;
@@ -27,61 +38,52 @@ abstract class LifecycleCommand implements Callable<Integer> {
   @Mixin private TlsOptions tls;
   @Spec private CommandSpec spec;
 
-  /**
-   * @param answers whether the machine's holder answers
-   */
-  abstract Change decide(MachineRecord machine, boolean answers);
-
-  /** What precedes the decision. */
-  void prepare(ServiceOperator services) throws IOException, InterruptedException {}
-
-  /** What follows the outcome. */
-  void finish(ServiceOperator services) throws IOException, InterruptedException {}
-
-  /**
-   * For a machine with services that {@code up} or {@code run} keeps on this computer. Returns one
-   * line.
-   */
-  abstract String onThisComputer(String machine, CommandSpec command)
+  /** Changes the description, waits for the hosts, and returns one line. */
+  abstract String change(Registry registry, TlsSettings tls, String machine, Consumer<String> notes)
       throws IOException, InterruptedException;
 
-  /** Waits for the hosts, and returns one line that says what has happened. */
-  abstract String outcome(Outcome hosts) throws IOException, InterruptedException;
+  /** The same for a machine of this computer, whose hosts run only while it does. */
+  abstract String onThisComputer(LocalMachine machine) throws IOException, InterruptedException;
 
   @Override
   public Integer call() throws InterruptedException {
     String machine = ListedHosts.requireName(MachineId.displayName(name));
-    Consumer<String> notes = EventSink.human(System.err)::note;
+    LocalMachine local = LocalMachine.named(machine);
     String line;
-    if (LocalMachine.exists(machine) && !isListed(machine)) {
+    if (local.exists() && !ListedMachines.isListed(tls.settings(), machine)) {
       try {
-        line = onThisComputer(machine, spec);
+        line = onThisComputer(local);
       } catch (IOException e) {
-        throw LocalMachine.failure(machine, e);
+        throw local.failure(e);
       }
+    } else if (ThisHost.list(tls.settings()).isEmpty()) {
+      List<String> names =
+          LocalMachine.all().stream().filter(LocalMachine::exists).map(LocalMachine::name).toList();
+      throw VmftException.badInput(
+          "this computer has no machine named '%s', and there is no list of hosts%s.%s Machines: %s",
+          machine,
+          tls.settings().inFolders(),
+          Spelling.didYouMean(machine, names),
+          names.isEmpty() ? "none" : String.join(", ", names));
     } else {
-      line =
-          ListedHosts.with(
-              tls.settings(),
-              registry -> {
-                ServiceOperator services =
-                    new ServiceOperator(registry, tls.settings(), machine, notes);
-                prepare(services);
-                new Operator(registry, tls.settings(), machine, notes).change(this::decide);
-                String outcome = outcome(new Outcome(registry, tls.settings(), machine, notes));
-                finish(services);
-                return outcome;
-              });
+      line = changeAt(tls.settings(), machine);
     }
     spec.commandLine().getOut().println(line);
     return ExitStatus.OK.code();
   }
 
-  /** Without a majority it may be. */
-  private boolean isListed(String machine) {
-    ListedMachines listed = ListedMachines.ask(tls.settings(), machine);
-    return listed.hosts().isPresent()
-        && listed.fleet().map(it -> it.names().contains(machine)).orElse(true);
+  private String changeAt(TlsSettings hosts, String machine) throws InterruptedException {
+    return ListedHosts.with(
+        hosts, registry -> change(registry, hosts, machine, EventSink.human(System.err)::note));
+  }
+
+  final String changeAtHostsOf(LocalMachine machine) throws InterruptedException {
+    return LocalHostsCommand.withHosts(
+        machine, LocalHostOptions.of(machine), hosts -> changeAt(hosts, machine.name()));
+  }
+
+  final CommandSpec spec() {
+    return spec;
   }
 
   @Command(
@@ -93,32 +95,69 @@ abstract class LifecycleCommand implements Callable<Integer> {
       },
       mixinStandardHelpOptions = true)
   static final class Stop extends LifecycleCommand {
-    @Override
-    Change decide(MachineRecord machine, boolean answers) {
-      return Change.stop(machine);
-    }
+    private static final long POLL_MILLIS = 200;
+
+    /** For the services of a machine without hosts to end. */
+    private static final Duration PATIENCE = Duration.ofMinutes(10);
 
     @Override
-    String outcome(Outcome hosts) throws IOException, InterruptedException {
-      return hosts.stop();
-    }
-
-    @Override
-    void prepare(ServiceOperator services) throws IOException, InterruptedException {
-      if (!services.powerOff()) {
-        services
-            .progress()
-            .accept(
-                "WARNING: the services of %s have not ended. If it runs, it is saved with its memory"
-                    .formatted(services.name()));
-      }
-    }
-
-    @Override
-    String onThisComputer(String machine, CommandSpec command)
+    String change(Registry registry, TlsSettings tls, String machine, Consumer<String> notes)
         throws IOException, InterruptedException {
-      LocalMachine.stop(machine, command);
-      return machine + " is stopped. Its volume stays for the next ./vmft up.";
+      return stop(registry, tls, machine, notes);
+    }
+
+    static String stop(Registry registry, TlsSettings tls, String machine, Consumer<String> notes)
+        throws IOException, InterruptedException {
+      if (!new ServiceOperator(registry, tls, machine, notes).powerOff()) {
+        notes.accept(
+            "WARNING: the services of %s have not ended. If it runs, it is saved with its memory"
+                .formatted(machine));
+      }
+      new Operator(registry, tls, machine, notes).change((record, answers) -> Change.stop(record));
+      return new Outcome(registry, tls, machine, notes).stop();
+    }
+
+    @Override
+    String onThisComputer(LocalMachine machine) throws IOException, InterruptedException {
+      if (machine.owner().filter(it -> it.kind() == Owner.Kind.OTHER).isPresent()) {
+        stopWithoutHosts(machine);
+      } else if (machine.state().equals(Optional.of(State.TEMPORARY_ON_IMAGE))
+          && machine.isLocked()) {
+        throw VmftException.badInput(
+            "%s changes the disk image of its guest, so it cannot be saved; power the guest off, or end its command with Ctrl-]",
+            machine.name());
+      } else if (machine.isLocked() || machine.hasReplicas()) {
+        String line = changeAtHostsOf(machine);
+        LocalHostsCommand.awaitEnd(machine, machine.owner());
+        return line;
+      } else if (machine.state().equals(Optional.of(State.STARTED))) {
+        var unused = LocalHostOptions.inspect(machine); // all its processes were killed
+      }
+      return machine.keepsHosts()
+          ? "%s is stopped. To start it again: ./vmft start %1$s".formatted(machine.name())
+          : machine.name() + " is stopped. Its volume stays for the next ./vmft up.";
+    }
+
+    /** Lets the services of {@code vmft run} end, and waits for that command. */
+    private void stopWithoutHosts(LocalMachine machine) throws InterruptedException {
+      long deadline = System.nanoTime() + PATIENCE.toNanos();
+      boolean obeys = false;
+      while (machine.isLocked()) {
+        if (System.nanoTime() > deadline) {
+          throw new VmftException(
+              Failure.UNREACHABLE,
+              machine.name() + " does not stop; end its command with Ctrl-C, twice");
+        }
+        try {
+          if (!obeys) {
+            GuestCommand.stopServices(new LocalRoute(machine.name(), spec()));
+            obeys = true;
+          }
+        } catch (IOException e) {
+          // it is booting, or ending already
+        }
+        TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+      }
     }
   }
 
@@ -130,31 +169,27 @@ abstract class LifecycleCommand implements Callable<Integer> {
     private boolean detached;
 
     @Override
-    Change decide(MachineRecord machine, boolean answers) {
-      detached = machine.described().orElseThrow().detached();
-      return Change.start(machine, answers);
-    }
-
-    @Override
-    String outcome(Outcome hosts) throws IOException, InterruptedException {
+    String change(Registry registry, TlsSettings tls, String machine, Consumer<String> notes)
+        throws IOException, InterruptedException {
+      new Operator(registry, tls, machine, notes)
+          .change(
+              (record, answers) -> {
+                detached = record.described().orElseThrow().detached();
+                return Change.start(record, answers);
+              });
       return detached
-          ? hosts.protection()
+          ? UpCommand.awaitProtection(registry, tls, machine, notes)
           : "%s starts where ./vmft up %1$s runs. To leave it to the hosts: ./vmft up %1$s --detach"
-              .formatted(hosts.name());
+              .formatted(machine);
     }
 
     @Override
-    void finish(ServiceOperator services) throws IOException, InterruptedException {
-      if (detached) {
-        services.awaitServices();
+    String onThisComputer(LocalMachine machine) throws InterruptedException {
+      if (machine.state().isEmpty() && machine.owner().isEmpty()) {
+        throw VmftException.badInput(
+            "%s has only its volume; repeat the command that has started it", machine.name());
       }
-    }
-
-    @Override
-    String onThisComputer(String machine, CommandSpec command) {
-      throw VmftException.badInput(
-          "on one computer, %s keeps only its volume; repeat the command that has started it",
-          machine);
+      return changeAtHostsOf(machine);
     }
   }
 
@@ -167,21 +202,17 @@ abstract class LifecycleCommand implements Callable<Integer> {
     private boolean discards;
 
     @Override
-    Change decide(MachineRecord machine, boolean answers) {
-      return Change.remove(machine, answers, discards);
+    String change(Registry registry, TlsSettings tls, String machine, Consumer<String> notes)
+        throws InterruptedException {
+      new Operator(registry, tls, machine, notes)
+          .change((record, answers) -> Change.remove(record, answers, discards));
+      return machine + " was removed.";
     }
 
     @Override
-    String outcome(Outcome hosts) {
-      return hosts.name() + " was removed.";
-    }
-
-    @Override
-    String onThisComputer(String machine, CommandSpec command)
-        throws IOException, InterruptedException {
-      try (LocalMachine local = LocalMachine.take(machine, Optional.empty(), command)) {
-        return local.remove(discards);
-      }
+    String onThisComputer(LocalMachine machine) throws IOException, InterruptedException {
+      machine.remove(discards);
+      return machine.name() + " was removed.";
     }
   }
 }

@@ -18,7 +18,9 @@ import vmft.core.MachineId;
 import vmft.core.VmftException;
 import vmft.fleet.Fleet;
 import vmft.fleet.MachineRecord;
+import vmft.host.HostService;
 import vmft.json.Json;
+import vmft.local.LocalMachine;
 import vmft.tls.Hosts;
 import vmft.tls.TlsSettings;
 import vmft.up.Checkup;
@@ -61,6 +63,21 @@ record ListedMachines(
       return new ListedMachines(
           hosts, Optional.empty(), List.of(), Optional.of(new Outage(e.getMessage())));
     }
+  }
+
+  /** Whether a name, as {@link #ask} takes it, fits a machine of this computer. */
+  static boolean selects(String name, LocalMachine machine) {
+    return machine
+        .hosts()
+        .filter(it -> it.machine(machine.name()).name().startsWith(name))
+        .isPresent();
+  }
+
+  /** Without a majority it may be. */
+  static boolean isListed(TlsSettings tls, String name) {
+    ListedMachines listed = ask(tls, name);
+    return listed.hosts().isPresent()
+        && listed.fleet().map(it -> it.names().contains(name)).orElse(true);
   }
 
   /** Whether a replica on this host runs a machine of the list. */
@@ -157,13 +174,21 @@ record ListedMachines(
    *
    * @throws VmftException that says where it is instead
    */
-  static FlightRecorder recorder(TlsSettings tls, String name) {
+  static FlightRecorder recorder(TlsSettings tls, String name) throws InterruptedException {
+    Optional<LocalMachine> local =
+        LocalMachine.all().stream()
+            .filter(it -> it.name().equals(MachineId.displayName(name)))
+            .findFirst();
+    if (local.isPresent() && local.get().exists() && !isListed(tls, name)) {
+      return recorder(local.get());
+    }
     Hosts hosts =
         ThisHost.list(tls)
             .orElseThrow(
                 () ->
                     VmftException.badInput(
-                        "only a machine of './vmft up --durable' has a past, and that needs a list of hosts"));
+                        "only a machine of './vmft up --durable' has a past, and there is none named '%s'",
+                        name));
     Function<String, Optional<MachineRecord>> arbiter =
         it -> ask(tls, it).fleet().map(fleet -> fleet.machine(it));
     return FlightRecorder.find(hosts, name, arbiter)
@@ -174,5 +199,21 @@ record ListedMachines(
               return FlightRecorder.find(hosts, machine.name(), it -> Optional.of(machine))
                   .orElseThrow(() -> FlightRecorder.missing(machine));
             });
+  }
+
+  private static FlightRecorder recorder(LocalMachine machine) throws InterruptedException {
+    try {
+      MachineRecord record =
+          machine.hasRunningHosts()
+              ? ListedHosts.with(
+                  LocalHostOptions.tlsOn(HostService.FIRST_LOCAL, machine),
+                  registry -> registry.read(machine.name()).machine(machine.name()))
+              : LocalHostOptions.inspect(machine);
+      Hosts hosts = ThisHost.hosts(LocalHostOptions.tlsAtData(record, machine));
+      return FlightRecorder.find(hosts, machine.name(), it -> Optional.of(record))
+          .orElseThrow(() -> FlightRecorder.missing(record));
+    } catch (IOException e) {
+      throw machine.failure(e);
+    }
   }
 }

@@ -35,6 +35,7 @@ final class LogsCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
+    tls.select(name);
     ConsoleScreen screen = new ConsoleScreen(false, follow);
     try (ConsoleTarget replicas = ConsoleTarget.find(List.of(name), tls.settings(), spec);
         ConsoleClient client = replicas.attach(screen)) {

@@ -131,15 +131,23 @@ public final class MachineOptions {
     return found;
   }
 
-  /** Returns all boot arguments. */
-  String addBootArguments(String more) {
+  void addBootArguments(String more) {
     append = bootArguments() + " " + more;
-    return append;
   }
 
   /** Lets the guest change this image, unless an option names a disk. */
   void useDisk(Path image) {
     devices.useDisk(image);
+  }
+
+  /** Lets the guest use this export in the place of the image that it comes with. */
+  void useServer(String uri) {
+    devices.useServer(uri);
+  }
+
+  /** See {@link TlsOptions#useHostsIn}. */
+  void useHostsIn(Path folder) {
+    devices.useHostsIn(folder);
   }
 
   /** Whether an option describes the machine, which keeps it for life. */

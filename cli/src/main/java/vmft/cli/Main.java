@@ -40,6 +40,7 @@ public final class Main implements Callable<Integer> {
           entry("start", LifecycleCommand.Start.class),
           entry("remove", LifecycleCommand.Remove.class),
           entry("replica", ReplicaOfHostCommand.class),
+          entry("local-hosts", LocalHostsCommand.class),
           entry("qemu", QemuCommand.class),
           entry("protect", ProtectCommand.class),
           entry("primary", PrimaryCommand.class),

@@ -28,6 +28,7 @@ import vmft.image.GuestFiles;
 import vmft.inspect.Lockstep;
 import vmft.inspect.SlicedReplay;
 import vmft.inspect.SlicedReplay.Slice;
+import vmft.local.LocalMachine;
 import vmft.log.LogEntry.OutputKind;
 import vmft.playback.Moment;
 import vmft.playback.OfflineReplay;
@@ -147,10 +148,11 @@ public final class ReplayCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     boolean isName = !Files.exists(file) && Records.MACHINE_NAME.matcher(file.toString()).matches();
     Optional<Hosts> hosts = isName ? ThisHost.list(TlsOptions.usual()) : Optional.empty();
-    if (hosts.isPresent()
-        && (!file.toString().contains(".")
-            || FlightRecorder.find(hosts.get(), file.toString(), it -> Optional.empty())
-                .isPresent())) {
+    if ((isName && LocalMachine.named(file.toString()).keepsHosts())
+        || (hosts.isPresent()
+            && (!file.toString().contains(".")
+                || FlightRecorder.find(hosts.get(), file.toString(), it -> Optional.empty())
+                    .isPresent()))) {
       return replayPast(ListedMachines.recorder(TlsOptions.usual(), file.toString()));
     }
     if (at != null) {

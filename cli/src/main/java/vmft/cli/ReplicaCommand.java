@@ -49,14 +49,18 @@ abstract class ReplicaCommand implements Callable<Integer> {
    */
   final ReplicaSetup setup(boolean verbose, Supplier<HostAndPort> console) {
     OutputFiles.requireOwn(spec.commandLine().getParseResult());
-    Audience operator = verbose ? Audience.VERBOSE_OPERATOR : Audience.OPERATOR;
     return new ReplicaSetup(
         options.tls(),
         events.sink(),
-        events.json() ? Audience.PROGRAM : operator,
+        events.json() ? Audience.PROGRAM : humanAudience(verbose),
         trace,
         sink -> consoleOptions.open(options.tls(), events.json(), sink, console),
         connectionOptions(spec.commandLine().getParseResult()));
+  }
+
+  /** Who reads the events without {@code --json}. */
+  Audience humanAudience(boolean verbose) {
+    return verbose ? Audience.VERBOSE_OPERATOR : Audience.OPERATOR;
   }
 
   /** A new backup needs them too. */
@@ -101,7 +105,7 @@ abstract class ReplicaCommand implements Callable<Integer> {
   }
 
   final void watchStdin() {
-    events.watchStdin(consoleOptions);
+    events.watchStdin(consoleOptions, trace != null);
   }
 
   final CommandSpec spec() {

@@ -1,14 +1,15 @@
 package vmft.cli;
 
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
-import vmft.cluster.VmftProcess;
 import vmft.host.HostService;
 import vmft.protocol.ProtocolSettings;
 import vmft.run.MachineOffer.Services;
+import vmft.run.ReplicaSetup.Audience;
 import vmft.tls.TlsSettings;
 import vmft.up.Agent;
 
@@ -27,6 +28,12 @@ final class ReplicaOfHostCommand extends AgentCommand {
       description = "Name of the machine.")
   private String name;
 
+  @Option(
+      names = "--local-host",
+      paramLabel = "DIR",
+      description = "Folder of its host on one computer.")
+  private Path localHost;
+
   /**
    * Starts replicas in sessions of their own, so that Ctrl-C ends only the service.
    *
@@ -37,13 +44,13 @@ final class ReplicaOfHostCommand extends AgentCommand {
       List<String> arguments =
           new ArrayList<>(List.of("replica", "--machine=" + machine, "--console=/dev/null"));
       arguments.addAll(options);
-      List<String> line = new ArrayList<>(List.of("setsid"));
-      line.addAll(VmftProcess.commandLine(VmftProcess.REPLICA_JVM, arguments));
-      return new ProcessBuilder(line)
-          .redirectErrorStream(true)
-          .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
-          .start();
+      return JavaCommand.inBackground(JavaCommand.REPLICA, arguments, log).start();
     };
+  }
+
+  @Override
+  Audience humanAudience(boolean verbose) {
+    return Audience.HOST;
   }
 
   /** A host may have many machines. */
@@ -55,6 +62,9 @@ final class ReplicaOfHostCommand extends AgentCommand {
   @Override
   public Integer call() throws InterruptedException {
     TlsSettings.ignoreSystemAuthorities();
+    if (localHost != null) {
+      options().useHostsIn(localHost);
+    }
     watchStdin();
     Agent.Assignment assignment =
         new Agent.Assignment(

@@ -22,6 +22,8 @@ import vmft.debug.MachineDebugger;
 import vmft.disk.FileDiskLink;
 import vmft.event.EventSink;
 import vmft.fleet.VolumeSetting;
+import vmft.local.LocalMachine;
+import vmft.local.LocalVolume;
 import vmft.log.LogEntry;
 import vmft.log.MachineIdentity;
 import vmft.machine.Machine;
@@ -48,6 +50,7 @@ import vmft.trace.TraceException;
 import vmft.trace.TraceHeader;
 import vmft.trace.TraceHeader.Role;
 import vmft.trace.TraceReader;
+import vmft.up.FolderLock;
 
 @Command(
     name = "run",
@@ -155,7 +158,7 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
     Optional<ServiceGuest> services = from == null ? options().services() : Optional.empty();
     if (services.isEmpty() && volume != null) {
       throw VmftException.badInput(
-          "--volume needs a service, or ./vmft up with a list of hosts; for other guests, use --disk FILE,mode=rw");
+          "--volume needs a service, or ./vmft up; for other guests, use --disk FILE,mode=rw");
     }
     return services.isPresent() ? runServices(services.get()) : runMachine();
   }
@@ -179,14 +182,38 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
       }
       return runMachine();
     }
-    LocalMachine.checkVolume(name, guest, volume);
-    try (LocalMachine local = LocalMachine.take(name, Optional.empty(), spec())) {
-      options().addBootArguments("vmft.once " + local.prepareVolume(volume, guest.volume()));
-      options().useDisk(local.image());
+    LocalMachine machine = LocalMachine.named(name);
+    LocalVolume kept = machine.volume();
+    guest.check(volume);
+    try (FolderLock lock = takeFromHosts(machine)) {
+      if (volume != null) {
+        kept.check(volume, !guest.routed());
+      }
+      VolumeSetting used = volume != null ? volume : kept.setting().orElse(guest.volume());
+      kept.prepare(used);
+      machine.announce(LocalMachine.Owner.Kind.OTHER);
+      options().addBootArguments("vmft.once vmft.volume=" + used.path());
+      options().useDisk(kept.image());
       return runMachine();
     } catch (IOException e) {
-      throw LocalMachine.failure(name, e);
+      throw machine.failure(e);
     }
+  }
+
+  /** After hosts were killed, only their arbiter knows which copy of the volume is current. */
+  private static FolderLock takeFromHosts(LocalMachine machine)
+      throws IOException, InterruptedException {
+    if (machine.state().equals(Optional.of(LocalMachine.State.STARTED))) {
+      var unused = LocalHostOptions.inspect(machine);
+    }
+    FolderLock lock = machine.lock().orElseThrow(machine::isRunning);
+    if (machine.state().filter(it -> it != LocalMachine.State.OFF).isPresent()) {
+      lock.close();
+      throw VmftException.badInput(
+          "%s still has its memory, which belongs to its volume. To let its services end: ./vmft start %1$s && ./vmft stop %1$s",
+          machine.name());
+    }
+    return lock;
   }
 
   private int runMachine() throws InterruptedException {

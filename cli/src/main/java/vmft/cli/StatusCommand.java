@@ -1,5 +1,6 @@
 package vmft.cli;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -28,11 +29,14 @@ import vmft.core.Failure;
 import vmft.core.MachineId;
 import vmft.core.VmftException;
 import vmft.fleet.Setting;
+import vmft.host.HostService;
 import vmft.json.Json;
+import vmft.local.LocalMachine;
 import vmft.mail.ServicesReport;
 import vmft.protocol.ReplicaState;
 import vmft.replica.ReplicaStatus;
 import vmft.replica.ReplicaStatus.Tolerance;
+import vmft.tls.Hosts;
 import vmft.up.Checkup;
 
 /**
@@ -66,29 +70,102 @@ final class StatusCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     List<ReplicaReport> here = findAll(spec);
     ListedMachines listed = ListedMachines.ask(tls.settings(), name);
-    List<ReplicaReport> others = here.stream().filter(it -> !listed.has(it)).toList();
-    boolean onlyListed = !listed.checkups().isEmpty() && !name.isEmpty();
-    List<ReplicaReport> local = onlyListed ? List.of() : others(others, listed);
+    List<LocalMachine> own = ownMachines();
+    List<ListedMachines> lists = new ArrayList<>(List.of(listed));
+    List<LocalMachine> withoutHosts = new ArrayList<>();
+    for (LocalMachine machine : own) {
+      if (machine.hasRunningHosts()) {
+        lists.add(ListedMachines.ask(LocalHostOptions.tlsOn(HostService.FIRST_LOCAL, machine), ""));
+      } else if (machine.owner().isEmpty()) {
+        withoutHosts.add(machine);
+      }
+    }
+    List<ReplicaReport> others =
+        here.stream().filter(it -> lists.stream().noneMatch(list -> list.has(it))).toList();
+    boolean isKnown = !name.isEmpty() && (!listed.checkups().isEmpty() || !own.isEmpty());
+    List<ReplicaReport> unlisted =
+        !isKnown
+            ? others(others, listed)
+            : others.stream()
+                .filter(it -> listed.checkups().isEmpty() && it.machine().startsWith(name))
+                .toList();
     PrintWriter out = spec.commandLine().getOut();
     if (json) {
-      out.println(Json.pretty(listed.json(here, local)));
+      List<JsonNode> replicas = new ArrayList<>();
+      lists.forEach(
+          list -> replicas.addAll(list.json(here, list == listed ? unlisted : List.of())));
+      out.println(Json.pretty(replicas));
       return ExitStatus.OK.code();
     }
-    listed
-        .failure()
-        .ifPresent(
-            why -> out.println("The machines of the hosts are UNKNOWN: " + why.text() + "."));
-    if (local.isEmpty() && listed.checkups().isEmpty() && listed.failure().isEmpty()) {
+    if (unlisted.isEmpty()
+        && own.isEmpty()
+        && listed.checkups().isEmpty()
+        && listed.failure().isEmpty()) {
       out.println(
           listed.hosts().isEmpty()
               ? "No machine is running on this host. To start one: ./vmft up kv"
               : "No machine is running on the hosts. To start one: ./vmft up kv --detach");
     }
     Map<Long, Long> logRates = logRates(here);
+    lists.forEach(list -> print(list, here, logRates, out));
+    List<MachineReport> rest = new ArrayList<>(MachineReport.of(unlisted));
+    for (LocalMachine machine : withoutHosts) {
+      Optional<MachineReport> running =
+          rest.stream().filter(it -> ListedMachines.selects(it.name(), machine)).findFirst();
+      out.println(describe(machine, running.isPresent()));
+      running.ifPresent(rest::remove);
+      running.ifPresent(it -> printReplicas(it, logRates, out));
+    }
+    for (MachineReport machine : rest) {
+      if (lists.stream()
+          .anyMatch(it -> it.failure().isPresent() && it.isOfHosts(machine.first()))) {
+        out.println(
+            MachineId.displayName(machine.name())
+                + " is NOT PROTECTED: it cannot fail over without a majority.");
+        printReplicas(machine, logRates, out);
+      } else {
+        print(machine, logRates, out);
+      }
+    }
+    return ExitStatus.OK.code();
+  }
+
+  /** The machines of this computer that the name selects. */
+  private List<LocalMachine> ownMachines() {
+    List<LocalMachine> all = LocalMachine.all().stream().filter(LocalMachine::exists).toList();
+    List<LocalMachine> exact = all.stream().filter(it -> it.name().equals(name)).toList();
+    return exact.isEmpty()
+        ? all.stream().filter(it -> ListedMachines.selects(name, it)).toList()
+        : exact;
+  }
+
+  private static String describe(LocalMachine machine, boolean runs) {
+    String state;
+    if (machine.isLocked()) {
+      return machine.name() + " is NOT PROTECTED: its hosts are starting or ending.";
+    } else if (runs) {
+      state = "is NOT PROTECTED: the process of its hosts has ended, and its ports are closed";
+    } else if (machine.state().equals(Optional.of(LocalMachine.State.STARTED))) {
+      state = "does NOT ANSWER: its processes have ended";
+    } else {
+      state = "is STOPPED";
+    }
+    return "%s %s. To continue it: ./vmft start %1$s".formatted(machine.name(), state);
+  }
+
+  private static void print(
+      ListedMachines listed, List<ReplicaReport> here, Map<Long, Long> logRates, PrintWriter out) {
+    listed
+        .failure()
+        .ifPresent(
+            why -> out.println("The machines of the hosts are UNKNOWN: " + why.text() + "."));
     for (Checkup checkup : listed.checkups()) {
       out.println(checkup.sentence());
       if (checkup.holder().isPresent()) {
         out.println("  " + listed.places(checkup));
+      }
+      if (listed.hosts().flatMap(Hosts::localFolder).isPresent()) {
+        out.println("  " + LocalUp.LIMIT);
       }
       Optional<String> images =
           checkup.machine().described().flatMap(it -> it.blueprint().get(Setting.SERVICES));
@@ -107,17 +184,6 @@ final class StatusCommand implements Callable<Integer> {
           .report()
           .ifPresent(report -> printReplicas(ListedMachines.seenFrom(here, report), logRates, out));
     }
-    for (MachineReport machine : MachineReport.of(local)) {
-      if (listed.failure().isPresent() && listed.isOfHosts(machine.first())) {
-        out.println(
-            MachineId.displayName(machine.name())
-                + " is NOT PROTECTED: it cannot fail over without a majority.");
-        printReplicas(machine, logRates, out);
-      } else {
-        print(machine, logRates, out);
-      }
-    }
-    return ExitStatus.OK.code();
   }
 
   private List<ReplicaReport> others(List<ReplicaReport> here, ListedMachines listed) {

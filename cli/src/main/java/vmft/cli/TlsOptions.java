@@ -4,9 +4,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import picocli.CommandLine.Option;
 import vmft.core.UserFolders;
+import vmft.host.HostService;
+import vmft.local.LocalMachine;
 import vmft.tls.TlsSettings;
 
 /** Certificates for connections to other hosts; the same in every command that opens one. */
@@ -49,6 +52,34 @@ public final class TlsOptions {
       settings = choose();
     }
     return settings;
+  }
+
+  /** For a process of a local host, whose list is not beside the certificate. */
+  void useHostsIn(Path list) {
+    settings = settings().withHostsIn(list);
+  }
+
+  /**
+   * Lets the command talk to the hosts of a running {@link LocalMachine}, if the name selects one.
+   * A machine of this computer's own list of hosts comes first.
+   *
+   * @param name of a machine, with or without its hash, or its beginning
+   */
+  void select(String name) {
+    List<LocalMachine> running =
+        LocalMachine.all().stream()
+            .filter(it -> ListedMachines.selects(name, it) && it.hasRunningHosts())
+            .toList();
+    Optional<LocalMachine> exact =
+        running.stream().filter(it -> it.name().equals(name)).findFirst();
+    exact
+        .or(
+            () ->
+                running.size() == 1 && !name.isBlank()
+                    ? Optional.of(running.get(0))
+                    : Optional.empty())
+        .filter(it -> ListedMachines.ask(settings(), name).checkups().isEmpty())
+        .ifPresent(it -> settings = LocalHostOptions.tlsOn(HostService.FIRST_LOCAL, it));
   }
 
   private TlsSettings choose() {

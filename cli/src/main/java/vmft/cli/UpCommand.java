@@ -1,7 +1,7 @@
 package vmft.cli;
 
 import java.io.IOException;
-import java.util.ArrayList;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -14,10 +14,12 @@ import picocli.CommandLine.Parameters;
 import vmft.channel.HostAndPort;
 import vmft.control.Registry;
 import vmft.control.ThisHost;
+import vmft.core.MachineId;
 import vmft.core.VmftException;
 import vmft.fleet.Wish;
 import vmft.host.HostService;
-import vmft.run.MachineOffer.Services;
+import vmft.local.LocalMachine;
+import vmft.tls.TlsSettings;
 import vmft.up.Agent;
 import vmft.up.Blueprints;
 import vmft.up.Operator;
@@ -33,7 +35,7 @@ import vmft.up.ServiceOperator;
       "With --detach, type it once, on a host that has the guest; './vmft host' does the rest."
           + " Without it, type it on every host that shall take part: the first runs the machine,"
           + " the second protects it, and the others are spares. On a computer without a list of"
-          + " hosts (./vmft certs), everything runs there."
+          + " hosts (./vmft certs), it starts three hosts there, in the background with --detach."
     },
     footer = {
       "",
@@ -46,23 +48,13 @@ import vmft.up.ServiceOperator;
       "  ./vmft up linux-redis-server --volume /data:1G --publish 6379:6379 --detach"
     },
     mixinStandardHelpOptions = true)
-final class UpCommand extends AgentCommand {
-  /** What {@code protect} does in any case: every start is a new one, and the console is there. */
-  private static final Set<String> IMPLIED = Set.of(WishOptions.NEW, "--interactive");
-
-  /** What {@code protect} takes besides the machine. */
-  private static final Set<String> LOCAL =
-      Set.of(
-          WishOptions.PUBLISH,
-          "--trace",
-          "--silence-limit",
-          "--max-silence",
-          "--digest-every",
-          "--full-digest-each");
-
+class UpCommand extends AgentCommand {
   /** What a detached machine takes besides its settings. */
   private static final Set<String> DETACHED =
       Set.of("--switch", "--bridge", "--certs", "--insecure");
+
+  /** What a machine on one computer takes besides that, and besides the options of its hosts. */
+  private static final Set<String> LOCAL = Set.of("--trace", "--interactive", "--dir");
 
   @Mixin private WishOptions wishes;
   @Mixin private ServiceOptions service;
@@ -81,17 +73,14 @@ final class UpCommand extends AgentCommand {
   @Override
   public Integer call() throws InterruptedException {
     if (ThisHost.list(options().tls()).isEmpty()) {
-      return onThisComputer();
+      return onThisComputer(false, Optional.empty());
     }
     refuse(
         option -> option.longestName().equals("--tas"),
         " cannot be combined with a list of hosts, who are the arbiter");
     if (wishes.detaches()) {
       refuse(
-          option ->
-              !isOfMachine(option)
-                  && !MachineOptions.belongsTo(WishOptions.class, option)
-                  && !DETACHED.contains(option.longestName()),
+          option -> !isForHosts(option),
           " is for the replica of this command, so it cannot be combined with --detach; see ./vmft host --help");
     }
     var unused = settings(); // refuses wrong values before anything changes
@@ -105,18 +94,12 @@ final class UpCommand extends AgentCommand {
     if (!oneReplica) { // a pair has a switch to itself
       options().useMac(Blueprints.macOf(registry.hosts().machine(name)));
     }
-
-    Services network = givenNetwork();
-    WishOptions.Order order = wishes.order(options(), network, this::isGiven);
+    WishOptions.Order order = order(false);
     wishes.refusePortsOf(registry.hosts());
     if (wishes.detaches()) {
       HostService.requireRunning(registry.hosts());
     }
-    Consumer<String> notes = events().sink()::note;
-    ServiceOperator services = new ServiceOperator(registry, options().tls(), name, notes);
-    Wish wish = oneReplica ? order.wish() : services.makeWayFor(order.wish(), order.sources());
-    new Operator(registry, options().tls(), name, notes)
-        .up(wish, order.sources(), !wishes.detaches());
+    describe(registry, options().tls(), name, order);
     if (!wishes.detaches()) {
       return runAgent(
           registry,
@@ -124,45 +107,85 @@ final class UpCommand extends AgentCommand {
               name,
               true,
               order.sources().ownDisk(),
-              network,
+              givenNetwork(),
               Optional.of(new Agent.OneReplica(Optional.ofNullable(via)))
                   .filter(it -> oneReplica)));
     }
-    String protection = new Outcome(registry, options().tls(), name, notes).protection();
-    services.awaitServices();
-    spec().commandLine().getOut().println(protection);
+    spec()
+        .commandLine()
+        .getOut()
+        .println(awaitProtection(registry, options().tls(), name, events().sink()::note));
     return ExitStatus.OK.code();
   }
 
-  private static boolean isOfMachine(OptionSpec option) {
-    return MachineOptions.isSetting(option)
-        || MachineOptions.isFile(option)
-        || ServiceOptions.isOne(option);
+  final WishOptions.Order order(boolean local) {
+    return wishes.order(options(), givenNetwork(), local, this::isGiven);
   }
 
-  /** Without other hosts, this computer has three of its own. */
-  private int onThisComputer() throws InterruptedException {
-    boolean hasServices = service.areGiven() || options().services().isPresent();
+  /** Makes the machine's description at the arbiter fit the options. */
+  final void describe(Registry registry, TlsSettings tls, String name, WishOptions.Order order)
+      throws InterruptedException {
+    Consumer<String> notes = events().sink()::note;
+    Wish wish =
+        oneReplica
+            ? order.wish()
+            : new ServiceOperator(registry, tls, name, notes)
+                .makeWayFor(order.wish(), order.sources());
+    new Operator(registry, tls, name, notes).up(wish, order.sources(), !wish.detach());
+  }
+
+  /** Returns one line, when the machine is protected and its services have started. */
+  static String awaitProtection(
+      Registry registry, TlsSettings tls, String name, Consumer<String> notes)
+      throws IOException, InterruptedException {
+    String protection = new Outcome(registry, tls, name, notes).protection();
+    new ServiceOperator(registry, tls, name, notes).awaitServices();
+    return protection;
+  }
+
+  /** Whether hosts honour an option, so that it needs no replica in this process. */
+  private static boolean isForHosts(OptionSpec option) {
+    return MachineOptions.isSetting(option)
+        || MachineOptions.isFile(option)
+        || ServiceOptions.isOne(option)
+        || MachineOptions.belongsTo(WishOptions.class, option)
+        || DETACHED.contains(option.longestName());
+  }
+
+  /**
+   * Without other hosts, this computer has three of its own.
+   *
+   * @param anotherOne whether a guest that keeps nothing gets a new machine if one has its name
+   */
+  final int onThisComputer(boolean anotherOne, Optional<Path> logs) throws InterruptedException {
     refuse(
         option ->
-            !isOfMachine(option)
-                && !IMPLIED.contains(option.longestName())
-                && !LOCAL.contains(option.longestName())
-                && !(hasServices && option.longestName().equals("--volume")),
+            option.longestName().equals("--bridge")
+                || (!isForHosts(option)
+                    && !LOCAL.contains(option.longestName())
+                    && !MachineOptions.belongsTo(ProtocolOptions.class, option)),
         " needs a list of hosts, which './vmft certs' writes");
-    if (!hasServices && !options().hasGuest() && LocalMachine.exists(options().guestName())) {
-      throw VmftException.badInput(
-          "on one computer, %s keeps only its volume; repeat the whole command that has started it",
-          options().guest());
+    if (wishes.detaches()) {
+      refuse(option -> LOCAL.contains(option.longestName()), " cannot be combined with --detach");
     }
+    var unused = settings(); // refuses wrong values before anything starts
+    OutputFiles.requireOwn(spec().commandLine().getParseResult());
     service.buildFor(options());
-    List<String> given = new ArrayList<>(List.of("protect"));
-    Optional.ofNullable(options().guest()).ifPresent(given::add);
-    given.addAll(
-        ProtectCommand.typed(
-            spec(),
-            option -> !ServiceOptions.isOne(option) && !IMPLIED.contains(option.longestName())));
-    String[] arguments = given.toArray(String[]::new);
-    return Main.commandLineFor(arguments).execute(arguments);
+    LocalMachine machine = LocalMachine.named(wishes.name(options()));
+    if (!options().hasGuest() && !machine.keepsHosts() && machine.owner().isEmpty()) {
+      if (machine.exists()) {
+        throw VmftException.badInput(
+            "%s has only its volume; repeat the whole command that has started it", machine.name());
+      }
+      var unusedFiles = options().files(); // says which guests there are
+    }
+    if (givenNetwork().hasNetwork()) { // other machines may be in that network
+      options().useMac(Blueprints.macOf(MachineId.create(machine.name())));
+    }
+    LocalUp local = new LocalUp(this, wishes, logs);
+    boolean keepsNothing = options().services().isEmpty() && !wishes.keepsData();
+    return anotherOne && keepsNothing && !wishes.detaches() && !isGiven("--name")
+        ? local.runAnother(machine.name())
+        : local.run(machine);
   }
 }

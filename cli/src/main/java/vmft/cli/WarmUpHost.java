@@ -35,7 +35,7 @@ final class WarmUpHost {
     Thread host = start("host", "--dir=" + arbiter);
     try (Registry registry = new Registry(hosts, tls)) {
       for (int term = 1; term <= 2; term++) {
-        Thread up = start("up", GUEST, "--durable", "--one-replica", "--console=/dev/null");
+        Thread up = start("up", GUEST, "--durable", "--console=/dev/null");
         long end = System.nanoTime() + PATIENCE.toNanos();
         while (up.isAlive()
             && System.nanoTime() < end

@@ -20,6 +20,8 @@ import vmft.fleet.TimeSpan;
 import vmft.fleet.VolumeSetting;
 import vmft.fleet.Wish;
 import vmft.image.GuestFiles;
+import vmft.local.LocalMachine;
+import vmft.local.LocalVolume;
 import vmft.net.Publication;
 import vmft.run.Disks;
 import vmft.run.MachineOffer.Services;
@@ -42,13 +44,12 @@ final class WishOptions {
       names = "--name",
       paramLabel = "NAME",
       description =
-          "Name the machine, so that two machines can have one guest (default: the guest's name). Needs a list of hosts.")
+          "Name the machine, so that two machines can have one guest (default: the guest's name).")
   private String name;
 
   @Option(
       names = {"--detach", "-d"},
-      description =
-          "Leave the replicas to './vmft host', and return when the machine is protected.")
+      description = "Return when the machine is protected, and leave its replicas to the hosts.")
   private boolean detach;
 
   @Option(
@@ -57,8 +58,10 @@ final class WishOptions {
       converter = PublicationConverter.class,
       description =
           "Forward a port of every host to the guest. Repeatable. HOST is an address that the hosts"
-              + " listen on (default: all). A machine without this option has no network, unless"
+              + " listen on (default: all; on one computer, 127.0.0.1). A machine without this option has no network, unless"
               + " --bridge or --switch names one.")
+  private List<String> typedPorts = List.of();
+
   private List<Publication> ports = List.of();
 
   @Option(
@@ -137,16 +140,25 @@ final class WishOptions {
               + " older copy, or from a new disk if there is none or this host is named.")
   private List<String> discardedDisks = List.of();
 
-  /** Clients are on other hosts, so that a port without an address is for all of them. */
-  static final class PublicationConverter implements ITypeConverter<Publication> {
+  /** The default for a guest with services, in the place of its own. */
+  private Optional<VolumeSetting> leftVolume = Optional.empty();
+
+  /** Only checks the text: the address that it leaves out depends on the hosts. */
+  static final class PublicationConverter implements ITypeConverter<String> {
     @Override
-    public Publication convert(String text) {
-      Publication parsed = new Main.Parser<>(Publication::parse).convert(text);
-      return text.split(":", -1).length == 3
-          ? parsed
-          : new Publication(
-              Publication.ALL_ADDRESSES, parsed.port(), parsed.guestPort(), parsed.protocol());
+    public String convert(String text) {
+      var unused = new Main.Parser<>(Publication::parse).convert(text);
+      return text;
     }
+  }
+
+  /** The clients of a list are on other hosts, so a port without an address is for all of them. */
+  private static Publication publication(String text, boolean local) {
+    Publication parsed = new Main.Parser<>(Publication::parse).convert(text);
+    return local || text.split(":", -1).length == 3
+        ? parsed
+        : new Publication(
+            Publication.ALL_ADDRESSES, parsed.port(), parsed.guestPort(), parsed.protocol());
   }
 
   static final class VolumeConverter implements ITypeConverter<VolumeSetting> {
@@ -170,6 +182,27 @@ final class WishOptions {
     return detach;
   }
 
+  /** Whether the options give the machine anything that outlives its replicas. */
+  boolean keepsData() {
+    return volume != null || durable || content != null;
+  }
+
+  /** Keeps to the volume that an earlier command has left on this computer. */
+  void adoptVolumeOf(LocalMachine machine, Optional<ServiceGuest> services) {
+    LocalVolume left = machine.volume();
+    if (left.exists() && (content != null || !discardedDisks.isEmpty())) {
+      throw VmftException.badInput(
+          "%s has the volume %s. To restore a backup, copy it over that file; to start without it: ./vmft remove %1$s --discard",
+          machine.name(), left.image());
+    }
+    if (volume != null) {
+      services.ifPresent(it -> it.check(volume));
+      left.check(volume, services.filter(it -> !it.routed()).isPresent());
+    } else if (left.exists() && services.isPresent()) {
+      leftVolume = left.setting();
+    }
+  }
+
   /** After {@link #order}, which adds the ports of the guest. */
   void refusePortsOf(Hosts hosts) {
     for (Publication port : ports) {
@@ -186,11 +219,13 @@ final class WishOptions {
 
   /**
    * @param network what options name as switch or bridge
+   * @param local whether the hosts are those of one computer, which run every machine detached
    * @param isGiven whether the command has an option
    */
-  Order order(MachineOptions machine, Services network, Predicate<String> isGiven) {
+  Order order(MachineOptions machine, Services network, boolean local, Predicate<String> isGiven) {
     Optional<ServiceGuest> services = machine.services();
     services.ifPresent(it -> adopt(it, network));
+    ports = typedPorts.stream().map(it -> publication(it, local)).toList();
     check(network, isGiven);
 
     Map<Setting, String> settings =
@@ -221,7 +256,7 @@ final class WishOptions {
       throw VmftException.badInput("--disk-reads needs a shared disk; name it with --disk");
     }
     if (!machine.hasGuest()) {
-      return order(given, Optional.empty(), machine.diskFiles(), content, machine);
+      return order(given, Optional.empty(), machine.diskFiles(), content, local, machine);
     }
     GuestFiles files = machine.files();
     Path image = content;
@@ -243,7 +278,7 @@ final class WishOptions {
         it -> {
           settings.put(Setting.SERVICES, it.images());
           if (!settings.containsKey(Setting.DISK)) {
-            settings.putIfAbsent(Setting.VOLUME, it.volume().toString());
+            settings.putIfAbsent(Setting.VOLUME, leftVolume.orElse(it.volume()).toString());
           }
         });
     if (name != null || !machine.namesOnlyItsGuest() || services.isPresent()) {
@@ -253,7 +288,12 @@ final class WishOptions {
     Blueprint guest =
         new Blueprint(MachineFolder.newId(), List.of(), names, settings, given.keySet());
     return order(
-        given, Optional.of(guest), files.withDisk(machine.diskFiles().disk()), image, machine);
+        given,
+        Optional.of(guest),
+        files.withDisk(machine.diskFiles().disk()),
+        image,
+        local,
+        machine);
   }
 
   private Order order(
@@ -261,12 +301,13 @@ final class WishOptions {
       Optional<Blueprint> guest,
       GuestFiles files,
       Path image,
+      boolean local,
       MachineOptions machine) {
     return new Order(
         new Wish(
             given,
             guest,
-            detach,
+            detach || local,
             anew,
             discardsMemory,
             Set.copyOf(discardedDisks),
@@ -279,8 +320,8 @@ final class WishOptions {
     if (network.bridge() != null) {
       guest.requireNoPrivatePorts();
     }
-    if (ports.isEmpty() && !network.hasNetwork()) {
-      ports = guest.ports().stream().map(new PublicationConverter()::convert).toList();
+    if (typedPorts.isEmpty() && !network.hasNetwork()) {
+      typedPorts = guest.ports();
     }
   }
 

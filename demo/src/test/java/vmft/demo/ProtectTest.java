@@ -13,7 +13,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.cli.Main;
-import vmft.cluster.Cluster;
 import vmft.demo.picture.WatchedPage;
 
 class ProtectTest {
@@ -38,10 +37,7 @@ class ProtectTest {
         WatchedPage page = WatchedPage.open(() -> PAGE.matcher(host.err()))) {
       TestCluster.await("the guest runs", () -> protect.out().contains("ready"));
       TestCluster.await("it is protected", () -> livePids(protect).size() == 1);
-      assertThat(protect.handle().descendants().map(ProtectTest::commandLine))
-          .filteredOn(it -> it.matches(".* up kv .*"))
-          .isNotEmpty()
-          .allMatch(it -> it.contains("--memory=64M"));
+      assertThat(protect.handle().descendants()).as("besides the command: two replicas").hasSize(2);
       page.awaitText("is PROTECTED since");
       page.save("watch-before", "✓");
       ProcessHandle.of(livePids(protect).get(0)).orElseThrow().destroyForcibly();
@@ -81,27 +77,14 @@ class ProtectTest {
       List<ProcessHandle> children = up.handle().descendants().toList();
       assertThat(children)
           .map(ProtectTest::commandLine)
-          .filteredOn(it -> it.matches(".* up kv .*"))
-          .isNotEmpty()
+          .hasSize(2)
           .allMatch(it -> it.contains("--max-silence=9000"));
       up.signal("TERM");
       up.await();
-      assertThat(children).map(ProtectTest::commandLine).noneMatch(it -> it.contains(" console "));
+      assertThat(children).noneMatch(ProcessHandle::isAlive);
     }
     for (String file : List.of(trace, trace + ".2")) {
       assertThat(Main.commandLine().execute("replay", file)).as(file).isZero();
-    }
-  }
-
-  @Test
-  void consoleEndsWithTheKilledCommandThatHasStartedIt() throws Exception {
-    Process parent = new ProcessBuilder("cat").start();
-    String nowhere = Cluster.freePort().toString();
-    try (UserCommand console =
-        UserCommand.start(
-            folder, "console", nowhere, "--patience=3600", "--stop-with=" + parent.pid())) {
-      parent.destroyForcibly();
-      assertThat(console.await()).as(console.err()).isZero();
     }
   }
 

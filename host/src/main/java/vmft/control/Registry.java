@@ -118,7 +118,7 @@ public final class Registry implements AutoCloseable {
   private void refreshHosts() {
     try {
       hosts =
-          tls.folder()
+          tls.hostsFolder()
               .flatMap(Hosts::read)
               .filter(listed -> listed.cluster().equals(hosts.cluster()))
               .orElse(hosts);

@@ -12,7 +12,7 @@ public final class ThisHost {
 
   /** Empty on a computer without a list. */
   public static Optional<Hosts> list(TlsSettings tls) {
-    return tls.folder().flatMap(Hosts::read);
+    return tls.hostsFolder().flatMap(Hosts::read);
   }
 
   /** The list, which must exist. */

@@ -91,7 +91,8 @@ public final class Advice {
           .formatted(names);
     }
     return machine.described().filter(Description::detached).isPresent()
-        ? "it waits for %s to start it. If that lasts, ./vmft host there says why".formatted(names)
+        ? "it waits for %s to start it. If that lasts, the log of that host says why"
+            .formatted(names)
         : "to start it, type on %s: ./vmft up %s".formatted(names, machine.name());
   }
 

@@ -43,6 +43,11 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
     return hosts.stream().filter(host -> host.name().equals(name)).findFirst();
   }
 
+  /** Whether several hosts share one address. Then only the loss of a process is survivable. */
+  public boolean isOneComputer() {
+    return hosts.size() > 1 && hosts.stream().map(HostRecord::address).distinct().count() == 1;
+  }
+
   /** The machines that have a replica on a host, as far as the arbiter knows. */
   public List<String> machinesOn(String host) {
     return machines.values().stream()

@@ -192,6 +192,8 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
     List<String> serving = reach.serving();
     if (serving.isEmpty()) {
       add(Kind.NETWORK, "no host publishes its ports%s", faults);
+    } else if (seen.fleet().isOneComputer()) {
+      return; // a port can be opened only once there
     } else if (serving.size() == 1) {
       add(Kind.SPARE_NETWORK, "only %s publishes its ports%s", serving.get(0), faults);
     } else if (spare.isPresent()
@@ -227,6 +229,7 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
   /** A server elsewhere is none of the hosts whose loss PROTECTED speaks of. */
   private Optional<String> memberAt(String address) {
     return seen.fleet().hosts().stream()
+        .filter(host -> !seen.fleet().isOneComputer())
         .filter(host -> host.address().equals(address) || host.name().equals(address))
         .map(HostRecord::name)
         .findFirst();

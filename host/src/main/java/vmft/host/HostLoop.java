@@ -39,7 +39,7 @@ final class HostLoop implements AutoCloseable {
   private final Notes faults;
   private final Supervisor supervisor;
 
-  /** Empty on a witness. */
+  /** Empty on a host that publishes no ports. */
   private final Optional<Gateways> gateways;
 
   private final ExecutorService threads =
@@ -64,7 +64,9 @@ final class HostLoop implements AutoCloseable {
     this.votes = votes;
     this.faults = new Notes(notes);
     this.gateways =
-        witness ? Optional.empty() : Optional.of(new Gateways(registry.hosts(), tls, notes));
+        service.publishes(registry.hosts())
+            ? Optional.of(new Gateways(registry.hosts(), tls, notes))
+            : Optional.empty();
     this.supervisor = new Supervisor(registry, tls, service.launcher(), notes);
     threads.execute(this::run);
     Optional<SingleSwitches> switches =

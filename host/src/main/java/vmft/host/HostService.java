@@ -41,6 +41,9 @@ public record HostService(
     boolean witness,
     Duration silenceLimit,
     Launcher launcher) {
+  /** The {@linkplain Hosts#localFolder local} host that publishes ports. */
+  public static final String FIRST_LOCAL = "a";
+
   private static final Duration START = Duration.ofSeconds(5);
 
   /** Starts the process of a replica. */
@@ -67,6 +70,11 @@ public record HostService(
       }
       TimeUnit.MILLISECONDS.sleep(200);
     }
+  }
+
+  /** Local hosts share their ports, so only the first one opens them. */
+  boolean publishes(Hosts hosts) {
+    return !witness && (hosts.localFolder().isEmpty() || hosts.self().equals(FIRST_LOCAL));
   }
 
   /** Commands look at the lock for a moment, so this tries more than once. */

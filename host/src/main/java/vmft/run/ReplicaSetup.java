@@ -34,6 +34,8 @@ public record ReplicaSetup(
     OPERATOR,
     /** Also gets every step of a failover. */
     VERBOSE_OPERATOR,
+    /** {@code vmft host}, which logs the lines for an operator and supervises this process. */
+    HOST,
     /** Gets every milestone and regular samples of the status, and supervises this process. */
     PROGRAM
   }
@@ -77,10 +79,11 @@ public record ReplicaSetup(
   public ReplicaEnd run(PreparedMachine prepared, Steps steps) throws InterruptedException {
     NetworkInput input = new NetworkInput(Mailbox::isForged);
     Mailbox mail = new Mailbox(input::fromHost);
-    boolean supervised = audience == Audience.PROGRAM;
+    boolean supervised = audience == Audience.PROGRAM || audience == Audience.HOST;
     try (Machine machine = prepared.machine();
         ReplicaWatch watch =
-            new ReplicaWatch(events, supervised, audience == Audience.VERBOSE_OPERATOR);
+            new ReplicaWatch(
+                events, audience == Audience.PROGRAM, audience == Audience.VERBOSE_OPERATOR);
         DiskAttachment disk = prepared.disk().tell(watch.sink());
         Network network = steps.connect(prepared.services(), input, tls, watch.sink());
         ReplicaConsole opened = console.apply(watch.sink());

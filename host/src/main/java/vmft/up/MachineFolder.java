@@ -57,9 +57,13 @@ public record MachineFolder(String host, Path path) {
 
   /** Several hosts may share a user's folder, as on one computer. */
   public static Path ofHost(Hosts hosts) {
-    return UserFolders.data(System.getenv())
-        .resolve("hosts")
-        .resolve(hosts.machine(hosts.self()).name());
+    return hosts
+        .localFolder()
+        .orElseGet(
+            () ->
+                UserFolders.data(System.getenv())
+                    .resolve("hosts")
+                    .resolve(hosts.machine(hosts.self()).name()));
   }
 
   public static MachineFolder of(Hosts hosts, String machine) {

@@ -340,11 +340,16 @@ final class ManagedReplica implements ProtectedRun.Role {
     }
     if (resumed.isEmpty()) {
       return RunningReplica.elected(
-          assignment.one().isPresent() ? parts.waitingForBackup() : parts,
+          assignment.one().isPresent() || waitsForBackup() ? parts.waitingForBackup() : parts,
           with.tracing().begin(parts.own(), TraceHeader.Role.UNPROTECTED, files));
     }
     Consumer<LogEntry> trace = with.tracing().beginAt(savedFile(), parts.own(), files);
     return RunningReplica.elected(parts, resumed.get().at(), trace);
+  }
+
+  /** On one computer a backup is sure to come. Services boot meanwhile, to answer sooner. */
+  private boolean waitsForBackup() {
+    return registry.hosts().localFolder().isPresent() && !blueprint.hasServices();
   }
 
   private static Consumer<LogEntry> traceFromHere(RunningReplica.Parts parts, Surroundings with) {

@@ -35,18 +35,21 @@ import vmft.core.MachineId;
  * host a 10.0.0.1
  * host b b
  * </pre>
+ *
+ * <p>The list of a {@linkplain #localFolder local} host begins with {@code vmft local hosts}.
  */
 public final class Hosts {
   private static final String FILE = "hosts";
   private static final Pattern FORM =
       Pattern.compile(
-          "vmft hosts, format 1\ncluster (\\S{36})\nsecret ([0-9a-f]{32})\nself (\\S{1,255})\n"
+          "vmft (?:local )?hosts, format 1\ncluster (\\S{36})\nsecret ([0-9a-f]{32})\nself (\\S{1,255})\n"
               + "((?:host \\S{1,255} \\S{1,255}\n){1,100})");
 
   private final UUID cluster;
   private final byte[] secret;
   private final String self;
   private final List<Host> members;
+  private final Optional<Path> localFolder;
 
   /**
    * One of the hosts.
@@ -102,7 +105,9 @@ public final class Hosts {
     }
   }
 
-  private Hosts(UUID cluster, byte[] secret, String self, List<Host> members) {
+  private Hosts(
+      UUID cluster, byte[] secret, String self, List<Host> members, Optional<Path> localFolder) {
+    this.localFolder = localFolder;
     this.cluster = cluster;
     this.secret = secret;
     this.self = self;
@@ -120,12 +125,25 @@ public final class Hosts {
   public static Hosts create(String self, List<Host> members) {
     byte[] secret = new byte[MachineId.KEY_BYTES];
     new SecureRandom().nextBytes(secret);
-    return new Hosts(UUID.randomUUID(), secret, self, members);
+    return new Hosts(UUID.randomUUID(), secret, self, members, Optional.empty());
   }
 
   /** The same cluster, as another host knows it, or with other members. */
   public Hosts with(String otherSelf, List<Host> otherMembers) {
-    return new Hosts(cluster, secret, otherSelf, otherMembers);
+    return new Hosts(cluster, secret, otherSelf, otherMembers, localFolder);
+  }
+
+  /** The same list for a local host with this folder. */
+  public Hosts localIn(Path folder) {
+    return new Hosts(cluster, secret, self, members, Optional.of(folder));
+  }
+
+  /**
+   * Present if this is one of the hosts that vmft runs by itself on a single computer. Such a host
+   * keeps all its files beside its list.
+   */
+  public Optional<Path> localFolder() {
+    return localFolder;
   }
 
   /**
@@ -137,7 +155,8 @@ public final class Hosts {
   public static Optional<Hosts> read(Path certs) {
     Path file = certs.resolve(FILE);
     try {
-      return Optional.of(parse(Files.readString(file)));
+      String text = Files.readString(file);
+      return Optional.of(text.startsWith("vmft local") ? parse(text).localIn(certs) : parse(text));
     } catch (NoSuchFileException e) {
       return Optional.empty();
     } catch (IOException | IllegalArgumentException e) {
@@ -159,7 +178,8 @@ public final class Hosts {
         UUID.fromString(parts.group(1)),
         HexFormat.of().parseHex(parts.group(2)),
         parts.group(3),
-        parts.group(4).lines().map(line -> line.split(" ")).map(Hosts::host).toList());
+        parts.group(4).lines().map(line -> line.split(" ")).map(Hosts::host).toList(),
+        Optional.empty());
   }
 
   private static Host host(String[] words) {
@@ -172,8 +192,9 @@ public final class Hosts {
   }
 
   String format() {
-    return "vmft hosts, format 1\ncluster %s\nsecret %s\nself %s\n%s"
+    return "vmft %shosts, format 1\ncluster %s\nsecret %s\nself %s\n%s"
         .formatted(
+            localFolder.isPresent() ? "local " : "",
             cluster,
             HexFormat.of().formatHex(secret),
             self,

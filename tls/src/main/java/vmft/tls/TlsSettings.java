@@ -95,6 +95,10 @@ public final class TlsSettings {
   private final Use use;
   private final boolean observers;
   private final List<Path> searched;
+
+  /** Null if the list of hosts is beside the certificate. */
+  private final Path hostsFolder;
+
   private SslContext server;
   private SslContext client;
 
@@ -103,10 +107,12 @@ public final class TlsSettings {
    * @param observers whether servers admit them
    */
   private TlsSettings(Files files, Use use, boolean observers) {
-    this(files, use, observers, List.of());
+    this(files, use, observers, List.of(), null);
   }
 
-  private TlsSettings(Files files, Use use, boolean observers, List<Path> searched) {
+  private TlsSettings(
+      Files files, Use use, boolean observers, List<Path> searched, Path hostsFolder) {
+    this.hostsFolder = hostsFolder;
     this.searched = List.copyOf(searched);
     this.files = files;
     this.use = use;
@@ -125,7 +131,7 @@ public final class TlsSettings {
    * Like {@link #LOCAL_ONLY}, but messages name the folders in which certificates were expected.
    */
   public static TlsSettings notFoundIn(List<Path> searched) {
-    return new TlsSettings(null, Use.BETWEEN_HOSTS, false, searched);
+    return new TlsSettings(null, Use.BETWEEN_HOSTS, false, searched, null);
   }
 
   /** Uses the certificate in a folder for all connections, including those within this host. */
@@ -150,7 +156,17 @@ public final class TlsSettings {
    * observers}, who must not change anything; see {@link #isObserver}.
    */
   public TlsSettings admittingObservers() {
-    return new TlsSettings(files, use, true, searched);
+    return new TlsSettings(files, use, true, searched, hostsFolder);
+  }
+
+  /** The same for a host whose list of {@link Hosts} is in a folder of its own. */
+  public TlsSettings withHostsIn(Path folder) {
+    return new TlsSettings(files, use, observers, searched, folder);
+  }
+
+  /** The folder in which this host's list of {@link Hosts} is, if it has one. */
+  public Optional<Path> hostsFolder() {
+    return Optional.ofNullable(hostsFolder).or(this::folder);
   }
 
   /**

@@ -127,7 +127,7 @@ public record ArbiterGroup(List<Member> members, Optional<UUID> cluster) {
     if (cluster.isEmpty()) {
       return this;
     }
-    Optional<Hosts> hosts = tls.folder().flatMap(Hosts::read);
+    Optional<Hosts> hosts = tls.hostsFolder().flatMap(Hosts::read);
     if (!hosts.map(Hosts::cluster).equals(cluster)) {
       throw new TlsException(
           "this host does not belong to %s; copy its certificate and its list of hosts from the"
@@ -162,7 +162,7 @@ public record ArbiterGroup(List<Member> members, Optional<UUID> cluster) {
 
   /** Writes the members of a cluster to the list that {@link #resolve} reads. */
   public void save(TlsSettings tls) throws IOException {
-    Path folder = tls.folder().orElseThrow();
+    Path folder = tls.hostsFolder().orElseThrow();
     Hosts before = Hosts.read(folder).orElseThrow();
     List<Host> hosts = members.stream().map(Member::toHost).toList();
     before.with(before.self(), hosts).write(folder);

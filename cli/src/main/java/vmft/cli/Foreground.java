@@ -1,0 +1,255 @@
+package vmft.cli;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import vmft.cli.terminal.Terminal;
+import vmft.console.netty.ConsoleClient;
+import vmft.control.Registry;
+import vmft.control.ReplicaReport;
+import vmft.core.Daemon;
+import vmft.core.Failure;
+import vmft.core.VmftException;
+import vmft.fleet.Description.Wanted;
+import vmft.fleet.Health;
+import vmft.fleet.Holder.Phase;
+import vmft.fleet.MachineRecord;
+import vmft.local.EmbeddedHosts;
+import vmft.local.LocalMachine;
+import vmft.tls.TlsSettings;
+import vmft.up.Checkup;
+import vmft.up.Notes;
+
+/**
+ * Shows a {@link LocalMachine} in the terminal of the command that runs its hosts: its console, and
+ * each change of its protection. The machine ends with the command.
+ */
+final class Foreground {
+  private static final Duration POLL_WHILE_CHANGING = Duration.ofMillis(250);
+
+  /** The end of a replica wakes this class at once, so this only delays news of a frozen one. */
+  private static final Duration POLL = Duration.ofSeconds(2);
+
+  /** For the last output of a guest that has powered off. */
+  private static final Duration LAST_OUTPUT = Duration.ofSeconds(2);
+
+  private static final int SIGNALLED = 128;
+
+  private final LocalMachine machine;
+  private final EmbeddedHosts hosts;
+  private final TlsSettings tls;
+  private final PrintWriter err;
+  private final Notes gaps = new Notes(this::print);
+  private final Set<Long> reportedFailures = new HashSet<>();
+
+  /** The exit code that a signal or a key has asked for; null until then. */
+  private volatile Integer requestedCode;
+
+  private ConsoleScreen screen;
+  private volatile ConsoleClient console;
+
+  /** The replica that has booted the guest whose console is shown. */
+  private String boot = "";
+
+  /** The processes that were last reported as protected; empty while it is not. */
+  private List<Long> pair = List.of();
+
+  Foreground(LocalMachine machine, EmbeddedHosts hosts, TlsSettings tls, PrintWriter err) {
+    this.machine = machine;
+    this.hosts = hosts;
+    this.tls = tls;
+    this.err = err;
+  }
+
+  /** Returns the exit code, when the machine and its hosts have ended. */
+  int run() throws IOException, InterruptedException {
+    boolean hasServices = hosts.read().described().orElseThrow().blueprint().hasServices();
+    boolean temporary = machine.state().orElseThrow().isTemporary();
+    CleanStop.onSignals(signal -> requestEnd(hasServices ? 0 : SIGNALLED + signal));
+    // A small guest ends within moments once it has its backup, so the console comes first.
+    hosts.admit(temporary ? 1 : Integer.MAX_VALUE);
+    try (Terminal terminal = hasServices ? null : Terminal.raw()) {
+      screen = new ConsoleScreen(terminal != null && terminal.isTerminal(), true);
+      while (requestedCode == null) {
+        if (!look(hasServices, temporary) && hosts.closeIfIdle()) {
+          return ExitStatus.OK.code();
+        }
+        hosts.pause(pair.isEmpty() ? POLL_WHILE_CHANGING : POLL);
+      }
+    }
+    if (temporary) {
+      hosts.endReplicas();
+    } else {
+      print(
+          (hasServices ? "Stopping the services." : "Saving the machine.")
+              + " Ctrl-C again is like a power cut.");
+      print(LifecycleCommand.Stop.stop(hosts.registry(), tls, machine.name(), this::print));
+    }
+    awaitHosts();
+    return requestedCode;
+  }
+
+  private void requestEnd(int code) {
+    requestedCode = code;
+    hosts.wake();
+  }
+
+  /**
+   * @return false if the machine has ended
+   */
+  private boolean look(boolean hasServices, boolean temporary)
+      throws IOException, InterruptedException {
+    boolean hadReplicas = hosts.hasReplicas();
+    Registry registry = hosts.registry();
+    Checkup now;
+    try {
+      now = Checkup.of(registry, registry.read(machine.name()), machine.name(), tls);
+    } catch (IOException e) {
+      print(
+          "NOT PROTECTED: its hosts do not answer. Check that their disk has room: "
+              + machine.path());
+      return true;
+    }
+    MachineRecord record = now.machine();
+    if (now.holder().isPresent()) {
+      showConsole(now, hasServices);
+      hosts.admit(Integer.MAX_VALUE);
+    }
+    boolean wanted = record.described().filter(it -> it.wanted() == Wanted.RUNNING).isPresent();
+    if (record.phase() == Phase.OFF || (!wanted && record.phase() != Phase.RUNNING)) {
+      pair = List.of();
+      if (console != null && record.phase() == Phase.OFF) {
+        screen.awaitEnd(LAST_OUTPUT);
+      }
+      return false;
+    }
+    if (wanted && !hadReplicas && !hosts.replicas().isEmpty() && hasEnded(record, temporary)) {
+      return false;
+    }
+    if (wanted) {
+      report(now);
+    }
+    return true;
+  }
+
+  /**
+   * Judges a machine whose replicas have all ended. The hosts bring one back that keeps anything.
+   *
+   * @throws VmftException if it cannot start, or is lost
+   */
+  private boolean hasEnded(MachineRecord record, boolean temporary)
+      throws IOException, InterruptedException {
+    Optional<EmbeddedHosts.Replica> failed =
+        hosts.replicas().stream().filter(Foreground::hasFailed).findFirst();
+    if (console == null && failed.isPresent()) {
+      hosts.endReplicas();
+      awaitHosts();
+      throw LocalHostsCommand.failure(failed.get().process().exitValue(), failed.get().log());
+    }
+    if (!temporary || record.phase() != Phase.RUNNING) {
+      return false;
+    }
+    boolean suspended = hosts.replicas().stream().anyMatch(it -> it.process().exitValue() == 0);
+    hosts.endReplicas();
+    if (!suspended) {
+      awaitHosts();
+      throw new VmftException(
+          Failure.UNREACHABLE,
+          "both replicas of %s have ended, and its memory with them. A machine with --durable survives that"
+              .formatted(machine.name()));
+    }
+    return true;
+  }
+
+  /** Whether it has ended with an error message of its own, not by a signal. */
+  private static boolean hasFailed(EmbeddedHosts.Replica replica) {
+    Process process = replica.process();
+    return !process.isAlive() && process.exitValue() > 0 && process.exitValue() < SIGNALLED;
+  }
+
+  /** A guest that boots again numbers its output anew, so it needs a new session. */
+  private void showConsole(Checkup now, boolean hasServices) {
+    boolean first = console == null;
+    boolean rebooted =
+        now.machine().holder().booted() && !now.machine().holder().replica().equals(boot);
+    if (!first && !rebooted) {
+      console.follow(ConsoleTarget.sockets(ConsoleTarget.consoles(now)));
+      return;
+    }
+    if (!first) {
+      console.close();
+    }
+    boot = now.machine().holder().replica();
+    console = ConsoleClient.attach(ConsoleTarget.sockets(ConsoleTarget.consoles(now)), tls, screen);
+    if (first && !hasServices) {
+      Daemon.start(
+          "console-input",
+          () -> {
+            if (screen.forwardInput(bytes -> console.type(bytes))) {
+              requestEnd(ExitStatus.OK.code());
+            }
+          });
+    }
+  }
+
+  private void report(Checkup now) {
+    if (now.health().level() == Health.Level.PROTECTED) {
+      List<Long> processes =
+          now.report().orElseThrow().replicas().stream().map(ReplicaReport::process).toList();
+      if (!processes.equals(pair)) {
+        reportLoss(now);
+        print(
+            "PROTECTED: the machine runs in process %d, its backup is process %d. Try: kill -9 %1$d"
+                .formatted(processes.get(0), processes.get(1)));
+      }
+      pair = processes;
+      gaps.clear();
+      return;
+    }
+    if (now.health().gaps().stream()
+        .anyMatch(it -> it.kind() == Health.Kind.BACKUP || it.kind() == Health.Kind.REPLICA)) {
+      reportLoss(now);
+      for (EmbeddedHosts.Replica replica : hosts.replicas()) {
+        if (hasFailed(replica) && reportedFailures.add(replica.process().pid())) {
+          print("A replica has ended; see %s".formatted(replica.log()));
+        }
+      }
+    } else {
+      gaps.onceItLasts(now.sentence());
+    }
+  }
+
+  private void reportLoss(Checkup now) {
+    if (pair.isEmpty()) {
+      return;
+    }
+    pair = List.of();
+    if (now.holder().filter(it -> it.status().protectionOff()).isPresent()) {
+      print(
+          "NOT PROTECTED: protection is turned off. To turn it on: ./vmft reprotect "
+              + machine.name());
+    } else if (now.report().isPresent()) {
+      print("NOT PROTECTED: a replica is gone. The machine continues and gets a new backup.");
+    } else {
+      print(now.sentence());
+    }
+  }
+
+  /** Other commands may still need them. */
+  private void awaitHosts() throws IOException, InterruptedException {
+    hosts.admit(0);
+    while (!hosts.closeIfIdle()) {
+      hosts.pause(POLL_WHILE_CHANGING);
+    }
+  }
+
+  /** The terminal may be in raw mode, where a new line needs a carriage return. */
+  private void print(String line) {
+    err.print("vmft: " + line + "\r\n");
+    err.flush();
+  }
+}

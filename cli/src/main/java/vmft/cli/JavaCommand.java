@@ -1,0 +1,46 @@
+package vmft.cli;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Command lines for further vmft processes, run by the same JVM as this one. */
+public final class JavaCommand {
+  /**
+   * For replicas. The heap has no limit, because it holds the guest's kernel and initial file
+   * system. Little else lives for long, so a small young generation saves memory.
+   */
+  public static final List<String> REPLICA = List.of("-Xms96m", "-Xmn32m");
+
+  /** The launcher passes its own, which are similar; see tools/launcher/java.sh. */
+  private static final String DEFAULT_OPTIONS =
+      "-XX:+UseSerialGC -XX:-UsePerfData -XX:CompileThresholdScaling=2"
+          + " -Djna.platform.library.path=/usr/lib";
+
+  private JavaCommand() {}
+
+  /**
+   * @param jvmOptions override the common options
+   */
+  public static List<String> of(List<String> jvmOptions, List<String> arguments) {
+    List<String> line = new ArrayList<>();
+    line.add(ProcessHandle.current().info().command().orElse("java"));
+    String common = System.getenv().getOrDefault("VMFT_JAVA_OPTS", DEFAULT_OPTIONS);
+    line.addAll(List.of(common.strip().split("\\s+")));
+    line.addAll(jvmOptions);
+    String classPath =
+        System.getenv().getOrDefault("VMFT_CLASSPATH", System.getProperty("java.class.path"));
+    line.addAll(List.of("-cp", classPath, "vmft.cli.Main"));
+    line.addAll(arguments);
+    return line;
+  }
+
+  /** A process in a session of its own, which no signal of the terminal reaches. */
+  static ProcessBuilder inBackground(List<String> jvmOptions, List<String> arguments, Path log) {
+    List<String> line = new ArrayList<>(List.of("setsid"));
+    line.addAll(of(jvmOptions, arguments));
+    return new ProcessBuilder(line)
+        .redirectErrorStream(true)
+        .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
+  }
+}

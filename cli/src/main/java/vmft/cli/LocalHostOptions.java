@@ -1,0 +1,87 @@
+package vmft.cli;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.IntFunction;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import vmft.fleet.Copy;
+import vmft.fleet.MachineRecord;
+import vmft.local.EmbeddedHosts;
+import vmft.local.LocalMachine;
+import vmft.tls.TlsSettings;
+import vmft.up.FolderLock;
+
+/** The options of {@code vmft host} for the hosts of a {@link LocalMachine}. */
+final class LocalHostOptions {
+  @Mixin private ProtocolOptions protocol;
+  @Mixin private TlsOptions tls;
+  private List<String> typed = List.of();
+
+  /** Those of its last start. */
+  static LocalHostOptions of(LocalMachine machine) {
+    return parse(machine.options());
+  }
+
+  /** Those that a command names, or else those of the last start. */
+  static LocalHostOptions of(LocalMachine machine, CommandSpec command) {
+    List<String> given = HostCommand.replicaOptions(command);
+    return given.isEmpty() && machine.keepsHosts() ? of(machine) : parse(given);
+  }
+
+  static LocalHostOptions parse(List<String> typed) {
+    LocalHostOptions options = new LocalHostOptions();
+    options.typed = typed;
+    return CommandLine.populateCommand(options, typed.toArray(String[]::new));
+  }
+
+  List<String> typed() {
+    return typed;
+  }
+
+  /** How a command reaches the hosts of a machine, as if it were typed on one of them. */
+  static TlsSettings tlsOn(String host, LocalMachine machine) {
+    return of(machine).tls.settings().withHostsIn(machine.folderOf(host));
+  }
+
+  /** The same on the host that has the machine's current disk, memory or store. */
+  static TlsSettings tlsAtData(MachineRecord record, LocalMachine machine) {
+    return tlsOn(
+        record.currentCopies().stream().findFirst().map(Copy::host).orElse(record.holder().host()),
+        machine);
+  }
+
+  /**
+   * @param more further options for the replica with this number
+   */
+  EmbeddedHosts hosts(
+      LocalMachine machine, FolderLock lock, Path logs, IntFunction<List<String>> more) {
+    EmbeddedHosts.Launcher launcher =
+        (host, log, number) -> {
+          List<String> options = new ArrayList<>(typed);
+          options.add("--local-host=" + host);
+          options.addAll(more.apply(number));
+          return ReplicaOfHostCommand.launcher(options).start(machine.name(), log);
+        };
+    return new EmbeddedHosts(
+        machine,
+        lock,
+        new EmbeddedHosts.Settings(
+            typed, tls.settings(), protocol.settings().silence().limit(), logs, launcher));
+  }
+
+  /** Asks the hosts of a machine that does not run. They start no replica, and end again. */
+  static MachineRecord inspect(LocalMachine machine) throws IOException, InterruptedException {
+    FolderLock lock = machine.lock().orElseThrow(machine::isRunning);
+    try (EmbeddedHosts hosts = of(machine).hosts(machine, lock, machine.logs(), it -> List.of())) {
+      hosts.start(machine.state().orElseThrow(), Optional.empty());
+      MachineRecord record = hosts.read();
+      var unused = hosts.closeIfIdle();
+      return record;
+    }
+  }
+}

@@ -1,0 +1,232 @@
+package vmft.cli;
+
+import java.io.IOException;
+import java.net.DatagramSocket;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import vmft.control.Registry;
+import vmft.core.Failure;
+import vmft.core.FreePorts;
+import vmft.core.VmftException;
+import vmft.fleet.Blueprint;
+import vmft.fleet.Holder;
+import vmft.fleet.Wish;
+import vmft.host.HostService;
+import vmft.local.EmbeddedHosts;
+import vmft.local.LocalMachine;
+import vmft.local.LocalMachine.Owner;
+import vmft.local.LocalMachine.State;
+import vmft.net.Publication;
+import vmft.net.passt.PasstUplink;
+import vmft.run.Tracing;
+import vmft.tls.TlsSettings;
+import vmft.up.FolderLock;
+import vmft.up.ServiceOperator;
+
+/**
+ * Finds or starts the hosts for {@code vmft up} on one computer. From there on, the command is the
+ * same as with {@code --detach} on a list of hosts.
+ *
+ * @param logs empty for the machine's own folder
+ */
+record LocalUp(UpCommand command, WishOptions wishes, Optional<Path> logs) {
+  static final String LIMIT = "One computer protects against the loss of a process only.";
+
+  /** Runs a new machine that is named after its guest: NAME, or else NAME-2 and so on. */
+  int runAnother(String guest) throws InterruptedException {
+    for (int number = 1; ; number++) {
+      LocalMachine machine = LocalMachine.named(number == 1 ? guest : guest + "-" + number);
+      try {
+        Optional<FolderLock> lock = machine.exists() ? Optional.empty() : machine.lock();
+        if (lock.isPresent()) {
+          return inForeground(machine, lock.get());
+        }
+      } catch (IOException e) {
+        throw machine.failure(e);
+      }
+    }
+  }
+
+  int run(LocalMachine machine) throws InterruptedException {
+    wishes.adoptVolumeOf(machine, command.options().services());
+    try {
+      while (true) {
+        Optional<Owner> owner = machine.owner();
+        if (owner.filter(it -> it.kind() == Owner.Kind.OTHER).isPresent()) {
+          throw machine.isRunning();
+        } else if (owner.filter(it -> it.kind() == Owner.Kind.FOREGROUND).isPresent()) {
+          replaceOther(machine);
+          LocalHostsCommand.awaitEnd(machine, owner);
+        } else if (owner.isPresent() || wishes.detaches()) {
+          return inBackground(machine, owner.isPresent());
+        } else {
+          Optional<FolderLock> lock = machine.lock();
+          if (lock.isPresent()) { // otherwise another command is just starting or ending it
+            return inForeground(machine, lock.get());
+          }
+        }
+      }
+    } catch (IOException e) {
+      throw machine.failure(e);
+    }
+  }
+
+  /** Ends the services that another {@code up} runs if this one changes them, or else refuses. */
+  private void replaceOther(LocalMachine machine) throws InterruptedException {
+    WishOptions.Order order = command.order(true);
+    Wish next =
+        LocalHostsCommand.withHosts(
+            machine,
+            LocalHostOptions.of(machine),
+            tls ->
+                ListedHosts.with(
+                    tls,
+                    registry ->
+                        new ServiceOperator(registry, tls, machine.name(), this::print)
+                            .makeWayFor(order.wish(), order.sources())));
+    if (next.equals(order.wish())) {
+      throw VmftException.badInput(
+          "%s is running, in process %s. To see it: ./vmft console %1$s; to end it: ./vmft stop %1$s; for a second machine, add --name",
+          machine.name(), machine.owner().map(it -> Long.toString(it.process())).orElse("?"));
+    }
+  }
+
+  private int inBackground(LocalMachine machine, boolean runs) throws InterruptedException {
+    LocalHostOptions options = LocalHostOptions.of(machine, command.spec());
+    if (runs
+        && (!options.typed().equals(machine.options())
+            || command.tracePath() != null
+            || logs.isPresent())) {
+      throw VmftException.badInput(
+          "%s runs in the background, and its replicas keep their options. To change them, first: ./vmft stop %1$s",
+          machine.name());
+    }
+    WishOptions.Order order = command.order(true);
+    if (!runs) {
+      requireFreePorts(order);
+    }
+    String protection =
+        LocalHostsCommand.withHosts(
+            machine,
+            options,
+            tls ->
+                ListedHosts.with(
+                    tls,
+                    registry -> {
+                      describe(registry, tls, machine, order);
+                      return UpCommand.awaitProtection(registry, tls, machine.name(), this::print);
+                    }));
+    if (wishes.detaches()) {
+      command.spec().commandLine().getOut().println(protection);
+      print(LIMIT);
+      return ExitStatus.OK.code();
+    }
+    print(protection);
+    print(
+        "It runs in the background, also after this command. To end it: ./vmft stop "
+            + machine.name());
+    String[] watch =
+        command.options().services().isPresent()
+            ? new String[] {"logs", "--follow", machine.name()}
+            : new String[] {"console", machine.name()};
+    return Main.commandLineFor(watch).execute(watch);
+  }
+
+  private int inForeground(LocalMachine machine, FolderLock lock)
+      throws IOException, InterruptedException {
+    Path folder = logs.orElse(machine.logs());
+    try (EmbeddedHosts hosts =
+        LocalHostOptions.of(machine, command.spec())
+            .hosts(machine, lock, folder, this::replicaOptions)) {
+      MachineOptions guest = command.options();
+      boolean temporary =
+          !machine.keepsHosts() && guest.services().isEmpty() && !wishes.keepsData();
+      Optional<EmbeddedHosts.Image> image =
+          temporary && !command.isGiven("--disk")
+              ? Optional.ofNullable(guest.files().disk())
+                  .map(it -> new EmbeddedHosts.Image(it, FreePorts.next()))
+              : Optional.empty();
+      image.ifPresent(it -> guest.useServer(it.uri()));
+      WishOptions.Order order = command.order(true);
+      if (!machine.hasReplicas()) {
+        requireFreePorts(order);
+      }
+      print("Starting three hosts in this process. %s Logs go to %s".formatted(LIMIT, folder));
+      if (command.tracePath() != null) {
+        print(
+            "Each replica records to a file of its own: %s, %1$s.2 and so on"
+                .formatted(command.tracePath()));
+      }
+      hosts.start(
+          image.isPresent()
+              ? State.TEMPORARY_ON_IMAGE
+              : temporary ? State.TEMPORARY : State.STARTED,
+          image);
+      TlsSettings tls = LocalHostOptions.tlsAtData(hosts.read(), machine);
+      try {
+        ListedHosts.with(tls, registry -> describe(registry, tls, machine, order));
+      } catch (VmftException e) {
+        var unused = hosts.closeIfIdle();
+        throw e;
+      }
+      machine.announce(Owner.Kind.FOREGROUND);
+      return new Foreground(
+              machine,
+              hosts,
+              LocalHostOptions.tlsOn(HostService.FIRST_LOCAL, machine),
+              command.spec().commandLine().getErr())
+          .run();
+    }
+  }
+
+  /** The replicas end with this process, however it ends. */
+  private List<String> replicaOptions(int number) {
+    List<String> options = new ArrayList<>(List.of("--stop-with-stdin"));
+    if (command.tracePath() != null) {
+      options.add("--trace=" + Tracing.numbered(command.tracePath(), number));
+    }
+    return options;
+  }
+
+  /** A machine that is off boots without {@code --new}: no other host can be about to do that. */
+  private Wish describe(
+      Registry registry, TlsSettings tls, LocalMachine machine, WishOptions.Order order)
+      throws IOException, InterruptedException {
+    boolean off = registry.read(machine.name()).machine(machine.name()).phase() == Holder.Phase.OFF;
+    Wish wish = off ? order.wish().booting(Set.of()) : order.wish();
+    command.describe(registry, tls, machine.name(), new WishOptions.Order(wish, order.sources()));
+    return wish;
+  }
+
+  /** Hosts would keep trying, because on a list another one may have the port. */
+  private static void requireFreePorts(WishOptions.Order order) {
+    for (Publication port : order.wish().guest().map(Blueprint::ports).orElse(List.of())) {
+      var unused = PasstUplink.program();
+      InetSocketAddress address = new InetSocketAddress(port.host(), port.port());
+      try (ServerSocket tcp = new ServerSocket();
+          DatagramSocket udp = new DatagramSocket(null)) {
+        if (port.protocol() == Publication.Protocol.UDP) {
+          udp.bind(address);
+        } else {
+          tcp.bind(address);
+        }
+      } catch (IOException e) {
+        throw new VmftException(
+            Failure.BAD_INPUT,
+            "cannot publish port %d of %s: %s; choose another one"
+                .formatted(port.port(), port.host(), e.getMessage()),
+            e);
+      }
+    }
+  }
+
+  private void print(String line) {
+    command.spec().commandLine().getErr().println("vmft: " + line);
+    command.spec().commandLine().getErr().flush();
+  }
+}

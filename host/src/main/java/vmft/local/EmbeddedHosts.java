@@ -1,0 +1,341 @@
+package vmft.local;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import vmft.control.Registry;
+import vmft.control.ThisHost;
+import vmft.core.Daemon;
+import vmft.core.DurableFile;
+import vmft.core.Failure;
+import vmft.core.VmftException;
+import vmft.event.Event;
+import vmft.event.EventSink;
+import vmft.fleet.Description.Wanted;
+import vmft.fleet.Holder;
+import vmft.fleet.Holder.Phase;
+import vmft.fleet.MachineRecord;
+import vmft.fleet.Records.Reliance;
+import vmft.host.Alarms;
+import vmft.host.ExportArgument;
+import vmft.host.HostService;
+import vmft.local.LocalMachine.State;
+import vmft.tls.TlsSettings;
+import vmft.up.FolderLock;
+import vmft.up.MachineFolder;
+
+/**
+ * The three hosts of a {@link LocalMachine}, each a {@link HostService} on a thread of this
+ * process. Their replicas are processes, as on any host.
+ */
+public final class EmbeddedHosts implements AutoCloseable {
+  private static final Duration START = Duration.ofMinutes(2);
+  private static final Duration END = Duration.ofSeconds(10);
+  private static final long MAX_LOG_BYTES = 1 << 20;
+
+  /** Starts the process of a replica. */
+  @FunctionalInterface
+  public interface Launcher {
+    /**
+     * @param host folder of its host
+     * @param number counts the replicas of these hosts from 1
+     */
+    Process start(Path host, Path log, int number) throws IOException;
+  }
+
+  /**
+   * @param options see {@link LocalMachine#options}; the next two follow from them
+   * @param logs folder for {@code hosts.log}, and for one file for the replicas of each host
+   */
+  public record Settings(
+      List<String> options, TlsSettings tls, Duration silenceLimit, Path logs, Launcher launcher) {}
+
+  /** A disk image that the first host serves at this port. */
+  public record Image(Path file, int port) {
+    public String uri() {
+      return "nbd://127.0.0.1:" + port + "/disk";
+    }
+  }
+
+  /** A process that these hosts have started. */
+  public record Replica(Process process, Path log) {}
+
+  private final LocalMachine machine;
+  private final FolderLock lock;
+  private final Settings settings;
+  private final List<Thread> threads = new ArrayList<>();
+  private final List<Replica> replicas = new CopyOnWriteArrayList<>();
+  private final Semaphore exits = new Semaphore(0);
+  private final CompletableFuture<Void> failure = new CompletableFuture<>();
+  private int launched;
+  private int admitted;
+  private PrintStream log;
+  private Registry registry;
+
+  /**
+   * @param lock of the machine; closed with these hosts
+   */
+  public EmbeddedHosts(LocalMachine machine, FolderLock lock, Settings settings) {
+    this.machine = machine;
+    this.lock = lock;
+    this.settings = settings;
+  }
+
+  /** Returns when all three vote. They start no replica before {@link #admit}. */
+  public void start(State state, Optional<Image> image) throws IOException, InterruptedException {
+    if (machine.state().isEmpty()) {
+      machine.deleteHosts(); // their creation was cut short
+      machine.createHosts();
+    }
+    machine.setOptions(settings.options());
+    machine.setState(state);
+    log =
+        new PrintStream(
+            new FileOutputStream(startLog(settings.logs()).toFile(), true), true, UTF_8);
+    CompletableFuture<?>[] ready =
+        LocalMachine.HOSTS.stream()
+            .map(host -> startHost(host, image.filter(it -> host.equals(HostService.FIRST_LOCAL))))
+            .toArray(CompletableFuture<?>[]::new);
+    TlsSettings tls = tlsOf(HostService.FIRST_LOCAL);
+    registry = new Registry(ThisHost.hosts(tls), tls);
+    try {
+      CompletableFuture.anyOf(CompletableFuture.allOf(ready), failure)
+          .get(START.toSeconds(), TimeUnit.SECONDS);
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof VmftException cause ? cause : new IllegalStateException(e);
+    } catch (TimeoutException e) {
+      throw new VmftException(
+          Failure.UNREACHABLE,
+          "the hosts of %s have not started; see %s".formatted(machine.name(), settings.logs()),
+          e);
+    }
+    machine.volume().requireNoConflict(hasReplicas() ? read() : powerOffIfLost());
+  }
+
+  /** The file {@code hosts.log} in a folder; a long one is started anew. */
+  public static Path startLog(Path folder) throws IOException {
+    Path file = DurableFile.createFolders(folder).resolve("hosts.log");
+    if (file.toFile().length() > MAX_LOG_BYTES) {
+      Files.delete(file);
+    }
+    return file;
+  }
+
+  private TlsSettings tlsOf(String host) {
+    return settings.tls().withHostsIn(machine.folderOf(host));
+  }
+
+  private CompletableFuture<Void> startHost(String host, Optional<Image> image) {
+    HostService service =
+        new HostService(
+            machine.folderOf(host).resolve("arbiter"),
+            false,
+            image.map(it -> new ExportArgument("disk", it.file(), Optional.empty(), false)).stream()
+                .toList(),
+            image.map(Image::port).orElse(0),
+            new Alarms(null, null),
+            false,
+            settings.silenceLimit(),
+            (name, file) -> launch(new MachineFolder(host, file.getParent())));
+    int port =
+        ThisHost.hosts(tlsOf(host)).members().stream()
+            .filter(it -> it.name().equals(host))
+            .findFirst()
+            .map(it -> it.port(0))
+            .orElse(0);
+    CompletableFuture<Void> ready = new CompletableFuture<>();
+    EventSink sink =
+        event -> {
+          log.println(host + ": " + event);
+          if (event.name().equals(Event.READY) && event.port() == port) {
+            ready.complete(null);
+          }
+        };
+    Thread thread = Daemon.threads("host-" + host).newThread(() -> run(service, host, sink));
+    threads.add(thread);
+    thread.start();
+    return ready;
+  }
+
+  private void run(HostService service, String host, EventSink sink) {
+    try {
+      service.run(tlsOf(host), sink);
+    } catch (InterruptedException e) {
+      // closed
+    } catch (RuntimeException e) {
+      sink.note(String.valueOf(e.getMessage()));
+      failure.completeExceptionally(e);
+    }
+  }
+
+  /** As the first host sees the arbiter. */
+  public Registry registry() {
+    return registry;
+  }
+
+  public MachineRecord read() throws IOException {
+    return registry.read(machine.name()).machine(machine.name());
+  }
+
+  // ---- replicas --------------------------------------------------------------------------------
+
+  /** Lets the hosts run up to this many processes at a time. */
+  public synchronized void admit(int processes) {
+    admitted = processes;
+  }
+
+  private synchronized Process launch(MachineFolder folder) throws IOException {
+    if (replicas.stream().filter(it -> it.process().isAlive()).count() >= admitted) {
+      throw new IOException("its command admits no further replica yet");
+    }
+    if (machine.volume().exists()) {
+      machine.volume().giveToHosts(read());
+    }
+    // The host reads and limits its own log, which therefore is a link.
+    Path file = settings.logs().resolve(folder.host() + ".log").toAbsolutePath();
+    if (!Files.deleteIfExists(folder.log())) {
+      Files.deleteIfExists(file);
+    }
+    Files.createSymbolicLink(folder.log(), file);
+    Process process = settings.launcher().start(machine.folderOf(folder.host()), file, ++launched);
+    replicas.removeIf(it -> it.log().equals(file) && !it.process().isAlive());
+    replicas.add(new Replica(process, file));
+    var unused = process.onExit().thenRun(this::wake);
+    return process;
+  }
+
+  /** The last process of each host. */
+  public List<Replica> replicas() {
+    return List.copyOf(replicas);
+  }
+
+  /** Also counts those that earlier hosts have started. */
+  public boolean hasReplicas() throws IOException {
+    return replicas.stream().anyMatch(it -> it.process().isAlive()) || machine.hasReplicas();
+  }
+
+  /** Ends the next or present {@link #pause}. Any thread may call this. */
+  public void wake() {
+    exits.release();
+  }
+
+  /** Waits until a replica ends, for at most this long. */
+  public void pause(Duration time) throws InterruptedException {
+    var unused = exits.tryAcquire(time.toNanos(), TimeUnit.NANOSECONDS);
+  }
+
+  /** Ends replicas that watch their input, like a power cut. */
+  public void endReplicas() throws IOException, InterruptedException {
+    admit(0);
+    for (Replica replica : replicas) {
+      replica.process().getOutputStream().close();
+    }
+    for (Replica replica : replicas) {
+      if (!replica.process().waitFor(END.toSeconds(), TimeUnit.SECONDS)) { // it is frozen
+        replica.process().destroyForcibly().waitFor();
+      }
+    }
+  }
+
+  /**
+   * Records that a machine without replicas has lost its memory, unless a store or a file has that.
+   * Hosts on several computers cannot know this, and have to wait out a silence.
+   */
+  private MachineRecord powerOffIfLost() throws IOException {
+    MachineRecord record = read();
+    if (record.phase() != Phase.RUNNING
+        || record.described().isEmpty()
+        || !record.currentStores().isEmpty()) {
+      return record;
+    }
+    for (MachineFolder folder : machine.replicaFolders()) {
+      if (folder.here(record.described().get().blueprint(), Optional.empty()).hasMemoryOf(record)) {
+        return record;
+      }
+    }
+    String off = Holder.off(record.holder().copies()).text();
+    var unused = registry.write(registry.records().claim(record, off, Reliance.NOTHING));
+    return read();
+  }
+
+  // ---- the end ---------------------------------------------------------------------------------
+
+  /**
+   * Ends the hosts if they have nothing to do: no replica runs or is wanted, and no command uses
+   * them. It writes down the machine's state for the commands that find no hosts.
+   *
+   * @return whether they have ended
+   */
+  public boolean closeIfIdle() throws IOException, InterruptedException {
+    if (hasReplicas()) {
+      return false;
+    }
+    try (FileChannel clients = machine.openClients()) {
+      if (clients.tryLock() == null || !stopLaunchingIfIdle(read())) {
+        return false;
+      }
+      MachineRecord record = powerOffIfLost();
+      stopHosts();
+      boolean hasMemory = record.phase() == Phase.SAVED || record.phase() == Phase.RUNNING;
+      if (record.described().isEmpty()
+          || (!hasMemory && machine.state().orElseThrow().isTemporary())) {
+        machine.deleteHosts();
+      } else {
+        machine.volume().takeFromHosts(record);
+        machine.setState(hasMemory ? State.SAVED : State.OFF);
+      }
+      close(); // before the next command may look at the lock
+      return true;
+    }
+  }
+
+  private synchronized boolean stopLaunchingIfIdle(MachineRecord record) throws IOException {
+    boolean wanted =
+        record.phase() != Phase.OFF
+            && record.described().filter(it -> it.wanted() == Wanted.RUNNING).isPresent();
+    if ((wanted && admitted > 0) || hasReplicas()) {
+      return false;
+    }
+    admitted = 0;
+    return true;
+  }
+
+  private void stopHosts() throws InterruptedException {
+    admit(0);
+    if (registry != null) {
+      registry.close();
+      registry = null;
+    }
+    threads.forEach(Thread::interrupt);
+    for (Thread thread : threads) {
+      thread.join(END.toMillis());
+    }
+    threads.clear();
+  }
+
+  /** Leaves the replicas alone. */
+  @Override
+  public void close() throws IOException, InterruptedException {
+    try (lock) {
+      stopHosts();
+      if (log != null) {
+        log.close();
+      }
+    }
+  }
+}

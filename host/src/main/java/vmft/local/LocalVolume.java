@@ -1,0 +1,143 @@
+package vmft.local;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import vmft.core.DurableFile;
+import vmft.core.VmftException;
+import vmft.fleet.Blueprint;
+import vmft.fleet.Copy;
+import vmft.fleet.Holder.Phase;
+import vmft.fleet.MachineRecord;
+import vmft.fleet.VolumeSetting;
+import vmft.nbd.store.FileStore;
+import vmft.up.MachineFolder;
+
+/**
+ * The file {@code volume.img} of a local machine, which {@code vmft run} and backups use.
+ *
+ * <p>While the machine is off, that file is its volume: a second name of the current copy. The name
+ * goes before a replica starts, because another copy may become the current one then. So it never
+ * names old data. If it is a file of its own, it replaces the current copy. The file {@code volume}
+ * beside it has the path and size.
+ */
+public record LocalVolume(LocalMachine machine) {
+  public Path image() {
+    return machine.path().resolve("volume.img");
+  }
+
+  public boolean exists() {
+    return Files.exists(image());
+  }
+
+  /** The last one that a command has used. */
+  public Optional<VolumeSetting> setting() {
+    return machine.read(machine.path().resolve("volume")).map(VolumeSetting::parse);
+  }
+
+  /**
+   * Refuses a setting that would cut the volume off, or hide its data.
+   *
+   * @param keepsPath whether the services' data depend on the setting's path
+   */
+  public void check(VolumeSetting given, boolean keepsPath) {
+    long bytes = image().toFile().length();
+    if (given.bytes() < bytes) {
+      throw VmftException.badInput(
+          "%s has a volume of %d MiB, which can only grow", machine.name(), bytes >> 20);
+    }
+    if (keepsPath) {
+      setting().ifPresent(it -> it.requireSameFolder(given, machine.name()));
+    }
+  }
+
+  /** Creates or enlarges the file, for a machine without hosts. */
+  public void prepare(VolumeSetting volume) throws IOException {
+    if (image().toFile().length() < volume.bytes()) {
+      DurableFile.resize(image(), volume.bytes());
+    }
+    // Older releases served the file. None of their replicas is left if its lock is free.
+    try (FileStore locked = FileStore.open(image(), false)) {
+      Files.deleteIfExists(machine.path().resolve("volume.img.fence"));
+    }
+    remember(volume);
+  }
+
+  private void remember(VolumeSetting volume) throws IOException {
+    machine.write(machine.path().resolve("volume"), volume.toString());
+  }
+
+  /** Gives the volume of a machine that is off its name. */
+  void takeFromHosts(MachineRecord record) throws IOException {
+    Optional<Path> current = onlyCopy(record);
+    if (current.isPresent() && !exists()) {
+      remember(blueprint(record).volume().orElseThrow());
+      DurableFile.adopt(Files.createLink(image(), current.get()));
+    }
+  }
+
+  /** Precedes each start of a replica. */
+  void giveToHosts(MachineRecord record) throws IOException {
+    if (!exists() || blueprint(record).volume().isEmpty()) {
+      return;
+    }
+    if (isCopyOfHost(blueprint(record))) {
+      Files.delete(image());
+      DurableFile.syncName(image());
+      return;
+    }
+    Path current = onlyCopy(record).orElseThrow(this::conflict);
+    try (FileStore locked = FileStore.open(image(), false)) {
+      DurableFile.rename(image(), current);
+      DurableFile.syncName(image());
+    }
+    Files.deleteIfExists(machine.path().resolve("volume.img.fence"));
+  }
+
+  /** Refuses a file that was put here while the machine had memory, which needs its own disk. */
+  void requireNoConflict(MachineRecord record) throws IOException {
+    if (exists()
+        && record.described().flatMap(it -> it.blueprint().volume()).isPresent()
+        && onlyCopy(record).isEmpty()
+        && !isCopyOfHost(blueprint(record))) {
+      throw conflict();
+    }
+  }
+
+  private VmftException conflict() {
+    return VmftException.badInput(
+        "%s was put there while %s was not off, so there are two volumes. Move that file away. Then continue the machine with ./vmft start %2$s, or give it up with ./vmft remove %2$s --discard and put the file back",
+        image(), machine.name());
+  }
+
+  private boolean isCopyOfHost(Blueprint blueprint) throws IOException {
+    for (MachineFolder folder : machine.replicaFolders()) {
+      for (String id : folder.here(blueprint, Optional.empty()).copies()) {
+        if (Files.isSameFile(image(), folder.volume(blueprint, id))) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  /** Empty unless the machine has a volume and no memory. It then has one current copy. */
+  private Optional<Path> onlyCopy(MachineRecord record) {
+    List<Copy> copies = record.currentCopies();
+    if ((record.phase() != Phase.OFF && record.phase() != Phase.NEW)
+        || copies.size() != 1
+        || record.described().flatMap(it -> it.blueprint().volume()).isEmpty()) {
+      return Optional.empty();
+    }
+    return machine.replicaFolders().stream()
+        .filter(it -> it.host().equals(copies.get(0).host()))
+        .findFirst()
+        .map(it -> it.volume(blueprint(record), copies.get(0).id()));
+  }
+
+  private static Blueprint blueprint(MachineRecord record) {
+    return record.description().orElseThrow().blueprint();
+  }
+}
