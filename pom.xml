@@ -32,9 +32,11 @@
     <module>replica</module>
     <module>host</module>
     <module>service</module>
+    <module>debugger</module>
     <module>simulator</module>
     <module>cli</module>
     <module>demo</module>
+    <module>lab</module>
   </modules>
 
   <properties>
@@ -176,7 +178,24 @@
       </dependency>
       <dependency>
         <groupId>vmft</groupId>
+        <artifactId>vmft-debugger</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>vmft</groupId>
+        <artifactId>vmft-debugger</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+        <scope>test</scope>
+      </dependency>
+      <dependency>
+        <groupId>vmft</groupId>
         <artifactId>vmft-cli</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>vmft</groupId>
+        <artifactId>vmft-demo</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

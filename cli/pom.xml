@@ -22,6 +22,10 @@
       <artifactId>vmft-service</artifactId>
     </dependency>
     <dependency>
+      <groupId>vmft</groupId>
+      <artifactId>vmft-debugger</artifactId>
+    </dependency>
+    <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
     </dependency>
@@ -56,6 +60,11 @@
         <dependency>
           <groupId>vmft</groupId>
           <artifactId>vmft-hypervisor</artifactId>
+          <type>test-jar</type>
+        </dependency>
+        <dependency>
+          <groupId>vmft</groupId>
+          <artifactId>vmft-debugger</artifactId>
           <type>test-jar</type>
         </dependency>
       </dependencies>

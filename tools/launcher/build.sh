@@ -104,7 +104,7 @@ build_java() {
   # Libraries and generated code may change with a pom, so remove the old ones. The libraries' archive is useless in another folder.
   if [[ ! -e $STAMPS/java || $(head -n 1 "$STAMPS/java") != "$VMFT_HOME" ||
     -n $(find "$VMFT_HOME" -maxdepth 2 -name pom.xml -newer "$STAMPS/java") ]]; then
-    rm -rf "$VMFT_HOME/demo/target/lib" "$VMFT_HOME"/*/target/{generated-sources,protobuf-maven-plugin}
+    rm -rf "${JARS:?}/lib" "$VMFT_HOME"/*/target/{generated-sources,protobuf-maven-plugin}
   fi
   package_java && archive_classes
 }
@@ -181,7 +181,8 @@ export_test_command() {
   class_path
   export VMFT_CLASSPATH=$LIBRARIES
   for module in "$VMFT_HOME"/*/pom.xml; do
-    [[ $module == */demo/pom.xml && $1 != *demo* ]] || VMFT_CLASSPATH+=:${module%/*}/target/classes
+    [[ $module == */lab/pom.xml && $1 != *lab* || $module == */demo/pom.xml && ! $1 =~ demo|lab ]] ||
+      VMFT_CLASSPATH+=:${module%/*}/target/classes
   done
   VMFT_CLASSPATH+=$(printf ':%s' "$JARS"/lib/{HdrHistogram,postgresql}-*.jar)
 }

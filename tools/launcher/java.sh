@@ -9,7 +9,7 @@
 # that folder.
 
 # What the build leaves behind: vmft's jars and their archives of classes, and the guests. A package has its own folders.
-JARS=$VMFT_HOME/demo/target
+JARS=$VMFT_HOME/lab/target
 GUESTS=$VMFT_HOME/guest-images/build
 
 run_java() {
@@ -84,16 +84,16 @@ lacks_address_space() {
   [[ $(ulimit -v) != unlimited ]]
 }
 
-# Sets CLASS_PATH, and WORKSHOP for what only developers need. Libraries come first, because their archive stays valid only if the
+# Sets CLASS_PATH, and WORKSHOP for what only demos and developers need. Libraries come first, because their archive stays valid only if the
 # class path before them stays the same. picocli leads: it looks for its classes most often.
 class_path() {
   local jar
   WORKSHOP=''
   LIBRARIES=$(echo "$JARS"/lib/picocli-*.jar)
   CLASS_PATH=''
-  for jar in "$JARS"/lib/*.jar "$JARS"/vmft-demo-*.jar; do
+  for jar in "$JARS"/lib/*.jar "$JARS"/vmft-lab-*.jar; do
     case ${jar##*/} in
-      vmft-demo-* | vmft-simulator-* | HdrHistogram-* | postgresql-*) WORKSHOP+=:$jar ;;
+      vmft-lab-* | vmft-demo-* | vmft-simulator-* | HdrHistogram-* | postgresql-*) WORKSHOP+=:$jar ;;
       vmft-*) CLASS_PATH+=:$jar ;;
       picocli-*) ;;
       *) LIBRARIES+=:$jar ;;

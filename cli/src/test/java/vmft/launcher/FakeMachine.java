@@ -65,8 +65,8 @@ final class FakeMachine {
   static final String MAVEN_THAT_BUILDS =
       """
       cd "$VMFT_HOME"
-      mkdir -p demo/target/lib
-      touch demo/target/vmft-demo-1.jar demo/target/lib/library.jar
+      mkdir -p lab/target/lib
+      touch lab/target/vmft-lab-1.jar lab/target/lib/library.jar
       """;
 
   static final String MAKE_THAT_BUILDS =

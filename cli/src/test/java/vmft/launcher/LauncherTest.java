@@ -268,7 +268,7 @@ class LauncherTest {
     Files.createSymbolicLink(machine.clone, moved);
 
     assertThat(machine.vmft("demo").err()).contains("built");
-    assertThat(machine.callsOf("java")).last().asString().contains("/moved/demo/target/classes-");
+    assertThat(machine.callsOf("java")).last().asString().contains("/moved/lab/target/classes-");
     assertThat(machine.vmft("demo").err()).isEmpty();
   }
 

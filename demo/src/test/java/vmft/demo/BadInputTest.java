@@ -40,17 +40,6 @@ class BadInputTest {
   }
 
   @Test
-  void benchRefusesOptionsThatItCouldNotHonour() throws Exception {
-    assertFails(2, Map.of(), List.of("bench", "PROGRAMS", "--only", ","), "--only: expected");
-    assertFails(
-        2,
-        Map.of(),
-        List.of("bench", "PROGRAMS", "SERVICES", "--only", "boot"),
-        "none of the SERVICES");
-    assertFails(2, Map.of(), List.of("bench", "PROGRAMS", "--qemu-runs", "4"), "--qemu-runs");
-  }
-
-  @Test
   void missingUnicornIsNamed() throws Exception {
     Map<String, String> environment =
         Map.of("VMFT_UNICORN", Files.createDirectory(folder.resolve("empty")).toString());

@@ -15,7 +15,7 @@ import vmft.demo.bank.JournalBlock.Transfer;
  * <p>Remembers how far it has read, so that the same bank can be audited after every fault; what it
  * has seen must still be there the next time. Confined to one thread.
  */
-final class Audit {
+public final class Audit {
   /** The accounts after everything audited so far; null before the first audit. */
   private Ledger ledger;
 
@@ -27,7 +27,7 @@ final class Audit {
    * @param newTransfers since the last audit
    * @param acknowledged transfers that clients know of
    */
-  record Result(List<String> findings, long transfers, int newTransfers, int acknowledged) {
+  public record Result(List<String> findings, long transfers, int newTransfers, int acknowledged) {
     boolean passed() {
       return findings.isEmpty();
     }
@@ -38,7 +38,7 @@ final class Audit {
    *
    * @param history of all clients since the last audit
    */
-  Result examine(BankImage image, TransferHistory history) {
+  public Result examine(BankImage image, TransferHistory history) {
     List<Transfer> added = new ArrayList<>();
     List<String> findings = examineBooks(image, added);
     findings.addAll(ClientAudit.compare(added, history.requests()));

@@ -14,7 +14,7 @@ import vmft.nbd.server.ServerEvent.Kind;
 import vmft.replica.Facts;
 
 /** A cluster with one bank's disk, which one pair after another uses. Confined to one thread. */
-final class BankCluster implements AutoCloseable {
+public final class BankCluster implements AutoCloseable {
   private final Cluster cluster;
   private final DiskServer disk;
 
@@ -24,7 +24,8 @@ final class BankCluster implements AutoCloseable {
    * @param folder for logs and for the disk, {@code bank.img}
    * @param imageMib size of the disk, which is blank at first
    */
-  BankCluster(Path folder, int imageMib, boolean capture) throws IOException, InterruptedException {
+  public BankCluster(Path folder, int imageMib, boolean capture)
+      throws IOException, InterruptedException {
     cluster = new Cluster(folder);
     try {
       cluster.startServices(capture);
@@ -43,14 +44,14 @@ final class BankCluster implements AutoCloseable {
    *
    * @param options further options for both replicas
    */
-  Pair startBackup(Path folder, boolean traced, String... options) throws IOException {
+  public Pair startBackup(Path folder, boolean traced, String... options) throws IOException {
     List<String> all = new ArrayList<>(List.of("--disk", disk.uri()));
     all.addAll(List.of(options));
     return cluster.startPair(folder, new Pair.Settings("bank", null, traced, all));
   }
 
   /** Attaches clients and waits until the bank answers. */
-  BankWorkload attachClients() throws IOException, InterruptedException {
+  public BankWorkload attachClients() throws IOException, InterruptedException {
     return BankWorkload.attach(cluster.switchAddress().toSocketAddress());
   }
 

@@ -27,7 +27,7 @@ import java.util.zip.CRC32;
  * @param checkpoints the complete ones, oldest first; at most two
  * @param journal its complete blocks by number
  */
-record BankImage(
+public record BankImage(
     long bank,
     int firstBalance,
     int journalBlocks,
@@ -54,7 +54,7 @@ record BankImage(
   private static final long MAGIC = 0x4b4e414254464d56L; // "VMFTBANK"
 
   /** An image does not belong to a bank. The message is one line for the user. */
-  static final class NotABankException extends Exception {
+  public static final class NotABankException extends Exception {
     private static final long serialVersionUID = 1L;
 
     NotABankException(String message) {
@@ -113,7 +113,7 @@ record BankImage(
     }
   }
 
-  static BankImage parse(byte[] image) throws NotABankException {
+  public static BankImage parse(byte[] image) throws NotABankException {
     ByteBuffer bytes = ByteBuffer.wrap(image);
     requireSectors(bytes, 1);
     ByteBuffer superblock = sectors(bytes, 0, 1);

@@ -21,7 +21,7 @@ import vmft.packet.Ipv4Address;
 import vmft.packet.MacAddress;
 
 /** Clients that request random transfers from the bank. Confined to one thread. */
-final class BankWorkload implements AutoCloseable {
+public final class BankWorkload implements AutoCloseable {
   private static final Ipv4Address ADDRESS = Ipv4Address.parse("10.0.2.90");
   private static final MacAddress MAC = MacAddress.parse("02:00:00:00:00:90");
   private static final Duration ATTACH_TIMEOUT = Duration.ofSeconds(10);
@@ -42,7 +42,7 @@ final class BankWorkload implements AutoCloseable {
   }
 
   /** Attaches to a switch and waits until the bank answers. */
-  static BankWorkload attach(InetSocketAddress switchAddress)
+  public static BankWorkload attach(InetSocketAddress switchAddress)
       throws IOException, InterruptedException {
     BankWorkload workload =
         new BankWorkload(
@@ -64,7 +64,7 @@ final class BankWorkload implements AutoCloseable {
     return new BankClient(host.stack(), SwitchCapture.GUEST, id, timeout);
   }
 
-  void start(int count, long seed) {
+  public void start(int count, long seed) {
     for (int number = 0; number < count; number++) {
       BankClient client = client(REQUEST_TIMEOUT);
       clients.add(client);
@@ -80,7 +80,7 @@ final class BankWorkload implements AutoCloseable {
   }
 
   /** Interrupts the clients; the outcome of their last requests stays unknown. */
-  void abort() throws InterruptedException {
+  public void abort() throws InterruptedException {
     threads.stop(Duration.ZERO);
   }
 
@@ -91,7 +91,7 @@ final class BankWorkload implements AutoCloseable {
    * @return the bank's state before it stopped
    * @throws ClusterException if the bank or its machine does not stop
    */
-  State shutDown(VmftProcess replica) throws InterruptedException {
+  public State shutDown(VmftProcess replica) throws InterruptedException {
     threads.stop(STOP_TIMEOUT);
     State state = state();
     try (BankClient client = client(Duration.ofSeconds(5))) {
@@ -110,7 +110,7 @@ final class BankWorkload implements AutoCloseable {
    *
    * @throws ClusterException if it does not answer within 5 s
    */
-  State state() throws InterruptedException {
+  public State state() throws InterruptedException {
     return queryState(Duration.ofSeconds(5))
         .orElseThrow(() -> new ClusterException("the guest bank does not answer"));
   }
@@ -121,11 +121,11 @@ final class BankWorkload implements AutoCloseable {
     }
   }
 
-  ClientThreads threads() {
+  public ClientThreads threads() {
     return threads;
   }
 
-  TransferHistory history() {
+  public TransferHistory history() {
     return history;
   }
 

@@ -22,7 +22,7 @@ import vmft.trace.TraceReader;
  * Audits the disk of a {@link BankCluster} after each pair that used it: the bank's books, and
  * every sector against the survivor's log. Confined to one thread.
  */
-final class DiskAudit {
+public final class DiskAudit {
   private final BankCluster bank;
   private final Audit audit = new Audit();
 
@@ -32,7 +32,7 @@ final class DiskAudit {
   private byte[] now;
 
   /** Takes the current image as the starting point. */
-  DiskAudit(BankCluster bank) throws IOException {
+  public DiskAudit(BankCluster bank) throws IOException {
     this.bank = bank;
     this.now = Files.readAllBytes(bank.disk().image());
   }
@@ -42,7 +42,8 @@ final class DiskAudit {
    *
    * @param history of all clients since the last audit
    */
-  Audit.Result examineBooks(TransferHistory history) throws IOException, InterruptedException {
+  public Audit.Result examineBooks(TransferHistory history)
+      throws IOException, InterruptedException {
     bank.awaitDiskClosed();
     before = now;
     now = Files.readAllBytes(bank.disk().image());
@@ -58,7 +59,7 @@ final class DiskAudit {
    *
    * @param trace of a machine that powered off after the last but one audit
    */
-  ImpliedDisk replayLog(Path trace) throws IOException {
+  public ImpliedDisk replayLog(Path trace) throws IOException {
     ImpliedDisk implied = new ImpliedDisk(before.clone());
     try (TraceReader entries = TraceReader.open(trace);
         OfflineReplay replay =
@@ -75,7 +76,7 @@ final class DiskAudit {
   }
 
   /** Saves both images for an investigation. */
-  void saveImages(Path folder) throws IOException {
+  public void saveImages(Path folder) throws IOException {
     Files.write(folder.resolve("before.img"), before);
     Files.write(folder.resolve("after.img"), now);
   }
@@ -84,7 +85,7 @@ final class DiskAudit {
    * What a disk must contain after all requests in a log, executed in order. The bank never has two
    * requests for the same sector in flight, so the order is unambiguous.
    */
-  static final class ImpliedDisk {
+  public static final class ImpliedDisk {
     private static final int SECTOR_BYTES = 512;
     private static final int MAX_FINDINGS = 10;
 
@@ -140,12 +141,12 @@ final class DiskAudit {
       }
     }
 
-    List<String> findings() {
+    public List<String> findings() {
       return findings;
     }
 
     /** How many requests were applied. */
-    int requests() {
+    public int requests() {
       return requests;
     }
   }

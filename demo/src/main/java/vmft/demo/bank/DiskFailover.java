@@ -31,7 +31,7 @@ import vmft.replica.Milestone;
  * A bank whose primary fails while some of its disk writes are still in the network. The backup
  * must reissue them; if the old ones arrive later, the disk server must refuse them.
  */
-final class DiskFailover implements Workload {
+public final class DiskFailover implements Workload {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   /** Writes that must be in the network before the fault. */
@@ -198,7 +198,7 @@ final class DiskFailover implements Workload {
   }
 
   /** How many disk requests a replica sent again when it went live. */
-  static int reissuedRequests(VmftProcess replica) {
+  public static int reissuedRequests(VmftProcess replica) {
     return replica
         .first(Milestone.Kind.DISK_REQUESTS_REISSUED)
         .map(event -> event.facts().requests())

@@ -99,7 +99,7 @@ public final class PoweredHosts implements AutoCloseable {
   }
 
   /** Describes the machine further, before its first start. */
-  void addOptions(String... more) {
+  public void addOptions(String... more) {
     options.addAll(List.of(more));
   }
 

@@ -1,2 +1,2 @@
-/** The {@code vmft} commands that production processes lack: demos and {@code vmft dev}. */
+/** {@code vmft demo}, and the commands that check its results. */
 package vmft.demo.commands;

@@ -35,17 +35,17 @@ import vmft.up.Lookout;
  * The hosts a, b and c of {@code tools/lab}, each with its own disk, certificate and {@code vmft
  * host}. This process is their administrator and their client. Confined to one thread.
  */
-final class LabHosts implements AutoCloseable {
-  static final List<String> NAMES = List.of("a", "b", "c");
-  static final String BRIDGE = "br0";
+public final class LabHosts implements AutoCloseable {
+  public static final List<String> NAMES = List.of("a", "b", "c");
+  public static final String BRIDGE = "br0";
 
   /** Free in the lab's network. */
-  static final String GUEST_ADDRESS = "10.77.0.50";
+  public static final String GUEST_ADDRESS = "10.77.0.50";
 
-  static final Duration PATIENCE = Duration.ofMinutes(5);
+  public static final Duration PATIENCE = Duration.ofMinutes(5);
 
   /** Turns the arguments of vmft into a command line of this release. */
-  static final UnaryOperator<List<String>> THIS_RELEASE =
+  public static final UnaryOperator<List<String>> THIS_RELEASE =
       arguments -> VmftProcess.commandLine(List.of(), arguments);
 
   private static final String LAB = System.getenv("VMFT_LAB");
@@ -65,7 +65,7 @@ final class LabHosts implements AutoCloseable {
    *
    * @param bridged whether each host has its card in {@link #BRIDGE}
    */
-  LabHosts(Path folder, boolean bridged) throws IOException, InterruptedException {
+  public LabHosts(Path folder, boolean bridged) throws IOException, InterruptedException {
     this.folder = folder.toAbsolutePath();
     this.bridged = bridged;
     Path certs = this.folder.resolve("certs");
@@ -90,14 +90,14 @@ final class LabHosts implements AutoCloseable {
   }
 
   /** Refuses a command that was typed outside a lab. */
-  static void requireLab(String command) {
+  public static void requireLab(String command) {
     if (LAB == null) {
       throw VmftException.badInput(
           "this needs the hosts of a lab; type as root: tools/lab up --fast ./vmft " + command);
     }
   }
 
-  Path home(String host) {
+  public Path home(String host) {
     return folder.resolve(host);
   }
 
@@ -122,7 +122,7 @@ final class LabHosts implements AutoCloseable {
   // ---- commands --------------------------------------------------------------------------------
 
   /** Runs a command of {@code tools/lab}. */
-  void lab(String... command) throws IOException, InterruptedException {
+  public void lab(String... command) throws IOException, InterruptedException {
     var unused =
         Programs.output(
             new ProcessBuilder(Stream.concat(Stream.of(LAB), Stream.of(command)).toList()));
@@ -137,12 +137,12 @@ final class LabHosts implements AutoCloseable {
   }
 
   /** Types a command of vmft on a host, and returns what it has printed. */
-  String type(String host, List<String> arguments) throws IOException, InterruptedException {
+  public String type(String host, List<String> arguments) throws IOException, InterruptedException {
     return Programs.output(command(host, THIS_RELEASE, arguments));
   }
 
   /** Starts a command that runs on. What it prints goes to {@code COMMAND-HOST.log}. */
-  Process start(String host, UnaryOperator<List<String>> release, List<String> arguments)
+  public Process start(String host, UnaryOperator<List<String>> release, List<String> arguments)
       throws IOException {
     Path log = folder.resolve(arguments.get(0) + "-" + host + ".log");
     return command(host, release, arguments)
@@ -152,7 +152,7 @@ final class LabHosts implements AutoCloseable {
   }
 
   /** Starts {@code vmft host} on every host, and waits until all vote. */
-  void startAll(List<String> service) throws IOException, InterruptedException {
+  public void startAll(List<String> service) throws IOException, InterruptedException {
     for (String host : NAMES) {
       var unused = start(host, THIS_RELEASE, service);
     }
@@ -166,25 +166,25 @@ final class LabHosts implements AutoCloseable {
   // ---- power -----------------------------------------------------------------------------------
 
   /** Power cuts tear what stores have not synced, from now on. */
-  void tear(TornLogs logs) {
+  public void tear(TornLogs logs) {
     tearing = Optional.of(logs);
   }
 
   /** Sets system properties, such as {@code -Da=b}, in every process that starts from now on. */
-  void setProperties(List<String> options) {
+  public void setProperties(List<String> options) {
     environment =
         options.isEmpty() ? List.of() : List.of("JAVA_TOOL_OPTIONS=" + String.join(" ", options));
   }
 
   /** All at the same moment, as far as processes can tell. */
-  void freezeAll() throws IOException, InterruptedException {
+  public void freezeAll() throws IOException, InterruptedException {
     var unused =
         Programs.output(
             new ProcessBuilder(
                 "sh", "-c", "for host in a b c; do \"$0\" freeze $host & done; wait", LAB));
   }
 
-  void cutPower(String host) throws IOException, InterruptedException {
+  public void cutPower(String host) throws IOException, InterruptedException {
     if (tearing.isPresent()) {
       lab("freeze", host);
       tearing.get().beforeCut(home(host));
@@ -195,7 +195,7 @@ final class LabHosts implements AutoCloseable {
   }
 
   /** The host starts {@code vmft host}, as systemd would. */
-  void boot(String host, List<String> service) throws IOException, InterruptedException {
+  public void boot(String host, List<String> service) throws IOException, InterruptedException {
     lab("boot", host);
     if (tearing.isPresent()) {
       tearing.get().afterBoot(home(host));
@@ -224,12 +224,12 @@ final class LabHosts implements AutoCloseable {
 
   /** Something that may not be there yet. */
   @FunctionalInterface
-  interface Look<T> {
+  public interface Look<T> {
     Optional<T> take() throws IOException, InterruptedException;
   }
 
   /** Looks until it is there. Hosts without a majority are asked again. */
-  <T> T await(String problem, Look<T> look) throws InterruptedException {
+  public <T> T await(String problem, Look<T> look) throws InterruptedException {
     long end = System.nanoTime() + PATIENCE.toNanos();
     String failure = "";
     while (System.nanoTime() < end) {
@@ -248,12 +248,12 @@ final class LabHosts implements AutoCloseable {
         "%s within %d s%s; see %s".formatted(problem, PATIENCE.toSeconds(), failure, folder));
   }
 
-  Fleet fleet() throws IOException {
+  public Fleet fleet() throws IOException {
     return registry.read();
   }
 
   /** What a machine's live replica says. Unlike {@link #status}, it asks no silent host. */
-  Optional<ReplicaStatus> holder(String machine) throws IOException {
+  public Optional<ReplicaStatus> holder(String machine) throws IOException {
     return new Lookout(registry, tls, machine)
         .look(false, Duration.ofSeconds(1))
         .holder()
@@ -266,7 +266,7 @@ final class LabHosts implements AutoCloseable {
   }
 
   /** Waits until every machine's status is as wanted, and returns the first one. */
-  Checkup awaitStatus(Predicate<Checkup> wanted) throws InterruptedException {
+  public Checkup awaitStatus(Predicate<Checkup> wanted) throws InterruptedException {
     return await(
         "vmft status did not say what it should",
         () -> {
@@ -281,7 +281,7 @@ final class LabHosts implements AutoCloseable {
   }
 
   /** Waits until every machine is PROTECTED, and reached through every host. */
-  Checkup awaitProtection() throws InterruptedException {
+  public Checkup awaitProtection() throws InterruptedException {
     return awaitStatus(
         it ->
             it.health().level() == Health.Level.PROTECTED

@@ -6,7 +6,7 @@ import java.util.Random;
 import vmft.demo.scenario.Proof;
 
 /** Transfers money between accounts in PostgreSQL, one transaction after the other. */
-final class Banker implements AutoCloseable {
+public final class Banker implements AutoCloseable {
   private static final int ACCOUNTS = 100;
   private static final int FIRST_BALANCE = 1_000;
 
@@ -16,14 +16,14 @@ final class Banker implements AutoCloseable {
   private int sent;
   private int committed;
 
-  Banker(PostgresClient postgres, int number, long seed) {
+  public Banker(PostgresClient postgres, int number, long seed) {
     this.postgres = postgres;
     this.number = number;
     this.random = new Random(seed + number);
   }
 
   /** Creates the accounts, and a journal of all transfers. */
-  static void createAccounts(PostgresClient postgres) throws IOException {
+  public static void createAccounts(PostgresClient postgres) throws IOException {
     postgres.query(
         """
         create table accounts (id int primary key, balance int not null);
@@ -35,7 +35,7 @@ final class Banker implements AutoCloseable {
   }
 
   /** Bankers lock accounts in the same order, so they never wait for each other in a circle. */
-  void request() throws IOException {
+  public void request() throws IOException {
     int low = 1 + random.nextInt(ACCOUNTS - 1);
     int high = low + 1 + random.nextInt(ACCOUNTS - low);
     int amount = random.nextInt(201) - 100;
@@ -53,7 +53,8 @@ final class Banker implements AutoCloseable {
   }
 
   /** Compares the database with what bankers were told. They must have stopped. */
-  static void audit(PostgresClient postgres, List<Banker> bankers, Proof proof) throws IOException {
+  public static void audit(PostgresClient postgres, List<Banker> bankers, Proof proof)
+      throws IOException {
     int committed = 0;
     int found = 0;
     for (Banker banker : bankers) {

@@ -101,7 +101,7 @@ public record Ext4Image(Path file) {
   /**
    * Writes a file that belongs to root, in the place of an older one. No machine may use the disk.
    */
-  void write(String path, String content, String permissions)
+  public void write(String path, String content, String permissions)
       throws IOException, InterruptedException {
     Path source = Files.createTempFile("vmft-file", "");
     try {

@@ -10,10 +10,10 @@ import vmft.cluster.ClusterException;
  * the demos have to prove that the first connection survives. Confined to one thread, except {@link
  * #close}.
  */
-abstract class GuestClient implements AutoCloseable {
+public abstract class GuestClient implements AutoCloseable {
   /** Opens a connection. */
   @FunctionalInterface
-  interface Connector<T> {
+  public interface Connector<T> {
     T connect() throws IOException;
   }
 
@@ -23,7 +23,7 @@ abstract class GuestClient implements AutoCloseable {
    *
    * @param patience how long to retry
    */
-  static <T extends GuestClient> T connect(Duration patience, Connector<T> connector)
+  public static <T extends GuestClient> T connect(Duration patience, Connector<T> connector)
       throws InterruptedException {
     long deadline = System.nanoTime() + patience.toNanos();
     while (true) {

@@ -48,7 +48,8 @@ public final class LinuxBoot {
   }
 
   /** Waits until a guest of {@code vmft image linux} is ready and the backup has caught up. */
-  static void await(ConsoleProcess console, Pair pair, Screen screen) throws InterruptedException {
+  public static void await(ConsoleProcess console, Pair pair, Screen screen)
+      throws InterruptedException {
     await(READY, console, pair, screen);
   }
 
@@ -57,7 +58,7 @@ public final class LinuxBoot {
    *
    * @throws ClusterException after ten minutes, or if a replica exits
    */
-  static void await(String text, ConsoleProcess console, Pair pair, Screen screen)
+  public static void await(String text, ConsoleProcess console, Pair pair, Screen screen)
       throws InterruptedException {
     long start = System.nanoTime();
     Optional<ConsoleProcess.Line> ready = Optional.empty();

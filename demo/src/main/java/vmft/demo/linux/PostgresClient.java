@@ -17,13 +17,13 @@ import java.util.Properties;
  * One connection to PostgreSQL as its superuser, whom the server must trust. It uses pgjdbc without
  * a pool, so a connection that breaks stays broken.
  */
-final class PostgresClient extends GuestClient {
+public final class PostgresClient extends GuestClient {
   private final Connection connection;
 
   /**
    * @param timeout for the connection, and for each answer; rounded up to seconds
    */
-  PostgresClient(InetSocketAddress address, Duration timeout) throws IOException {
+  public PostgresClient(InetSocketAddress address, Duration timeout) throws IOException {
     String seconds = Long.toString(timeout.plusMillis(999).toSeconds());
     Properties settings = new Properties();
     settings.setProperty("user", "postgres");
@@ -56,7 +56,7 @@ final class PostgresClient extends GuestClient {
    *
    * @return the first column of every row
    */
-  List<String> query(String statements) throws IOException {
+  public List<String> query(String statements) throws IOException {
     List<String> rows = new ArrayList<>();
     try (Statement statement = connection.createStatement()) {
       statement.setEscapeProcessing(false);

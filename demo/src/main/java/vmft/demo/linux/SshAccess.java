@@ -7,13 +7,14 @@ import java.util.List;
 import vmft.channel.HostAndPort;
 
 /** Lets a demo's clients log in to its Debian guest. */
-final class SshAccess {
+public final class SshAccess {
   private static final String KEY = "ssh-key";
 
   private SshAccess() {}
 
   /** Copies the guest's disk to the run folder and puts a new key on the copy. */
-  static Ext4Image prepareDisk(Path guest, Path folder) throws IOException, InterruptedException {
+  public static Ext4Image prepareDisk(Path guest, Path folder)
+      throws IOException, InterruptedException {
     Ext4Image image = new Ext4Image(guest.resolve("disk.img")).copyTo(folder.resolve("disk.img"));
     Path key = folder.resolve(KEY);
     Ext4Image.requireSuccess("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key.toString());
@@ -22,7 +23,7 @@ final class SshAccess {
   }
 
   /** Opens a shell without a terminal, as root. */
-  static List<String> command(Path folder, HostAndPort ssh) {
+  public static List<String> command(Path folder, HostAndPort ssh) {
     return List.of(
         "ssh",
         "-T",

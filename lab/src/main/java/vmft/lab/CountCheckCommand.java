@@ -1,0 +1,65 @@
+package vmft.lab;
+
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+import vmft.cli.ConsoleOptions;
+import vmft.cli.ExitStatus;
+import vmft.cli.MachineOptions;
+import vmft.conformance.CountCheck;
+import vmft.event.EventSink;
+import vmft.log.MachineIdentity;
+import vmft.machine.Machine;
+import vmft.replay.DigestSchedule;
+import vmft.replica.runtime.NetworkInput;
+import vmft.replica.runtime.RunningReplica;
+import vmft.replica.runtime.World;
+import vmft.run.DiskAttachment;
+import vmft.tls.TlsSettings;
+
+@Command(
+    name = "count-check",
+    description = {
+      "Check that both ways of counting instructions agree.",
+      "Runs a guest until it powers off, and counts its instructions by blocks and individually.",
+      "Exit code 5 if the counts differ at any log entry."
+    },
+    mixinStandardHelpOptions = true)
+final class CountCheckCommand implements Callable<Integer> {
+  @Mixin private MachineOptions options;
+  @Mixin private ConsoleOptions consoleOptions;
+  @Spec private CommandSpec spec;
+
+  @Override
+  public Integer call() throws InterruptedException {
+    CountCheck comparison = new CountCheck();
+    EventSink events = EventSink.human(System.err);
+    try (Machine machine = options.machine(comparison);
+        DiskAttachment disk = options.disk().tell(events);
+        ConsoleOptions.Console console =
+            consoleOptions.open(TlsSettings.LOCAL_ONLY, false, events)) {
+      MachineIdentity own = options.identity("count-check", machine);
+      disk.begin(own);
+      run(machine, own, disk.addTo(World.withoutNetwork(console)), comparison);
+    }
+    spec.commandLine().getErr().println("count-check: " + comparison.verdict());
+    return (comparison.holds() ? ExitStatus.OK : ExitStatus.DIVERGED).code();
+  }
+
+  private void run(Machine machine, MachineIdentity own, World world, CountCheck comparison)
+      throws InterruptedException {
+    try (RunningReplica replica =
+        RunningReplica.unprotected(
+            machine,
+            own.powerOnEpochNanos(),
+            world,
+            new NetworkInput(),
+            entry -> comparison.compare(),
+            DigestSchedule.OFF,
+            milestone -> {})) {
+      replica.awaitEnd();
+    }
+  }
+}

@@ -1,0 +1,160 @@
+package vmft.lab;
+
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.function.Consumer;
+import java.util.stream.LongStream;
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+import picocli.CommandLine.TypeConversionException;
+import vmft.cli.ExitStatus;
+import vmft.cli.Seeds;
+import vmft.sim.Report;
+import vmft.sim.Rule;
+import vmft.sim.Simulation;
+import vmft.sim.StoreSimulation;
+import vmft.sim.Story;
+import vmft.sim.fleet.ArbiterLoad;
+import vmft.sim.fleet.FleetSimulation;
+
+@Command(
+    name = "simulate",
+    description = "Test the failover protocol in simulated runs with random faults.",
+    footer = {
+      "",
+      "A seed determines a whole run: its faults, delays and settings. Without options,"
+          + " the command runs 1000 new seeds and stops at the first failure."
+    },
+    mixinStandardHelpOptions = true)
+final class SimulateCommand implements Callable<Integer> {
+  private static final long DEFAULT_COUNT = 1_000;
+  private static final int LOAD_MACHINES = 1_000;
+  private static final int LOAD_HOSTS = 100;
+
+  /** The end of a run of either simulator. */
+  private record Outcome(boolean passed, Object text) {}
+
+  private static final class RuleConverter implements ITypeConverter<Rule> {
+    @Override
+    public Rule convert(String text) {
+      try {
+        return Rule.parse(text);
+      } catch (IllegalArgumentException e) {
+        throw new TypeConversionException(e.getMessage());
+      }
+    }
+  }
+
+  private static final class Which {
+    @Option(names = "--seed", paramLabel = "N", description = "Run one seed.")
+    private Long seed;
+
+    @Option(names = "--seeds", paramLabel = "FIRST..LAST", description = "Run a range of seeds.")
+    private Seeds seeds;
+
+    @Option(names = "--count", paramLabel = "N", description = "Run N new seeds (default: 1000).")
+    private Long count;
+
+    @Option(
+        names = "--without",
+        paramLabel = "RULE",
+        converter = RuleConverter.class,
+        description =
+            "Switch off one rule of the protocol, and print the shortest story in which a client is"
+                + " lied to. Rules: ${COMPLETION-CANDIDATES}.")
+    private Rule rule;
+
+    @Option(
+        names = "--load",
+        description = "With --fleet: print the arbiter's load for 1000 machines on 100 hosts.")
+    private boolean load;
+  }
+
+  @ArgGroup private Which which;
+
+  @Option(
+      names = {"-v", "--verbose"},
+      description = "Print every event of the run; requires --seed.")
+  private boolean verbose;
+
+  @Option(
+      names = "--fleet",
+      description = "Simulate hosts, machines and operators instead of one pair of replicas.")
+  private boolean fleet;
+
+  @Option(
+      names = "--stores",
+      description = "Simulate a durable machine whose hosts lose power, and whose disks fail.")
+  private boolean stores;
+
+  @Spec private CommandSpec spec;
+
+  @Override
+  public Integer call() {
+    if (stores && (fleet || (which != null && which.rule != null))) {
+      throw new ParameterException(
+          spec.commandLine(), "--stores cannot be combined with --fleet or --without");
+    }
+    if (which != null && (fleet ? which.rule != null : which.load)) {
+      throw new ParameterException(
+          spec.commandLine(),
+          fleet ? "--without cannot be combined with --fleet" : "--load needs --fleet");
+    }
+    if (which != null && which.load) {
+      spec.commandLine().getOut().println(ArbiterLoad.of(LOAD_MACHINES, LOAD_HOSTS));
+      return ExitStatus.OK.code();
+    }
+    if (which != null && which.rule != null) {
+      spec.commandLine().getOut().println(Story.shortest(which.rule).orElseThrow());
+      return ExitStatus.OK.code();
+    }
+    if (which != null && which.seed != null) {
+      return print(run(which.seed, verbose));
+    }
+    if (which != null && which.seeds != null) {
+      return runAll(which.seeds);
+    }
+    return runAll(Seeds.random(which == null ? DEFAULT_COUNT : Math.max(1, which.count)));
+  }
+
+  private Outcome run(long seed, boolean tells) {
+    Consumer<String> story = spec.commandLine().getOut()::println;
+    if (fleet) {
+      FleetSimulation.Result result =
+          tells ? FleetSimulation.run(seed, story) : FleetSimulation.run(seed);
+      return new Outcome(result.passed(), result);
+    }
+    Consumer<String> listener = tells ? story : null;
+    Report report = stores ? StoreSimulation.run(seed, listener) : Simulation.run(seed, listener);
+    return new Outcome(report.passed(), report);
+  }
+
+  private int runAll(Seeds seeds) {
+    Seeds.Progress progress = new Seeds.Progress(seeds);
+    Optional<Outcome> failure =
+        LongStream.rangeClosed(seeds.first(), seeds.last())
+            .parallel()
+            .mapToObj(seed -> run(seed, false))
+            .peek(report -> progress.seedDone())
+            .filter(report -> !report.passed())
+            .findAny();
+    progress.clear();
+    if (failure.isPresent()) {
+      return print(failure.get());
+    }
+    spec.commandLine()
+        .getOut()
+        .printf("All seeds passed: %d..%d (%s)%n", seeds.first(), seeds.last(), progress);
+    return ExitStatus.OK.code();
+  }
+
+  private int print(Outcome report) {
+    spec.commandLine().getOut().println(report.text());
+    return (report.passed() ? ExitStatus.OK : ExitStatus.FAILED).code();
+  }
+}

@@ -1,0 +1,226 @@
+package vmft.soak;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.ToLongFunction;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import vmft.cli.Ranges;
+import vmft.cluster.Cluster;
+import vmft.cluster.ClusterException;
+import vmft.cluster.Pair;
+import vmft.cluster.VmftProcess;
+import vmft.core.VmftException;
+import vmft.demo.harness.Await;
+import vmft.demo.harness.ConsoleProcess;
+import vmft.demo.linux.LinuxBoot;
+import vmft.demo.scenario.Demo;
+import vmft.net.GatewayPort;
+import vmft.replica.Milestone;
+
+/** {@code vmft soak connections}: the same TCP connections through many slow takeovers. */
+@Command(
+    name = "connections",
+    description = {
+      "Keep ssh, a subscription, a download, an upload and an idle connection open through many"
+          + " takeovers. Each time, frames are lost, the live replica is killed, and its backup is"
+          + " frozen for the length of the outage.",
+      "Run it in the lab: tools/lab up ./vmft soak connections",
+      ""
+    },
+    footer = {
+      "",
+      "Exit codes: 0 no connection hung, and every byte arrived once; 1 otherwise; 2 wrong usage; 3"
+          + " no such guest."
+    },
+    mixinStandardHelpOptions = true)
+public final class SoakConnectionsCommand extends Demo {
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
+
+  /** Every stream sends something in this time. */
+  private static final long LOSS_MILLIS = 300;
+
+  /** The lab's eth0 is a TAP interface, which a replica takes for another machine's port. */
+  private static final String MAKE_BRIDGE =
+      """
+      set -e
+      address=$(ip -brief -4 address show eth0 | awk '{ print $3 }')
+      ip address flush dev eth0
+      ip link add br0 type bridge
+      ip link add lab up type bridge
+      ip link add cable up master br0 type veth peer name plug
+      ip link set plug master lab up
+      ip link set eth0 master lab
+      ip address add "$address" dev br0
+      ip link set br0 up
+      """;
+
+  @Option(
+      names = "--outages",
+      paramLabel = "SECONDS",
+      split = ",",
+      defaultValue = "1,5,30",
+      description = "Lengths of the outages, each 1 to 600 (default ${DEFAULT-VALUE}).")
+  private List<Integer> outages;
+
+  @Option(
+      names = "--times",
+      paramLabel = "N",
+      defaultValue = "20",
+      description = "Takeovers for each length (default ${DEFAULT-VALUE}).")
+  private int times;
+
+  @Option(
+      names = "--bridge",
+      description = "Reach the guest through a bridge on each host instead of published ports.")
+  private boolean bridge;
+
+  private Path guest;
+
+  /**
+   * One takeover.
+   *
+   * @param outageMillis from the kill until the backup was live
+   * @param pauseMillis for each connection, the longest wait for a line after that, before a new
+   *     backup joins
+   */
+  record Round(int plannedSeconds, long outageMillis, Map<String, Long> pauseMillis) {}
+
+  /** A failure ends the run with an error instead. */
+  record Survival(boolean verdict, List<Round> rounds, Map<String, Long> checkedBytes)
+      implements Result {}
+
+  @Override
+  protected void checkOptions() {
+    outages.forEach(seconds -> Ranges.require("--outages", seconds, 1, 600));
+    Ranges.require("--times", times, 1, 1000);
+    if (!Cluster.isInLab()) {
+      throw VmftException.badInput(
+          "this soak needs hosts whose links it can cut; run: tools/lab up ./vmft soak connections");
+    }
+    guest = LinuxBoot.guest("linux --package dropbear", "linux-dropbear");
+  }
+
+  @Override
+  protected Result run() throws IOException, InterruptedException {
+    printStart("seven");
+    // A busy host must not cause a takeover. A killed replica is noticed without the limit.
+    List<String> options = new ArrayList<>(List.of("--silence-limit", "60000"));
+    try (Cluster cluster = new Cluster(folder());
+        OpenConnections connections = new OpenConnections(prepareNetwork(cluster, options))) {
+      cluster.startServices(false);
+      Pair.Settings settings = new Pair.Settings(guest.toString(), null, false, options);
+      try (Pair pair = startPair(cluster, settings, screen())) {
+        try (ConsoleProcess console = ConsoleProcess.attach(cluster, pair)) {
+          LinuxBoot.await(console, pair, screen());
+        }
+        connections.open(folder().resolve("ssh.log"));
+        List<Round> rounds = new ArrayList<>();
+        for (int time = 0; time < times; time++) {
+          for (int seconds : outages) {
+            Round round =
+                takeOver(cluster, pair, connections, seconds, time % 2 == 0 ? "out" : "in");
+            rounds.add(round);
+            printProgress(
+                "%3d  outage of %d ms; then pauses in ms: %s"
+                    .formatted(rounds.size(), round.outageMillis, round.pauseMillis));
+          }
+        }
+        return summarize(rounds, connections);
+      }
+    }
+  }
+
+  /** Adds the replicas' options for the network, and returns where clients reach each port. */
+  private Map<Integer, InetSocketAddress> prepareNetwork(Cluster cluster, List<String> options)
+      throws IOException, InterruptedException {
+    if (bridge) {
+      cluster.changeLink("on", "a", "sh", "-c", MAKE_BRIDGE);
+      cluster.changeLink("on", "b", "sh", "-c", MAKE_BRIDGE);
+      cluster.changeLink(
+          "on", "witness", "ip", "address", "add", GatewayPort.GATEWAY + "/24", "dev", "eth0");
+      options.addAll(List.of("--bridge", "br0"));
+    }
+    Map<Integer, InetSocketAddress> addresses = new HashMap<>();
+    for (int port : OpenConnections.GUEST_PORTS) {
+      addresses.put(
+          port,
+          bridge
+              ? new InetSocketAddress(GatewayPort.GUEST.toString(), port)
+              : new InetSocketAddress(
+                  InetAddress.getLoopbackAddress(), cluster.publish(port).port()));
+    }
+    return addresses;
+  }
+
+  /**
+   * @param lostDirection of the frames that the clients' host loses just before
+   */
+  private static Round takeOver(
+      Cluster cluster, Pair pair, OpenConnections connections, int seconds, String lostDirection)
+      throws IOException, InterruptedException {
+    VmftProcess victim = pair.live();
+    VmftProcess survivor = pair.standby();
+    cluster.changeLink("cut", "witness", lostDirection);
+    TimeUnit.MILLISECONDS.sleep(LOSS_MILLIS);
+    survivor.freeze();
+    long killed = System.nanoTime();
+    victim.kill();
+    cluster.changeLink("mend", "witness");
+    TimeUnit.NANOSECONDS.sleep(killed + TimeUnit.SECONDS.toNanos(seconds) - System.nanoTime());
+    survivor.thaw();
+    if (survivor.await(Milestone.Kind.LIVE, TIMEOUT).isEmpty()) {
+      throw new ClusterException(survivor.name() + " did not take over");
+    }
+    long outageMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - killed);
+    connections.all().forEach(NumberedLines::restartClock);
+    connections.awaitProgress();
+    connections.awaitStreams(); // the first line may have been under way before the outage
+    Map<String, Long> pauses = new LinkedHashMap<>();
+    connections.all().forEach(lines -> pauses.put(lines.name(), lines.longestWaitMillis()));
+
+    pair.replace(victim);
+    Await.until(pair::isProtected, TIMEOUT, () -> "the machine did not get a new backup");
+    connections.awaitStreams(); // a connection can also hang after its first new lines
+    return new Round(seconds, outageMillis, pauses);
+  }
+
+  private Result summarize(List<Round> rounds, OpenConnections connections) {
+    Map<String, Long> checked = new LinkedHashMap<>();
+    connections.all().forEach(lines -> checked.put(lines.name(), connections.checkedBytes(lines)));
+    screen().heading("Longest outage, and longest pause after it, in ms");
+    List<Object> titles = new ArrayList<>(List.of("planned", "takeovers", "outage"));
+    titles.addAll(checked.keySet());
+    printRow(titles);
+    for (int seconds : outages) {
+      List<Round> alike = rounds.stream().filter(round -> round.plannedSeconds == seconds).toList();
+      List<Object> row =
+          new ArrayList<>(List.of(seconds + " s", alike.size(), max(alike, Round::outageMillis)));
+      checked.keySet().forEach(name -> row.add(max(alike, round -> round.pauseMillis.get(name))));
+      printRow(row);
+    }
+    List<Object> bytes = new ArrayList<>(List.of("bytes checked", "", ""));
+    bytes.addAll(checked.values());
+    printRow(bytes);
+    printVerdict(
+        true, "no connection hung in " + rounds.size() + " takeovers; every byte arrived once");
+    return new Survival(true, rounds, checked);
+  }
+
+  private static long max(List<Round> rounds, ToLongFunction<Round> millis) {
+    return rounds.stream().mapToLong(millis).max().orElseThrow();
+  }
+
+  private void printRow(List<Object> cells) {
+    screen().line("%14s".repeat(cells.size()).formatted(cells.toArray()));
+  }
+}

@@ -1,0 +1,209 @@
+package vmft.soak;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import vmft.cli.Ranges;
+import vmft.demo.hosts.LabHosts;
+import vmft.demo.scenario.Demo;
+import vmft.fleet.Fleet;
+
+/** {@code vmft soak machines}: what many small machines cost, and how they survive a host. */
+@Command(
+    name = "machines",
+    description = {
+      "Run many small machines on three hosts, and cut the power of one. Measures memory and idle"
+          + " CPU time for each machine, and the time until all answer and have a backup again.",
+      ""
+    },
+    footer = {
+      "",
+      "Run it as root, in a lab:",
+      "  tools/lab up --fast ./vmft soak machines",
+      "",
+      "Exit codes: 0 no machine has lost anything; 1 one has; 2 wrong usage."
+    },
+    mixinStandardHelpOptions = true)
+public final class SoakMachinesCommand extends Demo {
+
+  private static final int FIRST_PORT = 9000;
+  private static final int IDLE_SECONDS = 15;
+  private static final String VICTIM = "a";
+
+  /** Through this host. */
+  private static final String CLIENTS = "b";
+
+  @Option(
+      names = "--count",
+      paramLabel = "N",
+      defaultValue = "20",
+      description = "Number of machines, 1 to 100 (default ${DEFAULT-VALUE}).")
+  private int count;
+
+  @Option(
+      names = "--host-silence",
+      paramLabel = "MS",
+      defaultValue = "5000",
+      description =
+          "The --silence-limit of 'vmft host' (default ${DEFAULT-VALUE}, for many machines on few cores).")
+  private int hostSilence;
+
+  /**
+   * What each machine costs all hosts together, with its share of {@code vmft host} and passt.
+   *
+   * @param mebibytes proportional set size
+   * @param percentOfCore CPU time while no client asks
+   */
+  private record Cost(double mebibytes, double percentOfCore) {}
+
+  /**
+   * The outcome, also printed by {@code --json}.
+   *
+   * @param secondsToAnswer from the power cut until all have answered
+   * @param secondsToBackups from the power cut until all have a backup on the remaining hosts
+   * @param secondsToProtection from the return of the host, with its vote, until all are PROTECTED
+   */
+  private record Results(
+      boolean verdict,
+      int machines,
+      Cost each,
+      double secondsToAnswer,
+      double secondsToBackups,
+      double secondsToProtection)
+      implements Result {}
+
+  @Override
+  protected void checkOptions() {
+    Ranges.require("--count", count, 1, 100);
+    Ranges.require("--host-silence", hostSilence, 100, 60_000);
+    LabHosts.requireLab("soak machines");
+  }
+
+  private List<String> service() {
+    return List.of("host", "--silence-limit=" + hostSilence);
+  }
+
+  @Override
+  protected Result run() throws IOException, InterruptedException {
+    screen().line("Files go to " + folder());
+    List<Counter> counters = new ArrayList<>();
+    try (LabHosts hosts = new LabHosts(folder(), false)) {
+      hosts.startAll(service());
+      for (int number = 0; number < count; number++) {
+        int port = FIRST_PORT + number;
+        String host = LabHosts.NAMES.get(number % LabHosts.NAMES.size());
+        screen()
+            .line(
+                hosts.type(
+                    host,
+                    List.of(
+                        "up",
+                        "kv-quiet",
+                        "--name=kv" + number,
+                        "--publish=" + port + ":7000/udp",
+                        "--detach")));
+        counters.add(new Counter(CLIENTS, port));
+      }
+      var unused = hosts.awaitProtection();
+      boolean kept = addToAll(counters);
+      Cost each = measureIdle();
+      print(
+          "each machine: %.0f MiB, and %.1f %% of a core while it is idle",
+          each.mebibytes, each.percentOfCore);
+      return loseHost(hosts, counters, each, kept);
+    } finally {
+      counters.forEach(Counter::close);
+    }
+  }
+
+  private Results loseHost(LabHosts hosts, List<Counter> counters, Cost each, boolean keptBefore)
+      throws IOException, InterruptedException {
+    var unused = hosts.awaitProtection();
+    long struck = System.nanoTime();
+    hosts.cutPower(VICTIM);
+    boolean kept = addToAll(counters) && keptBefore;
+    double toAnswer = secondsSince(struck);
+    print("%s has lost power; all machines have answered after %.1f s", VICTIM, toAnswer);
+    var unusedFleet =
+        hosts.await(
+            "not all machines got a backup",
+            () -> Optional.of(hosts.fleet()).filter(SoakMachinesCommand::allHaveLeftTheVictim));
+    double toBackups = secondsSince(struck);
+    print("all have a backup again after %.0f s", toBackups);
+    long back = System.nanoTime();
+    hosts.boot(VICTIM, service());
+    unused = hosts.awaitProtection();
+    double toProtection = secondsSince(back);
+    print("%s is back with its vote; all are PROTECTED %.0f s later", VICTIM, toProtection);
+    kept &= addToAll(counters);
+    printVerdict(kept, "%d machines have kept their memory.".formatted(count));
+    return new Results(kept, count, each, toAnswer, toBackups, toProtection);
+  }
+
+  private static boolean allHaveLeftTheVictim(Fleet fleet) {
+    return fleet.machines().values().stream()
+        .allMatch(
+            it ->
+                !it.holder().host().equals(VICTIM)
+                    && it.backup().filter(backup -> !backup.host().equals(VICTIM)).isPresent());
+  }
+
+  private static boolean addToAll(List<Counter> counters) throws IOException {
+    boolean kept = true;
+    for (Counter counter : counters) {
+      kept &= counter.add();
+    }
+    return kept;
+  }
+
+  /** In a lab, all other processes belong to the hosts. */
+  private Cost measureIdle() throws IOException, InterruptedException {
+    List<ProcessHandle> processes =
+        ProcessHandle.allProcesses().filter(it -> !it.equals(ProcessHandle.current())).toList();
+    long before = cpuNanos(processes);
+    TimeUnit.SECONDS.sleep(IDLE_SECONDS);
+    double cores = (cpuNanos(processes) - before) / 1e9 / IDLE_SECONDS;
+    long kibibytes = 0;
+    for (ProcessHandle process : processes) {
+      kibibytes += kibibytes(Path.of("/proc", Long.toString(process.pid())));
+    }
+    return new Cost(kibibytes / 1024.0 / count, 100 * cores / count);
+  }
+
+  private static long cpuNanos(List<ProcessHandle> processes) {
+    return processes.stream()
+        .mapToLong(it -> it.info().totalCpuDuration().orElse(Duration.ZERO).toNanos())
+        .sum();
+  }
+
+  /** The memory keeper has the memory of its replica. */
+  private static long kibibytes(Path process) {
+    try {
+      Matcher size =
+          Pattern.compile("Pss: +(\\d+)")
+              .matcher(Files.readString(process.resolve("smaps_rollup")));
+      boolean keeper = Files.readString(process.resolve("comm")).startsWith("vmft-memory");
+      return size.find() && !keeper ? Long.parseLong(size.group(1)) : 0;
+    } catch (IOException e) {
+      return 0; // it has ended
+    }
+  }
+
+  private static double secondsSince(long nanos) {
+    return (System.nanoTime() - nanos) / 1e9;
+  }
+
+  private void print(String format, Object... values) {
+    screen().line(String.format(Locale.ROOT, format, values));
+  }
+}

@@ -1,0 +1,161 @@
+package vmft.soak;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.stream.IntStream;
+import vmft.demo.harness.Await;
+import vmft.demo.harness.RedisClient;
+import vmft.demo.hosts.LabHosts;
+import vmft.demo.scenario.ClientThreads;
+import vmft.picture.PictureData.Check;
+
+/**
+ * Clients of Redis and PostgreSQL that each keep one connection through all power cuts. Redis keeps
+ * its keys only in memory.
+ */
+final class WaitingClients implements Books, AutoCloseable {
+  private static final int REDIS_PORT = 6379;
+  private static final int WRITERS = 3;
+  private static final int WRITES_PER_SECOND = 40;
+
+  /** With its header, such a value fits the allocator's size class of 1 MiB. */
+  private static final int VALUE_BYTES = 1_048_500;
+
+  private static final int DIFFERENT_VALUES = 32;
+
+  /** A connection that the machine has forgotten or set back may hang instead of breaking. */
+  private static final Duration SILENCE = Duration.ofMinutes(3);
+
+  private final Database database;
+  private final InetSocketAddress redis;
+  private final List<RedisClient> connections = new ArrayList<>();
+  private final ClientThreads threads = new ClientThreads();
+
+  /** By writer. */
+  private final AtomicIntegerArray confirmed = new AtomicIntegerArray(WRITERS);
+
+  /** Null until the clients work. */
+  private Pgbench bankers;
+
+  /**
+   * @param fillMiB data that Redis gets first
+   */
+  WaitingClients(Database database, String address, int fillMiB)
+      throws IOException, InterruptedException {
+    this.database = database;
+    this.redis = new InetSocketAddress(address, REDIS_PORT);
+    database.runInGuest(
+        address, "redis-server --daemonize yes --protected-mode no --save \"\" --dir /tmp");
+    awaitAnswer(address);
+    fill(fillMiB);
+  }
+
+  /** Most values are copies, which lie too far apart for a checkpoint's compression. */
+  private void fill(int mebibytes) throws IOException {
+    byte[] value = new byte[VALUE_BYTES];
+    Random random = new Random(1);
+    try (RedisClient filler = connect()) {
+      for (int key = 0; key < mebibytes; key++) {
+        if (key < DIFFERENT_VALUES) {
+          random.nextBytes(value);
+          var unused = filler.ask("SET", "fill:" + key, new String(value, ISO_8859_1));
+        } else {
+          var unused = filler.ask("COPY", "fill:" + key % DIFFERENT_VALUES, "fill:" + key);
+        }
+      }
+    }
+  }
+
+  private RedisClient connect() throws IOException {
+    return new RedisClient(redis, SILENCE, SILENCE);
+  }
+
+  @Override
+  public void work(String address) throws IOException, InterruptedException {
+    if (bankers != null) {
+      return;
+    }
+    for (int writer = 0; writer < WRITERS; writer++) {
+      RedisClient connection = connect();
+      connections.add(connection);
+      int number = writer;
+      threads.start(WRITES_PER_SECOND, () -> write(connection, number));
+    }
+    bankers = database.load(address, 2);
+    bankers.awaitCommits();
+  }
+
+  /** Redis answers with the new length of the list, so a lost or repeated write shows at once. */
+  private void write(RedisClient connection, int writer) throws IOException {
+    String next = Integer.toString(confirmed.get(writer) + 1);
+    String length = connection.ask("RPUSH", "list:" + writer, next);
+    if (!length.equals(next)) {
+      throw new IOException("write %s of a client found %s in its list".formatted(next, length));
+    }
+    confirmed.incrementAndGet(writer);
+  }
+
+  @Override
+  public void awaitAnswer(String address) throws InterruptedException {
+    RedisClient.awaitServer(redis, LabHosts.PATIENCE);
+  }
+
+  /** A new connection asks first, because TCP lets the old ones wait for longer with each retry. */
+  @Override
+  public List<Check> interimAudit(String address) throws IOException, InterruptedException {
+    int[] told = IntStream.range(0, WRITERS).map(confirmed::get).toArray();
+    int found = 0;
+    try (RedisClient auditor = connect()) {
+      for (int writer = 0; writer < WRITERS; writer++) {
+        found += Math.min(told[writer], Integer.parseInt(auditor.ask("LLEN", "list:" + writer)));
+      }
+    }
+    int sum = IntStream.of(told).sum();
+    Check kept =
+        new Check(
+            found == sum,
+            "Redis has every write that it has confirmed",
+            "%d confirmed, %d of them in its memory".formatted(sum, found));
+    if (!kept.passed()) {
+      return List.of(kept);
+    }
+    Await.until(
+        () ->
+            !threads.broken().isEmpty()
+                || IntStream.range(0, WRITERS).allMatch(it -> confirmed.get(it) > told[it]),
+        LabHosts.PATIENCE,
+        () -> "a client of Redis did not continue");
+    bankers.awaitCommits();
+    String broken = bankers.broken().orElse(threads.broken());
+    return List.of(
+        kept,
+        new Check(
+            broken.isEmpty(),
+            "every client continued on its first connection",
+            broken.isEmpty() ? "%d connections".formatted(WRITERS + 2) : broken));
+  }
+
+  @Override
+  public List<Check> audit(String address) throws IOException, InterruptedException {
+    List<Check> checks = new ArrayList<>(interimAudit(address));
+    if (checks.stream().allMatch(Check::passed)) {
+      checks.addAll(database.auditOnDisk(address));
+    }
+    return checks;
+  }
+
+  @Override
+  public void close() throws IOException {
+    threads.close();
+    for (RedisClient connection : connections) {
+      connection.close();
+    }
+  }
+}

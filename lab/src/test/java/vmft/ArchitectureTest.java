@@ -1,0 +1,210 @@
+package vmft;
+
+import static com.tngtech.archunit.base.DescribedPredicate.describe;
+import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+
+import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
+import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTest;
+import com.tngtech.archunit.lang.ArchRule;
+import java.io.ByteArrayOutputStream;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import vmft.core.DurableFile;
+
+/**
+ * Rules for dependencies. They are tested here because this module depends on all others.
+ *
+ * <p>The first rules keep the core pure: a machine that reads a clock diverges from its backup, and
+ * a protocol that does cannot be simulated.
+ */
+@AnalyzeClasses(packages = "vmft", importOptions = DoNotIncludeTests.class)
+final class ArchitectureTest {
+  private static final String[] PURE = {
+    "vmft.log",
+    "vmft.channel",
+    "vmft.console",
+    "vmft.engine",
+    "vmft.device..",
+    "vmft.machine",
+    "vmft.snapshot",
+    "vmft.replay",
+    "vmft.protocol",
+    "vmft.fleet",
+    "vmft.replica",
+    "vmft.sim"
+  };
+
+  @ArchTest
+  static final ArchRule coreUsesNoThreads =
+      noClasses()
+          .that()
+          .resideInAnyPackage(PURE)
+          .should()
+          .dependOnClassesThat(
+              resideInAPackage("java.util.concurrent..").and(not(belongToAnyOf(TimeUnit.class))))
+          .orShould()
+          .dependOnClassesThat()
+          .belongToAnyOf(Thread.class, ThreadLocal.class);
+
+  @ArchTest
+  static final ArchRule coreReadsNoClock =
+      noClasses()
+          .that()
+          .resideInAnyPackage(PURE)
+          .should()
+          .callMethod(System.class, "nanoTime")
+          .orShould()
+          .callMethod(System.class, "currentTimeMillis")
+          .orShould()
+          .dependOnClassesThat(
+              resideInAPackage("java.time..").and(not(belongToAnyOf(Duration.class))));
+
+  @ArchTest
+  static final ArchRule coreUsesNoRandomNumbers =
+      noClasses()
+          .that()
+          .resideInAnyPackage(PURE)
+          .should()
+          .dependOnClassesThat()
+          .belongToAnyOf(java.util.Random.class, java.security.SecureRandom.class)
+          .orShould()
+          .dependOnClassesThat()
+          .haveFullyQualifiedName("java.util.UUID")
+          .orShould()
+          .callMethod(Math.class, "random");
+
+  @ArchTest
+  static final ArchRule coreUsesNoFilesSocketsOrProperties =
+      noClasses()
+          .that()
+          .resideInAnyPackage(PURE)
+          .should()
+          .dependOnClassesThat(
+              resideInAnyPackage(
+                      "java.io..", "java.net..", "java.nio.file..", "java.nio.channels..")
+                  .and(not(belongToAnyOf(ByteArrayOutputStream.class, InetSocketAddress.class))))
+          .orShould()
+          .callMethod(System.class, "getenv", String.class)
+          .orShould()
+          .callMethod(System.class, "getProperty", String.class)
+          .orShould()
+          .accessField(System.class, "out");
+
+  @ArchTest
+  static final ArchRule coreKnowsNoAdapters =
+      noClasses()
+          .that()
+          .resideInAnyPackage(PURE)
+          .should()
+          .dependOnClassesThat(
+              resideInAnyPackage(
+                  "vmft.channel.netty..",
+                  "vmft.net.netty..",
+                  "vmft.net.passt..",
+                  "vmft.net.tap..",
+                  "vmft.console.netty..",
+                  "vmft.engine.unicorn..",
+                  "vmft.engine.jit..",
+                  "vmft.replica.runtime..",
+                  "vmft.tas.raft.."));
+
+  @ArchTest
+  static final ArchRule onlyNativeAdaptersUseJna =
+      classes()
+          .that(resideInAPackage("vmft.."))
+          .and()
+          .resideOutsideOfPackages(
+              "vmft.engine.unicorn..",
+              "vmft.engine.jit..",
+              "vmft.net.tap..",
+              "vmft.nbd.sparse..",
+              "vmft.store.linux..",
+              "vmft.replica.runtime..")
+          .should()
+          .onlyDependOnClassesThat(not(resideInAPackage("com.sun.jna..")));
+
+  @ArchTest
+  static final ArchRule onlyNettyPackagesUseNetty =
+      classes()
+          .that(resideInAPackage("vmft.."))
+          .and()
+          .resideOutsideOfPackages(
+              "vmft.channel.netty..",
+              "vmft.net.netty..",
+              "vmft.console.netty..",
+              "vmft.nbd..netty..",
+              "vmft.watch.netty..",
+              "vmft.tls..")
+          .should()
+          .onlyDependOnClassesThat(not(resideInAPackage("io.netty..")));
+
+  @ArchTest
+  static final ArchRule onlyRaftPackageUsesRatis =
+      classes()
+          .that(resideInAPackage("vmft.."))
+          .and()
+          .resideOutsideOfPackage("vmft.tas.raft..")
+          .should()
+          .onlyDependOnClassesThat(not(resideInAPackage("org.apache.ratis..")));
+
+  @ArchTest
+  static final ArchRule onlyCommandsKnowTheCommandLine =
+      noClasses()
+          .that()
+          .resideOutsideOfPackages(
+              "vmft.cli..",
+              "vmft.demo..",
+              "vmft.lab..",
+              "vmft.soak..",
+              "vmft.bench..",
+              "vmft.fuzz..",
+              "vmft.conformance..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage("picocli..", "vmft.cli..")
+          .orShould()
+          .callMethod(System.class, "exit", int.class);
+
+  /** After a power failure, a file that was renamed without being forced can be empty. */
+  @ArchTest
+  static final ArchRule onlyDurableFileRenamesFiles =
+      noClasses()
+          .that()
+          .doNotBelongToAnyOf(DurableFile.class)
+          .should()
+          .accessTargetWhere(
+              describe(
+                  "renames a file",
+                  access ->
+                      access
+                          .getTarget()
+                          .getFullName()
+                          .matches(
+                              "java\\.(nio\\.file\\.Files\\.move|io\\.File\\.renameTo)\\(.*")));
+
+  /**
+   * The library stays compatible, so neither its signatures nor its code may name anything else.
+   */
+  @ArchTest
+  static final ArchRule libraryShowsNoInternalType =
+      classes()
+          .that()
+          .resideInAPackage("vmft.api..")
+          .should()
+          .onlyDependOnClassesThat()
+          .resideInAnyPackage("vmft.api", "java..");
+
+  @ArchTest
+  static final ArchRule packagesHaveNoCycles =
+      slices().matching("vmft.(**)").should().beFreeOfCycles();
+
+  private ArchitectureTest() {}
+}

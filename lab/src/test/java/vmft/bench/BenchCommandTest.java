@@ -1,0 +1,29 @@
+package vmft.bench;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import org.junit.jupiter.api.Test;
+import vmft.cli.Main;
+
+class BenchCommandTest {
+  @Test
+  void refusesOptionsThatItCouldNotHonour() {
+    assertRefused("bench PROGRAMS --only ,", "--only: expected");
+    assertRefused("bench PROGRAMS SERVICES --only boot", "none of the SERVICES");
+    assertRefused("bench PROGRAMS --qemu-runs 4", "--qemu-runs");
+  }
+
+  private static void assertRefused(String command, String named) {
+    String[] arguments = command.split(" ");
+    StringWriter err = new StringWriter();
+    int exitCode = Main.commandLineFor(arguments).setErr(new PrintWriter(err)).execute(arguments);
+    assertThat(err.toString().lines().filter(line -> line.startsWith("vmft: ")))
+        .singleElement()
+        .asString()
+        .containsIgnoringCase(named);
+    assertThat(err.toString()).doesNotContain("\tat ", "Exception");
+    assertThat(exitCode).as("%s: %s", command, err).isEqualTo(2);
+  }
+}

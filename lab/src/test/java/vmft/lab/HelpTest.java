@@ -1,0 +1,43 @@
+package vmft.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+import vmft.cli.Main;
+
+/**
+ * The help text is a file, so that the launcher can print it without Java. {@code vmft dev} lists
+ * the commands for developers.
+ */
+class HelpTest {
+  private final CommandLine vmft = Main.commandLine();
+
+  @Test
+  void listsEveryCommandWithTheFirstSentenceOfItsDescription() {
+    StringWriter out = new StringWriter();
+    assertThat(vmft.setOut(new PrintWriter(out)).execute("--help")).isZero();
+    assertThat(vmft.execute("dev")).isZero();
+    for (Map.Entry<String, CommandLine> command : vmft.getSubcommands().entrySet()) {
+      CommandSpec spec = command.getValue().getCommandSpec();
+      assertThat(spec.name()).isEqualTo(command.getKey());
+      if (!spec.usageMessage().hidden() && !spec.name().equals("help")) {
+        String summary = spec.usageMessage().description()[0].split("(?<=\\.) ", 2)[0];
+        assertThat(out.toString().lines())
+            .contains("  %-12s %s".formatted(spec.name(), summary))
+            .allMatch(line -> line.length() <= 90);
+      }
+    }
+  }
+
+  @Test
+  void commandsForDevelopersHaveAListOfTheirOwn() {
+    StringWriter out = new StringWriter();
+    assertThat(vmft.setOut(new PrintWriter(out)).execute("dev")).isZero();
+    assertThat(out.toString()).contains("./vmft dev COMMAND", "  fuzz  ");
+  }
+}

@@ -1,0 +1,78 @@
+package vmft.soak;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.OptionalInt;
+import org.junit.jupiter.api.Test;
+import vmft.event.Event;
+
+class SoakCommandTest {
+  private static final OptionalInt SUCCESS = OptionalInt.of(0);
+
+  private final SoakMonitor.Console console = new SoakMonitor.Console();
+
+  @Test
+  void countsRoundsAcrossPartialLines() {
+    console.add("begin mixed 1.5\r\nmixed: round 1 checksum ab\r\nmixed: rou");
+    assertThat(console.rounds).isEqualTo(1);
+    console.add("nd 2 checksum cd uptime 7\r\nvmft: ended with");
+    assertThat(console.rounds).isEqualTo(2);
+    assertThat(console.succeeded).isFalse();
+    assertThat(SoakCommand.checkWorkload(console).passed()).isFalse();
+    console.add(" 0 after 9 s\r\n");
+    assertThat(SoakCommand.checkWorkload(console).passed()).isTrue();
+  }
+
+  @Test
+  void noticesMissingRound() {
+    console.add("mixed: round 1 checksum ab\nmixed: round 3 checksum ab\nvmft: ended with 0\n");
+    assertThat(console.inOrder).isFalse();
+    assertThat(SoakCommand.checkWorkload(console).passed()).isFalse();
+  }
+
+  @Test
+  void workloadThatFailsOrDoesNothingFails() {
+    console.add("vmft: ended with 0 after 9 s\n");
+    assertThat(SoakCommand.checkWorkload(console).passed()).isFalse();
+    SoakMonitor.Console failed = new SoakMonitor.Console();
+    failed.add("mixed: round 1: unpacked data differs\nvmft: ended with 1 after 9 s\n");
+    assertThat(SoakCommand.checkWorkload(failed).passed()).isFalse();
+  }
+
+  @Test
+  void backupMustCompareDigestsAndExitCleanly() {
+    assertThat(SoakCommand.checkDigests(10, SUCCESS).passed()).isTrue();
+    assertThat(SoakCommand.checkDigests(0, SUCCESS).passed()).isFalse();
+    assertThat(SoakCommand.checkDigests(10, OptionalInt.of(5)).passed()).isFalse();
+    assertThat(SoakCommand.checkDigests(10, OptionalInt.empty()).passed()).isFalse();
+  }
+
+  @Test
+  void falseAlarmFailsTheSoak() {
+    List<Event> ready = List.of(Event.ready("backup", 1));
+    List<Event> suspected = List.of(Event.named("SUSPECTED", "no heartbeat"));
+    assertThat(SoakCommand.checkProtection(SUCCESS, List.of(), ready).passed()).isTrue();
+    assertThat(SoakCommand.checkProtection(SUCCESS, ready, suspected).passed()).isFalse();
+    assertThat(SoakCommand.checkProtection(OptionalInt.of(4), ready, ready).passed()).isFalse();
+  }
+
+  @Test
+  void memoryIsLimitedToTheGuestsAndAMargin() {
+    assertThat(SoakCommand.checkMemory("backup", 556, 256).passed()).isTrue();
+    assertThat(SoakCommand.checkMemory("backup", 557, 256).passed()).isFalse();
+    assertThat(SoakCommand.checkMemory("backup", 0, 256).passed()).isFalse();
+  }
+
+  @Test
+  void readsMemoryFromProc() {
+    SoakMonitor.Memory memory = new SoakMonitor.Memory();
+    memory.parse("Name:\tjava\nVmPeak:\t 9000000 kB\nVmHWM:\t  460000 kB\nVmRSS:\t  409600 kB\n");
+    assertThat(memory.residentMib).isEqualTo(400);
+    assertThat(memory.peakMib).isEqualTo(450);
+    memory.parse("Name:\tjava\nState:\tZ (zombie)\n");
+    assertThat(memory.peakMib).isEqualTo(450);
+    memory.read(ProcessHandle.current().pid());
+    assertThat(memory.residentMib).isPositive();
+  }
+}
