@@ -91,8 +91,8 @@
 
     <!-- How many classes of a module are tested at once. Most tests compute on one core, or wait. -->
     <test.processes>2</test.processes>
-    <!-- Tests with this tag run only when they are named, or with -Dtest.without=none: CI has 20 minutes. -->
-    <test.without>slow</test.without>
+    <!-- Tags of the tests that ./vmft test leaves out; see "Tests" in CONTRIBUTING.md. -->
+    <test.without>end-to-end,campaign,slow</test.without>
     <!-- JVM options of the tests. Few of them run for long enough to repay what C2 costs. -->
     <test.jvm.options>-Xshare:auto -XX:+UseSerialGC -XX:TieredStopAtLevel=1</test.jvm.options>
     <!-- What the JDK in use asks for besides: see the profiles. -->

@@ -152,6 +152,7 @@ TEST_START=$VMFT_HOME/target/test-start
 
 test_command() {
   case ${1-} in
+    --end-to-end) test_end_to_end "${@:2}" ;;
     '' | -* | *:* | clean | compile | test | package | verify | install) test_all "$@" ;; # Maven's arguments
     *) test_one "$@" ;;
   esac
@@ -207,7 +208,7 @@ test_one() {
 
 # test_all [MAVEN-OPTION]...
 test_all() {
-  local part status=0
+  local part
   ensure_test_guest
   prepare_tests
   check_scripts
@@ -223,13 +224,30 @@ test_all() {
     archive_classes
     for part in guests shim java; do finish_stamp "$part"; done
   fi
+  # Modules that do not depend on each other are tested at the same time: their tests mostly wait.
+  test_jars -T 2 -Dspotless.check.skip=true verify "$@"
+}
+
+# test_end_to_end [MAVEN-OPTION]...: one test at a time, because each starts enough processes to fill two cores.
+test_end_to_end() {
+  local part
+  ensure_test_guest
+  prepare_tests
+  for part in guests shim java; do
+    is_fresh "$part" || build "$part"
+  done
+  test_jars -Dvmft.quick -Dgroups=end-to-end -Dtest.without=campaign -Dtest.processes=1 verify "$@"
+}
+
+# test_jars MAVEN-ARGUMENT...: the processes of these tests use the jars of the last build, and their archive of classes.
+test_jars() {
+  local status=0
   prefer_short_runs
   export_java_command
-  # Modules that do not depend on each other are tested at the same time: their tests mostly wait. The compiler plugin would
-  # compile each module again, because the jars of the others are new. The resources plugin would make a jar newer than the
-  # archive of its classes, and every process would start without the archive.
-  maven --no-transfer-progress -T 2 -Dmaven.compiler.useIncrementalCompilation=false -Dmaven.resources.skip=true \
-    -Dspotless.check.skip=true verify "$@" 9<&- || status=$?
+  # The compiler plugin would compile each module again, because the jars of the others are new. The resources plugin would make
+  # a jar newer than the archive of its classes, and every process would start without the archive.
+  maven --no-transfer-progress -Dmaven.compiler.useIncrementalCompilation=false -Dmaven.resources.skip=true "$@" 9<&- ||
+    status=$?
   report_skipped_tests || ((status != 0)) || status=1
   return "$status"
 }

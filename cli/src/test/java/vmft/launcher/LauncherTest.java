@@ -354,6 +354,24 @@ class LauncherTest {
   }
 
   @Test
+  void endToEndTestsRunOneAtATimeOnTheLastBuild() throws Exception {
+    machine.withAllTools("17.0.1");
+    assertThat(machine.vmft("test").exit()).isZero();
+    int earlierCalls = machine.callsOf("mvn").size();
+
+    Result result = machine.tool("mvn", "exit 4").vmft("test", "--end-to-end", "-Dvmft.seed=2");
+
+    assertThat(result.exit()).isEqualTo(4);
+    assertThat(machine.callsOf("mvn"))
+        .hasSize(earlierCalls + 1)
+        .last()
+        .asString()
+        .contains(" -Dgroups=end-to-end ", " -Dtest.processes=1 ")
+        .doesNotContain(" -T ")
+        .endsWith(" verify -Dvmft.seed=2");
+  }
+
+  @Test
   void testChecksEveryShellScriptAndFailsWithShellcheck() throws Exception {
     machine.withAllTools("17.0.1").tool("shellcheck", "[[ $* != *by-line* ]]");
     machine.bash(
