@@ -22,7 +22,8 @@ import vmft.trace.TraceReader;
  */
 enum Release {
   A8F80D7("a8f80d7", "torture: round 4400 steady c1d1172c07213f05"),
-  DE3C8AB0("de3c8ab0", "torture: round 4400 steady 6312c98cf16b14ea");
+  DE3C8AB0("de3c8ab0", "torture: round 4400 steady 6312c98cf16b14ea"),
+  V8AE2B1E2("8ae2b1e2", "torture: round 2200 steady ef7000692a46d2cf");
 
   static final Path CLONE = Path.of("..").toAbsolutePath().normalize();
 
@@ -127,8 +128,21 @@ enum Release {
 
   /** The first command builds the release, which replays need anyway. */
   private Process start(List<String> arguments) throws IOException {
+    return new ProcessBuilder(commandLine(arguments))
+        .redirectError(ProcessBuilder.Redirect.INHERIT)
+        .start();
+  }
+
+  /** Builds the release if necessary, so that the deadlines of later commands exclude that. */
+  void build() throws IOException, InterruptedException {
+    Process version = start(List.of("--version"));
+    assertThat(new String(version.getInputStream().readAllBytes(), UTF_8)).contains(commit);
+    assertThat(version.waitFor()).isZero();
+  }
+
+  List<String> commandLine(List<String> arguments) {
     List<String> command = new ArrayList<>(List.of(CLONE + "/tools/release", commit));
     command.addAll(arguments);
-    return new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+    return command;
   }
 }

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -20,6 +21,7 @@ import vmft.cluster.VmftProcess;
 import vmft.json.Json;
 
 /** What earlier releases have written stays usable. {@link Release} has the files. */
+@Tag("end-to-end")
 @Timeout(value = 15, unit = TimeUnit.MINUTES) // the first trace of a release builds it
 class ReleasedDataTest {
   @TempDir private static Path scratch;
@@ -31,15 +33,18 @@ class ReleasedDataTest {
     "A8F80D7, privileged-atomics",
     "A8F80D7, privileged-float",
     "A8F80D7, privileged-traps",
-    "DE3C8AB0, clock"
+    "DE3C8AB0, clock",
+    "V8AE2B1E2, clock",
+    "V8AE2B1E2, privileged-paging"
   })
   void tracesReplayOnTheReleaseThatRecordedThem(Release release, String guest) throws Exception {
     assertThat(replay(release.trace(scratch, guest)).get("count").asLong()).isPositive();
   }
 
-  @Test
-  void traceOfFourHartsReplays() throws Exception {
-    Path trace = Release.DE3C8AB0.trace(scratch, "harts-short", "--smp", "4");
+  @ParameterizedTest
+  @EnumSource(names = {"DE3C8AB0", "V8AE2B1E2"})
+  void traceOfFourHartsReplays(Release release) throws Exception {
+    Path trace = release.trace(scratch, "harts-short", "--smp", "4");
     assertThat(replay(trace).get("endedInOrder").asBoolean()).isTrue();
   }
 
