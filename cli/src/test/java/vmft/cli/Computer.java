@@ -1,0 +1,152 @@
+package vmft.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import vmft.cluster.VmftProcess;
+
+/**
+ * A user's folders on one computer, and the commands that the user types there. The commands are
+ * processes of this release or of an earlier one.
+ */
+final class Computer implements AutoCloseable {
+  /** Linux boots slowly on a busy computer. */
+  private static final Duration TIMEOUT = Duration.ofMinutes(4);
+
+  private static final long POLL_MILLIS = 50;
+
+  private final Path folder;
+  private final Path certs;
+  private final List<Process> started = new ArrayList<>();
+  private UnaryOperator<List<String>> commandLine = Computer::thisRelease;
+
+  /** A computer without a list of hosts. */
+  Computer(Path folder) throws IOException {
+    this(folder, folder.resolve("no-certs"));
+  }
+
+  Computer(Path folder, Path certs) throws IOException {
+    this.folder = Files.createDirectories(folder);
+    this.certs = certs;
+  }
+
+  private static List<String> thisRelease(List<String> arguments) {
+    return VmftProcess.commandLine(List.of(), arguments);
+  }
+
+  void install(Release release) {
+    commandLine = release::commandLine;
+  }
+
+  /** Later commands are those of the code under test. */
+  void upgrade() {
+    commandLine = Computer::thisRelease;
+  }
+
+  /**
+   * Starts a command in the computer's folder.
+   *
+   * @param words arguments, separated by blanks
+   * @param more further arguments, which may contain blanks
+   */
+  Command start(String words, String... more) throws IOException {
+    List<String> arguments = Stream.concat(Stream.of(words.split(" ")), Stream.of(more)).toList();
+    Path out = Files.createTempFile(folder, "out", ".txt");
+    Path err = Files.createTempFile(folder, "err", ".txt");
+    ProcessBuilder builder =
+        new ProcessBuilder(commandLine.apply(arguments))
+            .directory(folder.toFile())
+            .redirectOutput(out.toFile())
+            .redirectError(err.toFile());
+    builder.environment().put("VMFT_HOME", Release.CLONE.toString());
+    builder.environment().put("VMFT_CERTS", certs.toString());
+    builder.environment().put("XDG_DATA_HOME", folder.resolve("data").toString());
+    Process process = builder.start();
+    started.add(process);
+    return new Command(words, process, out, err);
+  }
+
+  /** Runs a command without input, checks its exit code, and returns its standard output. */
+  String run(int exitCode, String words, String... more) throws IOException, InterruptedException {
+    return start(words, more).endInput().awaitExit(exitCode);
+  }
+
+  /** Kills the commands that still run, and the processes that they have started. */
+  static void powerOff(List<Computer> computers) {
+    List<ProcessHandle> all =
+        computers.stream()
+            .flatMap(computer -> computer.started.stream())
+            .filter(Process::isAlive)
+            .flatMap(it -> Stream.concat(Stream.of(it.toHandle()), it.descendants()))
+            .toList();
+    all.forEach(ProcessHandle::destroyForcibly);
+    all.forEach(process -> process.onExit().join());
+  }
+
+  @Override
+  public void close() {
+    powerOff(List.of(this));
+  }
+
+  record Command(String words, Process process, Path out, Path err) {
+    Command type(String line) throws IOException {
+      process.getOutputStream().write((line + "\n").getBytes(UTF_8));
+      process.getOutputStream().flush();
+      return this;
+    }
+
+    Command endInput() throws IOException {
+      process.getOutputStream().close();
+      return this;
+    }
+
+    Command awaitOutput(String text) throws InterruptedException {
+      return await(out, text);
+    }
+
+    /** Waits for text on standard error. */
+    Command awaitMessage(String text) throws InterruptedException {
+      return await(err, text);
+    }
+
+    private Command await(Path file, String text) throws InterruptedException {
+      long deadline = System.nanoTime() + TIMEOUT.toNanos();
+      while (!read(file).contains(text) && process.isAlive() && System.nanoTime() < deadline) {
+        TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+      }
+      assertThat(read(file)).as(this::transcript).contains(text);
+      return this;
+    }
+
+    /** Returns the standard output. */
+    String awaitExit(int exitCode) throws InterruptedException {
+      assertThat(process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+          .as(this::transcript)
+          .isTrue();
+      assertThat(process.exitValue()).as(this::transcript).isEqualTo(exitCode);
+      return read(out);
+    }
+
+    private String transcript() {
+      return "vmft " + words + "\n" + read(out) + read(err);
+    }
+
+    private static String read(Path file) {
+      try {
+        return new String(Files.readAllBytes(file), UTF_8);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+  }
+}

@@ -1,0 +1,185 @@
+package vmft.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import vmft.cluster.Cluster;
+import vmft.json.Json;
+
+/** A release writes the folders of a computer or of three hosts, and this one continues there. */
+@Tag("end-to-end")
+class ReleasedFoldersTest {
+  private static final Release RELEASE = Release.V8AE2B1E2;
+  private static final List<String> HOSTS = List.of("a", "b", "c");
+
+  /** What {@code status --json} has for each replica of a protected, durable machine. */
+  private static final String STATUS_FIELDS =
+      """
+      address atMicros changedMicros console health.level machine partner process protect
+      reach.connected reach.store.stage status.count status.cpuShare status.digestsCompared
+      status.diskRequests status.entries status.generation status.heldOutputs status.holdNanos
+      status.isProtected status.lagInstructions status.lagNanos status.logBytes status.machine
+      status.maxSilenceNanos status.protectionOff status.reason status.silenceLimitNanos
+      status.state status.unacknowledgedBytes supervised
+      """;
+
+  @TempDir private Path folder;
+  private final List<Computer> computers = new ArrayList<>();
+
+  @BeforeAll
+  static void buildRelease() throws Exception {
+    RELEASE.build();
+  }
+
+  @AfterEach
+  void powerOff() {
+    Computer.powerOff(computers);
+  }
+
+  @Test
+  @Tag("campaign")
+  void volumeOnOneComputerOpensWithUpAndRun() throws Exception {
+    // Commands find the replicas of all processes of this user by the name of their machine.
+    String name = "notes" + ProcessHandle.current().pid();
+    String service = name + " --package busybox --memory 192";
+    String script = "echo $0 >>/data/notes; echo notes: $(cat /data/notes); exec sleep 1000";
+    Computer computer = new Computer(folder);
+    computers.add(computer);
+
+    computer.install(RELEASE);
+    Computer.Command up =
+        computer.start("up " + service + " --volume /data:32M -- sh -c", script, "old");
+    up.awaitOutput("notes: old");
+    computer.run(0, "stop " + name);
+    up.awaitExit(0);
+
+    computer.upgrade();
+    computer.run(2, "up " + service + " --volume /data:16M -- true");
+    up = computer.start("up " + service + " -- sh -c", script, "new");
+    up.awaitOutput("notes: old new");
+    Computer.Command exec =
+        computer.start("exec " + name + " -- sh -c", "tee -a /data/notes; exit 7");
+    assertThat(exec.type("typed").endInput().awaitExit(7)).isEqualTo("typed\n");
+    computer.run(2, "run " + service + " -- true");
+    computer.run(0, "stop " + name);
+    up.awaitExit(0);
+
+    assertThat(computer.run(3, "run " + service + " -- sh -c", "echo $(cat /data/notes); exit 3"))
+        .contains("old new typed");
+    Path volume = folder.resolve("data/vmft/local/machine-" + name + "/volume.img");
+    computer.run(2, "remove " + name);
+    assertThat(volume).hasSize(32 << 20);
+    computer.run(0, "remove " + name + " --discard");
+    assertThat(volume).doesNotExist();
+  }
+
+  /** The guest {@code echo} numbers its lines, which shows whether it has kept its memory. */
+  @Test
+  void hostsContinueStoppedAndDurableMachines() throws Exception {
+    byte[] content = new byte[8 << 20];
+    new Random(7).nextBytes(content);
+    Path image = Files.write(folder.resolve("content.img"), content);
+    createHosts();
+    Computer a = computers.get(0);
+    Computer c = computers.get(2);
+
+    computers.forEach(host -> host.install(RELEASE));
+    startHosts();
+    String up = "up echo --memory 16 --detach --name ";
+    a.run(0, up + "saved --volume /data:8M --volume-from", image.toString());
+    typeLine(a, "saved", 1);
+    a.run(0, "stop saved");
+    a.run(0, up + "stored --durable");
+    typeLine(a, "stored", 1);
+    a.run(0, "stop stored");
+    // A release with another BOARD cannot replay this machine's log; see docs/DURABILITY.md.
+    a.run(0, up + "running --durable");
+    typeLine(a, "running", 1);
+    Computer.powerOff(computers);
+
+    computers.forEach(Computer::upgrade);
+    startHosts();
+    c.run(0, "up running --detach");
+    typeLine(c, "running", 2);
+    assertThat(fieldsOf(status(a, "running"), "")).contains(STATUS_FIELDS.split("\\s+"));
+    c.run(0, "stop running");
+
+    a.run(0, "replay stored");
+    c.run(0, "start stored");
+    typeLine(c, "stored", 2);
+    c.run(0, "stop stored");
+
+    c.run(2, "up saved --memory 32 --detach");
+    c.run(2, "remove saved");
+    c.run(0, "start saved");
+    typeLine(c, "saved", 2);
+    Path copy = folder.resolve("copy.img");
+    c.run(0, "disk copy saved", copy.toString());
+    assertThat(Files.mismatch(copy, image)).as("first difference of the volume").isEqualTo(-1);
+  }
+
+  private void createHosts() throws IOException, InterruptedException {
+    try (Computer admin = new Computer(folder)) {
+      admin.install(RELEASE);
+      admin.run(
+          0,
+          "certs",
+          HOSTS.stream().map(host -> host + "=" + Cluster.freePort()).toArray(String[]::new));
+    }
+    for (String host : HOSTS) {
+      computers.add(new Computer(folder.resolve(host), folder.resolve("vmft-certs/" + host)));
+    }
+  }
+
+  /** A long silence limit, because a takeover on a busy computer would move the machines. */
+  private void startHosts() throws IOException, InterruptedException {
+    List<Computer.Command> services = new ArrayList<>();
+    for (Computer host : computers) {
+      services.add(host.start("host --json --silence-limit 5000"));
+    }
+    for (Computer.Command service : services) {
+      service.awaitOutput("\"READY\"");
+    }
+  }
+
+  private static void typeLine(Computer host, String machine, int expectedNumber)
+      throws IOException, InterruptedException {
+    Computer.Command console = host.start("console " + machine);
+    if (expectedNumber == 1) {
+      console.awaitOutput("echo: type"); // the guest resets its UART before that
+    }
+    console.type("line").awaitOutput(expectedNumber + ": line");
+    console.process().destroy();
+  }
+
+  private static JsonNode status(Computer host, String machine)
+      throws IOException, InterruptedException {
+    return Json.read(host.run(0, "status --json " + machine), JsonNode.class).orElseThrow();
+  }
+
+  private static Set<String> fieldsOf(JsonNode node, String prefix) {
+    Set<String> fields = new TreeSet<>();
+    if (node.isArray()) {
+      node.forEach(element -> fields.addAll(fieldsOf(element, prefix)));
+    }
+    for (Map.Entry<String, JsonNode> field : node.properties()) {
+      fields.add(prefix + field.getKey());
+      fields.addAll(fieldsOf(field.getValue(), prefix + field.getKey() + "."));
+    }
+    return fields;
+  }
+}
