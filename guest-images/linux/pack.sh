@@ -10,7 +10,7 @@ pack_image() {
   say "packing"
   mv "$work/Image" "$guest/Image"
   run_logged "$log" pack_initramfs "$work/tree" "$guest/initramfs.cpio" || fail_for_step "pack the initramfs" "$log"
-  choose_memory "$guest/initramfs.cpio"
+  choose_memory "$guest/initramfs.cpio" "$(find "$work/tree" | wc -l)"
   [[ $IMAGE_KIND != debian ]] || make_disk "$work"
   write_properties >"$guest/guest.properties"
   (cd "$guest" && sha256sum Image initramfs.cpio guest.properties >SHA256SUMS)
@@ -24,16 +24,20 @@ pack_initramfs() (
     cpio --null --create --format=newc --reproducible --owner=+0:+0 --quiet --file="$2"
 )
 
-# choose_memory INITRAMFS: while the guest boots, memory holds the initramfs and its unpacked copy, which may fill only half
-# of what the kernel leaves. With too little memory files would be missing in the guest.
+# choose_memory INITRAMFS FILES: while the guest boots, memory holds the initramfs and its unpacked copy. In a tmpfs, that copy may fill only
+# half of what the kernel leaves, and further files would be missing. So a guest with less memory gets a ramfs, which has no limit.
 choose_memory() {
-  local least=$((($(stat -c %s "$1") >> 20) * 3 + 96))
+  local size=$(($(stat -c %s "$1") >> 20)) least ample
+  least=$((size * 33 / 16 + $2 * 3 / 1024 + 82)) # a file wastes half a page, and the kernel needs the rest
+  ample=$((size * 3 + 96 > least ? size * 3 + 96 : least))
+  ((least <= 4096)) || fail 2 "these packages need $least MiB of memory, and a guest has at most 4096; use fewer, or ./vmft image debian"
   if [[ -z $IMAGE_MEMORY ]]; then
-    IMAGE_MEMORY=$((least <= 256 ? 256 : (least + 63) / 64 * 64))
+    IMAGE_MEMORY=$((ample <= 256 ? 256 : ample >= 4096 ? 4096 : (ample + 63) / 64 * 64))
   elif ((IMAGE_MEMORY < least)); then
     fail 2 "$IMAGE_MEMORY MiB are too little for these packages; use --memory $least or more"
   fi
-  ((IMAGE_MEMORY <= 4096)) || fail 2 "expected up to 4096 MiB of memory, found $IMAGE_MEMORY"
+  ROOT_TYPE=''
+  ((IMAGE_MEMORY >= ample)) || ROOT_TYPE=' rootfstype=ramfs'
 }
 
 write_properties() {
@@ -53,7 +57,7 @@ TEXT
 
 # no4lvl, nokaslr: always the same page table format and addresses. notests: cipher self-tests take half of the boot time.
 kernel_arguments() {
-  local arguments="console=ttyS0 earlycon=sbi no4lvl nokaslr rdinit=/init cryptomgr.notests=1"
+  local arguments="console=ttyS0 earlycon=sbi no4lvl nokaslr rdinit=/init cryptomgr.notests=1$ROOT_TYPE"
   [[ $IMAGE_SERVICE == none ]] || arguments+=" vmft.service=$IMAGE_SERVICE"
   echo "$arguments"
 }

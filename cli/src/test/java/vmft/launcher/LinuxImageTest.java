@@ -72,6 +72,7 @@ class LinuxImageTest {
       """
       for word in "$@"; do case $word in --file=*) file=${word#*=} ;; esac; done
       tr '\\0' '\\n' > "$file"
+      [ -z "${INITRAMFS_MIB-}" ] || truncate -s "${INITRAMFS_MIB}M" "$file"
       """;
 
   private static final String MAKE =
@@ -152,6 +153,20 @@ class LinuxImageTest {
     assertThat(properties.getProperty("append"))
         .startsWith("console=ttyS0 ")
         .endsWith(" vmft.service=redis");
+  }
+
+  /** In a tmpfs, the kernel would drop the last files. */
+  @Test
+  void tightMemoryGetsRamfsAndTooLittleIsRefused() throws Exception {
+    Map<String, String> large = new HashMap<>(environment());
+    large.put("INITRAMFS_MIB", "85");
+
+    assertThat(machine.vmftWith(large, "image", "linux", "--memory=320").exit()).isZero();
+    assertThat(properties("linux").getProperty("append")).endsWith(" rootfstype=ramfs");
+    assertThat(machine.vmftWith(large, "image", "linux").exit()).isZero();
+    assertThat(properties("linux").getProperty("append")).doesNotContain("ramfs");
+    assertThat(machine.vmftWith(large, "image", "linux", "--memory=244").err())
+        .contains("244 MiB are too little for these packages; use --memory 257 or more");
   }
 
   @Test

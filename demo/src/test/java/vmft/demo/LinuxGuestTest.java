@@ -48,6 +48,15 @@ class LinuxGuestTest {
     vmft("replay", trace.toString());
   }
 
+  /** PostgreSQL creates its database there. Linux's own limit is less than half of the memory. */
+  @Test
+  void rootFileSystemMayFillMostOfTheMemory() throws Exception {
+    String arguments = argumentsToRun("dd if=/dev/zero of=/var/lib/data bs=1M count=90");
+
+    assertThat(vmft("run", GUEST.toString(), "--memory=256", "--append", arguments))
+        .contains("90+0 records out", "vmft: ended with 0 ");
+  }
+
   @Test
   void stockDriversUseAllDevicesAndLeaveTheDiskImageUnchanged() throws Exception {
     byte[] content = new byte[1 << 20];
