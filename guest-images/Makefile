@@ -98,6 +98,7 @@ $(eval $(call image,harts-short,harts,-DROUNDS=1 -DREWRITES=5))
 $(eval $(call privileged,torture-privileged,privileged/torture,-DROUNDS=50000 -DUNFENCED=0))
 $(eval $(call privileged,torture-privileged-short,privileged/torture,-DROUNDS=1000 -DUNFENCED=0))
 $(eval $(call privileged,torture-accessed,privileged/torture,-DROUNDS=2000 -DUNFENCED=1))
+$(eval $(call privileged,scatter,scatter))
 $(eval $(call image,wakeup,wakeup,-g -Og))
 $(eval $(call image,mailbox,mailbox,-g -Og,$(BUILD)/harts/other_hart.o))
 $(eval $(call image,philosophers,philosophers,-g -Og,$(BUILD)/harts/other_hart.o))
@@ -106,7 +107,7 @@ $(eval $(call kernel,monitor,sbi/monitor))
 
 # All other folders with C files.
 folders = $(patsubst %/,%,$(sort $(dir $(wildcard $(1)/*.c))))
-$(foreach f,$(filter-out lib torture spin memory corners harts wakeup mailbox philosophers,$(patsubst ./%,%,$(call folders,./*))),$(eval $(call image,$(f),$(f))))
+$(foreach f,$(filter-out lib torture spin memory corners harts scatter wakeup mailbox philosophers,$(patsubst ./%,%,$(call folders,./*))),$(eval $(call image,$(f),$(f))))
 $(foreach f,$(filter-out %/runtime %/torture,$(call folders,privileged/*)),$(eval $(call privileged,$(subst /,-,$(f)),$(f))))
 
 # Test programs for the conformance command, one per file.

@@ -14,6 +14,7 @@ GUESTS=$VMFT_HOME/guest-images/build
 
 run_java() {
   export_java_command "$@"
+  name_tight_limits
   export VMFT_NATIVE=$VMFT_HOME/hypervisor/target/native
   export VMFT_GUESTS=$GUESTS
   [[ $GUESTS == *:* ]] || VMFT_GUESTS+=:$(data_dir)/guests # guests with services are never in a clone
@@ -69,8 +70,10 @@ java_options() {
   # Mapping the archive of classes at a random address would copy all of it: 60 ms and 55 MB for each process.
   options+=" -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0"
   # The JVM prints that it has read its directives, unless it prints nothing at all. So do without them where it may fail to start.
-  if lacks_address_space; then
-    options+=" -XX:+DisplayVMOutputToStderr"
+  if lacks_address_space || [[ $(ulimit -d) != unlimited ]]; then
+    # By default, Java and malloc would reserve gigabytes of what the machine needs.
+    options+=" -XX:+DisplayVMOutputToStderr -XX:CompressedClassSpaceSize=128m -XX:InitialRAMPercentage=0.1"
+    export MALLOC_ARENA_MAX=${MALLOC_ARENA_MAX:-2}
   elif [[ $VMFT_HOME != *[[:space:]]* ]]; then # options are separated by blanks
     options+=" -XX:-DisplayVMOutput -XX:CompilerDirectivesFile=$VMFT_HOME/tools/launcher/compilers.json"
   fi
@@ -78,6 +81,17 @@ java_options() {
     options+=" -XX:SharedArchiveFile=$1 -Xlog:cds=off -Xlog:cds+dynamic=off -Xlog:class+path=off"
   fi
   JAVA_OPTIONS="$options ${VMFT_EXTRA_JAVA_OPTS-}"
+}
+
+# Java does not say which limit keeps it from starting.
+name_tight_limits() {
+  local limit kib
+  [[ $JAVA_OPTIONS == *CompressedClassSpaceSize=128m* ]] || return 0
+  for limit in v:3072 d:512; do
+    kib=$(ulimit "-${limit%:*}")
+    [[ $kib == unlimited ]] || ((kib >> 10 >= ${limit#*:})) ||
+      echo "vmft: WARNING: 'ulimit -${limit%:*}' allows $((kib >> 10)) MiB, and Java may fail with less than ${limit#*:}; raise that limit" >&2
+  done
 }
 
 lacks_address_space() {

@@ -7,6 +7,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 import vmft.engine.EngineUnavailableException;
+import vmft.engine.jit.JitEngine;
 import vmft.image.GuestImage;
 import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
@@ -32,9 +33,10 @@ final class DoctorCommand implements Callable<Integer> {
   private boolean engine() {
     try (Machine machine = Engine.DEFAULT.machine(MachineConfig.DEFAULT, GuestImage.EMPTY, null)) {
       String slow =
-          Engine.DEFAULT.lacksWindows()
-              ? "; Linux guests run slower here: windows need Linux 6.1 and no 'ulimit -v'"
-              : "";
+          JitEngine.obstacleToWindows()
+              .filter(it -> Engine.DEFAULT == Engine.JIT)
+              .map(it -> "; Linux guests run slower: no windows because of " + it)
+              .orElse("");
       return report(true, "engine", machine.engineIdentity() + slow);
     } catch (EngineUnavailableException e) {
       return report(false, "engine", e.getMessage());

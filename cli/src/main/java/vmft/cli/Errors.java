@@ -12,6 +12,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
 import vmft.core.Spelling;
 import vmft.core.VmftException;
 import vmft.engine.EngineUnavailableException;
+import vmft.engine.jit.HostLimits;
 import vmft.playback.OtherRelease;
 import vmft.service.guest.DebianParts;
 import vmft.tls.TlsException;
@@ -74,8 +75,14 @@ final class Errors implements IParameterExceptionHandler, IExecutionExceptionHan
     if (e instanceof TlsException) {
       return report(commandLine, e, ExitStatus.USAGE, e.getMessage());
     }
-    if (e instanceof EngineUnavailableException) { // says how to install it
-      return report(commandLine, e, ExitStatus.MISSING, e.getMessage());
+    for (Throwable cause = e; cause != null; cause = cause.getCause()) { // also of another thread
+      if (cause instanceof EngineUnavailableException) { // says what to install, or names a limit
+        return report(commandLine, e, ExitStatus.MISSING, cause.getMessage());
+      }
+      if (cause instanceof OutOfMemoryError) {
+        return report(
+            commandLine, e, ExitStatus.MISSING, HostLimits.HERE.explain(cause.getMessage()));
+      }
     }
     return report(
         commandLine,

@@ -85,7 +85,7 @@ public final class MachineOptions {
       names = "--engine",
       paramLabel = "jit|interpreter|unicorn",
       description =
-          "CPU engine: jit, which needs an x86-64 processor; the slow interpreter, which runs the same machine anywhere; or unicorn (default: jit where it runs, else interpreter).")
+          "CPU engine: jit, which needs an x86-64 processor; the slow interpreter, which runs the same machine anywhere; or unicorn (default: jit where it runs, else interpreter). VMFT_WINDOWS=off keeps jit away from the host's MMU.")
   private Engine engine = Engine.DEFAULT;
 
   @Option(

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.ServiceLoader;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
 import java.util.function.Function;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -77,7 +78,14 @@ public final class Main implements Callable<Integer> {
   }
 
   public static void main(String[] args) {
-    System.exit(commandLineFor(args).execute(args));
+    // The hypervisor is a library, too, and warns through the JDK's logger.
+    System.setProperty("java.util.logging.SimpleFormatter.format", "vmft: %4$s: %5$s%n");
+    CommandLine command = commandLineFor(args);
+    try {
+      System.exit(command.execute(args));
+    } catch (OutOfMemoryError e) { // picocli handles only exceptions
+      System.exit(new Errors().handleExecutionException(new ExecutionException(e), command, null));
+    }
   }
 
   /**

@@ -12,6 +12,7 @@ import vmft.run.MachineOffer.Services;
 import vmft.run.ReplicaSetup.Audience;
 import vmft.tls.TlsSettings;
 import vmft.up.Agent;
+import vmft.up.CrashWatch;
 
 /** The process that {@code vmft host} starts for one replica. */
 @Command(
@@ -44,7 +45,9 @@ final class ReplicaOfHostCommand extends AgentCommand {
       List<String> arguments =
           new ArrayList<>(List.of("replica", "--machine=" + machine, "--console=/dev/null"));
       arguments.addAll(options);
-      return JavaCommand.inBackground(JavaCommand.REPLICA, arguments, log).start();
+      Process process = JavaCommand.inBackground(JavaCommand.REPLICA, arguments, log).start();
+      CrashWatch.watch(process, log.getParent());
+      return process;
     };
   }
 

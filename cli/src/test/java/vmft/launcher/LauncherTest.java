@@ -71,6 +71,8 @@ class LauncherTest {
     machine.withAllTools("17.0.1");
     assertThat(machine.bash("ulimit -v 2000000; ./vmft run hello").exit()).isZero();
     assertThat(machine.callsOf("java")).last().asString().doesNotContain("-XX:-DisplayVMOutput");
+    assertThat(machine.bash("ulimit -d 204800; ./vmft run hello").err())
+        .contains("'ulimit -d' allows 200 MiB");
     assertThat(machine.bash("ulimit -v 2000000; ./vmft doctor").out())
         .contains("'ulimit -v' allows 2000000 KiB");
   }

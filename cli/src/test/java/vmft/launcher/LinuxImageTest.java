@@ -72,7 +72,7 @@ class LinuxImageTest {
       """
       for word in "$@"; do case $word in --file=*) file=${word#*=} ;; esac; done
       tr '\\0' '\\n' > "$file"
-      [ -z "${INITRAMFS_MIB-}" ] || truncate -s "${INITRAMFS_MIB}M" "$file"
+      [ -z "${INITRAMFS_MIB-}" ] || head -c "${INITRAMFS_MIB}M" /dev/zero > "$file"
       """;
 
   private static final String MAKE =

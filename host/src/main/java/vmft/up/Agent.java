@@ -116,6 +116,7 @@ public final class Agent {
         if (taken.isPresent()) {
           try (FolderLock lock = taken.get();
               early) {
+            CrashWatch.begin(folder.path()).ifPresent(this::note);
             early.start(folder, tls());
             return takeSteps();
           }

@@ -92,6 +92,14 @@ public interface MachineBuilder {
   MachineBuilder realTime();
 
   /**
+   * Keeps the machine away from the host's MMU. It then needs no handler of SIGSEGV and only a few
+   * mappings. The guest gets the same results, but programs under Linux run slower.
+   *
+   * @return this builder
+   */
+  MachineBuilder withoutWindows();
+
+  /**
    * Creates the machine and switches it on.
    *
    * @return a machine at instruction count 0; the caller closes it

@@ -72,6 +72,13 @@ public interface MachineLoader {
   MachineLoader realTime();
 
   /**
+   * Keeps the machine away from the host's MMU; see {@link MachineBuilder#withoutWindows}.
+   *
+   * @return this loader
+   */
+  MachineLoader withoutWindows();
+
+  /**
    * Continues the machine of a snapshot.
    *
    * @return a machine that stands where the saved one stood; the caller closes it

@@ -89,7 +89,8 @@ public interface CpuEngine extends AutoCloseable {
 
   /**
    * Makes {@link #run} return at the next possible point. Callable from any thread at any time. A
-   * request made while the hart is stopped ends the next run immediately.
+   * request made while the hart is stopped ends the next run immediately. An engine may treat an
+   * interrupt of its thread as a request.
    */
   void requestStop();
 

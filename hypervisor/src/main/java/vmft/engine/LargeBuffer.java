@@ -63,6 +63,11 @@ public final class LargeBuffer {
     }
   }
 
+  /** The memory is about to be unmapped. Later accesses throw, instead of crashing the JVM. */
+  public void revoke() {
+    Arrays.fill(parts, null);
+  }
+
   /** A copy outside the Java heap. */
   LargeBuffer copy() {
     return new LargeBuffer(

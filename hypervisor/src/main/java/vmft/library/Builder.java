@@ -27,7 +27,7 @@ import vmft.setup.Guests;
 public final class Builder implements MachineBuilder {
   private static final Instant VIRTUAL_POWER_ON = Instant.parse("2026-01-01T00:00:00Z");
 
-  private final CpuEngine.Factory engines;
+  private CpuEngine.Factory engines;
   private final MachineConfig.Cpu cpu;
   private final Setup setup = new Setup();
   private int harts = 1;
@@ -81,6 +81,12 @@ public final class Builder implements MachineBuilder {
   @Override
   public MachineBuilder realTime() {
     setup.realTime = true;
+    return this;
+  }
+
+  @Override
+  public MachineBuilder withoutWindows() {
+    engines = Engine.DEFAULT.factoryWithoutWindows();
     return this;
   }
 

@@ -43,7 +43,9 @@ public final class Failures {
               + " ALL-MODULE-PATH, and a folder %s that allows native code: %s"
                   .formatted(System.getProperty("java.io.tmpdir"), e),
           e);
-    } catch (EngineUnavailableException | UnsatisfiedLinkError e) {
+    } catch (EngineUnavailableException e) {
+      throw new MachineException(Reason.UNAVAILABLE, e.getMessage(), e);
+    } catch (UnsatisfiedLinkError e) {
       throw new MachineException(
           Reason.UNAVAILABLE,
           "cannot run machines here; the library needs Linux, and a java.io.tmpdir that"

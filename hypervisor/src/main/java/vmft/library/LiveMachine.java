@@ -34,9 +34,6 @@ import vmft.store.SnapshotFile;
 
 /** A machine that takes its input from a Java program. */
 public final class LiveMachine extends View implements VirtualMachine {
-  /** Most instructions without a look at the thread's interrupt status: some 20 ms. */
-  private static final long STRETCH = 10_000_000;
-
   /** As many as may wait for the guest. */
   private static final int MAX_FRAMES = 4096;
 
@@ -193,7 +190,7 @@ public final class LiveMachine extends View implements VirtualMachine {
       RunLoop.Turn events = turn(start); // first, because they may move the timer
       long next = Math.min(timer(), endTicks);
       if (events == RunLoop.Turn.AT_HORIZON) {
-        advance(Math.min(Math.min(count, start + STRETCH), clock.boundFor(next, start)));
+        advance(Math.min(count, clock.boundFor(next, start)));
       } else if (events == RunLoop.Turn.IDLE && !goal.getAsBoolean()) {
         if (timer() == Long.MAX_VALUE) {
           return Stop.IDLE;

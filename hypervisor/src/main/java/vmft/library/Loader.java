@@ -21,7 +21,7 @@ import vmft.trace.TraceReader;
 
 /** Creates the machine of a snapshot or a trace. */
 public final class Loader implements MachineLoader {
-  private final CpuEngine.Factory engines;
+  private CpuEngine.Factory engines;
   private final Setup setup = new Setup();
   private Path source;
   private Path origin;
@@ -80,6 +80,12 @@ public final class Loader implements MachineLoader {
   @Override
   public MachineLoader realTime() {
     setup.realTime = true;
+    return this;
+  }
+
+  @Override
+  public MachineLoader withoutWindows() {
+    engines = Engine.DEFAULT.factoryWithoutWindows();
     return this;
   }
 

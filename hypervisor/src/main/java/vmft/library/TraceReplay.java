@@ -16,9 +16,6 @@ import vmft.trace.TraceReader;
 
 /** A replay for a Java program. */
 final class TraceReplay extends View implements Replay {
-  /** Most instructions without a look at the thread's interrupt status. */
-  private static final long STRETCH = 10_000_000;
-
   private final TraceReader trace;
   private final AutoCloseable disk;
   private final AutoCloseable reservation;
@@ -55,7 +52,7 @@ final class TraceReplay extends View implements Replay {
         throw new MachineException(failure.reason(), failure.getMessage(), failure.getCause());
       }
       try {
-        ended = !Failures.translating(() -> replay.turn(Math.min(count, count() + STRETCH)));
+        ended = !Failures.translating(() -> replay.turn(count));
       } catch (MachineException e) {
         failure = e.getCause() instanceof DivergenceException found ? explained(found) : e;
         throw failure;

@@ -83,7 +83,12 @@ final class Board implements Bus {
     this.notes = notes;
     hasPlatformBus = !plugs.isEmpty();
     engine = engines.create(MemoryMap.RAM_BASE, config.memoryBytes(), this);
-    engine.setHarts(config.harts());
+    try {
+      engine.setHarts(config.harts());
+    } catch (EngineUnavailableException e) {
+      engine.close();
+      throw e;
+    }
     harts = new Harts(engine, config.harts());
     plic = new Plic(config.harts());
     if (config.cpu() == MachineConfig.Cpu.RV64GC) {

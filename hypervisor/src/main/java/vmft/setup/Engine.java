@@ -26,6 +26,11 @@ public enum Engine {
     };
   }
 
+  /** As {@link #factory}, for engines that do not use the host's MMU. */
+  public CpuEngine.Factory factoryWithoutWindows() {
+    return this == JIT ? JitEngine::withoutWindows : factory();
+  }
+
   /** The largest instruction set that it has. */
   public MachineConfig.Cpu cpu() {
     return this == UNICORN ? MachineConfig.Cpu.RV64GC : MachineConfig.Cpu.FULL;
@@ -33,7 +38,7 @@ public enum Engine {
 
   /** Whether this host denies it what makes Linux guests fast. */
   public boolean lacksWindows() {
-    return this == JIT && !JitEngine.hasWindows();
+    return this == JIT && JitEngine.obstacleToWindows().isPresent();
   }
 
   /** The engine with this {@link CpuEngine#identity}, in any version. */

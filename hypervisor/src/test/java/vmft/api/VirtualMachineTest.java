@@ -6,20 +6,28 @@ import static vmft.api.Machines.SECOND;
 import static vmft.api.Machines.assertFails;
 import static vmft.api.Machines.guest;
 
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import vmft.api.MachineException.Reason;
+import vmft.engine.CpuEngine;
+import vmft.engine.jit.JitEngine;
+import vmft.library.Builder;
+import vmft.machine.MachineConfig;
 import vmft.packet.ArpPacket;
 import vmft.packet.EthernetFrame;
 import vmft.packet.Ipv4Address;
 import vmft.packet.MacAddress;
+import vmft.setup.TestGuests;
 
 /** Running a guest, and looking at it. */
 class VirtualMachineTest {
@@ -77,6 +85,42 @@ class VirtualMachineTest {
       assertFails(Reason.INTERRUPTED, () -> vm.runFor(Duration.ofDays(1)));
       assertThat(Thread.interrupted()).isTrue();
     }
+  }
+
+  /**
+   * A fence, a change of code or a page fault takes as long as thousands of instructions, so the
+   * guest must not go on for long.
+   */
+  @ParameterizedTest
+  @CsvSource({"f", "c", "p"})
+  void interruptEndsCallWithinOneBlock(String job) {
+    AtomicBoolean armed = new AtomicBoolean();
+    CpuEngine.Factory engines =
+        (base, size, bus) -> interruptedInRun(JitEngine.create(base, size, bus), armed);
+    Builder builder = new Builder(engines, MachineConfig.Cpu.FULL);
+    try (VirtualMachine vm = builder.guest(TestGuests.path("scatter")).memoryMiB(16).start()) {
+      vm.type(job);
+      vm.runUntil("looping\n", SECOND);
+      vm.runTo(vm.count() + 100_000, SECOND);
+      long start = vm.count();
+      armed.set(true);
+      assertFails(Reason.INTERRUPTED, () -> vm.runFor(Duration.ofMillis(20)));
+      assertThat(Thread.interrupted()).isTrue();
+      assertThat(vm.count() - start).isLessThan(1000);
+      assertThat(vm.runTo(start + 10_000, SECOND)).isEqualTo(Stop.COUNT_REACHED);
+    }
+  }
+
+  private static CpuEngine interruptedInRun(CpuEngine engine, AtomicBoolean armed) {
+    InvocationHandler handler =
+        (proxy, method, arguments) -> {
+          if (method.getName().equals("run") && armed.getAndSet(false)) {
+            Thread.currentThread().interrupt();
+          }
+          return method.invoke(engine, arguments);
+        };
+    Class<?>[] types = {CpuEngine.class};
+    return (CpuEngine) Proxy.newProxyInstance(types[0].getClassLoader(), types, handler);
   }
 
   @Test

@@ -198,7 +198,7 @@ class WindowTest {
       most = Math.max(most, mappings());
     }
     assertThat(x(TRAPS)).isGreaterThan(100);
-    assumeThat(JitEngine.hasWindows()).isTrue();
+    assumeThat(JitEngine.obstacleToWindows()).isEmpty();
     assertThat(most).as("mappings of RAM").isGreaterThan(before + 8);
   }
 

@@ -121,7 +121,6 @@ final class AddressSpaces {
       hart.set(Hart.TLB, tlbs.prepared(number(slot, mode)));
     }
     window = mayUseWindow() ? windows.of(ownSpace()) : null;
-    hart.set(Hart.WINDOW, window == null ? 0 : window.origin);
     hart.set(Hart.CONTEXT, context(number(slot, hart.privilege())));
     int privilege = hart.privilege();
     int jumps = privilege == Csrs.USER ? 2 + slot : privilege == Csrs.SUPERVISOR ? 1 : 0;

@@ -22,6 +22,9 @@ final class CodeCache {
   private static final int DECODED_BITS = 13;
   private static final int FORMS = Form.values().length;
 
+  /** Each takes about 64 bytes of the Java heap until the cache is cleared. */
+  private static final int MAX_DROPPED = 1 << 19;
+
   /** More than any block needs. */
   private static final int RESERVE = 1 << 19;
 
@@ -137,10 +140,15 @@ final class CodeCache {
     pages = new Page[(int) (ram.size / PAGE)];
     tableOf = new int[FORMS * pages.length];
     patience = new byte[pages.length];
-    tables = NativeMemory.huge(Math.min(tableOf.length + 3, MAX_TABLES) * TABLE_BYTES);
     half = code.bytes().capacity() / 2;
     exitsHugeEnd = half;
-    faultExits = new FaultExits(half);
+    tables = NativeMemory.huge(Math.min(tableOf.length + 3, MAX_TABLES) * TABLE_BYTES);
+    try {
+      faultExits = new FaultExits(half);
+    } catch (RuntimeException e) {
+      tables.free();
+      throw e;
+    }
     clear();
   }
 
@@ -170,6 +178,7 @@ final class CodeCache {
   boolean full() {
     return Math.max(x.position(), exitsEnd - half) > half - RESERVE
         || (tablesUsed + 2) * TABLE_BYTES > tables.bytes().capacity()
+        || dropped.size() > MAX_DROPPED
         || contexts.exhausted();
   }
 
@@ -478,7 +487,6 @@ final class CodeCache {
   }
 
   void free() {
-    code.free();
     faultExits.free();
     tables.free();
   }

@@ -9,8 +9,8 @@ import vmft.engine.MemorySnapshot;
  * A snapshot that costs nothing at first. Before a page changes, {@link Ram} has it copied, unless
  * the reader was faster.
  *
- * <p>Neither thread ever waits for the other: both copy the page first, and the first to mark it
- * decides which copy counts.
+ * <p>Until it is closed, neither thread waits for the other: both copy the page first, and the
+ * first to mark it decides which copy counts.
  */
 final class CopyOnWrite implements MemorySnapshot {
   // What has happened to a page since the snapshot
@@ -25,7 +25,7 @@ final class CopyOnWrite implements MemorySnapshot {
   private final BitSet changed;
   private final AtomicIntegerArray pages;
   private int copied;
-  private volatile boolean closed;
+  private boolean closed;
   private volatile boolean free;
 
   /**
@@ -63,7 +63,10 @@ final class CopyOnWrite implements MemorySnapshot {
   }
 
   @Override
-  public void read(int page, byte[] into, int at) {
+  public synchronized void read(int page, byte[] into, int at) {
+    if (closed) { // so RAM may have been unmapped
+      throw new IllegalStateException("memory snapshot: the machine ended before it was read");
+    }
     long from = (long) page * PAGE_BYTES;
     ram.get(from, into, at, PAGE_BYTES);
     int state = pages.compareAndExchange(page, UNCHANGED, READ);
@@ -72,9 +75,6 @@ final class CopyOnWrite implements MemorySnapshot {
     }
     if (state != UNCHANGED) {
       copies.bytes().get((state - 1L) * PAGE_BYTES, into, at, PAGE_BYTES);
-    }
-    if (closed) { // so the bytes may have been freed before they were read
-      throw new IllegalStateException("memory snapshot: the machine ended before it was read");
     }
   }
 

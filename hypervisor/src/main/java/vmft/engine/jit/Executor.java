@@ -111,6 +111,12 @@ final class Executor {
     trap = null;
   }
 
+  /** Windows have been paused. */
+  void leaveWindow() {
+    spaces.select();
+    continuation = NONE;
+  }
+
   /** Memory may have changed, so an instruction that was about to trap is tried again. */
   void forgetTrap() {
     trap = null;
@@ -200,9 +206,11 @@ final class Executor {
 
   /** Runs generated code; returns the position of the words that describe its exit. */
   private int enter(int position) {
-    if (spaces.window() != null) {
-      spaces.window().settle();
+    Window window = spaces.window();
+    if (window != null) {
+      window.settle();
     }
+    hart.set(Hart.WINDOW, window == null ? 0 : window.origin());
     hart.set(Hart.PENDING, csrs.pending());
     hart.set(Hart.FLOAT_MODE, csrs.floatMode());
     hart.set(Hart.MXCSR, RoundingCode.mxcsr(csrs.roundingMode()));

@@ -1,170 +1,228 @@
 package vmft.engine.jit;
 
-import static vmft.engine.jit.X86Assembler.ABOVE_EQUAL;
-import static vmft.engine.jit.X86Assembler.ADD;
-import static vmft.engine.jit.X86Assembler.CMP;
-import static vmft.engine.jit.X86Assembler.CMP_I;
-import static vmft.engine.jit.X86Assembler.LESS_EQUAL;
-import static vmft.engine.jit.X86Assembler.MOV;
-import static vmft.engine.jit.X86Assembler.RAX;
-import static vmft.engine.jit.X86Assembler.RCX;
-import static vmft.engine.jit.X86Assembler.RDI;
-import static vmft.engine.jit.X86Assembler.RDX;
-import static vmft.engine.jit.X86Assembler.RSI;
-import static vmft.engine.jit.X86Assembler.STORE;
-import static vmft.engine.jit.X86Assembler.SUB;
-
 import com.sun.jna.Native;
+import java.io.BufferedReader;
+import java.io.FileReader;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.BitSet;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.nio.charset.StandardCharsets;
+import vmft.engine.EngineUnavailableException;
+import vmft.log.Invariants;
 
 /**
- * What the {@link Window}s of all machines of this process share: room in the host's address space,
- * the mappings that Linux allows, and the handler for their faults.
+ * Makes, splits and removes the mappings of {@link Window}s, and keeps those of all machines within
+ * one budget. The JVM dies when Linux refuses it a mapping. For any thread.
  */
-final class HostMmu {
-  private static final int PLACES = 64;
-
+class HostMmu {
   /** Never mapped, on both sides of a window. No address that a block computes reaches further. */
   private static final long GUARD = 1L << 32;
 
-  private static final long PLACE_BYTES = Window.BYTES + 2 * GUARD;
-  private static final long ARENA_BYTES = PLACES * PLACE_BYTES;
+  private static final long PLACE_BYTES = Window.BYTES + 2 * GUARD + NativeMemory.HUGE_PAGE;
 
-  /** Left to the JVM and its libraries. */
-  private static final int OTHER_MAPPINGS = 10_000;
+  /** Mappings that stay free, so that the JVM and its libraries can grow. */
+  private static final int RESERVE = 10_000;
+
+  /** The most that one call adds: it splits a mapping in three. */
+  private static final int SPLIT = 2;
+
+  /** A guest can map its RAM again and again. So much costs the host 128 MiB of page tables. */
+  private static final long MAX_BYTES = 64L << 30;
+
+  /** Counting all mappings of the process takes about 1 µs for each, and the guest waits. */
+  private static final int FEW = 4096;
 
   private static final int READ = 1;
   private static final int READ_WRITE = 3;
   private static final int FIXED = 0x10;
   private static final int SHARED_POPULATED = 0x8001;
   private static final int RESERVED = 0x4022; // private, anonymous, without swap
-  private static final int SIGSEGV = 11;
 
-  // Offsets in siginfo_t and ucontext_t
-  private static final int SIGNAL_CODE = 8;
-  private static final int FAULT_ADDRESS = 16;
-  private static final int SAVED_RBP = 120;
-  private static final int SAVED_RIP = 168;
+  static final HostMmu OF_PROCESS = new HostMmu(Integer.MAX_VALUE);
 
   static {
     Native.register("c");
   }
 
-  /** 0 if the host has refused it, as under {@code ulimit -v}. */
-  private static final long ARENA = reserveArena();
+  /** Null until the first window. Guarded by the class. */
+  private static FaultHandler handler;
 
-  private static final BitSet TAKEN = new BitSet();
-  private static final AtomicInteger MAPPINGS_LEFT =
-      new AtomicInteger(mappingsAllowed() - OTHER_MAPPINGS);
+  /** A place that stays empty, for windows that have lost their own; 0 until the first window. */
+  private static long nowhere;
 
-  private HostMmu() {}
+  private final int most;
+  private int budget;
+  private int mappings;
+  private long bytes;
+  private long nextCensus = System.nanoTime();
+
+  /**
+   * @param most the budget, unless the host allows fewer mappings
+   */
+  HostMmu(int most) {
+    this.most = most;
+  }
 
   private static native long mmap(long at, long size, int protection, int flags, int file, long in);
 
   private static native int mprotect(long at, long size, int protection);
 
-  private static native int sigaction(int signal, long action, long old);
+  private static native int munmap(long at, long size);
 
-  private static long reserveArena() {
-    long start = mmap(0, ARENA_BYTES + NativeMemory.HUGE_PAGE, 0, RESERVED, -1, 0);
-    long aligned = start + NativeMemory.HUGE_PAGE - 1 & -NativeMemory.HUGE_PAGE;
-    return start != -1 && handleFaults(aligned) ? aligned : 0;
-  }
-
-  private static int mappingsAllowed() {
+  /** Returns whether faults in windows reach their handler. Generated code relies on it. */
+  static synchronized boolean handlesFaults() {
     try {
-      return Integer.parseInt(Files.readAllLines(Path.of("/proc/sys/vm/max_map_count")).get(0));
-    } catch (IOException e) {
-      return 65_530; // Linux's default
+      handler = handler == null ? new FaultHandler(PLACE_BYTES) : handler;
+    } catch (EngineUnavailableException e) {
+      return false;
     }
+    nowhere = nowhere == 0 ? reserve() : nowhere;
+    return nowhere != 0 && handler.takeLead();
   }
 
-  /** Puts our handler before that of the JVM, which uses the signal, too. */
-  private static boolean handleFaults(long arena) {
-    NativeMemory action = NativeMemory.data(4096);
-    try {
-      if (sigaction(SIGSEGV, 0, action.address()) != 0) {
-        return false;
-      }
-      action.bytes().putLong(0, handler(arena, action.bytes().getLong(0)));
-      return sigaction(SIGSEGV, action.address(), 0) == 0;
-    } finally {
-      action.free();
-    }
-  }
-
-  /** Lets an access that fails in the arena continue at its exit; see {@link FaultExits}. */
-  private static long handler(long arena, long previous) {
-    NativeMemory code = NativeMemory.code(4096);
-    X86Assembler x = new X86Assembler(code.bytes());
-    x.memoryImmediate(CMP_I, false, RSI, SIGNAL_CODE, 0);
-    int sent = x.jumpIf(LESS_EQUAL);
-    x.load(RAX, -arena);
-    x.memory(ADD, RAX, RSI, FAULT_ADDRESS);
-    x.load(RCX, ARENA_BYTES);
-    x.registers(CMP, RAX, RCX);
-    int elsewhere = x.jumpIf(ABOVE_EQUAL);
-    x.memory(MOV, RCX, RDX, SAVED_RBP);
-    x.memory(MOV, RAX, RDX, SAVED_RIP);
-    x.memory(SUB, RAX, RCX, Stubs.field(Hart.CODE_BASE));
-    x.push(RDI);
-    x.memory(MOV, RDI, RCX, Stubs.field(Hart.FAULT_EXITS));
-    int unknown = FaultExits.search(x);
-    x.pop(RDI);
-    x.memory(ADD, RAX, RCX, Stubs.field(Hart.CODE_BASE));
-    x.memory(STORE, RAX, RDX, SAVED_RIP);
-    x.ret();
-    x.bind(unknown);
-    x.pop(RDI);
-    x.bind(sent);
-    x.bind(elsewhere);
-    x.load(RAX, previous);
-    x.jumpRegister(RAX);
-    x.flush();
-    return code.address();
-  }
-
-  /** Returns the address of room for one window, or 0 if there is none. */
-  static synchronized long takePlace() {
-    int place = TAKEN.nextClearBit(0);
-    if (ARENA == 0 || place == PLACES) {
+  /** Returns the start of a place, or 0. */
+  private static synchronized long reserve() {
+    long start = mmap(0, PLACE_BYTES, 0, RESERVED, -1, 0);
+    if (start != -1 && !handler.add(start)) {
+      munmap(start, PLACE_BYTES);
       return 0;
     }
-    TAKEN.set(place);
-    return ARENA + place * PLACE_BYTES + GUARD;
+    return start == -1 ? 0 : start;
   }
 
-  /** Nothing may be mapped there. */
-  static synchronized void returnPlace(long address) {
-    TAKEN.clear((int) ((address - ARENA) / PLACE_BYTES));
+  /** Returns null if the host has no room for another window. */
+  Place place() {
+    long start = handlesFaults() ? reserve() : 0;
+    return start == 0 ? null : new Place(start);
   }
 
-  /** Notes that windows use so many more mappings, or fewer. */
-  static void useMappings(int more) {
-    MAPPINGS_LEFT.addAndGet(-more);
+  /** Whether the budget allows one more call of {@link Place#map}. */
+  synchronized boolean hasRoom() {
+    return allows(SPLIT, NativeMemory.HUGE_PAGE);
   }
 
-  static boolean hasMappingsLeft() {
-    return MAPPINGS_LEFT.get() > 0;
+  synchronized int mappings() {
+    return mappings;
   }
 
-  // Each returns whether the host has done it.
-
-  static boolean map(long address, long size, boolean writable, int file, long offset) {
-    int protection = writable ? READ_WRITE : READ;
-    return mmap(address, size, protection, FIXED | SHARED_POPULATED, file, offset) != -1;
+  private boolean allows(int moreMappings, long moreBytes) {
+    if (moreMappings > 0 && mappings < FEW && System.nanoTime() - nextCensus >= 0) {
+      takeCensus();
+    }
+    return (moreMappings <= 0 || mappings + moreMappings <= budget)
+        && bytes + moreBytes <= MAX_BYTES;
   }
 
-  static boolean protect(long address, long size, boolean writable) {
-    return mprotect(address, size, writable ? READ_WRITE : READ) == 0;
+  /** The program around a machine may have thousands of mappings of its own. */
+  private void takeCensus() {
+    long began = System.nanoTime();
+    try (BufferedReader all =
+        new BufferedReader(new FileReader("/proc/self/maps", StandardCharsets.ISO_8859_1))) {
+      long others = all.lines().count() - mappings;
+      budget = (int) Math.min(most, HostLimits.HERE.mappings() - others - RESERVE);
+    } catch (IOException e) {
+      // The process may be out of descriptors. The last budget stays.
+    }
+    nextCensus = began + 1000 * (System.nanoTime() - began);
   }
 
-  /** The addresses stay reserved. */
-  static boolean unmap(long address, long size) {
-    return mmap(address, size, 0, FIXED | RESERVED, -1, 0) != -1;
+  private synchronized boolean take(int moreMappings, long moreBytes) {
+    if (!allows(moreMappings, moreBytes)) {
+      return false;
+    }
+    mappings += moreMappings;
+    bytes += moreBytes;
+    Invariants.check(
+        mappings >= 0 && bytes >= 0, "windows: found mappings=%d bytes=%d", mappings, bytes);
+    return true;
+  }
+
+  /** Returns whether Linux has done it. If not, the rest of the process has grown. */
+  synchronized boolean succeeded(long result) {
+    if (result == -1) {
+      budget = Math.min(budget, mappings - RESERVE);
+      nextCensus = System.nanoTime();
+    }
+    return result != -1;
+  }
+
+  /** What a window has in the host: mappings beyond that of the empty window, and their bytes. */
+  record Use(int mappings, long bytes) {
+    static final Use NONE = new Use(0, 0);
+  }
+
+  /**
+   * The addresses of one window, for one thread. Each change names what the window uses afterwards.
+   * It returns false if the budget or Linux has refused it, and {@link #clear} has to follow.
+   */
+  final class Place {
+    private long start;
+    private Use use = Use.NONE;
+    private boolean lost;
+
+    private Place(long start) {
+      this.start = start;
+    }
+
+    /** Of the window's first byte. It changes when the place is lost. */
+    long address() {
+      return start + GUARD + NativeMemory.HUGE_PAGE - 1 & -NativeMemory.HUGE_PAGE;
+    }
+
+    /** Whether every access faults from now on. */
+    boolean isLost() {
+      return lost;
+    }
+
+    boolean map(long offset, long size, boolean writable, int file, long inFile, Use after) {
+      int protection = writable ? READ_WRITE : READ;
+      int flags = FIXED | SHARED_POPULATED;
+      return charge(after)
+          && settled(mmap(address() + offset, size, protection, flags, file, inFile), after);
+    }
+
+    boolean protect(long offset, long size, boolean writable, Use after) {
+      return charge(after)
+          && settled(mprotect(address() + offset, size, writable ? READ_WRITE : READ), after);
+    }
+
+    /** The addresses stay reserved. */
+    boolean unmap(long offset, long size, Use after) {
+      return charge(after)
+          && settled(mmap(address() + offset, size, 0, FIXED | RESERVED, -1, 0), after);
+    }
+
+    /** Mappings are paid for before a call and returned after it, so the count is never too low. */
+    private boolean charge(Use after) {
+      return !lost
+          && change(
+              new Use(Math.max(use.mappings, after.mappings), Math.max(use.bytes, after.bytes)));
+    }
+
+    private boolean settled(long result, Use after) {
+      return succeeded(result) && change(after);
+    }
+
+    private boolean change(Use next) {
+      boolean taken = take(next.mappings - use.mappings, next.bytes - use.bytes);
+      use = taken ? next : use;
+      return taken;
+    }
+
+    /** At its limit, Linux refuses even a mapping that replaces others, but still removes them. */
+    void clear() {
+      if (use.mappings > 0 && !unmap(0, Window.BYTES, Use.NONE)) {
+        free();
+      }
+    }
+
+    /** Another thread may get the addresses at once, so code that still runs goes elsewhere. */
+    void free() {
+      if (!lost) {
+        lost = true;
+        handler.remove(start);
+        munmap(start, PLACE_BYTES);
+        start = nowhere;
+        change(Use.NONE);
+      }
+    }
   }
 }

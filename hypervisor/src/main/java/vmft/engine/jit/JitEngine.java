@@ -3,10 +3,14 @@ package vmft.engine.jit;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
+import vmft.core.VmftException;
 import vmft.engine.AddressRange;
 import vmft.engine.AnswerQueue;
 import vmft.engine.Answers;
@@ -57,6 +61,11 @@ public final class JitEngine implements CpuEngine {
 
   private static final int DRIVEN_LINES = MSIP | MTIP | SEIP | MEIP;
 
+  /** In the map of a process that has used windows. */
+  public static final String MARK_OF_WINDOWS = FaultHandler.NAME;
+
+  private static volatile boolean windowsTurnedOff;
+
   /** What each hart has of its own. Memory and generated code belong to all of them. */
   private record Core(Hart hart, AddressSpaces spaces, Csrs csrs, Traps traps, Executor executor) {}
 
@@ -79,9 +88,13 @@ public final class JitEngine implements CpuEngine {
   private final GuestMemory memory;
   private final List<Core> cores = new ArrayList<>();
   private final int slice;
+  private final Windows.Shared windows;
+
+  /** Each returns something to the host; the newest comes first. */
+  private final Deque<Runnable> releases;
 
   // The selected one
-  private Hart hart = new Hart();
+  private Hart hart;
   private AddressSpaces spaces;
   private Csrs csrs;
   private Traps traps;
@@ -90,19 +103,36 @@ public final class JitEngine implements CpuEngine {
   private volatile boolean stopRequested;
   private boolean attention;
   private boolean observed; // the last run has not ended yet
+  private boolean replaying;
   private boolean closed;
   private long sliceEnd;
   private long trapStopFrom; // earliest count at which the run may stop before a trap
 
-  private JitEngine(
-      long ramBase, long ramBytes, Bus bus, int codeBytes, boolean generating, int slice) {
+  /**
+   * @param mmu null for an engine without windows
+   */
+  private record Tuning(int codeBytes, boolean generating, int slice, HostMmu mmu) {}
+
+  private JitEngine(long ramBase, long ramBytes, Bus bus, Tuning tuning, Deque<Runnable> releases) {
     this.bus = bus;
-    this.slice = slice;
-    ram = new Ram(ramBase, ramBytes, generating && NativeMemory.hasSegmentBase());
-    code = generating ? NativeMemory.code(codeBytes) : NativeMemory.data(codeBytes);
+    this.releases = releases;
+    slice = tuning.slice;
+    boolean generating = tuning.generating;
+    ram = new Ram(ramBase, ramBytes, tuning.mmu != null);
+    releases.push(ram::free);
+    int trial = slice == SLICE ? SLICES_BEFORE_WINDOW : SHORT_SLICES_BEFORE_WINDOW;
+    windows = new Windows.Shared(ram, tuning.mmu, trial);
+    releases.push(windows::free);
+    code =
+        generating
+            ? NativeMemory.code("vmft-code", tuning.codeBytes)
+            : NativeMemory.data(tuning.codeBytes);
+    releases.push(code::free);
+    hart = newHart();
     X86Assembler assembler = new X86Assembler(code.bytes());
     stubs = new Stubs(assembler);
     cache = new CodeCache(hart, ram, contexts, code, assembler, stubs, observer);
+    releases.push(cache::free);
     generator = generating ? new CodeGenerator(ram, cache, assembler, stubs) : null;
     cores.add(core(hart));
     select(0);
@@ -125,11 +155,15 @@ public final class JitEngine implements CpuEngine {
     }
   }
 
+  private Hart newHart() {
+    Hart created = new Hart();
+    releases.push(created::free);
+    return created;
+  }
+
   /** Creates the next hart. */
   private Core core(Hart own) {
-    Windows windows =
-        new Windows(ram, slice == SLICE ? SLICES_BEFORE_WINDOW : SHORT_SLICES_BEFORE_WINDOW);
-    AddressSpaces ownSpaces = new AddressSpaces(own, ram, observer, contexts, windows);
+    AddressSpaces ownSpaces = new AddressSpaces(own, ram, observer, contexts, new Windows(windows));
     Csrs ownCsrs = new Csrs(cores.size(), own, ownSpaces, answers, bus);
     Traps ownTraps = new Traps(own, ownCsrs, ownSpaces);
     own.set(Hart.PRIVILEGE, Csrs.MACHINE);
@@ -163,18 +197,38 @@ public final class JitEngine implements CpuEngine {
     return processor.equals("amd64") || processor.equals("x86_64");
   }
 
-  /** Whether this host lets generated code reach memory through a {@link Window}. */
-  public static boolean hasWindows() {
-    if (!isSupported() || !NativeMemory.hasSegmentBase()) {
-      return false;
+  /** Why generated code cannot reach memory through a {@link Window} here; empty if it can. */
+  public static Optional<String> obstacleToWindows() {
+    if (ruleAgainstWindows().isPresent()) {
+      return ruleAgainstWindows();
     }
     Ram probe = new Ram(0, NativeMemory.HUGE_PAGE, true);
-    Window window = probe.isFile() ? Window.create(Form.LOWER, probe) : null;
-    if (window != null) {
-      window.free();
+    probe.free();
+    return probe.isFile() && HostMmu.handlesFaults()
+        ? Optional.empty()
+        : Optional.of("the host's kernel, which has to be Linux 6.1 or later");
+  }
+
+  private static Optional<String> ruleAgainstWindows() {
+    String wish = System.getenv().getOrDefault("VMFT_WINDOWS", "");
+    if (!List.of("", "on", "off").contains(wish)) {
+      throw VmftException.badInput("VMFT_WINDOWS: expected on or off, found '%s'", wish);
     }
-    probe.discard();
-    return window != null;
+    if (windowsTurnedOff || wish.equals("off")) {
+      return Optional.of(windowsTurnedOff ? "an earlier crash" : "VMFT_WINDOWS=off");
+    }
+    return isSupported() && NativeMemory.hasSegmentBase()
+        ? HostLimits.HERE.againstWindows()
+        : Optional.of("the host's processor or kernel");
+  }
+
+  private static HostMmu mmuOfProcess() {
+    return ruleAgainstWindows().isEmpty() ? HostMmu.OF_PROCESS : null;
+  }
+
+  /** After a crash: engines that this process creates from now on have no windows. */
+  public static void turnWindowsOff() {
+    windowsTurnedOff = true;
   }
 
   /**
@@ -186,38 +240,53 @@ public final class JitEngine implements CpuEngine {
     return create(ramBase, ramBytes, bus, CODE_BYTES);
   }
 
+  /** As {@link #create}, but all code uses the TLB, and no signal handler is installed. */
+  public static JitEngine withoutWindows(long ramBase, long ramBytes, Bus bus) {
+    return create(ramBase, ramBytes, bus, new Tuning(CODE_BYTES, true, SLICE, null));
+  }
+
   /** Creates an engine that interprets every instruction. It runs on any processor. */
   public static JitEngine interpreter(long ramBase, long ramBytes, Bus bus) {
-    return create(ramBase, ramBytes, bus, 4 << 20, false, SLICE);
+    return create(ramBase, ramBytes, bus, new Tuning(4 << 20, false, SLICE, null));
   }
 
   /** Creates an engine that soon translates loops as a whole, even those of short programs. */
   public static JitEngine eager(long ramBase, long ramBytes, Bus bus) {
-    return create(ramBase, ramBytes, bus, CODE_BYTES, true, SHORT_SLICE);
+    return eager(ramBase, ramBytes, bus, mmuOfProcess());
+  }
+
+  static JitEngine eager(long ramBase, long ramBytes, Bus bus, HostMmu mmu) {
+    return create(ramBase, ramBytes, bus, new Tuning(CODE_BYTES, true, SHORT_SLICE, mmu));
   }
 
   /**
    * @param codeBytes size of the code cache
    */
   static JitEngine create(long ramBase, long ramBytes, Bus bus, int codeBytes) {
-    return create(ramBase, ramBytes, bus, codeBytes, true, SLICE);
+    return create(ramBase, ramBytes, bus, new Tuning(codeBytes, true, SLICE, mmuOfProcess()));
   }
 
-  private static JitEngine create(
-      long ramBase, long ramBytes, Bus bus, int codeBytes, boolean generating, int slice) {
-    if (generating && !isSupported()) {
+  private static JitEngine create(long ramBase, long ramBytes, Bus bus, Tuning tuning) {
+    if (tuning.generating && !isSupported()) {
       throw new EngineUnavailableException(
           "engine jit: needs an x86-64 processor, found "
               + System.getProperty("os.arch")
               + "; use --engine interpreter");
     }
-    if (generating) {
+    if (tuning.generating) {
       checkProcessor(processorFlags());
       NativeCall.bind();
     }
     checkAligned("RAM", new AddressRange(ramBase, ramBytes));
     bus.windows().forEach(window -> checkAligned("device window", window));
-    return new JitEngine(ramBase, ramBytes, bus, codeBytes, generating, slice);
+    HostLimits.HERE.warnAbout(ramBytes);
+    Deque<Runnable> releases = new ArrayDeque<>();
+    try {
+      return new JitEngine(ramBase, ramBytes, bus, tuning, releases);
+    } catch (RuntimeException | OutOfMemoryError e) {
+      releases.forEach(Runnable::run);
+      throw e;
+    }
   }
 
   private static String processorFlags() {
@@ -301,6 +370,9 @@ public final class JitEngine implements CpuEngine {
       trapStopFrom = hart.count() + 1;
     }
     observed = false;
+    if (windows.areInUse() && !HostMmu.handlesFaults()) {
+      pauseWindows();
+    }
     StopReason reason = null;
     while (reason == null) {
       if (traps.takeInterrupt()) {
@@ -314,6 +386,11 @@ public final class JitEngine implements CpuEngine {
       reason = decide(executor.run(), limit);
     }
     return reason;
+  }
+
+  private void pauseWindows() {
+    windows.pause();
+    cores.forEach(core -> core.executor.leaveWindow());
   }
 
   @Override
@@ -426,6 +503,9 @@ public final class JitEngine implements CpuEngine {
 
   /** Called where the count is exact, and often even if the guest's instructions are slow. */
   private void noticeRequest() {
+    if (Thread.currentThread().isInterrupted()) {
+      stopRequested = true;
+    }
     if (stopRequested && hart.get(Hart.LEFT) > 0) {
       hart.setLeft(0);
       trapStopFrom = hart.count() + 1; // a jump may have led here, and the run has not stopped
@@ -463,7 +543,7 @@ public final class JitEngine implements CpuEngine {
   @Override
   public void setHarts(int number) {
     while (cores.size() < number) {
-      cores.add(core(new Hart()));
+      cores.add(core(newHart()));
     }
     cache.clear(); // PAUSE is decoded differently
   }
@@ -624,11 +704,17 @@ public final class JitEngine implements CpuEngine {
 
   @Override
   public void answerLive(GuestClock clock) {
+    // If windows have crashed the machine that wrote the log, the guest is about to repeat that.
+    if (replaying && windows.areInUse()) {
+      pauseWindows();
+    }
+    replaying = false;
     answers.answerLive(clock);
   }
 
   @Override
   public void answerFromLog() {
+    replaying = true;
     answers.answerFromLog();
   }
 
@@ -670,10 +756,7 @@ public final class JitEngine implements CpuEngine {
   public void close() {
     if (!closed) {
       closed = true;
-      cores.forEach(core -> core.spaces.windows.freeAll());
-      ram.discard();
-      cache.free();
-      cores.forEach(core -> core.hart.free());
+      releases.forEach(Runnable::run);
     }
   }
 }

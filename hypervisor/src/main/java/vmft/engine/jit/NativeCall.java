@@ -38,7 +38,7 @@ final class NativeCall {
 
   /** {@code jmp r8}: the fifth argument, after JNI's own two. */
   private static NativeMemory jump() {
-    NativeMemory code = NativeMemory.code(4096);
+    NativeMemory code = NativeMemory.code("vmft-code", 4096);
     code.bytes().put(0, new byte[] {0x41, (byte) 0xff, (byte) 0xe0});
     return code;
   }

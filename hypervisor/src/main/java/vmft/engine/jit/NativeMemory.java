@@ -31,12 +31,13 @@ record NativeMemory(ByteBuffer bytes, long address) {
   private static final int CLOSE_ON_EXEC = 1;
   private static final int NO_MEMORY = 12;
   private static final int INVALID_ARGUMENT = 22;
+  private static final int TOO_MANY_FILES = 24;
   private static final int FILE_TOO_LARGE = 27;
   private static final int NO_FILE = -1;
   static final int HUGE_PAGE = 2 << 20;
 
   static NativeMemory data(int size) {
-    return of(map(size, READ | WRITE, PRIVATE_ANONYMOUS | NO_RESERVE, -1), size);
+    return of(map(size, READ | WRITE), size);
   }
 
   static NativeMemory huge(int size) {
@@ -45,7 +46,13 @@ record NativeMemory(ByteBuffer bytes, long address) {
 
   /** Uses huge pages where the host has them, because TLB misses on the host are expensive. */
   private static long mapHuge(long size) {
-    long mapping = map(size + HUGE_PAGE, READ | WRITE, PRIVATE_ANONYMOUS | NO_RESERVE, -1);
+    long address = mapAligned(size, READ | WRITE);
+    advise(address, size, HUGE_PAGES);
+    return address;
+  }
+
+  private static long mapAligned(long size, int protection) {
+    long mapping = map(size + HUGE_PAGE, protection);
     long aligned = (mapping + HUGE_PAGE - 1) & -HUGE_PAGE;
     if (aligned > mapping) {
       unmap(mapping, aligned - mapping);
@@ -54,8 +61,17 @@ record NativeMemory(ByteBuffer bytes, long address) {
     if (tail > 0) {
       unmap(aligned + size, tail);
     }
-    advise(aligned, size, HUGE_PAGES);
     return aligned;
+  }
+
+  private static long mapFile(int file, long size, int protection) {
+    long address = mapAligned(size, 0);
+    try {
+      return mapAt(address, size, protection, FIXED | SHARED | NO_RESERVE, file);
+    } catch (EngineUnavailableException e) {
+      unmap(address, size);
+      throw e;
+    }
   }
 
   /**
@@ -65,7 +81,7 @@ record NativeMemory(ByteBuffer bytes, long address) {
    */
   record Large(LargeBuffer bytes, long address, int file) {
     static Large data(long size) {
-      return of(map(size, READ | WRITE, PRIVATE_ANONYMOUS | NO_RESERVE, -1), size, NO_FILE);
+      return of(map(size, READ | WRITE), size, NO_FILE);
     }
 
     static Large huge(long size) {
@@ -78,13 +94,17 @@ record NativeMemory(ByteBuffer bytes, long address) {
       if (file == NO_FILE) {
         return huge(size);
       }
-      long address = mapAt(mapHuge(size), size, READ | WRITE, FIXED | SHARED | NO_RESERVE, file);
-      Large memory = of(address, size, file);
+      Large memory;
+      try {
+        memory = of(mapFile(file, size, READ | WRITE), size, file);
+      } catch (EngineUnavailableException e) {
+        close(file);
+        throw e;
+      }
       if (size < HUGE_PAGE || memory.allocate(0) || Native.getLastError() != INVALID_ARGUMENT) {
         return memory;
       }
-      unmap(address, size);
-      close(file);
+      memory.free();
       return huge(size);
     }
 
@@ -113,9 +133,10 @@ record NativeMemory(ByteBuffer bytes, long address) {
       }
     }
 
-    /** The same for good. */
-    void release() {
-      mapAt(address, bytes.size(), READ | WRITE, FIXED | PRIVATE_ANONYMOUS | NO_RESERVE, -1);
+    /** Unmaps the memory. No other thread may be using it. */
+    void free() {
+      bytes.revoke();
+      unmap(address, bytes.size());
       if (isFile()) {
         close(file);
       }
@@ -145,16 +166,20 @@ record NativeMemory(ByteBuffer bytes, long address) {
    * Memory for machine code, mapped twice: writable for Java, executable for the processor. No page
    * is both, which hardened hosts refuse.
    */
-  static NativeMemory code(int size) {
-    int file = createFile("vmft-code", size);
+  static NativeMemory code(String name, int size) {
+    int file = createFile(name, size);
     if (file == NO_FILE) {
       throw unavailable("create a memory file for code");
     }
+    NativeMemory writable = null;
     try {
-      long writable = mapAt(mapHuge(size), size, READ | WRITE, FIXED | SHARED | NO_RESERVE, file);
-      long executable =
-          mapAt(mapHuge(size), size, READ | EXECUTE, FIXED | SHARED | NO_RESERVE, file);
-      return new NativeMemory(of(writable, size).bytes, executable);
+      writable = of(mapFile(file, size, READ | WRITE), size);
+      return new NativeMemory(writable.bytes, mapFile(file, size, READ | EXECUTE));
+    } catch (EngineUnavailableException e) {
+      if (writable != null) {
+        writable.free();
+      }
+      throw e;
     } finally {
       close(file);
     }
@@ -165,8 +190,9 @@ record NativeMemory(ByteBuffer bytes, long address) {
     return new NativeMemory(bytes.order(ByteOrder.LITTLE_ENDIAN), address);
   }
 
-  private static long map(long size, int protection, int flags, int file) {
-    return mapAt(0, size, protection, flags, file);
+  private static long map(long size, int protection) {
+    HostLimits.HERE.requireRoom(size, protection != 0);
+    return mapAt(0, size, protection, PRIVATE_ANONYMOUS | NO_RESERVE, NO_FILE);
   }
 
   private static long mapAt(long wanted, long size, int protection, int flags, int file) {
@@ -182,8 +208,9 @@ record NativeMemory(ByteBuffer bytes, long address) {
     int error = Native.getLastError();
     return new EngineUnavailableException(
         switch (error) {
-          case NO_MEMORY ->
-              "the host has no room for the machine's memory; lift 'ulimit -v', or give the machine less";
+          case NO_MEMORY -> HostLimits.HERE.explain("cannot " + what);
+          case TOO_MANY_FILES ->
+              "engine jit: cannot %s: too many open files; raise 'ulimit -n'".formatted(what);
           case FILE_TOO_LARGE ->
               "engine jit: cannot %s: file too large; lift 'ulimit -f'".formatted(what);
           default ->

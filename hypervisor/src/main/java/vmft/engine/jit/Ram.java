@@ -243,12 +243,18 @@ final class Ram {
     return (int) ((physical - base) / MemorySnapshot.PAGE_BYTES);
   }
 
-  void discard() {
+  /** Waits for other threads that are reading a snapshot or allocating a page. */
+  void free() {
     for (CopyOnWrite snapshot : snapshots) {
       snapshot.close();
       unused.push(snapshot.copies);
     }
-    unused.forEach(NativeMemory.Large::discard);
-    memory.release();
+    for (AtomicBoolean exists : allocated) {
+      synchronized (exists) {
+        exists.set(true);
+      }
+    }
+    unused.forEach(NativeMemory.Large::free);
+    memory.free();
   }
 }

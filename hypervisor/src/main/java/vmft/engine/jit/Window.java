@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.TreeSet;
 
 /**
  * A range of the host's addresses in which pages of RAM lie as the guest has mapped them. The
@@ -33,29 +32,37 @@ final class Window {
 
   final Form form;
 
-  /** The host's address for the guest's address 0. */
-  final long origin;
-
   private final Ram ram;
+  private final HostMmu.Place place;
+
+  /** Exactly what the host maps. */
   private final TreeMap<Long, Run> runs = new TreeMap<>();
 
-  /** Addresses that the host still maps, although no run has them any more. */
-  private final TreeSet<Long> stale = new TreeSet<>();
+  /** By start: the ends of ranges that {@link #settle} unmaps. */
+  private final TreeMap<Long, Long> stale = new TreeMap<>();
 
   /** By page of RAM: the {@link #number} of the page at which it may be writable. */
   private final int[] writableAt;
 
-  private Window(Form form, Ram ram, long place) {
+  // Of the runs
+  private int mappings;
+  private long bytes;
+
+  Window(Form form, Ram ram, HostMmu.Place place) {
     this.form = form;
     this.ram = ram;
-    origin = place - form.start();
+    this.place = place;
     writableAt = new int[(int) (ram.size / PAGE)];
   }
 
-  /** Returns null if the host has no room. */
-  static Window create(Form form, Ram ram) {
-    long place = HostMmu.takePlace();
-    return place == 0 ? null : new Window(form, ram, place);
+  /** The host's address for the guest's address 0. Any change to the window may change it. */
+  long origin() {
+    return place.address() - form.start();
+  }
+
+  /** Whether the host will never map a page here again. */
+  boolean isLost() {
+    return place.isLost();
   }
 
   /** Whether the host performs this access. */
@@ -80,19 +87,16 @@ final class Window {
     return next == null ? form.start() + BYTES : next;
   }
 
-  /** Returns false if the host has no more mappings to give. */
+  /** Returns false, and empties the window, if the host has no more mappings to give. */
   boolean map(long start, long end, long physical, boolean mayWrite) {
-    settle();
     Run old = before(start + 1);
-    boolean mapped = old != null && old.end >= end;
-    long host = origin + start;
+    replace(new Run(start, end, physical, mayWrite));
+    long offset = start - form.start();
     boolean done =
-        HostMmu.hasMappingsLeft()
-            && (mapped
-                ? HostMmu.protect(host, end - start, mayWrite)
-                : HostMmu.map(host, end - start, mayWrite, ram.file(), physical - ram.base));
+        old != null && old.end >= end
+            ? place.protect(offset, end - start, mayWrite, use())
+            : place.map(offset, end - start, mayWrite, ram.file(), physical - ram.base, use());
     if (done) {
-      replace(new Run(start, end, physical, mayWrite));
       for (long address = start; mayWrite && address < end; address += PAGE) {
         int page = ram.page(physical + address - start);
         boolean only = writableAt[page] == NOWHERE || writableAt[page] == number(address);
@@ -102,6 +106,10 @@ final class Window {
       clear(); // a failed call may have done a part
     }
     return done;
+  }
+
+  private HostMmu.Use use() {
+    return new HostMmu.Use(mappings, bytes);
   }
 
   /** Counts from 1. */
@@ -125,11 +133,9 @@ final class Window {
     put(joined);
   }
 
-  /** Takes a range out of the runs. Returns whether they had any of it. */
-  private boolean cut(long start, long end) {
-    boolean found = false;
+  /** Takes a range out of the runs. */
+  private void cut(long start, long end) {
     for (Run run = before(end); run != null && run.end > start; run = before(end)) {
-      found = true;
       remove(run);
       if (run.start < start) {
         put(run.part(run.start, start, run.writable));
@@ -138,40 +144,47 @@ final class Window {
         put(run.part(end, run.end, run.writable));
       }
     }
-    return found;
   }
 
   private void put(Run run) {
-    HostMmu.useMappings(mappingsOf(run));
+    mappings += mappingsOf(run);
+    bytes += run.end - run.start;
     runs.put(run.start, run);
   }
 
   private void remove(Run run) {
     runs.remove(run.start);
-    HostMmu.useMappings(-mappingsOf(run));
+    mappings -= mappingsOf(run);
+    bytes -= run.end - run.start;
   }
 
   /** What a run adds to the others: Linux counts the holes between them, too. */
   private int mappingsOf(Run run) {
-    boolean holeBefore = holeStart(run.start) < run.start;
+    Run previous = before(run.start);
+    boolean holeBefore = previous == null || previous.end < run.start;
     boolean holeBehind = !runs.containsKey(run.end);
     return (holeBefore ? 1 : 0) + (holeBehind ? 1 : 0);
   }
 
   /** Takes effect with {@link #settle}, because guests unmap ranges page by page. */
   void unmap(long start, long size) {
-    if (cut(start, start + size)) {
-      stale.add(start);
+    Run last = before(start + size);
+    if (last != null && last.end > start) {
+      stale.merge(start, start + size, Math::max);
     }
   }
 
-  /** Has to come before generated code uses the window. */
+  /** Has to come before generated code uses the window, and before it is filled. */
   void settle() {
     while (!stale.isEmpty()) {
-      long start = holeStart(stale.first());
-      long end = holeEnd(stale.first());
-      stale.headSet(end).clear();
-      if (!HostMmu.unmap(origin + start, end - start)) {
+      long first = stale.firstKey();
+      do {
+        Map.Entry<Long, Long> range = stale.pollFirstEntry();
+        cut(range.getKey(), range.getValue());
+      } while (!stale.isEmpty() && stale.firstKey() <= holeEnd(first));
+      // The whole hole, so that Linux frees its page tables, too.
+      long start = holeStart(first);
+      if (!place.unmap(start - form.start(), holeEnd(first) - start, use())) {
         clear();
       }
     }
@@ -183,6 +196,7 @@ final class Window {
     if (number == NOWHERE) {
       return;
     }
+    settle();
     writableAt[ram.page(physical)] = NOWHERE;
     Run only = number == ANYWHERE ? null : before(form.start() + (long) number * PAGE);
     List<Run> pages = new ArrayList<>();
@@ -196,6 +210,7 @@ final class Window {
   }
 
   void protectAll() {
+    settle();
     List<Run> all = new ArrayList<>();
     for (Run run : runs.values()) {
       if (run.writable) {
@@ -207,13 +222,13 @@ final class Window {
 
   /** Neighbours take one call. */
   private void makeReadOnly(List<Run> parts) {
-    parts.forEach(this::replace);
     for (int first = 0, last = 0; first < parts.size(); first = ++last) {
       while (last + 1 < parts.size() && parts.get(last + 1).start == parts.get(last).end) {
         last++;
       }
       long start = parts.get(first).start;
-      if (!HostMmu.protect(origin + start, parts.get(last).end - start, false)) {
+      parts.subList(first, last + 1).forEach(this::replace);
+      if (!place.protect(start - form.start(), parts.get(last).end - start, false, use())) {
         clear();
         return;
       }
@@ -221,16 +236,15 @@ final class Window {
   }
 
   void clear() {
-    cut(form.start(), form.start() + BYTES);
+    runs.clear();
     stale.clear();
-    if (!HostMmu.unmap(origin + form.start(), BYTES)) {
-      throw new IllegalStateException("engine jit: cannot unmap memory; raise vm.max_map_count");
-    }
+    mappings = 0;
+    bytes = 0;
+    place.clear();
   }
 
   /** Nothing may use the window afterwards. */
   void free() {
-    clear();
-    HostMmu.returnPlace(origin + form.start());
+    place.free();
   }
 }

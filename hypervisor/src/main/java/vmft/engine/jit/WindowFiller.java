@@ -54,6 +54,7 @@ final class WindowFiller {
     if (!mayMap(page, type)) {
       return false;
     }
+    window.settle();
     if (window.allows(page, type)) {
       return true;
     }
@@ -79,9 +80,10 @@ final class WindowFiller {
       ram.allocate(start + distance, end - start);
     }
     spaces.payoff().charge(Payoff.MAPPING);
+    spaces.windows.shared.makeRoomFor(window);
     boolean mapped = window.map(start, end, start + distance, writable);
     if (!mapped) {
-      spaces.windows.clearAll();
+      spaces.windows.shared.makeRoomFor(window); // if Linux has refused, the JVM needs that room
       spaces.payoff().giveUp();
     }
     return mapped;

@@ -1,23 +1,65 @@
 package vmft.engine.jit;
 
+import java.util.ArrayList;
+import java.util.List;
+
 /** The {@link Window}s of one hart, by the address spaces of {@link Translations}. */
 final class Windows {
-  private final Ram ram;
-  private final int trial;
+  /** What the harts of a machine share. */
+  static final class Shared {
+    /** In multiples of the trial: about 4 billion instructions, in which a backup can join. */
+    private static final int PAUSE = 64;
+
+    private final Ram ram;
+    private final HostMmu mmu;
+    private final int trial;
+    private final List<Window> all = new ArrayList<>();
+    private int pausedSlices;
+
+    /**
+     * @param trial see {@link Payoff}
+     */
+    Shared(Ram ram, HostMmu mmu, int trial) {
+      this.ram = ram;
+      this.mmu = mmu;
+      this.trial = trial;
+    }
+
+    boolean areInUse() {
+      return pausedSlices == 0 && !all.isEmpty();
+    }
+
+    /** No window is used for a while. Each hart has to select its address space again. */
+    void pause() {
+      pausedSlices = PAUSE * trial;
+    }
+
+    /** Empties the other windows if the budget is used up. Ended programs may hold most of it. */
+    void makeRoomFor(Window needy) {
+      if (!mmu.hasRoom()) {
+        all.stream().filter(it -> !it.equals(needy)).forEach(Window::clear);
+      }
+    }
+
+    /** Nothing may use the windows afterwards. */
+    void free() {
+      all.forEach(Window::free);
+    }
+  }
+
+  final Shared shared;
+
   private final Window[] windows = new Window[Translations.GLOBAL + 1];
   private final Payoff[] payoffs = new Payoff[windows.length];
 
-  /**
-   * @param trial see {@link Payoff}
-   */
-  Windows(Ram ram, int trial) {
-    this.ram = ram;
-    this.trial = trial;
+  Windows(Shared shared) {
+    this.shared = shared;
   }
 
   /** The window that the code of this address space uses at present, or null. */
   Window of(int space) {
-    return windows[space] != null && payoffs[space].isOpen() ? windows[space] : null;
+    boolean used = windows[space] != null && payoffs[space].isOpen() && shared.pausedSlices == 0;
+    return used ? windows[space] : null;
   }
 
   Payoff payoff(int space) {
@@ -26,14 +68,28 @@ final class Windows {
 
   /** A slice has ended in this address space, which could use a window of this form. */
   void sliceEnded(int space, Form form) {
+    if (shared.pausedSlices > 0) {
+      if (--shared.pausedSlices == 0) {
+        shared.all.forEach(Window::clear);
+        shared.pausedSlices = HostMmu.handlesFaults() ? 0 : Integer.MAX_VALUE;
+      }
+      return;
+    }
     if (payoffs[space] == null) {
-      payoffs[space] = new Payoff(trial);
+      payoffs[space] = new Payoff(shared.trial);
+    }
+    if (windows[space] != null && windows[space].isLost()) {
+      remove(space);
+      payoffs[space].close();
     }
     payoffs[space].sliceEnded();
     if (payoffs[space].isOpen() && windows[space] == null) {
-      windows[space] = Window.create(form, ram);
-      if (windows[space] == null) {
+      HostMmu.Place place = shared.mmu.place();
+      if (place == null) {
         payoffs[space].close();
+      } else {
+        windows[space] = new Window(form, shared.ram, place);
+        shared.all.add(windows[space]);
       }
     }
   }
@@ -51,25 +107,15 @@ final class Windows {
   /** Another program takes the place of this one. */
   void free(int space) {
     if (windows[space] != null) {
-      windows[space].free();
+      remove(space);
     }
-    windows[space] = null;
     payoffs[space] = null;
   }
 
-  void freeAll() {
-    for (int space = 0; space < windows.length; space++) {
-      free(space);
-    }
-  }
-
-  /** Gives all mappings back to the host. Programs that have ended may hold most of them. */
-  void clearAll() {
-    for (Window window : windows) {
-      if (window != null) {
-        window.clear();
-      }
-    }
+  private void remove(int space) {
+    windows[space].free();
+    shared.all.remove(windows[space]);
+    windows[space] = null;
   }
 
   void protect(long physical) {

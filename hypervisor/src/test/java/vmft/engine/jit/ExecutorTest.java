@@ -37,11 +37,12 @@ class ExecutorTest {
   private final Observer observer = new Observer();
   private final AddressSpaces.Contexts contexts = new AddressSpaces.Contexts();
   private final AddressSpaces spaces =
-      new AddressSpaces(hart, ram, observer, contexts, new Windows(ram, 1));
+      new AddressSpaces(
+          hart, ram, observer, contexts, new Windows(new Windows.Shared(ram, null, 1)));
   private final AnswerQueue answers = new AnswerQueue(1, () -> 0, () -> 0, () -> {});
   private final Csrs csrs = new Csrs(0, hart, spaces, answers, NO_DEVICES);
   private final Traps traps = new Traps(hart, csrs, spaces);
-  private final NativeMemory code = NativeMemory.code(2 << 20);
+  private final NativeMemory code = NativeMemory.code("vmft-code", 2 << 20);
   private final X86Assembler x = new X86Assembler(code.bytes());
   private final Stubs stubs = new Stubs(x);
   private final CodeCache cache = new CodeCache(hart, ram, contexts, code, x, stubs, observer);
@@ -75,7 +76,8 @@ class ExecutorTest {
 
   @AfterEach
   void free() {
-    ram.discard();
+    ram.free();
+    code.free();
     cache.free();
     hart.free();
   }

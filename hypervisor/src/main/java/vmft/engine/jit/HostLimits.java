@@ -1,0 +1,176 @@
+package vmft.engine.jit;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import vmft.engine.EngineUnavailableException;
+
+/** What Linux lets this process use, so that a message can name the limit. For any thread. */
+public final class HostLimits {
+  private static final long NONE = Long.MAX_VALUE;
+
+  /** The JVM cannot survive a refusal, so machines leave it this much. */
+  private static final long RESERVE = 64 << 20;
+
+  /** Typical of the JVM and the engine with a Linux guest. */
+  private static final long OVERHEAD = 192 << 20;
+
+  /** All windows together, with as much to spare. */
+  private static final long WINDOW_ADDRESSES = 34L << 40;
+
+  private static final String STRICT = "strict overcommit (vm.overcommit_memory=2)";
+
+  public static final HostLimits HERE = new HostLimits(Path.of("/"));
+
+  private final Path root;
+  private final long addresses;
+  private final long data;
+  private final boolean strict;
+  private final long cgroup;
+  private boolean warned;
+
+  /**
+   * @param root has the folders proc and sys
+   */
+  HostLimits(Path root) {
+    this.root = root;
+    List<String> limits = lines("proc/self/limits");
+    addresses = number(limits, "Max address space");
+    data = number(limits, "Max data size");
+    strict = number(lines("proc/sys/vm/overcommit_memory"), "") == 2;
+    cgroup = cgroupLimit();
+  }
+
+  /** The smallest limit of the process's group and those above it, in cgroup v1 or v2. */
+  private long cgroupLimit() {
+    long least = NONE;
+    for (String line : lines("proc/self/cgroup")) {
+      String[] fields = line.split(":", 3);
+      boolean unified = fields[1].isEmpty();
+      if (unified || fields[1].equals("memory")) {
+        String file = unified ? "/memory.max" : "/memory.limit_in_bytes";
+        for (String group = fields[2]; ; group = group.substring(0, group.lastIndexOf('/'))) {
+          least = Math.min(least, number(lines("sys/fs/cgroup/" + fields[1] + group + file), ""));
+          if (!group.contains("/")) {
+            break;
+          }
+        }
+      }
+    }
+    return least < 1L << 62 ? least : NONE; // v1 has no word for it
+  }
+
+  /** Of the whole process. */
+  long mappings() {
+    long allowed = number(lines("proc/sys/vm/max_map_count"), "");
+    return allowed == NONE ? 65_530 : allowed; // Linux's default
+  }
+
+  /**
+   * The limit that rules windows out, if any. Under strict overcommit, Linux charges a page of RAM
+   * in a file only when the guest touches it, and answers with SIGBUS if there is none.
+   */
+  Optional<String> againstWindows() {
+    return addresses < WINDOW_ADDRESSES
+        ? Optional.of("'ulimit -v'")
+        : strict ? Optional.of(STRICT) : Optional.empty();
+  }
+
+  /**
+   * @param writable whether the memory is private and writable, and not only addresses
+   * @throws EngineUnavailableException if a mapping of this size would leave the JVM too little
+   */
+  void requireRoom(long bytes, boolean writable) {
+    if (addresses != NONE) {
+      require(bytes, addresses - kibibytes("proc/self/status", "VmSize:"), "'ulimit -v'");
+    }
+    if (writable && data != NONE) {
+      require(bytes, data - kibibytes("proc/self/status", "VmData:"), "'ulimit -d'");
+    }
+    if (writable && strict) {
+      long committed = kibibytes("proc/meminfo", "Committed_AS:");
+      require(bytes, kibibytes("proc/meminfo", "CommitLimit:") - committed, STRICT);
+    }
+  }
+
+  private static void require(long bytes, long left, String limit) {
+    if (bytes > left - RESERVE) {
+      throw new EngineUnavailableException(
+          "the machine needs %d MiB more, but %s leaves %d MiB; raise that limit, or give the machine less memory"
+              .formatted(((bytes - 1) >> 20) + 1, limit, Math.max(0, left - RESERVE) >> 20));
+    }
+  }
+
+  /** Logs the {@link #warning}, once for the process. */
+  synchronized void warnAbout(long ramBytes) {
+    Optional<String> warning = warned ? Optional.empty() : warning(ramBytes);
+    if (warning.isPresent()) {
+      warned = true;
+      System.getLogger(HostLimits.class.getName()).log(System.Logger.Level.WARNING, warning.get());
+    }
+  }
+
+  /** A cgroup refuses nothing: Linux kills the process later. Most guests leave RAM unused. */
+  Optional<String> warning(long ramBytes) {
+    return ramBytes + OVERHEAD <= cgroup
+        ? Optional.empty()
+        : Optional.of(
+            "the cgroup's memory limit is %d MiB, and this machine may need %d MiB. Linux kills vmft at the limit; raise it, or give the machine less memory"
+                .formatted(cgroup >> 20, (ramBytes + OVERHEAD) >> 20));
+  }
+
+  /** One line for memory or a thread that was refused, with the limits that are set. */
+  public String explain(String refusal) {
+    List<String> set = new ArrayList<>();
+    if (addresses != NONE) {
+      set.add("'ulimit -v' (%d MiB)".formatted(addresses >> 20));
+    }
+    if (data != NONE) {
+      set.add("'ulimit -d' (%d MiB)".formatted(data >> 20));
+    }
+    if (cgroup != NONE) {
+      set.add("the cgroup's memory limit (%d MiB)".formatted(cgroup >> 20));
+    }
+    if (strict) {
+      set.add("the limit of " + STRICT);
+    }
+    return "out of memory (%s); give the machine less memory, or raise %s"
+        .formatted(
+            refusal,
+            set.isEmpty()
+                ? "Java's -Xmx, 'ulimit -u' or vm.max_map_count"
+                : String.join(" or ", set));
+  }
+
+  private long kibibytes(String file, String label) {
+    return number(lines(file), label) << 10;
+  }
+
+  /** Empty if the file is missing. */
+  private List<String> lines(String file) {
+    try {
+      return Files.readAllLines(root.resolve(file), ISO_8859_1);
+    } catch (IOException e) {
+      return List.of();
+    }
+  }
+
+  /** The number after a label; {@link #NONE} for a word such as "unlimited". */
+  private static long number(List<String> lines, String label) {
+    for (String line : lines) {
+      if (line.startsWith(label)) {
+        try {
+          return Long.parseLong(line.substring(label.length()).strip().split(" ", 2)[0]);
+        } catch (NumberFormatException e) {
+          break;
+        }
+      }
+    }
+    return NONE;
+  }
+}

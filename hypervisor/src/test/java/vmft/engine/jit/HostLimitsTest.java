@@ -1,0 +1,68 @@
+package vmft.engine.jit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class HostLimitsTest {
+  private static final long MIB = 1 << 20;
+
+  @TempDir Path root;
+
+  private void write(String file, String text) throws IOException {
+    Files.createDirectories(root.resolve(file).getParent());
+    Files.writeString(root.resolve(file), text + "\n");
+  }
+
+  /** Each limit is 1 GiB, of which half is used. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "1073741824 | unlimited  | 0 | ulimit -v",
+        "unlimited  | 1073741824 | 0 | ulimit -d",
+        "unlimited  | unlimited  | 2 | vm.overcommit_memory=2"
+      })
+  void refusalNamesTheLimitAndLeavesTheJvmRoom(String addresses, String data, int mode, String name)
+      throws IOException {
+    write(
+        "proc/self/limits",
+        "Max data size             %s   unlimited   bytes%nMax address space         %s   unlimited   bytes"
+            .formatted(data, addresses));
+    write("proc/self/status", "VmSize:\t  524288 kB\nVmData:\t  524288 kB");
+    write("proc/sys/vm/overcommit_memory", "" + mode);
+    write("proc/meminfo", "CommitLimit:     1048576 kB\nCommitted_AS:     524288 kB");
+    HostLimits limits = new HostLimits(root);
+
+    limits.requireRoom(448 * MIB, true);
+    assertThatThrownBy(() -> limits.requireRoom(449 * MIB, true))
+        .hasMessageContainingAll("needs 449 MiB more", name, "leaves 448 MiB");
+    assertThat(limits.explain("no thread")).contains("no thread", name);
+    assertThat(limits.againstWindows().isPresent()).isEqualTo(data.equals("unlimited"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "0::/a/b, a/memory.max, a/b/memory.max, max",
+    "0::/, memory.max, other, max",
+    "4:memory:/a/b, memory/a/b/memory.limit_in_bytes, memory/memory.limit_in_bytes, 9223372036854771712"
+  })
+  void smallCgroupGetsWarning(String group, String limited, String unlimited, String none)
+      throws IOException {
+    write("proc/self/cgroup", "1:cpu:/\n" + group);
+    write("sys/fs/cgroup/" + unlimited, none);
+    assertThat(new HostLimits(root).warning(4096 * MIB)).isEmpty();
+
+    write("sys/fs/cgroup/" + limited, "" + 512 * MIB);
+    HostLimits limits = new HostLimits(root);
+    assertThat(limits.warning(256 * MIB)).isEmpty();
+    assertThat(limits.warning(512 * MIB).orElseThrow()).contains("memory limit is 512 MiB");
+    assertThat(limits.explain("Java heap space")).contains("cgroup's memory limit (512 MiB)");
+  }
+}
