@@ -31,7 +31,8 @@ class WishOptionsTest {
     Options options = new Options();
     Main.configured(new CommandLine(options)).parseArgs(guest.toString());
 
-    WishOptions.Order order = options.wishes.order(options.machine, Services.NONE, given -> false);
+    WishOptions.Order order =
+        options.wishes.order(options.machine, Services.NONE, false, given -> false);
 
     Blueprint machine = order.wish().guest().orElseThrow();
     assertThat(machine.volume()).contains(VolumeSetting.parse("/:8M"));
