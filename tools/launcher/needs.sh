@@ -110,6 +110,7 @@ extra_needs() {
       "demo linux "* | "soak power "*) echo passt ;;
     "soak connections "*) echo passt ssh ;;
     "soak machines "*) echo passt e2fsprogs ;;
+    "soak blackout "*--without-sync*) echo cc libc ;;&
     "soak hosts "* | "soak upgrade "* | "soak blackout "*) echo passt e2fsprogs postgresql ;;
     "host "*--switch* | "up "*--publish*) echo passt ;;
     # A host may be asked to publish a machine's ports at any time. Where passt cannot be had, all else still works.

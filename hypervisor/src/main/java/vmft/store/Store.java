@@ -25,9 +25,6 @@ public final class Store {
   /** Bounds what waits for a disk that stands still. */
   private static final long MAX_QUEUED_BYTES = 128 << 20;
 
-  /** Lets {@code vmft soak blackout --without-sync} show that its power cuts lose data. */
-  private static final boolean SYNCS_FOR_OUTPUTS = !Boolean.getBoolean("vmft.withoutSync");
-
   /** Runs jobs one after another, not on the caller's thread. */
   @FunctionalInterface
   public interface Worker {
@@ -302,7 +299,7 @@ public final class Store {
         () -> {
           jobs.forEach(Runnable::run);
           if (syncs) {
-            sync(last, !taken.isEmpty());
+            sync(last);
             listener.run();
           }
           if (!jobs.isEmpty()) {
@@ -325,10 +322,8 @@ public final class Store {
     }
   }
 
-  private void sync(long cut, boolean forCheckpoint) {
-    if (SYNCS_FOR_OUTPUTS || forCheckpoint) {
-      log.sync();
-    }
+  private void sync(long cut) {
+    log.sync();
     synchronized (this) {
       synced = cut;
     }

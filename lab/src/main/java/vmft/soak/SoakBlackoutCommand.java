@@ -1,6 +1,8 @@
 package vmft.soak;
 
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,6 +13,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import vmft.cli.Ranges;
 import vmft.demo.hosts.LabHosts;
+import vmft.demo.hosts.Programs;
 import vmft.demo.hosts.TornLogs;
 import vmft.demo.linux.LinuxBoot;
 import vmft.demo.scenario.Demo;
@@ -107,7 +110,7 @@ public final class SoakBlackoutCommand extends Demo {
     TornLogs logs = new TornLogs(seed());
     try (LabHosts hosts = new LabHosts(folder(), true)) {
       hosts.tear(logs);
-      hosts.setProperties(properties());
+      hosts.setEnvironment(environment());
       hosts.startAll(service);
       screen().line(hosts.type("a", up()));
       Database database =
@@ -133,15 +136,29 @@ public final class SoakBlackoutCommand extends Demo {
     }
   }
 
-  private List<String> properties() {
-    List<String> properties = new ArrayList<>();
+  private List<String> environment() throws IOException, InterruptedException {
+    List<String> variables = new ArrayList<>();
     if (withoutSync) {
-      properties.add("-Dvmft.withoutSync=true");
+      variables.add("LD_PRELOAD=" + compileSkipSync());
     }
     if (stretch > 1) {
-      properties.add("-Dvmft.checkpointStretch=" + stretch);
+      variables.add("JAVA_TOOL_OPTIONS=-Dvmft.checkpointStretch=" + stretch);
     }
-    return properties;
+    return variables;
+  }
+
+  /** Returns a library that turns the syncs of stores' logs off. */
+  private Path compileSkipSync() throws IOException, InterruptedException {
+    Path source = folder().resolve("skip-sync.c");
+    try (InputStream text = SoakBlackoutCommand.class.getResourceAsStream("skip-sync.c")) {
+      Files.copy(text, source);
+    }
+    Path library = folder().resolve("skip-sync.so").toAbsolutePath();
+    var unused =
+        Programs.output(
+            new ProcessBuilder(
+                "cc", "-shared", "-fPIC", "-o", library.toString(), source.toString()));
+    return library;
   }
 
   private List<String> up() {

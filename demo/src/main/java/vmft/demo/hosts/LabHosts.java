@@ -170,10 +170,9 @@ public final class LabHosts implements AutoCloseable {
     tearing = Optional.of(logs);
   }
 
-  /** Sets system properties, such as {@code -Da=b}, in every process that starts from now on. */
-  public void setProperties(List<String> options) {
-    environment =
-        options.isEmpty() ? List.of() : List.of("JAVA_TOOL_OPTIONS=" + String.join(" ", options));
+  /** Sets variables, such as {@code A=b}, in every process that starts from now on. */
+  public void setEnvironment(List<String> variables) {
+    environment = List.copyOf(variables);
   }
 
   /** All at the same moment, as far as processes can tell. */

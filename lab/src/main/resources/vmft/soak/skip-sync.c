@@ -1,0 +1,12 @@
+// Preloaded by "vmft soak blackout --without-sync": the thread that writes a store's log believes that it has synced.
+#define _GNU_SOURCE
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+int fdatasync(int file) {
+  char thread[16] = "";
+  prctl(PR_GET_NAME, thread);
+  return strncmp(thread, "store-log", strlen("store-log")) == 0 ? 0 : (int)syscall(SYS_fdatasync, file);
+}
