@@ -22,9 +22,6 @@ abstract class AgentCommand extends PairCommand {
         setup(isVerbose(), () -> Ports.forService(ThisHost.address(registry.hosts())));
     Agent agent =
         new Agent(registry, new ProtectedRun(setup, settings(), (replica, sink) -> {}), assignment);
-    if (assignment.one().isPresent()) {
-      return agent.run().map(ReplicaCommand::exitCode).orElse(ExitStatus.OK.code());
-    }
     AtomicInteger signalled = new AtomicInteger();
     SIGNALS.forEach(
         (name, number) ->

@@ -70,12 +70,7 @@ final class ReplicaOfHostCommand extends AgentCommand {
     }
     watchStdin();
     Agent.Assignment assignment =
-        new Agent.Assignment(
-            ListedHosts.requireName(name),
-            false,
-            Optional.empty(),
-            Services.NONE,
-            Optional.empty());
+        new Agent.Assignment(ListedHosts.requireName(name), false, Optional.empty(), Services.NONE);
     return ListedHosts.with(options().tls(), registry -> runAgent(registry, assignment));
   }
 }

@@ -9,9 +9,7 @@ import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import vmft.channel.HostAndPort;
 import vmft.control.Registry;
 import vmft.control.ThisHost;
 import vmft.core.MachineId;
@@ -63,13 +61,6 @@ class UpCommand extends AgentCommand {
   @SuppressWarnings("UnusedVariable") // read by the mixin
   private List<String> command;
 
-  /** For {@link vmft.cluster.Pair}, like the next one; see {@link Agent.OneReplica}. */
-  @Option(names = "--one-replica", hidden = true)
-  private boolean oneReplica;
-
-  @Option(names = "--join-via", hidden = true)
-  private HostAndPort via;
-
   @Override
   public Integer call() throws InterruptedException {
     if (ThisHost.list(options().tls()).isEmpty()) {
@@ -91,9 +82,7 @@ class UpCommand extends AgentCommand {
 
   private int up(Registry registry) throws IOException, InterruptedException {
     String name = wishes.name(options());
-    if (!oneReplica) { // a pair has a switch to itself
-      options().useMac(Blueprints.macOf(registry.hosts().machine(name)));
-    }
+    options().useMac(Blueprints.macOf(registry.hosts().machine(name)));
     WishOptions.Order order = order(false);
     wishes.refusePortsOf(registry.hosts());
     if (wishes.detaches()) {
@@ -102,14 +91,7 @@ class UpCommand extends AgentCommand {
     describe(registry, options().tls(), name, order);
     if (!wishes.detaches()) {
       return runAgent(
-          registry,
-          new Agent.Assignment(
-              name,
-              true,
-              order.sources().ownDisk(),
-              givenNetwork(),
-              Optional.of(new Agent.OneReplica(Optional.ofNullable(via)))
-                  .filter(it -> oneReplica)));
+          registry, new Agent.Assignment(name, true, order.sources().ownDisk(), givenNetwork()));
     }
     spec()
         .commandLine()
@@ -127,10 +109,7 @@ class UpCommand extends AgentCommand {
       throws InterruptedException {
     Consumer<String> notes = events().sink()::note;
     Wish wish =
-        oneReplica
-            ? order.wish()
-            : new ServiceOperator(registry, tls, name, notes)
-                .makeWayFor(order.wish(), order.sources());
+        new ServiceOperator(registry, tls, name, notes).makeWayFor(order.wish(), order.sources());
     new Operator(registry, tls, name, notes).up(wish, order.sources(), !wish.detach());
   }
 

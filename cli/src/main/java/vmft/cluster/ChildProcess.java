@@ -22,10 +22,6 @@ import vmft.core.Daemon;
  * that exits when its stdin closes never outlives its parent. Thread-safe.
  */
 public class ChildProcess implements AutoCloseable {
-  private static final long SECONDS_TO_END = 10;
-
-  private volatile boolean inOrder;
-
   private final String name;
   private final Path log;
   private final Process process;
@@ -149,18 +145,10 @@ public class ChildProcess implements AutoCloseable {
     process.destroyForcibly().waitFor();
   }
 
-  /** Lets {@link #close} give the process time to complete its files. */
-  final void endInOrder() {
-    inOrder = true;
-  }
-
   /** Kills the process if it still runs. */
   @Override
   public final void close() {
     try {
-      if (inOrder && process.toHandle().destroy()) { // Process.destroy would also close its stdin
-        var unused = process.waitFor(SECONDS_TO_END, TimeUnit.SECONDS);
-      }
       kill();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

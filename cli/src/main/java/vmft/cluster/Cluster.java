@@ -8,8 +8,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -18,13 +16,10 @@ import vmft.core.DurableFile;
 import vmft.core.FreePorts;
 import vmft.core.VmftException;
 import vmft.tls.CertificateAuthority;
-import vmft.tls.Hosts;
-import vmft.tls.Hosts.Host;
-import vmft.tls.TlsSettings;
 
 /**
- * The hosts or the arbiter, the switch, and every other process of a pair. All of them end when the
- * cluster is closed or this process ends. Logs, events and packet captures go to one folder.
+ * The arbiter, the switch, and every other process of a pair. All of them end when the cluster is
+ * closed or this process ends. Logs, events and packet captures go to one folder.
  *
  * <p>Thread-safe where it starts and stops processes.
  */
@@ -37,12 +32,6 @@ public final class Cluster implements AutoCloseable {
    */
   public static final List<String> SMALL_JVM =
       List.of("-Xmx128m", "-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=0.1");
-
-  /**
-   * Begins the command line of a process that gets no signal of the terminal or of this process's
-   * group.
-   */
-  public static final String OWN_SESSION = "setsid";
 
   private static final int ARBITER_REPLICAS = 3;
 
@@ -63,10 +52,7 @@ public final class Cluster implements AutoCloseable {
   private final HostAndPort switchAddress = freePort();
   private final List<VmftProcess> arbiter = new ArrayList<>();
   private final List<String> publications = new ArrayList<>();
-  private final AtomicInteger pairs = new AtomicInteger();
   private VmftProcess networkSwitch;
-  private volatile boolean hasHosts;
-  private volatile boolean keepsSignals;
 
   /**
    * Prepares a cluster without starting anything.
@@ -127,50 +113,7 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Starts {@code vmft host} on three hosts, and the switch. Pairs then run {@code vmft up}, as
-   * operators do. Returns at once; see {@link #awaitServices}.
-   *
-   * @param capture whether the switch stores every frame, see {@link #captures}
-   * @param usualTls of commands on this computer
-   */
-  public void startHosts(boolean capture, TlsSettings usualTls) throws IOException {
-    List<Host> members =
-        HOSTS.stream().map(host -> new Host(host, freePort(host).toString())).toList();
-    Hosts list = Hosts.create(HOSTS.get(0), members);
-    hasHosts = true;
-    for (String host : HOSTS) {
-      list.with(host, members).write(createHome(host, usualTls));
-      arbiter.add(startOn(host, "host-" + host, folder, SMALL_JVM, List.of("host")));
-    }
-    startSwitch(capture);
-  }
-
-  /** Leaves Ctrl-C and other signals to this process. Call it before any other starts. */
-  public void keepSignals() {
-    keepsSignals = true;
-  }
-
-  boolean hasHosts() {
-    return hasHosts;
-  }
-
-  private Path home(String host) {
-    return folder.resolve("hosts").resolve(host).toAbsolutePath();
-  }
-
-  /** It has this computer's certificate, if any, for disks and switches elsewhere. */
-  private Path createHome(String host, TlsSettings usualTls) throws IOException {
-    Path home = DurableFile.createFolders(home(host), DurableFile.PRIVATE_FOLDER);
-    Optional<Path> certs = usualTls.folder().map(it -> LAB == null ? it : it.resolveSibling(host));
-    for (String file : certs.isPresent() ? TlsSettings.FILES : List.<String>of()) {
-      Files.createSymbolicLink(home.resolve(file), certs.get().resolve(file).toAbsolutePath());
-    }
-    return home;
-  }
-
-  /**
-   * The same without hosts, for pairs of {@code vmft primary} and {@code vmft backup}: these can
-   * differ in their options, and each part can fail alone.
+   * Starts the arbiter and the switch, and returns at once; see {@link #awaitServices}.
    *
    * @param capture whether the switch stores every frame, see {@link #captures}
    */
@@ -255,21 +198,12 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Starts the first replica of a new pair and returns at once; see {@link Pair#protect()}.
+   * Starts the backup of a new pair and returns at once; see {@link Pair#protect()}.
    *
    * @param pairFolder for everything the pair writes
    */
   public Pair startPair(Path pairFolder, Pair.Settings settings) throws IOException {
-    return new Pair(
-        this, DurableFile.createFolders(pairFolder), settings, pairs.incrementAndGet(), false);
-  }
-
-  /**
-   * The same without hosts, for a guest that runs at once. Start the arbiter before {@link
-   * Pair#protect()}.
-   */
-  public Pair startUnprotected(Pair.Settings settings) throws IOException {
-    return new Pair(this, folder, settings, pairs.incrementAndGet(), true);
+    return new Pair(this, DurableFile.createFolders(pairFolder), settings);
   }
 
   /** Starts a process. */
@@ -303,12 +237,6 @@ public final class Cluster implements AutoCloseable {
     all.addAll(commonOptions);
     all.addAll(List.of("--json", "--stop-with-stdin"));
     List<String> line = VmftProcess.commandLine(jvmOptions, all);
-    if (hasHosts) {
-      line.addAll(0, List.of("env", "VMFT_CERTS=" + home(host), "XDG_DATA_HOME=" + home(host)));
-    }
-    if (keepsSignals) {
-      line.add(0, OWN_SESSION);
-    }
     if (LAB != null) {
       line.addAll(0, List.of(LAB, "on", host));
     }

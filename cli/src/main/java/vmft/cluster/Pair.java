@@ -14,7 +14,6 @@ import vmft.control.ControlSocket.Request.Kind;
 import vmft.control.ReplicaReport;
 import vmft.protocol.ReplicaState;
 import vmft.replica.ReplicaStatus;
-import vmft.run.Tracing;
 
 /**
  * A protected machine: a primary and a backup process. Each keeps its name when it takes over or is
@@ -24,8 +23,6 @@ public final class Pair implements AutoCloseable {
   /** A replica that has lost the claim ends much sooner, unless its process is frozen. */
   private static final long TIME_TO_END = TimeUnit.SECONDS.toNanos(5);
 
-  private static final String RUN = "run";
-
   private final Cluster cluster;
   private final Path folder;
   private final Settings settings;
@@ -34,19 +31,11 @@ public final class Pair implements AutoCloseable {
   private final HostAndPort primaryConsole = Cluster.freePort("a");
   private final HostAndPort backupConsole = Cluster.freePort("b");
 
-  /** Tells the machines of one cluster apart, from 1. */
-  private final int number;
-
   /** Between the replicas; null without {@link Settings#links}, like {@link #cable}. */
   private Link relay;
 
   /** Between the primary and the switch. */
   private final Link cable;
-
-  /**
-   * Then backups get guest and options from the live replica, so the guest's files may be deleted.
-   */
-  private final boolean runsFirst;
 
   private VmftProcess backup;
   private VmftProcess primary;
@@ -80,19 +69,8 @@ public final class Pair implements AutoCloseable {
    *     direct connections
    * @param traced whether both replicas write their log to a trace file
    * @param options further options for both replicas
-   * @param traces of the first replica; null for files in the folder of the pair
    */
-  public record Settings(
-      String guest, Links links, boolean traced, List<String> options, Path traces) {
-    public Settings(String guest, Links links, boolean traced, List<String> options) {
-      this(guest, links, traced, options, null);
-    }
-
-    /** Lets every replica record, also later ones; see {@link Tracing#numbered}. */
-    public Settings tracingTo(Path file) {
-      return new Settings(guest, links, traced, options, file);
-    }
-
+  public record Settings(String guest, Links links, boolean traced, List<String> options) {
     public Settings {
       options = List.copyOf(options);
     }
@@ -109,41 +87,23 @@ public final class Pair implements AutoCloseable {
     }
   }
 
-  /**
-   * With hosts the primary starts first, and the backup joins it. Without, the backup waits.
-   *
-   * @param runsFirst see {@link Cluster#startUnprotected}
-   */
-  Pair(Cluster cluster, Path folder, Settings settings, int number, boolean runsFirst)
-      throws IOException {
+  /** Starts the backup, which waits for its primary. */
+  Pair(Cluster cluster, Path folder, Settings settings) throws IOException {
     this.cluster = cluster;
     this.folder = folder;
     this.settings = settings;
-    this.number = number;
-    this.runsFirst = runsFirst;
     this.cable = settings.links() == null ? null : settings.links().to(cluster.switchAddress());
-    if (cluster.hasHosts()) {
-      startPrimary(up(), settings.options());
-    } else if (runsFirst) {
-      startPrimary(
-          settings.command(RUN, "--listen", primaryAddress.toString()), settings.options());
-    } else {
-      startBackup(
-          settings.command("backup", "--listen", backupAddress.toString()), settings.options());
-    }
+    List<String> command = settings.command("backup", "--listen", backupAddress.toString());
+    backup = start("backup", command, cluster.switchAddress(), backupConsole, settings.options());
   }
 
-  /** Waits until the first replica accepts the second one. */
+  /** Waits until the backup accepts a primary. */
   public void awaitFirst() throws InterruptedException {
-    first().awaitReady(Cluster.START_TIMEOUT);
-  }
-
-  private VmftProcess first() {
-    return primary != null ? primary : backup;
+    backup.awaitReady(Cluster.START_TIMEOUT);
   }
 
   /**
-   * Starts the second replica and waits until the machine is protected.
+   * Starts the primary and waits until the machine is protected.
    *
    * @throws ClusterException if a replica fails or cannot pair
    */
@@ -151,32 +111,16 @@ public final class Pair implements AutoCloseable {
     protect(settings.options());
   }
 
-  /** The same with other options for the second replica. */
+  /** The same with other options for the primary. */
   public void protect(List<String> options) throws IOException, InterruptedException {
-    if (runsFirst) {
-      startBackup(join(primaryAddress, backupAddress), List.of());
-      backup.awaitReady(Cluster.START_TIMEOUT);
-      awaitPairing();
-      return;
-    }
-    int port = first().awaitReady(Cluster.START_TIMEOUT).port();
-    HostAndPort first =
-        cluster.hasHosts() ? new HostAndPort(primaryAddress.host(), port) : backupAddress;
-    relay = settings.links() == null ? null : settings.links().to(first);
-    String peer = (relay == null ? first : relay.address()).toString();
-    if (cluster.hasHosts()) {
-      startBackup(up("--join-via", peer), options);
-      backup.awaitReady(Cluster.START_TIMEOUT);
-    } else {
-      startPrimary(
-          settings.command("primary", "--backup", peer, "--listen", primaryAddress.toString()),
-          options);
-      primary.awaitReady(Cluster.START_TIMEOUT);
-    }
-    awaitPairing();
-  }
-
-  private void awaitPairing() throws InterruptedException {
+    awaitFirst();
+    relay = settings.links() == null ? null : settings.links().to(backupAddress);
+    String peer = (relay == null ? backupAddress : relay.address()).toString();
+    List<String> command =
+        settings.command("primary", "--backup", peer, "--listen", primaryAddress.toString());
+    HostAndPort network = cable == null ? cluster.switchAddress() : cable.address();
+    primary = start("primary", command, network, primaryConsole, options);
+    primary.awaitReady(Cluster.START_TIMEOUT);
     if (primary
         .await(event -> event.facts().to() == ReplicaState.PRIMARY, Cluster.START_TIMEOUT)
         .isEmpty()) {
@@ -186,31 +130,6 @@ public final class Pair implements AutoCloseable {
     }
   }
 
-  private List<String> up(String... options) {
-    List<String> command = settings.command("up", options);
-    command.add("--one-replica");
-    if (number > 1) {
-      command.add("--name=machine-" + number);
-    }
-    return command;
-  }
-
-  private List<String> join(HostAndPort live, HostAndPort own) {
-    String[] addresses = {"--join", live.toString(), "--listen", own.toString()};
-    return runsFirst
-        ? Stream.concat(Stream.of("backup"), Stream.of(addresses)).toList()
-        : settings.command("backup", addresses);
-  }
-
-  private void startPrimary(List<String> command, List<String> options) throws IOException {
-    HostAndPort network = cable == null ? cluster.switchAddress() : cable.address();
-    primary = start("primary", 1, command, network, primaryConsole, options);
-  }
-
-  private void startBackup(List<String> command, List<String> options) throws IOException {
-    backup = start("backup", 2, command, cluster.switchAddress(), backupConsole, options);
-  }
-
   /**
    * Starts a new backup in the place of a dead replica. It joins the other one, which must be live.
    */
@@ -218,16 +137,16 @@ public final class Pair implements AutoCloseable {
     boolean first = dead == primary;
     HostAndPort live = first ? backupAddress : primaryAddress;
     HostAndPort own = first ? primaryAddress : backupAddress;
-    List<String> command = cluster.hasHosts() ? up() : join(live, own);
+    List<String> command =
+        settings.command("backup", "--join", live.toString(), "--listen", own.toString());
     replacements++;
     VmftProcess replacement =
         start(
             (first ? "primary-" : "backup-") + replacements,
-            2 + replacements,
             command,
             cluster.switchAddress(),
             first ? primaryConsole : backupConsole,
-            runsFirst ? List.of() : settings.options());
+            settings.options());
     if (first) {
       primary = replacement;
     } else {
@@ -266,43 +185,30 @@ public final class Pair implements AutoCloseable {
     return true;
   }
 
-  /**
-   * @param replica counts those of this pair from 1
-   */
   private VmftProcess start(
       String name,
-      int replica,
       List<String> command,
       HostAndPort network,
       HostAndPort console,
       List<String> options)
       throws IOException {
     List<String> arguments = new ArrayList<>(command);
-    if (!cluster.hasHosts() && !command.get(0).equals(RUN)) {
-      arguments.addAll(List.of("--tas", cluster.arbiterGroup()));
-    }
+    arguments.addAll(List.of("--tas", cluster.arbiterGroup()));
     if (!options.contains("--bridge")) {
       arguments.addAll(List.of("--switch", network.toString()));
     }
     arguments.addAll(List.of("--console", console(name).toString()));
     arguments.addAll(List.of("--console-listen", console.toString()));
-    if (settings.traces() != null) {
-      arguments.addAll(List.of("--trace", Tracing.numbered(settings.traces(), replica).toString()));
-    } else if (settings.traced() && replica <= 2) {
+    if (settings.traced() && replacements == 0) {
       arguments.addAll(List.of("--trace", trace(name).toString()));
     }
     arguments.addAll(options);
-    VmftProcess process =
-        cluster.startOn(
-            console.equals(primaryConsole) ? "a" : "b",
-            name,
-            folder,
-            VmftProcess.REPLICA_JVM,
-            arguments);
-    if (settings.traces() != null) {
-      process.endInOrder();
-    }
-    return process;
+    return cluster.startOn(
+        console.equals(primaryConsole) ? "a" : "b",
+        name,
+        folder,
+        VmftProcess.REPLICA_JVM,
+        arguments);
   }
 
   public VmftProcess primary() {

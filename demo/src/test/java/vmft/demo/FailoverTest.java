@@ -37,7 +37,7 @@ class FailoverTest {
 
   @BeforeAll
   static void startCluster() throws Exception {
-    cluster = TestCluster.withHosts(folder);
+    cluster = TestCluster.withArbiterProcesses(folder);
   }
 
   @AfterAll

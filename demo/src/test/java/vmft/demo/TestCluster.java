@@ -50,14 +50,6 @@ public final class TestCluster implements AutoCloseable {
     this.cluster = cluster;
   }
 
-  /** Its pairs take the path of operators. */
-  static TestCluster withHosts(Path folder) throws IOException, InterruptedException {
-    Cluster cluster = new Cluster(folder.resolve("services"));
-    cluster.startHosts(true, TlsSettings.LOCAL_ONLY);
-    cluster.awaitServices(progress -> {});
-    return new TestCluster(cluster);
-  }
-
   /** For tests that attack the arbiter. */
   static TestCluster withArbiterProcesses(Path folder) throws IOException, InterruptedException {
     Cluster cluster = new Cluster(folder.resolve("services"));

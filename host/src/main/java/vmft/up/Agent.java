@@ -67,26 +67,13 @@ public final class Agent {
    *     started it, and it ends when it has nothing to do.
    * @param ownDisk this host's separate disk, if the operator names it
    * @param network this host's names for the machine's switch or bridge, if any
-   * @param one empty if the process becomes a spare when its replica has ended
    */
   public record Assignment(
-      String name,
-      boolean invited,
-      Optional<RemoteDiskArgument> ownDisk,
-      Services network,
-      Optional<OneReplica> one) {
+      String name, boolean invited, Optional<RemoteDiskArgument> ownDisk, Services network) {
     Assignment withDisk(Optional<RemoteDiskArgument> disk) {
-      return new Assignment(name, invited, disk, network, one);
+      return new Assignment(name, invited, disk, network);
     }
   }
-
-  /**
-   * A program starts a process for each replica, and replaces those that fail. A guest that boots
-   * waits for its first backup.
-   *
-   * @param via another way to the live replica, which that program can cut
-   */
-  public record OneReplica(Optional<HostAndPort> via) {}
 
   public Agent(Registry registry, ProtectedRun run, Assignment assignment) {
     this.registry = registry;
@@ -174,9 +161,7 @@ public final class Agent {
       } catch (IOException | TlsException e) { // the operator may be copying the certificate
         failed(e.getMessage(), e);
       } catch (VmftException e) {
-        if (e.failure() == Failure.BAD_INPUT
-            || e.failure() == Failure.MISSING
-            || assignment.one().isPresent()) {
+        if (e.failure() == Failure.BAD_INPUT || e.failure() == Failure.MISSING) {
           throw e;
         }
         failed(e.getMessage(), e);
@@ -186,7 +171,7 @@ public final class Agent {
   }
 
   private boolean isSupervised() {
-    return !assignment.invited() || assignment.one().isPresent();
+    return !assignment.invited();
   }
 
   /** {@code vmft host} tries again by itself, and lets other hosts have their turn meanwhile. */

@@ -99,10 +99,7 @@ final class ManagedReplica implements ProtectedRun.Role {
     this.registry = registry;
     this.folder = folder;
     this.sight = sight;
-    this.step =
-        step instanceof Join
-            ? assignment.one().flatMap(Agent.OneReplica::via).<NextStep>map(Join::new).orElse(step)
-            : step;
+    this.step = step;
     this.assignment = assignment;
     this.early = early;
     this.rehearsed = rehearsed;
@@ -340,7 +337,7 @@ final class ManagedReplica implements ProtectedRun.Role {
     }
     if (resumed.isEmpty()) {
       return RunningReplica.elected(
-          assignment.one().isPresent() || waitsForBackup() ? parts.waitingForBackup() : parts,
+          waitsForBackup() ? parts.waitingForBackup() : parts,
           with.tracing().begin(parts.own(), TraceHeader.Role.UNPROTECTED, files));
     }
     Consumer<LogEntry> trace = with.tracing().beginAt(savedFile(), parts.own(), files);

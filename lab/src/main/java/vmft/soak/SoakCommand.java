@@ -114,7 +114,7 @@ public final class SoakCommand extends Demo {
   protected Result run() throws IOException, InterruptedException {
     printStart("six");
     try (Cluster cluster = new Cluster(folder())) {
-      cluster.startHosts(false, TlsOptions.usual());
+      cluster.startServices(false);
       cluster.awaitServices(progress -> {});
       // The guest pings the gateway, so it must be there before the guest.
       try (AttachedHost gateway =

@@ -109,7 +109,7 @@ public final class DemoCommand extends Demo {
     boolean repeated = variant.failures() > 0;
     printStart("six");
     try (Cluster cluster = new Cluster(folder())) {
-      cluster.startHosts(!repeated, TlsOptions.usual());
+      cluster.startServices(!repeated);
       boolean partitionable = fault == Fault.PARTITION;
       try (Pair pair =
               startPair(

@@ -5,7 +5,6 @@ import java.nio.file.Path;
 import java.util.List;
 import picocli.CommandLine.Command;
 import vmft.channel.HostAndPort;
-import vmft.cli.TlsOptions;
 import vmft.cluster.Cluster;
 import vmft.cluster.DiskServer;
 import vmft.cluster.Pair;
@@ -74,7 +73,7 @@ public final class DemoDebianCommand extends RepeatableDemo {
     try (Cluster cluster = new Cluster(folder)) {
       Ext4Image image = prepareDisk(guest, folder);
       Ports ports = new Ports(cluster.publish(5432), cluster.publish(80), cluster.publish(22));
-      cluster.startHosts(true, TlsOptions.usual());
+      cluster.startServices(true);
       DiskServer disk = cluster.startDiskServer("disk", image.file());
       disk.awaitReady();
       try (Pair pair = startPair(cluster, pairSettings(disk), screen);

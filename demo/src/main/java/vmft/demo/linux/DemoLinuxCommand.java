@@ -9,7 +9,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
 import vmft.cli.Ranges;
-import vmft.cli.TlsOptions;
 import vmft.cluster.Cluster;
 import vmft.cluster.Pair;
 import vmft.demo.harness.ConsoleProcess;
@@ -71,7 +70,7 @@ public final class DemoLinuxCommand extends Demo {
     printStart("seven");
     try (Cluster cluster = new Cluster(folder())) {
       HostAndPort published = cluster.publish(server.port);
-      cluster.startHosts(true, TlsOptions.usual());
+      cluster.startServices(true);
       try (Pair pair = startPair(cluster, pairSettings(), screen());
           ConsoleProcess console = ConsoleProcess.attach(cluster, pair)) {
         printProtected("primary and backup are in step; Linux boots on both");

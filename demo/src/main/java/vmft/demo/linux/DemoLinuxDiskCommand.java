@@ -8,7 +8,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
 import vmft.cli.Ranges;
-import vmft.cli.TlsOptions;
 import vmft.cluster.Cluster;
 import vmft.cluster.DiskServer;
 import vmft.cluster.Pair;
@@ -89,7 +88,7 @@ public final class DemoLinuxDiskCommand extends RepeatableDemo {
       Path image = folder.resolve("disk.img");
       createDisk(image);
       HostAndPort published = cluster.publish(SERVER_PORT);
-      cluster.startHosts(true, TlsOptions.usual());
+      cluster.startServices(true);
       DiskServer disk = cluster.startDiskServer("disk", image);
       disk.awaitReady();
       try (Pair pair = startPair(cluster, pairSettings(disk), screen);
