@@ -92,6 +92,8 @@ public final class LiveReplica extends Replica {
   /** Whether the guest was allowed to run in the last turn, and had nothing to do. */
   private boolean guestIsIdle;
 
+  private boolean hasTurned;
+
   /** When the last turn began, if the guest has run on since. */
   private long runningSince = NOT_HELD;
 
@@ -446,6 +448,10 @@ public final class LiveReplica extends Replica {
 
   @Override
   long takeTurn(long now) {
+    if (!hasTurned) {
+      hasTurned = true;
+      advanceStore(now); // or the outputs of this turn would leave without waiting for the store
+    }
     protocol.onTick(now);
     if (diskOpening && protocol.hasLostDisk()) {
       // The guest has not started, so the backup can start it where the disk is.
