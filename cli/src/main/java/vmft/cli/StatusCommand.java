@@ -91,9 +91,8 @@ final class StatusCommand implements Callable<Integer> {
                 .toList();
     PrintWriter out = spec.commandLine().getOut();
     if (json) {
-      List<JsonNode> replicas = new ArrayList<>();
-      lists.forEach(
-          list -> replicas.addAll(list.json(here, list == listed ? unlisted : List.of())));
+      List<JsonNode> replicas = new ArrayList<>(listed.json(here, unlisted));
+      lists.stream().skip(1).forEach(list -> replicas.addAll(list.json(here, List.of())));
       out.println(Json.pretty(replicas));
       return ExitStatus.OK.code();
     }

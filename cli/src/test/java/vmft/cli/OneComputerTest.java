@@ -1,0 +1,148 @@
+package vmft.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import vmft.core.FreePorts;
+import vmft.json.Json;
+
+/** The commands of an operator on a computer without a list of hosts. */
+class OneComputerTest {
+  private static final Duration PATIENCE = Duration.ofMinutes(3);
+
+  @TempDir private Path folder;
+  private Computer computer;
+
+  @BeforeEach
+  void createComputer() throws IOException {
+    computer = new Computer(folder);
+  }
+
+  @AfterEach
+  void powerOff() {
+    computer.close();
+    kill(processes());
+  }
+
+  @Test
+  @Tag("end-to-end")
+  void durableServiceKeepsItsDataThroughEveryKillAndStop() throws Exception {
+    Files.writeString(Files.createDirectory(folder.resolve("www")).resolve("index.html"), "hello");
+    int port = FreePorts.next();
+    String service = "web --copy www:/www --memory 192";
+    String up = "up %s --volume /data:32M --publish %d:80 --durable --detach -- httpd -f -h /www".formatted(service, port);
+    assertThat(computer.run(0, up)).contains("web is PROTECTED", "127.0.0.1:" + port);
+    assertThat(processes()).as("the hosts and two replicas").hasSize(3);
+    assertThat(computer.run(0, "status web")).contains("PROTECTED", "loss of a process only");
+    String boot = exec("echo first >/data/log; cat /proc/sys/kernel/random/boot_id");
+
+    for (String role : List.of("PRIMARY", "BACKUP")) {
+      kill(List.of(awaitProtected("web", role)));
+      exec("echo " + role + " >>/data/log");
+      assertThat(get(port)).isEqualTo("hello");
+    }
+    kill(processes());
+    assertThat(computer.run(0, "status web")).contains("does NOT ANSWER", "./vmft start web");
+    computer.run(0, "start web");
+    assertThat(exec("cat /proc/sys/kernel/random/boot_id")).as("its memory").isEqualTo(boot);
+    assertThat(get(port)).isEqualTo("hello");
+    computer.run(0, "snapshot web past.vm --at -1s");
+    assertThat(folder.resolve("past.vm.volume")).isNotEmptyFile();
+    computer.run(2, "remove web --discard");
+
+    computer.run(0, "stop web");
+    assertThat(computer.run(0, "status web")).contains("web is STOPPED");
+    computer.run(0, "run " + service + " -- sh -c", "echo alone >>/data/log");
+    computer.run(0, "start web");
+    assertThat(exec("cat /data/log").lines()).containsExactly("first", "PRIMARY", "BACKUP", "alone");
+  }
+
+  @Test
+  @Tag("end-to-end")
+  void secondUpFindsTheFirstAndStopKeepsTheMemory() throws Exception {
+    Computer.Command first = computer.start("up echo --name talk --memory 16");
+    first.awaitOutput("echo: type").type("one").awaitOutput("1: one").awaitMessage("kill -9");
+
+    computer.start("up echo --name talk").awaitMessage("talk is running, in process " + first.process().pid()).awaitExit(2);
+    computer.run(0, "stop talk");
+    first.awaitExit(0);
+    computer.run(2, "remove talk");
+    computer.run(0, "start talk");
+
+    computer.start("up talk").type("two").awaitOutput("2: two").type("poweroff").awaitExit(0);
+    computer.run(0, "stop talk");
+    computer.run(0, "remove talk");
+    computer.run(2, "start talk");
+  }
+
+  @Test
+  void portInUseIsRefusedBeforeAnythingStarts() throws Exception {
+    try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      computer
+          .start("up kv --detach --publish " + taken.getLocalPort() + ":80")
+          .awaitMessage("cannot publish port " + taken.getLocalPort())
+          .awaitExit(2);
+    }
+    computer.start("stop kv").awaitMessage("no machine named 'kv'").awaitExit(2);
+  }
+
+  private String exec(String script) throws Exception {
+    return computer.run(0, "exec web -- sh -c", script);
+  }
+
+  /** Returns the process of the replica with this role. */
+  private ProcessHandle awaitProtected(String name, String role) throws Exception {
+    long deadline = System.nanoTime() + PATIENCE.toNanos();
+    while (true) {
+      String status = computer.run(0, "status --json " + name);
+      for (JsonNode replica : Json.read(status, JsonNode.class).orElseThrow()) {
+        if (replica.at("/health/level").asText().equals("PROTECTED") && replica.at("/status/state").asText().equals(role)) {
+          return ProcessHandle.of(replica.get("process").asLong()).orElseThrow();
+        }
+      }
+      assertThat(System.nanoTime()).as(status).isLessThan(deadline);
+    }
+  }
+
+  /** The JVMs in the background, which run in the folder of their machine. */
+  private List<ProcessHandle> processes() {
+    return ProcessHandle.allProcesses()
+        .filter(it -> it.info().command().orElse("").endsWith("/java"))
+        .filter(it -> workingFolder(it).startsWith(folder.resolve("data")))
+        .toList();
+  }
+
+  private static Path workingFolder(ProcessHandle process) {
+    try {
+      return Files.readSymbolicLink(Path.of("/proc/" + process.pid() + "/cwd"));
+    } catch (IOException e) {
+      return Path.of("/"); // it has ended
+    }
+  }
+
+  private static void kill(List<ProcessHandle> processes) {
+    processes.forEach(ProcessHandle::destroyForcibly);
+    processes.forEach(process -> process.onExit().join());
+  }
+
+  private static String get(int port) throws IOException {
+    try (InputStream page = URI.create("http://127.0.0.1:" + port).toURL().openStream()) {
+      return new String(page.readAllBytes(), UTF_8);
+    }
+  }
+}

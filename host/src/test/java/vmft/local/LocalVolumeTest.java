@@ -1,0 +1,133 @@
+package vmft.local;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import vmft.fleet.Blueprint;
+import vmft.fleet.Copy;
+import vmft.fleet.Description;
+import vmft.fleet.Holder;
+import vmft.fleet.MachineRecord;
+import vmft.fleet.Setting;
+import vmft.image.GuestFiles;
+import vmft.machine.MachineConfig;
+import vmft.setup.Engine;
+import vmft.up.Blueprints;
+
+class LocalVolumeTest {
+  private static final Copy ON_A = new Copy("a", "1");
+  private static final Copy ON_B = new Copy("b", "2");
+  private static final Holder OFF_ON_B = Holder.off(List.of(ON_B));
+  private static final Holder BOOTING_ON_B = Holder.booting("command", 1, List.of(ON_B));
+  private static final Holder RUNNING_ON_A = Holder.running("replica", "a", Optional.of(ON_A), true);
+
+  private LocalMachine machine;
+  private LocalVolume volume;
+  private Blueprint blueprint;
+
+  @BeforeEach
+  void createTwoCopies(@TempDir Path folder) throws IOException {
+    GuestFiles files = GuestFiles.of(Files.writeString(folder.resolve("kernel"), "code"));
+    Map<Setting, String> settings = Blueprints.settings(MachineConfig.DEFAULT, Engine.JIT);
+    settings.put(Setting.GUEST, files.load(MachineConfig.DEFAULT.imageRange()).sha256());
+    settings.put(Setting.VOLUME, "/data:16M");
+    blueprint = new Blueprint("life", List.of(), files.text(), settings, Set.of());
+    machine = new LocalMachine("shop", folder.resolve("machine-shop"));
+    machine.createHosts();
+    volume = machine.volume();
+    write(fileOf(ON_A), "older");
+    write(fileOf(ON_B), "newer");
+  }
+
+  @Test
+  void imageOfAMachineThatIsOffIsItsCurrentCopy() throws IOException {
+    volume.takeFromHosts(record(OFF_ON_B));
+    assertThat(read(volume.image())).isEqualTo("newer");
+    assertThat(volume.setting().orElseThrow().path()).isEqualTo("/data");
+
+    write(volume.image(), "changed by run");
+    volume.giveToHosts(record(BOOTING_ON_B));
+
+    assertThat(read(fileOf(ON_B))).isEqualTo("changed by run");
+    assertThat(volume.image()).as("it could become an old copy").doesNotExist();
+  }
+
+  @Test
+  void machineWithMemoryShowsNoImage() throws IOException {
+    volume.takeFromHosts(record(RUNNING_ON_A));
+    volume.takeFromHosts(record(RUNNING_ON_A.saved()));
+
+    assertThat(volume.image()).doesNotExist();
+  }
+
+  @Test
+  void fileOfItsOwnBecomesTheCurrentCopy() throws IOException {
+    write(volume.image(), "from a backup");
+
+    volume.takeFromHosts(record(OFF_ON_B));
+    volume.requireNoConflict(record(OFF_ON_B));
+    volume.giveToHosts(record(BOOTING_ON_B));
+
+    assertThat(read(fileOf(ON_B))).isEqualTo("from a backup");
+    assertThat(read(fileOf(ON_A))).isEqualTo("older");
+    assertThat(volume.image()).doesNotExist();
+  }
+
+  @Test
+  void fileThatAppearsBesideSavedMemoryReplacesNothing() throws IOException {
+    write(volume.image(), "from a backup");
+    MachineRecord saved = record(RUNNING_ON_A.saved());
+
+    assertThatThrownBy(() -> volume.requireNoConflict(saved)).hasMessageContaining("two volumes");
+    assertThatThrownBy(() -> volume.giveToHosts(saved)).hasMessageContaining("two volumes");
+
+    assertThat(read(volume.image())).isEqualTo("from a backup");
+    assertThat(read(fileOf(ON_A))).isEqualTo("older");
+  }
+
+  @Test
+  void nextOwnerDeletesOnlyTheHostsOfATemporaryMachine() throws Exception {
+    machine.setState(LocalMachine.State.STARTED);
+    machine.lock().orElseThrow().close();
+    assertThat(fileOf(ON_B)).exists();
+    assertThatThrownBy(() -> machine.remove(false)).hasMessageContaining("--discard");
+
+    machine.setState(LocalMachine.State.TEMPORARY);
+    write(volume.image(), "of an earlier machine");
+    machine.lock().orElseThrow().close();
+
+    assertThat(machine.hosts()).isEmpty();
+    assertThat(volume.image()).exists();
+  }
+
+  private MachineRecord record(Holder holder) {
+    Description description = new Description(1, Description.Wanted.RUNNING, true, blueprint);
+    return new MachineRecord(
+        "shop", Optional.of(description), 1, holder, Optional.empty(), Duration.ZERO, List.of(), List.of());
+  }
+
+  private Path fileOf(Copy copy) {
+    return machine.replicaFolders().get(LocalMachine.HOSTS.indexOf(copy.host())).volume(blueprint, copy.id());
+  }
+
+  /** An image has whole sectors. */
+  private static void write(Path image, String text) throws IOException {
+    Files.createDirectories(image.getParent());
+    Files.writeString(image, "%-4096s".formatted(text));
+  }
+
+  private static String read(Path image) throws IOException {
+    return Files.readString(image).strip();
+  }
+}
