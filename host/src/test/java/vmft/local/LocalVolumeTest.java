@@ -37,7 +37,7 @@ class LocalVolumeTest {
   private Blueprint blueprint;
 
   @BeforeEach
-  void createTwoCopies(@TempDir Path folder) throws IOException {
+  void createTwoCopies(@TempDir Path folder) throws Exception {
     GuestFiles files = GuestFiles.of(Files.writeString(folder.resolve("kernel"), "code"));
     Map<Setting, String> settings = Blueprints.settings(MachineConfig.DEFAULT, Engine.JIT);
     settings.put(Setting.GUEST, files.load(MachineConfig.DEFAULT.imageRange()).sha256());
