@@ -45,7 +45,9 @@ class OneComputerTest {
     Files.writeString(Files.createDirectory(folder.resolve("www")).resolve("index.html"), "hello");
     int port = FreePorts.next();
     String service = "web --copy www:/www --memory 192";
-    String up = "up %s --volume /data:32M --publish %d:80 --durable --detach -- httpd -f -h /www".formatted(service, port);
+    String up =
+        "up %s --volume /data:32M --publish %d:80 --durable --detach -- httpd -f -h /www"
+            .formatted(service, port);
     assertThat(computer.run(0, up)).contains("web is PROTECTED", "127.0.0.1:" + port);
     assertThat(processes()).as("the hosts and two replicas").hasSize(3);
     assertThat(computer.run(0, "status web")).contains("PROTECTED", "loss of a process only");
@@ -69,7 +71,8 @@ class OneComputerTest {
     assertThat(computer.run(0, "status web")).contains("web is STOPPED");
     computer.run(0, "run " + service + " -- sh -c", "echo alone >>/data/log");
     computer.run(0, "start web");
-    assertThat(exec("cat /data/log").lines()).containsExactly("first", "PRIMARY", "BACKUP", "alone");
+    assertThat(exec("cat /data/log").lines())
+        .containsExactly("first", "PRIMARY", "BACKUP", "alone");
   }
 
   @Test
@@ -78,7 +81,10 @@ class OneComputerTest {
     Computer.Command first = computer.start("up echo --name talk --memory 16");
     first.awaitOutput("echo: type").type("one").awaitOutput("1: one").awaitMessage("kill -9");
 
-    computer.start("up echo --name talk").awaitMessage("talk is running, in process " + first.process().pid()).awaitExit(2);
+    computer
+        .start("up echo --name talk")
+        .awaitMessage("talk is running, in process " + first.process().pid())
+        .awaitExit(2);
     computer.run(0, "stop talk");
     first.awaitExit(0);
     computer.run(2, "remove talk");
@@ -111,7 +117,8 @@ class OneComputerTest {
     while (true) {
       String status = computer.run(0, "status --json " + name);
       for (JsonNode replica : Json.read(status, JsonNode.class).orElseThrow()) {
-        if (replica.at("/health/level").asText().equals("PROTECTED") && replica.at("/status/state").asText().equals(role)) {
+        if (replica.at("/health/level").asText().equals("PROTECTED")
+            && replica.at("/status/state").asText().equals(role)) {
           return ProcessHandle.of(replica.get("process").asLong()).orElseThrow();
         }
       }

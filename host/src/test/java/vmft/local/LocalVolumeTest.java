@@ -30,7 +30,8 @@ class LocalVolumeTest {
   private static final Copy ON_B = new Copy("b", "2");
   private static final Holder OFF_ON_B = Holder.off(List.of(ON_B));
   private static final Holder BOOTING_ON_B = Holder.booting("command", 1, List.of(ON_B));
-  private static final Holder RUNNING_ON_A = Holder.running("replica", "a", Optional.of(ON_A), true);
+  private static final Holder RUNNING_ON_A =
+      Holder.running("replica", "a", Optional.of(ON_A), true);
 
   private LocalMachine machine;
   private LocalVolume volume;
@@ -114,11 +115,21 @@ class LocalVolumeTest {
   private MachineRecord record(Holder holder) {
     Description description = new Description(1, Description.Wanted.RUNNING, true, blueprint);
     return new MachineRecord(
-        "shop", Optional.of(description), 1, holder, Optional.empty(), Duration.ZERO, List.of(), List.of());
+        "shop",
+        Optional.of(description),
+        1,
+        holder,
+        Optional.empty(),
+        Duration.ZERO,
+        List.of(),
+        List.of());
   }
 
   private Path fileOf(Copy copy) {
-    return machine.replicaFolders().get(LocalMachine.HOSTS.indexOf(copy.host())).volume(blueprint, copy.id());
+    return machine
+        .replicaFolders()
+        .get(LocalMachine.HOSTS.indexOf(copy.host()))
+        .volume(blueprint, copy.id());
   }
 
   /** An image has whole sectors. */
