@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
@@ -49,7 +50,10 @@ class OneComputerTest {
         "up %s --volume /data:32M --publish %d:80 --durable --detach -- httpd -f -h /www"
             .formatted(service, port);
     assertThat(computer.run(0, up)).contains("web is PROTECTED", "127.0.0.1:" + port);
-    assertThat(processes()).as("the hosts and two replicas").hasSize(3);
+    assertThat(processes())
+        .filteredOn(it -> !isMemoryKeeper(it))
+        .as("the hosts and two replicas")
+        .hasSize(3);
     assertThat(computer.run(0, "status web")).contains("PROTECTED", "loss of a process only");
     String boot = exec("echo first >/data/log; cat /proc/sys/kernel/random/boot_id");
 
@@ -132,6 +136,15 @@ class OneComputerTest {
         .filter(it -> it.info().command().orElse("").endsWith("/java"))
         .filter(it -> workingFolder(it).startsWith(folder.resolve("data")))
         .toList();
+  }
+
+  /** Each replica has such a clone of itself, which runs no Java. */
+  private static boolean isMemoryKeeper(ProcessHandle process) {
+    try {
+      return Files.readString(Path.of("/proc/" + process.pid() + "/comm")).equals("vmft-memory\n");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private static Path workingFolder(ProcessHandle process) {

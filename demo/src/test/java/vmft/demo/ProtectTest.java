@@ -37,7 +37,7 @@ class ProtectTest {
         WatchedPage page = WatchedPage.open(() -> PAGE.matcher(host.err()))) {
       TestCluster.await("the guest runs", () -> protect.out().contains("ready"));
       TestCluster.await("it is protected", () -> livePids(protect).size() == 1);
-      assertThat(protect.handle().descendants()).as("besides the command: two replicas").hasSize(2);
+      assertThat(protect.handle().children()).as("besides the command: two replicas").hasSize(2);
       page.awaitText("is PROTECTED since");
       page.save("watch-before", "✓");
       ProcessHandle.of(livePids(protect).get(0)).orElseThrow().destroyForcibly();
@@ -74,7 +74,7 @@ class ProtectTest {
             folder, withoutList, "up", "kv", "--trace", trace, "--max-silence", "9000")) {
       TestCluster.await("the guest runs", () -> up.out().contains("ready"));
       assertThat(up.err()).contains(trace + ".2");
-      List<ProcessHandle> children = up.handle().descendants().toList();
+      List<ProcessHandle> children = up.handle().children().toList();
       assertThat(children)
           .map(ProtectTest::commandLine)
           .hasSize(2)

@@ -39,7 +39,11 @@ public final class LargeBuffer {
 
   /** The buffer that contains an access of up to a page, at {@link #index}. */
   public ByteBuffer part(long offset) {
-    return parts[(int) (offset >>> SHIFT)];
+    ByteBuffer part = parts[(int) (offset >>> SHIFT)];
+    if (part == null) {
+      throw new IllegalStateException("the machine has been closed");
+    }
+    return part;
   }
 
   /** Where an offset lies within its {@link #part}. */

@@ -220,11 +220,16 @@ class StateTest extends EveryEngineTest {
   }
 
   @Test
-  void memoryOfClosedEngineReadsAsZeros() {
+  void memoryOfClosedEngineIsSafeToRead() {
     Guest guest = new Guest(worker());
     assertThat(guest.engine.memory().getInt(Guest.RAM)).isNotZero();
     guest.close();
-    assertThat(guest.engine.memory().getInt(Guest.RAM)).isZero();
+    if (engine == Engine.JIT) { // it has returned the addresses, too
+      assertThatThrownBy(() -> guest.engine.memory().getInt(Guest.RAM))
+          .hasMessage("the machine has been closed");
+    } else {
+      assertThat(guest.engine.memory().getInt(Guest.RAM)).isZero();
+    }
   }
 
   /** Linux saves floating-point registers only if they are dirty, so engines must agree on it. */
