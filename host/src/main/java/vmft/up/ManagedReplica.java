@@ -27,6 +27,7 @@ import vmft.fleet.NextStep.Start;
 import vmft.fleet.Reach;
 import vmft.fleet.Records.Reliance;
 import vmft.fleet.Records.Write;
+import vmft.image.GuestFiles;
 import vmft.log.LogEntry;
 import vmft.net.netty.GatewayClient;
 import vmft.packet.CableFault;
@@ -291,7 +292,7 @@ final class ManagedReplica implements ProtectedRun.Role {
     RunningReplica replica;
     String ready;
     if (step instanceof Join join) {
-      Tracing.Origin origin = with.tracing().fromRunningMachine(machine.guestFiles());
+      Tracing.Origin origin = with.tracing().fromRunningMachine(guestOfTrace(with));
       replica = ProtectedRun.join(parts, join.live(), Lookout.PATIENCE, origin);
       ready =
           "%s runs at %s. This host copies it to protect it (process %d)."
@@ -328,12 +329,12 @@ final class ManagedReplica implements ProtectedRun.Role {
 
   private Optional<RunningReplica> elected(RunningReplica.Parts parts, Surroundings with)
       throws IOException {
-    String files = with.prepared().guestFiles();
+    String files = guestOfTrace(with);
     if (recovered.isPresent()) {
       ConsoleTail console = recovered.get().console();
       parts.world().console().continueAt(console.written() - console.last().length);
       parts.world().console().writtenElsewhere(console.last());
-      return RunningReplica.elected(parts, recovered.get().at(), traceFromHere(parts, with));
+      return RunningReplica.elected(parts, recovered.get().at(), traceFromHere(parts, with, files));
     }
     if (resumed.isEmpty()) {
       return RunningReplica.elected(
@@ -349,8 +350,25 @@ final class ManagedReplica implements ProtectedRun.Role {
     return registry.hosts().localFolder().isPresent() && !blueprint.hasServices();
   }
 
-  private static Consumer<LogEntry> traceFromHere(RunningReplica.Parts parts, Surroundings with) {
-    Tracing.Origin origin = with.tracing().fromRunningMachine(with.prepared().guestFiles());
+  /** The folders of local hosts may end with their command, so a trace gets the guest beside it. */
+  private String guestOfTrace(Surroundings with) throws IOException {
+    Path trace = with.tracing().path();
+    if (trace == null || registry.hosts().localFolder().isEmpty()) {
+      return with.prepared().guestFiles();
+    }
+    Path kept =
+        DurableFile.createFolders(
+            Path.of(trace.toAbsolutePath() + ".guest"), DurableFile.PRIVATE_FOLDER);
+    GuestFiles files = GuestFiles.parse(with.prepared().guestFiles());
+    for (Path file : files.parts()) {
+      DurableFile.share(file, kept.resolve(file.getFileName()));
+    }
+    return files.map(file -> kept.resolve(file.getFileName())).text();
+  }
+
+  private static Consumer<LogEntry> traceFromHere(
+      RunningReplica.Parts parts, Surroundings with, String files) {
+    Tracing.Origin origin = with.tracing().fromRunningMachine(files);
     if (origin == null || parts.machine().poweredOff()) {
       return entry -> {};
     }

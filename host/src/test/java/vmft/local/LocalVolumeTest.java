@@ -39,7 +39,8 @@ class LocalVolumeTest {
 
   @BeforeEach
   void createTwoCopies(@TempDir Path folder) throws Exception {
-    GuestFiles files = GuestFiles.of(Files.writeString(folder.resolve("kernel"), "code"));
+    GuestFiles files =
+        GuestFiles.of(Files.write(folder.resolve("kernel"), new byte[] {0x13, 0, 0, 0}));
     Map<Setting, String> settings = Blueprints.settings(MachineConfig.DEFAULT, Engine.JIT);
     settings.put(Setting.GUEST, files.load(MachineConfig.DEFAULT.imageRange()).sha256());
     settings.put(Setting.VOLUME, "/data:16M");
