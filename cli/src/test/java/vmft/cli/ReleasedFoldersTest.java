@@ -51,7 +51,6 @@ class ReleasedFoldersTest {
   }
 
   @Test
-  @Tag("campaign")
   void volumeOnOneComputerOpensWithUpAndRun() throws Exception {
     // Commands find the replicas of all processes of this user by the name of their machine.
     String name = "notes" + ProcessHandle.current().pid();
