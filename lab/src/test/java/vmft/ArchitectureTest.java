@@ -161,6 +161,7 @@ final class ArchitectureTest {
           .that()
           .resideOutsideOfPackages(
               "vmft.cli..",
+              "vmft.cluster..",
               "vmft.demo..",
               "vmft.lab..",
               "vmft.soak..",

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
-import vmft.cluster.Cluster;
+import vmft.core.FreePorts;
 import vmft.net.netty.AttachedHost;
 import vmft.net.netty.SwitchServer;
 import vmft.packet.Ipv4Address;
@@ -36,8 +36,8 @@ import vmft.tls.TlsSettings;
 /**
  * Runs a small guest, alone, under gdb and through a failover, so that the launcher can record
  * which classes vmft loads. Its class data archive makes starts and takeovers faster (see
- * tools/launcher/java.sh). All parts run in this process, unlike those of a {@link Cluster},
- * because the JVM records only its own classes.
+ * tools/launcher/java.sh). All parts run in this process, because the JVM records only its own
+ * classes.
  */
 @Command(name = "warm-up", hidden = true, description = "Load vmft's classes, for the launcher.")
 final class WarmUpCommand implements Callable<Integer> {
@@ -115,7 +115,7 @@ final class WarmUpCommand implements Callable<Integer> {
 
   /** Sends what gdb sends to look at a guest, step it and let it run to its end. */
   private static int debug(Path folder) throws Exception {
-    int port = Cluster.freePort().port();
+    int port = FreePorts.next();
     String console = folder.resolve("debugged").toString();
     FutureTask<Integer> machine =
         new FutureTask<>(
@@ -189,9 +189,8 @@ final class WarmUpCommand implements Callable<Integer> {
     return replicas;
   }
 
-  /** On this computer, also in tools/lab. */
   static String freeAddress() {
-    return "127.0.0.1:" + Cluster.freePort().port();
+    return "127.0.0.1:" + FreePorts.next();
   }
 
   private static void delete(Path folder) throws IOException {

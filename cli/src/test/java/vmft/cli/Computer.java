@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
-import vmft.cluster.VmftProcess;
 
 /**
  * A user's folders on one computer, and the commands that the user types there. The commands are
@@ -41,7 +40,7 @@ final class Computer implements AutoCloseable {
   }
 
   private static List<String> thisRelease(List<String> arguments) {
-    return VmftProcess.commandLine(List.of(), arguments);
+    return JavaCommand.of(List.of(), arguments);
   }
 
   void install(Release release) {

@@ -21,7 +21,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import vmft.cluster.VmftProcess;
 import vmft.core.FreePorts;
 import vmft.debug.Gdb;
 import vmft.setup.TestGuests;
@@ -103,7 +102,7 @@ class MachineDebuggerTest {
     int port = FreePorts.next();
     Process machine =
         new ProcessBuilder(
-                VmftProcess.commandLine(
+                JavaCommand.of(
                     List.of(),
                     List.of(
                         "run",

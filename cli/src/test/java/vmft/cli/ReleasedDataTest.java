@@ -17,7 +17,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
-import vmft.cluster.VmftProcess;
 import vmft.json.Json;
 
 /** What earlier releases have written stays usable. {@link Release} has the files. */
@@ -88,7 +87,7 @@ class ReleasedDataTest {
   }
 
   private static Process vmft(List<String> arguments) throws IOException {
-    ProcessBuilder builder = new ProcessBuilder(VmftProcess.commandLine(List.of(), arguments));
+    ProcessBuilder builder = new ProcessBuilder(JavaCommand.of(List.of(), arguments));
     builder.environment().put("VMFT_HOME", Release.CLONE.toString());
     return builder.redirectError(ProcessBuilder.Redirect.INHERIT).start();
   }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import vmft.cluster.Cluster;
+import vmft.core.FreePorts;
 import vmft.json.Json;
 
 /** A release writes the folders of a computer or of three hosts, and this one continues there. */
@@ -137,7 +137,9 @@ class ReleasedFoldersTest {
       admin.run(
           0,
           "certs",
-          HOSTS.stream().map(host -> host + "=" + Cluster.freePort()).toArray(String[]::new));
+          HOSTS.stream()
+              .map(host -> host + "=127.0.0.1:" + FreePorts.next())
+              .toArray(String[]::new));
     }
     for (String host : HOSTS) {
       computers.add(new Computer(folder.resolve(host), folder.resolve("vmft-certs/" + host)));

@@ -17,8 +17,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import picocli.CommandLine;
-import vmft.cluster.Cluster;
 import vmft.control.Registry;
+import vmft.core.FreePorts;
 import vmft.tls.CertificateAuthority;
 import vmft.tls.Hosts;
 import vmft.tls.Hosts.Host;
@@ -38,7 +38,7 @@ final class TestHosts implements AutoCloseable {
     Path certificate = CertificateAuthority.in(folder).certify(List.of("host"));
     List<Host> members = new ArrayList<>();
     for (String name : names) {
-      members.add(new Host(name, Cluster.freePort().toString()));
+      members.add(new Host(name, "127.0.0.1:" + FreePorts.next()));
     }
     list = Hosts.create(names[0], members);
     for (String name : names) {

@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.channel.HostAndPort;
+import vmft.cli.JavaCommand;
 import vmft.cluster.Pair;
-import vmft.cluster.VmftProcess;
 
 /** {@code vmft console} at a real pair whose primary is killed. */
 class ConsoleTakeoverTest {
@@ -97,7 +97,7 @@ class ConsoleTakeoverTest {
   private static Process startConsole(Pair pair, Path shown) throws IOException {
     String addresses =
         pair.consoles().stream().map(HostAndPort::toString).collect(Collectors.joining(","));
-    List<String> command = VmftProcess.commandLine(List.of(), List.of("console", addresses));
+    List<String> command = JavaCommand.of(List.of(), List.of("console", addresses));
     return new ProcessBuilder(command)
         .redirectOutput(Files.createFile(shown).toFile())
         .redirectError(folder.resolve("notes.txt").toFile())

@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import vmft.cluster.VmftProcess;
+import vmft.cli.JavaCommand;
 
 /** Runs {@code vmft demo shop} in tools/lab. */
 @Tag("slow")
@@ -30,7 +30,7 @@ class DemoShopTest {
     assertThat(built).as(() -> LabTest.text(log)).isZero();
 
     List<String> demo = List.of("demo", "shop", "--images", images, "--dir", folder + "/run");
-    int status = LabTest.run(log, inLab(VmftProcess.commandLine(List.of(), demo)));
+    int status = LabTest.run(log, inLab(JavaCommand.of(List.of(), demo)));
 
     assertThat(status).as(() -> LabTest.text(log)).isZero();
     assertThat(LabTest.text(log)).contains("a (primary)", "a, b and c are off", "PROVED: none of");

@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.cli.JavaCommand;
 import vmft.cluster.Cluster;
 import vmft.cluster.VmftProcess;
 import vmft.demo.bank.PoweredHosts;
@@ -46,7 +47,7 @@ class DurableTest {
   private Typed run(String host, String... arguments) throws Exception {
     Path home = folder.resolve(host);
     ProcessBuilder command =
-        new ProcessBuilder(VmftProcess.commandLine(Cluster.SMALL_JVM, List.of(arguments)));
+        new ProcessBuilder(JavaCommand.of(Cluster.SMALL_JVM, List.of(arguments)));
     command.environment().putAll(Map.of("HOME", home.toString(), "VMFT_CERTS", home.toString()));
     command.environment().keySet().removeAll(List.of("XDG_DATA_HOME", "XDG_CACHE_HOME"));
     Path log = folder.resolve("typed");

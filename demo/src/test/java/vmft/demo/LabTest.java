@@ -12,7 +12,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import vmft.cluster.VmftProcess;
+import vmft.cli.JavaCommand;
 
 /** Primary and backup on hosts of their own, with links as slow as those between two cities. */
 @Tag("slow")
@@ -37,8 +37,7 @@ class LabTest {
     String run = folder.resolve("run").toString();
     List<String> line = new ArrayList<>(List.of(LAB, "up", "--delay", "50"));
     line.addAll(
-        VmftProcess.commandLine(
-            List.of(), List.of("demo", "--again", "1", "--seed", "7", "--dir", run)));
+        JavaCommand.of(List.of(), List.of("demo", "--again", "1", "--seed", "7", "--dir", run)));
     Path log = folder.resolve("log");
     assertThat(run(log, line)).as(() -> text(log)).isZero();
   }

@@ -16,8 +16,8 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.channel.HostAndPort;
+import vmft.cli.JavaCommand;
 import vmft.cluster.Cluster;
-import vmft.cluster.VmftProcess;
 import vmft.demo.harness.ConsoleProcess;
 import vmft.setup.Guests;
 
@@ -114,9 +114,7 @@ class OfferedMachineTest {
     String addresses = String.join(",", consoles.stream().map(HostAndPort::toString).toList());
     List<String> arguments = List.of("console", addresses, "--linger", "1");
     return ConsoleProcess.start(
-        services.cluster(),
-        VmftProcess.commandLine(List.of(), arguments),
-        folder.resolve("console.log"));
+        services.cluster(), JavaCommand.of(List.of(), arguments), folder.resolve("console.log"));
   }
 
   private static void ask(ConsoleProcess console, String line, String answer)

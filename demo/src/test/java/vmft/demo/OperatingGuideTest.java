@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import vmft.cluster.VmftProcess;
+import vmft.cli.JavaCommand;
 import vmft.core.UserFolders;
 
 /** Follows guides word for word in tools/lab. */
@@ -63,7 +63,7 @@ class OperatingGuideTest {
   /** Stands for ./vmft, which would build what has changed. */
   private Path launcher() throws Exception {
     String command =
-        VmftProcess.commandLine(List.of(), List.of()).stream()
+        JavaCommand.of(List.of(), List.of()).stream()
             .map(word -> "'" + word + "'")
             .collect(Collectors.joining(" "));
     Path file =

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import vmft.cluster.VmftProcess;
+import vmft.cli.JavaCommand;
 
 /** A vmft command in a process of its own, as a user starts it. */
 final class UserCommand implements AutoCloseable {
@@ -29,7 +29,7 @@ final class UserCommand implements AutoCloseable {
   /** Its stdin is empty, as with {@code </dev/null}. */
   static UserCommand start(Path folder, Map<String, String> environment, String... arguments)
       throws IOException {
-    List<String> line = VmftProcess.commandLine(List.of(), List.of(arguments));
+    List<String> line = JavaCommand.of(List.of(), List.of(arguments));
     // Background jobs of a shell ignore SIGINT, and their children inherit that.
     line.addAll(0, List.of("env", "--default-signal=INT"));
     Path out = Files.createTempFile(folder, "out", ".txt");

@@ -4,7 +4,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import vmft.cluster.VmftProcess;
+import vmft.cli.JavaCommand;
 
 /**
  * One way to run the software of a Linux guest.
@@ -32,7 +32,7 @@ record Contender(String name, Kind kind, Optional<Path> launcher, int runs) {
   /** The command line for its vmft. */
   List<String> vmft(List<String> arguments) {
     if (launcher.isEmpty()) {
-      return VmftProcess.commandLine(List.of(), arguments);
+      return JavaCommand.of(List.of(), arguments);
     }
     List<String> line = new ArrayList<>(List.of("env"));
     OWN_VARIABLES.forEach(variable -> line.add("--unset=" + variable));

@@ -17,6 +17,7 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import vmft.bench.Guest.Phase;
 import vmft.channel.HostAndPort;
+import vmft.cli.JavaCommand;
 import vmft.cluster.ChildProcess;
 import vmft.cluster.Cluster;
 import vmft.cluster.ClusterException;
@@ -167,7 +168,7 @@ final class Workbench implements AutoCloseable {
   private List<String> vmft(String command, Guest guest, List<String> options) {
     List<String> common = concat(tlsOptions, List.of("--stop-with-stdin"));
     List<String> arguments = concat(guest.vmftOptions(), concat(options, common));
-    return VmftProcess.commandLine(List.of(), concat(List.of(command), arguments));
+    return JavaCommand.of(List.of(), concat(List.of(command), arguments));
   }
 
   static List<String> concat(List<String> first, List<String> second) {

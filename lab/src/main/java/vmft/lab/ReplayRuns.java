@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
-import vmft.cluster.VmftProcess;
+import vmft.cli.JavaCommand;
 import vmft.playback.ReplayResult;
 
 /**
@@ -56,8 +56,7 @@ public record ReplayRuns(Path trace, long seed) {
   }
 
   private Process start(OptionalLong shakeSeed) throws IOException {
-    List<String> command =
-        VmftProcess.commandLine(List.of(), List.of("replay", trace.toString(), "--json"));
+    List<String> command = JavaCommand.of(List.of(), List.of("replay", trace.toString(), "--json"));
     shakeSeed.ifPresent(value -> command.addAll(List.of("--shake", Long.toString(value))));
     return new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
   }

@@ -16,8 +16,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
+import vmft.cli.JavaCommand;
 import vmft.cli.Main;
-import vmft.cluster.VmftProcess;
 import vmft.sim.Rule;
 
 /**
@@ -82,7 +82,7 @@ class PaperDocumentTest {
       return typeHere(command);
     }
     Process process =
-        new ProcessBuilder(VmftProcess.commandLine(List.of(), List.of(command)))
+        new ProcessBuilder(JavaCommand.of(List.of(), List.of(command)))
             .directory(folder.toFile())
             .redirectErrorStream(true)
             .start();

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import vmft.channel.HostAndPort;
+import vmft.cli.JavaCommand;
 import vmft.cluster.Cluster;
 import vmft.cluster.ClusterException;
 import vmft.cluster.VmftProcess;
@@ -95,7 +96,7 @@ public final class PoweredHosts implements AutoCloseable {
    */
   public static UnaryOperator<List<String>> laterRelease(int later) {
     List<String> options = List.of("-Dvmft.later=" + later);
-    return arguments -> VmftProcess.commandLine(options, arguments);
+    return arguments -> JavaCommand.of(options, arguments);
   }
 
   /** Describes the machine further, before its first start. */

@@ -15,10 +15,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import vmft.channel.HostAndPort;
+import vmft.cli.JavaCommand;
 import vmft.cluster.ChildProcess;
 import vmft.cluster.Cluster;
 import vmft.cluster.Pair;
-import vmft.cluster.VmftProcess;
 
 /**
  * A terminal of a machine: a {@code vmft console} process, which survives a failover of the
@@ -55,7 +55,7 @@ public final class ConsoleProcess extends ChildProcess {
     List<String> arguments = List.of("console", addresses, "--linger", "1");
     return start(
         cluster,
-        VmftProcess.commandLine(Cluster.SMALL_JVM, arguments),
+        JavaCommand.of(Cluster.SMALL_JVM, arguments),
         pair.folder().resolve("console.log"));
   }
 

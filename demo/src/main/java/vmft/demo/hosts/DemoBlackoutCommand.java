@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Random;
 import picocli.CommandLine.Command;
+import vmft.cli.JavaCommand;
 import vmft.cli.TlsOptions;
 import vmft.cluster.Cluster;
 import vmft.cluster.VmftProcess;
@@ -52,7 +53,7 @@ public final class DemoBlackoutCommand extends Demo {
     screen().line("Starting six processes. Logs and the hosts' disks go to " + folder());
     try (Cluster network = new Cluster(folder());
         LocalHosts hosts = new LocalHosts(folder(), HOSTS)) {
-      hosts.use(arguments -> VmftProcess.commandLine(Cluster.SMALL_JVM, arguments));
+      hosts.use(arguments -> JavaCommand.of(Cluster.SMALL_JVM, arguments));
       network.startSwitch(false);
       List<String> up =
           List.of("up", "kv", "--durable", "--switch", network.switchAddress().toString());

@@ -14,8 +14,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import vmft.cli.JavaCommand;
 import vmft.cluster.ClusterException;
-import vmft.cluster.VmftProcess;
 import vmft.control.Registry;
 import vmft.control.ReplicaReport;
 import vmft.control.ThisHost;
@@ -46,7 +46,7 @@ public final class LabHosts implements AutoCloseable {
 
   /** Turns the arguments of vmft into a command line of this release. */
   public static final UnaryOperator<List<String>> THIS_RELEASE =
-      arguments -> VmftProcess.commandLine(List.of(), arguments);
+      arguments -> JavaCommand.of(List.of(), arguments);
 
   private static final String LAB = System.getenv("VMFT_LAB");
   private static final long POLL_MILLIS = 500;

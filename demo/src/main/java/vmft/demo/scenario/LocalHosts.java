@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
+import vmft.cli.JavaCommand;
 import vmft.cluster.Cluster;
 import vmft.cluster.VmftProcess;
 import vmft.core.DurableFile;
@@ -18,7 +19,7 @@ public final class LocalHosts implements AutoCloseable {
   private final Path folder;
   private final Map<String, VmftProcess> processes = new LinkedHashMap<>();
   private UnaryOperator<List<String>> release =
-      arguments -> VmftProcess.commandLine(VmftProcess.REPLICA_JVM, arguments);
+      arguments -> JavaCommand.of(JavaCommand.REPLICA, arguments);
 
   /**
    * @param folder for the files of all hosts

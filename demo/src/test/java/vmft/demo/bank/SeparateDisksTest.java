@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.channel.HostAndPort;
+import vmft.cli.JavaCommand;
 import vmft.cluster.Cluster;
 import vmft.cluster.ClusterException;
 import vmft.cluster.DiskServer;
@@ -185,7 +186,7 @@ class SeparateDisksTest {
     VmftProcess backup =
         VmftProcess.start(
             name,
-            VmftProcess.commandLine(List.of(), command),
+            JavaCommand.of(List.of(), command),
             folder.resolve(name + ".log"),
             folder.resolve(name + ".events"));
     assertThat(backup.await(SeparateDisksTest::isProtecting, TIMEOUT))

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.channel.HostAndPort;
+import vmft.cli.JavaCommand;
 import vmft.core.Term;
 import vmft.nbd.Holder;
 import vmft.nbd.NbdUri;
@@ -157,7 +158,7 @@ final class DiskServerTest {
         .isZero();
     HostAndPort address = Cluster.freePort();
     List<String> serve =
-        VmftProcess.commandLine(
+        JavaCommand.of(
             List.of("-Xmx128m"),
             List.of(
                 "disk",

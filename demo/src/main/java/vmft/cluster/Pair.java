@@ -8,6 +8,7 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import vmft.channel.HostAndPort;
+import vmft.cli.JavaCommand;
 import vmft.control.ControlSocket;
 import vmft.control.ControlSocket.Request;
 import vmft.control.ControlSocket.Request.Kind;
@@ -204,11 +205,7 @@ public final class Pair implements AutoCloseable {
     }
     arguments.addAll(options);
     return cluster.startOn(
-        console.equals(primaryConsole) ? "a" : "b",
-        name,
-        folder,
-        VmftProcess.REPLICA_JVM,
-        arguments);
+        console.equals(primaryConsole) ? "a" : "b", name, folder, JavaCommand.REPLICA, arguments);
   }
 
   public VmftProcess primary() {

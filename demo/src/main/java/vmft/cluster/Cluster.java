@@ -12,6 +12,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import vmft.channel.HostAndPort;
+import vmft.cli.JavaCommand;
 import vmft.core.DurableFile;
 import vmft.core.FreePorts;
 import vmft.core.VmftException;
@@ -236,7 +237,7 @@ public final class Cluster implements AutoCloseable {
     List<String> all = new ArrayList<>(arguments);
     all.addAll(commonOptions);
     all.addAll(List.of("--json", "--stop-with-stdin"));
-    List<String> line = VmftProcess.commandLine(jvmOptions, all);
+    List<String> line = JavaCommand.of(jvmOptions, all);
     if (LAB != null) {
       line.addAll(0, List.of(LAB, "on", host));
     }

@@ -24,17 +24,6 @@ import vmft.replica.ReplicaStatus;
 public final class VmftProcess extends ChildProcess {
   private static final int BAD_INPUT_CODE = 2;
 
-  /** The launcher passes its own, which are similar; see tools/launcher/java.sh. */
-  private static final String DEFAULT_JVM_OPTIONS =
-      "-XX:+UseSerialGC -XX:-UsePerfData -XX:CompileThresholdScaling=2"
-          + " -Djna.platform.library.path=/usr/lib";
-
-  /**
-   * For replicas. The heap has no limit, because it holds the guest's kernel and initial file
-   * system. Little else lives for long, so a small young generation saves memory.
-   */
-  public static final List<String> REPLICA_JVM = List.of("-Xms96m", "-Xmn32m");
-
   private volatile boolean frozen;
 
   /** Every event except status samples, of which only the latest matters. */
@@ -65,24 +54,6 @@ public final class VmftProcess extends ChildProcess {
         },
         copy::close);
     return started;
-  }
-
-  /**
-   * The command line for another vmft process, run by the same JVM as this one.
-   *
-   * @param jvmOptions override the common options
-   */
-  public static List<String> commandLine(List<String> jvmOptions, List<String> arguments) {
-    List<String> line = new ArrayList<>();
-    line.add(ProcessHandle.current().info().command().orElse("java"));
-    String common = System.getenv().getOrDefault("VMFT_JAVA_OPTS", DEFAULT_JVM_OPTIONS);
-    line.addAll(List.of(common.strip().split("\\s+")));
-    line.addAll(jvmOptions);
-    String classPath =
-        System.getenv().getOrDefault("VMFT_CLASSPATH", System.getProperty("java.class.path"));
-    line.addAll(List.of("-cp", classPath, "vmft.cli.Main"));
-    line.addAll(arguments);
-    return line;
   }
 
   private synchronized void add(Event event) {
