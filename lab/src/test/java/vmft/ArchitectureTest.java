@@ -98,6 +98,29 @@ final class ArchitectureTest {
           .orShould()
           .accessField(System.class, "out");
 
+  /** Controllers may know of an IOException, but all else comes through their ports. */
+  @ArchTest
+  static final ArchRule controllersRunInTheSimulator =
+      noClasses()
+          .that()
+          .resideInAPackage("vmft.controller")
+          .should()
+          .dependOnClassesThat(
+              resideInAnyPackage(
+                      "java.io..",
+                      "java.net..",
+                      "java.nio..",
+                      "java.security..",
+                      "java.time..",
+                      "java.util.concurrent..")
+                  .and(
+                      not(
+                          belongToAnyOf(
+                              java.io.IOException.class, Duration.class, TimeUnit.class))))
+          .orShould()
+          .dependOnClassesThat()
+          .belongToAnyOf(Thread.class, System.class, java.util.Random.class);
+
   @ArchTest
   static final ArchRule coreKnowsNoAdapters =
       noClasses()

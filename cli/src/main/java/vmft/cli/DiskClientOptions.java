@@ -6,6 +6,7 @@ import java.util.List;
 import picocli.CommandLine.Mixin;
 import vmft.channel.HostAndPort;
 import vmft.control.ThisHost;
+import vmft.controller.ClusterClient;
 import vmft.core.VmftException;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Description;
@@ -21,7 +22,6 @@ import vmft.nbd.store.RemoteStore;
 import vmft.run.Disks;
 import vmft.run.MachineOffer;
 import vmft.tls.Hosts;
-import vmft.up.Lookout;
 import vmft.up.MachineFolder;
 
 /** How commands open disks. */
@@ -85,7 +85,8 @@ final class DiskClientOptions {
       return restingVolume(machine, listed.hosts().orElseThrow()).toString();
     }
     HostAndPort live = HostAndPort.parse(ListedMachines.live(listed.one(word)).address());
-    MachineOffer offer = Disks.open(() -> MachineOffer.ask(live, tls.settings(), Lookout.PATIENCE));
+    MachineOffer offer =
+        Disks.open(() -> MachineOffer.ask(live, tls.settings(), ClusterClient.PATIENCE));
     if (offer.services().disk() == null) {
       throw VmftException.badInput(
           "%s has no volume; to save its memory: ./vmft snapshot %1$s FILE", word);

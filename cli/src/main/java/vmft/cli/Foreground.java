@@ -11,6 +11,7 @@ import vmft.cli.terminal.Terminal;
 import vmft.console.netty.ConsoleClient;
 import vmft.control.Registry;
 import vmft.control.ReplicaReport;
+import vmft.controller.Notes;
 import vmft.core.Daemon;
 import vmft.core.Failure;
 import vmft.core.VmftException;
@@ -22,7 +23,6 @@ import vmft.local.EmbeddedHosts;
 import vmft.local.LocalMachine;
 import vmft.tls.TlsSettings;
 import vmft.up.Checkup;
-import vmft.up.Notes;
 
 /**
  * Shows a {@link LocalMachine} in the terminal of the command that runs its hosts: its console, and
@@ -43,7 +43,7 @@ final class Foreground {
   private final EmbeddedHosts hosts;
   private final TlsSettings tls;
   private final PrintWriter err;
-  private final Notes gaps = new Notes(this::print);
+  private final Notes gaps = new Notes(System::nanoTime, this::print);
   private final Set<Long> reportedFailures = new HashSet<>();
 
   /** The exit code that a signal or a key has asked for; null until then. */

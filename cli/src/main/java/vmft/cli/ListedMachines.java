@@ -13,6 +13,7 @@ import vmft.control.MachineReport;
 import vmft.control.Registry;
 import vmft.control.ReplicaReport;
 import vmft.control.ThisHost;
+import vmft.controller.MachineCommand;
 import vmft.core.Failure;
 import vmft.core.MachineId;
 import vmft.core.VmftException;
@@ -25,7 +26,6 @@ import vmft.tls.Hosts;
 import vmft.tls.TlsSettings;
 import vmft.up.Checkup;
 import vmft.up.FlightRecorder;
-import vmft.up.Operator;
 
 /**
  * The machines of the list of hosts that a name selects, and how they are.
@@ -109,7 +109,7 @@ record ListedMachines(
       throw new VmftException(Failure.UNREACHABLE, failure.get().text());
     }
     if (fleet.isPresent()) {
-      throw Operator.noSuchMachine(name, fleet.get().names());
+      throw MachineCommand.noSuchMachine(name, fleet.get().names());
     }
   }
 

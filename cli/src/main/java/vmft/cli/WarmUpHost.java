@@ -12,7 +12,7 @@ import vmft.core.DurableFile;
 import vmft.core.VmftException;
 import vmft.tls.Hosts;
 import vmft.tls.TlsSettings;
-import vmft.up.Lookout;
+import vmft.up.RemoteCluster;
 
 /** The part of {@link WarmUpCommand} in which a host starts a durable machine, and recovers it. */
 final class WarmUpHost {
@@ -37,9 +37,7 @@ final class WarmUpHost {
       for (int term = 1; term <= 2; term++) {
         Thread up = start("up", GUEST, "--durable", "--console=/dev/null");
         long end = System.nanoTime() + PATIENCE.toNanos();
-        while (up.isAlive()
-            && System.nanoTime() < end
-            && !runs(new Lookout(registry, tls, GUEST), term)) {
+        while (up.isAlive() && System.nanoTime() < end && !runs(registry, tls, term)) {
           TimeUnit.MILLISECONDS.sleep(100);
         }
         stop(up);
@@ -51,9 +49,8 @@ final class WarmUpHost {
     }
   }
 
-  private static boolean runs(Lookout machine, int term) throws IOException {
-    return machine
-        .look(false, Duration.ofMillis(100))
+  private static boolean runs(Registry registry, TlsSettings tls, int term) throws IOException {
+    return RemoteCluster.observe(registry, tls, GUEST, false, Duration.ofMillis(100))
         .holder()
         .filter(it -> it.status().term() >= term)
         .isPresent();

@@ -174,7 +174,7 @@ public final class Registry implements AutoCloseable {
     }
   }
 
-  private static IOException noMajority() {
+  public static IOException noMajority() {
     return new IOException("no majority of the hosts answers; run ./vmft host on each of them");
   }
 

@@ -40,7 +40,7 @@ public sealed interface NextStep {
   /** Look again later. */
   record Wait(Reason reason) implements NextStep {
     /** Whether the arbiter counts on this host, which has lost what it needs. */
-    public boolean lacksFiles(MachineRecord machine, Here here) {
+    public boolean lacksFiles(MachineRecord machine, Inventory here) {
       boolean hasCopy =
           machine.currentCopies().stream().anyMatch(it -> it.host().equals(here.host()));
       boolean hasStore =
@@ -99,7 +99,11 @@ public sealed interface NextStep {
    * @param holder what the replica at the holder's address says, if it runs this machine
    */
   static NextStep of(
-      Fleet fleet, MachineRecord machine, Here here, Part part, Optional<ReplicaStatus> holder) {
+      Fleet fleet,
+      MachineRecord machine,
+      Inventory here,
+      Part part,
+      Optional<ReplicaStatus> holder) {
     if (machine.description().isEmpty()) {
       return new Wait(Reason.NOT_DESCRIBED);
     }
@@ -144,7 +148,7 @@ public sealed interface NextStep {
    * Whether {@code vmft host} starts a process for this step. That process decides again, and waits
    * out a silence itself, so that it is ready when the time has come.
    */
-  default boolean needsProcess(Here here) {
+  default boolean needsProcess(Inventory here) {
     return runsReplica() || (isPending() && here.hasGuest());
   }
 
@@ -160,7 +164,7 @@ public sealed interface NextStep {
 
   /** The machine runs elsewhere. */
   private static NextStep beside(
-      Fleet fleet, MachineRecord machine, Here here, Part part, ReplicaStatus live) {
+      Fleet fleet, MachineRecord machine, Inventory here, Part part, ReplicaStatus live) {
     if (live.protectionOff()) {
       return new Wait(Reason.PROTECTION_OFF);
     }
@@ -181,7 +185,8 @@ public sealed interface NextStep {
   }
 
   /** No replica answers, and a store has the machine. */
-  private static NextStep recover(Fleet fleet, MachineRecord machine, Storage storage, Here here) {
+  private static NextStep recover(
+      Fleet fleet, MachineRecord machine, Storage storage, Inventory here) {
     Optional<Copy> store = here.currentStore(machine);
     Optional<Copy> copy = here.currentCopy(machine).filter(it -> storage == Storage.COPIES);
     if (store.isEmpty()) {
@@ -204,7 +209,7 @@ public sealed interface NextStep {
 
   /** No replica answers. */
   private static NextStep start(
-      MachineRecord machine, Storage storage, Here here, boolean invited) {
+      MachineRecord machine, Storage storage, Inventory here, boolean invited) {
     boolean restart = machine.phase() == Phase.RUNNING;
     boolean resumes = machine.phase() == Phase.SAVED;
     if (resumes && !here.hasMemoryOf(machine)) {

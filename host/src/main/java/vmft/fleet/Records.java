@@ -77,7 +77,8 @@ public final class Records {
     this.hosts = hosts;
   }
 
-  private synchronized MachineId key(String name) {
+  /** The arbiter's key for a name. */
+  public synchronized MachineId key(String name) {
     return keys.computeIfAbsent(name, hosts::machine);
   }
 

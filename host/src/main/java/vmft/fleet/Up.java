@@ -31,7 +31,7 @@ public record Up(
     Duration watched,
     boolean answers,
     Optional<Blueprint> inherited,
-    Here here,
+    Inventory here,
     Wish wish) {
   /** A host that has missed more removals than this keeps the files of the oldest ones. */
   private static final int MAX_FORMER_LIVES = 8;

@@ -9,6 +9,7 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import vmft.control.Registry;
+import vmft.controller.Notes;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.fleet.Fleet;
@@ -17,7 +18,6 @@ import vmft.fleet.MachineRecord;
 import vmft.tls.Hosts;
 import vmft.up.FolderLock;
 import vmft.up.MachineFolder;
-import vmft.up.Notes;
 
 /**
  * Empties this host for maintenance. A file asks {@code vmft host} to record that at the arbiter,
@@ -54,7 +54,7 @@ public final class Drain {
     Fleet fleet = registry.read();
     Files.write(file(hosts), new byte[0]);
     Set<String> left = new TreeSet<>();
-    Notes notes = new Notes(progress);
+    Notes notes = new Notes(System::nanoTime, progress);
     do {
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
       for (MachineRecord machine : fleet.machines().values()) {

@@ -3,6 +3,7 @@ package vmft.host;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -15,20 +16,23 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import vmft.control.Registry;
 import vmft.control.SingleSwitches;
+import vmft.controller.Context;
+import vmft.controller.HostController;
+import vmft.controller.Promise;
+import vmft.controller.Supervisor;
 import vmft.core.Daemon;
 import vmft.fleet.Fleet;
 import vmft.fleet.HostFacts;
-import vmft.fleet.HostRecord;
-import vmft.tls.Hosts;
 import vmft.tls.TlsSettings;
-import vmft.up.Notes;
+import vmft.up.RemoteCluster;
+import vmft.up.ThreadLoop;
 
-/**
- * The duty cycle of {@code vmft host}: reads the arbiter every second, repeats this host's facts,
- * publishes ports, and supervises replicas.
- */
-final class HostLoop implements AutoCloseable {
-  private static final long POLL_MILLIS = 1_000;
+/** Runs the {@link HostController} of {@code vmft host}, and the gateways that it feeds. */
+final class HostLoop implements HostController.Host, AutoCloseable {
+  /** Most machines need no thread, and a thread mostly waits for a dead host. */
+  private static final int SUPERVISOR_THREADS = 16;
+
+  private static final long RESTART_MILLIS = 3_000;
 
   /** Free memory is reported in steps, so that the record seldom changes. */
   private static final long MEMORY_STEP_MIB = 128;
@@ -36,8 +40,6 @@ final class HostLoop implements AutoCloseable {
   private final Registry registry;
   private final boolean witness;
   private final BooleanSupplier votes;
-  private final Notes faults;
-  private final Supervisor supervisor;
 
   /** Empty on a host that publishes no ports. */
   private final Optional<Gateways> gateways;
@@ -62,62 +64,58 @@ final class HostLoop implements AutoCloseable {
     this.registry = registry;
     this.witness = service.witness();
     this.votes = votes;
-    this.faults = new Notes(notes);
     this.gateways =
         service.publishes(registry.hosts())
             ? Optional.of(new Gateways(registry.hosts(), tls, notes))
             : Optional.empty();
-    this.supervisor = new Supervisor(registry, tls, service.launcher(), notes);
-    threads.execute(this::run);
+    Supervisor.Host processes = new ReplicaProcesses(registry.hosts(), service.launcher());
+    threads.execute(() -> run(tls, processes, notes));
     Optional<SingleSwitches> switches =
         service.offersNetworks()
             ? Optional.of(new SingleSwitches(registry, tls, notes))
             : Optional.empty();
-    threads.execute(() -> publish(switches));
+    threads.execute(() -> serve(switches));
   }
 
-  private void run() {
-    long renewedAt = System.nanoTime() - HostFacts.PERIOD.toNanos();
+  /** After a bug the controllers start afresh. Replicas, ports and the arbiter do not notice. */
+  private void run(TlsSettings tls, Supervisor.Host processes, Consumer<String> notes) {
     try {
       while (true) {
-        long began = System.nanoTime();
-        try {
-          Fleet fleet = registry.read();
-          long ended = System.nanoTime();
-          if (renew(fleet, began - renewedAt >= HostFacts.PERIOD.toNanos())) {
-            renewedAt = began;
-          }
-          unpublished.clear();
-          unpublished.add(fleet);
-          supervisor.onRead(fleet, began, ended);
-        } catch (IOException e) {
-          // the arbiter itself says that it has no majority; ports and replicas go on
-        } catch (RuntimeException e) { // another host has written something strange
-          faults.onceItLasts("WARNING: this host cannot follow the arbiter: " + e);
+        try (ThreadLoop loop = new ThreadLoop("host-loop");
+            ThreadLoop limited =
+                new ThreadLoop(
+                    loop,
+                    Executors.newFixedThreadPool(
+                        SUPERVISOR_THREADS, Daemon.threads("supervisor")))) {
+          Supervisor supervisor =
+              new Supervisor(new RemoteCluster(limited, registry, tls).context(notes), processes);
+          Context context = new RemoteCluster(loop, registry, tls).context(notes);
+          loop.after(Duration.ZERO, new HostController(context, this, supervisor)::poll);
+          loop.await(Promise<Void>::new);
+        } catch (IOException | RuntimeException | AssertionError e) {
+          notes.accept("WARNING: this host restarts its supervisor after an error: " + e);
         }
-        TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+        TimeUnit.MILLISECONDS.sleep(RESTART_MILLIS);
       }
     } catch (InterruptedException e) {
       // closed
     }
   }
 
-  /**
-   * @return whether it has written
-   */
-  private boolean renew(Fleet fleet, boolean due) throws IOException {
-    Hosts hosts = registry.hosts();
-    Optional<HostRecord> self = fleet.host(hosts.self());
-    HostFacts facts =
-        new HostFacts(
-            votes.getAsBoolean(),
-            witness,
-            Drain.isOn(hosts),
-            freeMiB(),
-            gateways.map(Gateways::address));
-    return self.isPresent()
-        && (due || !self.get().facts().equals(Optional.of(facts)))
-        && registry.write(registry.records().host(self.get(), facts));
+  @Override
+  public HostFacts facts() throws IOException {
+    return new HostFacts(
+        votes.getAsBoolean(),
+        witness,
+        Drain.isOn(registry.hosts()),
+        freeMiB(),
+        gateways.map(Gateways::address));
+  }
+
+  @Override
+  public void publish(Fleet fleet) {
+    unpublished.clear();
+    unpublished.add(fleet);
   }
 
   /** Counts the page cache as free, which Java does not. */
@@ -131,7 +129,7 @@ final class HostLoop implements AutoCloseable {
   }
 
   /** On a thread of its own, because each passt needs a moment to start. */
-  private void publish(Optional<SingleSwitches> switches) {
+  private void serve(Optional<SingleSwitches> switches) {
     try {
       while (true) {
         Fleet fleet = unpublished.take();
@@ -157,7 +155,6 @@ final class HostLoop implements AutoCloseable {
   @Override
   public void close() throws InterruptedException {
     threads.shutdownNow();
-    supervisor.close();
     boolean interrupted = Thread.interrupted();
     var unused = threads.awaitTermination(Registry.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     if (interrupted) {

@@ -10,7 +10,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import vmft.channel.HostAndPort;
 import vmft.control.Registry;
+import vmft.control.SingleSwitches;
 import vmft.control.ThisHost;
+import vmft.controller.Supervisor;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.event.EventSink;
@@ -98,7 +100,7 @@ public record HostService(
       } else {
         Hosts hosts = ThisHost.hosts(tls);
         try (FolderLock lock = lock(hosts)) {
-          Supervisor.prepareRecoveries(hosts, launcher);
+          Supervisor.prepareRecoveries(new ReplicaProcesses(hosts, launcher));
           serve(hosts, tls, sink);
         }
       }

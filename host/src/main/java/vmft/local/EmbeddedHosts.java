@@ -264,7 +264,9 @@ public final class EmbeddedHosts implements AutoCloseable {
       return record;
     }
     for (MachineFolder folder : machine.replicaFolders()) {
-      if (folder.here(record.described().get().blueprint(), Optional.empty()).hasMemoryOf(record)) {
+      if (folder
+          .inventory(record.described().get().blueprint(), Optional.empty())
+          .hasMemoryOf(record)) {
         return record;
       }
     }

@@ -114,7 +114,7 @@ public record LocalVolume(LocalMachine machine) {
 
   private boolean isCopyOfHost(Blueprint blueprint) throws IOException {
     for (MachineFolder folder : machine.replicaFolders()) {
-      for (String id : folder.here(blueprint, Optional.empty()).copies()) {
+      for (String id : folder.inventory(blueprint, Optional.empty()).copies()) {
         if (Files.isSameFile(image(), folder.volume(blueprint, id))) {
           return true;
         }

@@ -16,6 +16,7 @@ import vmft.channel.HostAndPort;
 import vmft.control.MachineReport;
 import vmft.control.Registry;
 import vmft.control.ReplicaReport;
+import vmft.controller.ClusterClient;
 import vmft.core.Daemon;
 import vmft.core.MachineId;
 import vmft.fleet.Backup;
@@ -118,7 +119,7 @@ public record Checkup(
   private static Optional<ReplicaReport> ask(
       HostAndPort address, MachineId machine, TlsSettings tls) {
     try {
-      return Optional.of(OfferedMachine.status(address, tls, Lookout.PATIENCE))
+      return Optional.of(OfferedMachine.status(address, tls, ClusterClient.PATIENCE))
           .filter(report -> report.machine().equals(machine.name()));
     } catch (IOException | TlsException e) {
       return Optional.empty(); // its process has ended, or its host cannot be reached

@@ -8,10 +8,11 @@ import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import vmft.controller.MachineFiles;
 import vmft.core.DurableFile;
 
 /** The right of one process to use a folder. The kernel takes it back when the process dies. */
-public final class FolderLock implements AutoCloseable {
+public final class FolderLock implements MachineFiles.Lock {
   /** Closing any channel of a file would release this process's lock on it. */
   private static final Set<Path> HELD = ConcurrentHashMap.newKeySet();
 

@@ -1,7 +1,6 @@
 package vmft.up;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.stream.Collectors.toSet;
 
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -17,16 +16,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import vmft.controller.MachineFiles;
 import vmft.core.DurableFile;
 import vmft.core.Folders;
 import vmft.core.UserFolders;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Copy;
-import vmft.fleet.Description;
-import vmft.fleet.Here;
+import vmft.fleet.Inventory;
 import vmft.json.Json;
-import vmft.run.GuestCache;
-import vmft.run.GuestFile;
 import vmft.store.StoreFolder;
 import vmft.tls.Hosts;
 
@@ -47,7 +44,7 @@ import vmft.tls.Hosts;
  * LIFE/saved-REPLICA.vm   the memory of a stopped machine
  * </pre>
  */
-public record MachineFolder(String host, Path path) {
+public record MachineFolder(String host, Path path) implements MachineFiles {
   private static final String MACHINE = "machine-";
   private static final String COPY = "copy-";
   private static final String STORE = "store-";
@@ -97,7 +94,27 @@ public record MachineFolder(String host, Path path) {
     return HexFormat.of().toHexDigits(new SecureRandom().nextLong());
   }
 
-  /** Empty if another process has it. */
+  @Override
+  public String location() {
+    return path.toString();
+  }
+
+  @Override
+  public String location(Blueprint blueprint, Item item, String id) {
+    return path(blueprint, item, id).toString();
+  }
+
+  @Override
+  public boolean exists() {
+    return Files.exists(path);
+  }
+
+  @Override
+  public boolean isLocked() throws IOException {
+    return FolderLock.isTaken(path);
+  }
+
+  @Override
   public Optional<FolderLock> lock() throws IOException {
     return FolderLock.take(path);
   }
@@ -125,10 +142,8 @@ public record MachineFolder(String host, Path path) {
     }
   }
 
-  /**
-   * @param ownDisk address of this host's separate disk, if the operator has named it
-   */
-  public Here here(Blueprint blueprint, Optional<String> ownDisk) throws IOException {
+  @Override
+  public Inventory inventory(Blueprint blueprint, Optional<String> ownDisk) throws IOException {
     Set<String> copies = new TreeSet<>();
     List<String> all = names(blueprint, COPY, "");
     for (String id : all) {
@@ -146,7 +161,25 @@ public record MachineFolder(String host, Path path) {
     boolean hasGuest =
         Blueprints.guestFiles(blueprint).stream()
             .allMatch(file -> Files.exists(guest(blueprint).resolve(file.sha256())));
-    return new Here(host, copies, names(blueprint, SAVED, SNAPSHOT).stream().findFirst(), hasGuest);
+    return new Inventory(
+        host, copies, names(blueprint, SAVED, SNAPSHOT).stream().findFirst(), hasGuest);
+  }
+
+  @Override
+  public List<String> list(Blueprint blueprint, Item item) throws IOException {
+    return switch (item) {
+      case COPY -> names(blueprint, COPY, "");
+      case STORE -> names(blueprint, STORE, "");
+      case SAVED -> names(blueprint, SAVED, SNAPSHOT);
+    };
+  }
+
+  private Path path(Blueprint blueprint, Item item, String id) {
+    return switch (item) {
+      case COPY -> copy(blueprint, id);
+      case STORE -> store(blueprint, id).path();
+      case SAVED -> saved(blueprint, id);
+    };
   }
 
   /** What stands between a prefix and a suffix in the names of files, the newest first. */
@@ -207,11 +240,8 @@ public record MachineFolder(String host, Path path) {
     return copy;
   }
 
-  /**
-   * Gives the newest copy a new id, durably, so that it can be overwritten. Only the blocks that
-   * differ then have to be copied.
-   */
-  Copy recycleCopy(Blueprint blueprint) throws IOException {
+  @Override
+  public Copy recycleCopy(Blueprint blueprint) throws IOException {
     List<String> old = names(blueprint, COPY, "");
     String id = old.isEmpty() ? newCopy(blueprint).id() : old.get(0);
     Copy copy = new Copy(host, newId());
@@ -220,17 +250,14 @@ public record MachineFolder(String host, Path path) {
     return copy;
   }
 
-  /** Whether a copy may be a mixture of two states of the disk. */
-  boolean isIncomplete(Blueprint blueprint, Copy copy) {
+  @Override
+  public boolean isIncomplete(Blueprint blueprint, Copy copy) {
     return Files.exists(copy(blueprint, copy.id()).resolve(INCOMPLETE));
   }
 
-  void markComplete(Blueprint blueprint, Copy copy) throws IOException {
+  @Override
+  public void markComplete(Blueprint blueprint, Copy copy) throws IOException {
     Files.deleteIfExists(copy(blueprint, copy.id()).resolve(INCOMPLETE));
-  }
-
-  void deleteCopy(Blueprint blueprint, Copy copy) throws IOException {
-    Folders.delete(copy(blueprint, copy.id()));
   }
 
   // ---- saved memory ----------------------------------------------------------------------------
@@ -242,6 +269,11 @@ public record MachineFolder(String host, Path path) {
   /** Where the memory is until the disk is durable, too. */
   Path unfinished(Blueprint blueprint) {
     return life(blueprint).resolve("saving" + SNAPSHOT);
+  }
+
+  @Override
+  public void commitSave(Blueprint blueprint, String replica) throws IOException {
+    DurableFile.rename(unfinished(blueprint), saved(blueprint, replica));
   }
 
   // ---- stores ----------------------------------------------------------------------------------
@@ -260,56 +292,19 @@ public record MachineFolder(String host, Path path) {
     return names(blueprint, COPY, "").stream().findFirst().map(id -> volume(blueprint, id));
   }
 
-  /**
-   * @param kept id of the only one that the arbiter may name as current; empty for none
-   */
-  void deleteStores(Blueprint blueprint, String kept) throws IOException {
-    for (String id : names(blueprint, STORE, "")) {
-      if (!id.equals(kept)) {
-        Folders.delete(store(blueprint, id).path());
-      }
-    }
-  }
-
-  /** The last one stays, because the claim of the process that wrote it may still win. */
-  void deleteStoresOfFailedStarts(Blueprint blueprint) throws IOException {
-    deleteStores(blueprint, names(blueprint, STORE, "").stream().findFirst().orElse(""));
-  }
-
   // ---- cleaning up -----------------------------------------------------------------------------
 
-  /** A replica runs here, so saved memory, other copies and other guests are out of date. */
-  void keepOnly(Blueprint blueprint, Optional<Copy> used, List<GuestFile> guest)
-      throws IOException {
-    for (String replica : names(blueprint, SAVED, SNAPSHOT)) {
-      Files.delete(saved(blueprint, replica));
-    }
-    for (String id : names(blueprint, COPY, "")) {
-      if (!used.equals(Optional.of(new Copy(host, id)))) {
-        Folders.delete(copy(blueprint, id));
-      }
-    }
-    new GuestCache(guest(blueprint), 0)
-        .prune(guest.stream().map(it -> guest(blueprint).resolve(it.sha256())).collect(toSet()));
+  @Override
+  public void delete(Blueprint blueprint, Item item, String id) throws IOException {
+    Folders.delete(path(blueprint, item, id));
   }
 
-  /** Deletes the files of machines that an operator has removed, and of no other. */
-  public void deleteRemoved(Description description) throws IOException {
-    Blueprint blueprint = description.blueprint();
-    List<String> lives = new ArrayList<>(blueprint.formerLives());
-    if (description.wanted() == Description.Wanted.REMOVED) {
-      lives.add(blueprint.life());
-    }
-    for (String life : lives) {
-      Folders.delete(path.resolve(life));
-    }
-    if (remembered().filter(it -> lives.contains(it.life())).isPresent()) {
+  @Override
+  public void deleteLife(String life) throws IOException {
+    Folders.delete(path.resolve(life));
+    if (remembered().filter(it -> it.life().equals(life)).isPresent()) {
       Files.delete(blueprintFile());
     }
-  }
-
-  void deleteLife(Blueprint blueprint) throws IOException {
-    Folders.delete(life(blueprint));
   }
 
   // ---- the blueprint ---------------------------------------------------------------------------
@@ -318,7 +313,8 @@ public record MachineFolder(String host, Path path) {
     return path.resolve("blueprint.json");
   }
 
-  Optional<Blueprint> remembered() throws IOException {
+  @Override
+  public Optional<Blueprint> remembered() throws IOException {
     try {
       return Blueprint.parse(Files.readString(blueprintFile()));
     } catch (NoSuchFileException e) {
@@ -326,7 +322,8 @@ public record MachineFolder(String host, Path path) {
     }
   }
 
-  void remember(Blueprint blueprint) throws IOException {
+  @Override
+  public void remember(Blueprint blueprint) throws IOException {
     if (!remembered().equals(Optional.of(blueprint))) {
       DurableFile.replace(
           blueprintFile(), Json.pretty(blueprint).getBytes(UTF_8), DurableFile.PRIVATE);

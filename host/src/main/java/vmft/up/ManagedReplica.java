@@ -5,12 +5,15 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 import vmft.channel.HostAndPort;
-import vmft.control.Registry;
 import vmft.control.ThisHost;
-import vmft.core.DurableFile;
+import vmft.controller.ClusterClient;
+import vmft.controller.LocalReplica;
+import vmft.controller.ReplicaLifecycle;
+import vmft.core.Daemon;
 import vmft.core.Failure;
 import vmft.core.MachineId;
 import vmft.core.Term;
@@ -18,20 +21,12 @@ import vmft.core.VmftException;
 import vmft.fleet.Advice;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Copy;
-import vmft.fleet.Holder;
-import vmft.fleet.MachineRecord;
-import vmft.fleet.NextStep;
 import vmft.fleet.NextStep.Join;
-import vmft.fleet.NextStep.Recover;
-import vmft.fleet.NextStep.Start;
 import vmft.fleet.Reach;
-import vmft.fleet.Records.Reliance;
-import vmft.fleet.Records.Write;
 import vmft.image.GuestFiles;
 import vmft.log.LogEntry;
 import vmft.net.netty.GatewayClient;
 import vmft.packet.CableFault;
-import vmft.protocol.ReplicaState;
 import vmft.replica.runtime.NetworkInput;
 import vmft.replica.runtime.RunningReplica;
 import vmft.run.MachineOffer;
@@ -48,30 +43,28 @@ import vmft.store.ConsoleTail;
 import vmft.store.Recovery;
 import vmft.store.SnapshotFile;
 import vmft.store.StoreException;
-import vmft.tas.TestAndSet.Verdict;
 import vmft.tas.raft.ArbiterGroup;
 import vmft.tls.Hosts;
 import vmft.tls.TlsSettings;
 import vmft.trace.TraceHeader;
-import vmft.up.Lookout.Sight;
 
-/** One replica of a machine that has a description, from its first claim to its last. */
-final class ManagedReplica implements ProtectedRun.Role {
-  /** A host that shuts down must not wait for a majority; its next start records the rest. */
-  private static final Duration LAST_CLAIM = Duration.ofSeconds(5);
-
-  private final Registry registry;
+/** Builds and runs the real replica of a {@link ReplicaLifecycle}, on a thread outside the loop. */
+final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader {
+  private final ThreadLoop loop;
+  private final Hosts hosts;
   private final MachineFolder folder;
-  private final Sight sight;
-  private final NextStep step;
+  private final ReplicaLifecycle lifecycle;
   private final Agent.Assignment assignment;
   private final EarlyRestore early;
   private final boolean rehearsed;
-  private final BooleanSupplier shuttingDown;
   private final Blueprint blueprint;
-  private final String id = MachineFolder.newId();
+  private final ExecutorService deliveries =
+      Executors.newCachedThreadPool(Daemon.threads("delivery"));
+
   private TlsSettings tls;
-  private Optional<Copy> copy = Optional.empty();
+  private MachineAssembly assembly;
+  private OfferedMachine offered;
+  private PreparedMachine prepared;
   private Optional<SnapshotFile> resumed = Optional.empty();
   private Optional<Recovery> recovered = Optional.empty();
   private long recoveryNanos;
@@ -81,175 +74,130 @@ final class ManagedReplica implements ProtectedRun.Role {
   /** Empty unless the machine is durable. */
   private final Optional<ReplicaStore> store;
 
-  /** Null until the replica runs. */
-  private Steward steward;
-
   /**
-   * @param step one that {@linkplain NextStep#runsReplica runs a replica}
    * @param rehearsed whether this JVM has compiled the engine
    */
   ManagedReplica(
-      Registry registry,
+      ThreadLoop loop,
+      Hosts hosts,
       MachineFolder folder,
-      Sight sight,
-      NextStep step,
+      ReplicaLifecycle lifecycle,
       Agent.Assignment assignment,
       EarlyRestore early,
-      boolean rehearsed,
-      BooleanSupplier shuttingDown) {
-    this.registry = registry;
+      boolean rehearsed) {
+    this.loop = loop;
+    this.hosts = hosts;
     this.folder = folder;
-    this.sight = sight;
-    this.step = step;
+    this.lifecycle = lifecycle;
     this.assignment = assignment;
     this.early = early;
     this.rehearsed = rehearsed;
-    this.shuttingDown = shuttingDown;
-    this.blueprint = sight.machine().description().orElseThrow().blueprint();
-    Copy stored = step instanceof Recover recover ? recover.store() : new Copy(folder.host(), id);
+    this.blueprint = lifecycle.seen().blueprint();
     this.store =
-        blueprint.isDurable()
-            ? Optional.of(new ReplicaStore(registry, folder, sight.machine(), stored))
-            : Optional.empty();
+        lifecycle.store().map(it -> new ReplicaStore(folder.store(blueprint, it.id()), blueprint));
   }
 
-  /** Runs the replica until it ends, and tells the arbiter if the machine has ended with it. */
-  ReplicaEnd runWith(ProtectedRun run) throws IOException, InterruptedException {
+  /** Returns when the replica has ended, and its disk and its store are closed. */
+  ReplicaEnd runWith(ProtectedRun run) throws InterruptedException {
     tls = run.setup().tls();
-    folder.remember(blueprint);
-    ReplicaEnd end;
     try {
-      end = run.run(ArbiterGroup.of(registry.hosts()).toString(), this);
+      return run.run(ArbiterGroup.of(hosts).toString(), this);
     } finally {
-      if (steward != null) {
-        steward.close();
-      }
+      deliveries.shutdownNow();
       store.ifPresent(ReplicaStore::close);
     }
-    MachineRecord last = sight.machine().claimed(end.status().term(), holder());
-    if (steward.hasSaved()) { // the disk is closed, so it is durable
-      if (!steward.hasSavedInStore()) {
-        DurableFile.rename(folder.unfinished(blueprint), folder.saved(blueprint, id));
-      }
-      run.setup()
-          .events()
-          .note("SAVED: %s continues on this host with its next start.".formatted(name()));
-      claim(last, holder().saved(), LAST_CLAIM);
-      return end.asPause();
-    }
-    if (end.status().state() == ReplicaState.POWERED_OFF && (copy.isEmpty() || steward.wasLive())) {
-      claim(last, Holder.off(copy.stream().toList()), Registry.TIMEOUT);
-    }
-    return steward.hasEnded() ? end.asPause() : end;
-  }
-
-  private void claim(MachineRecord last, Holder next, Duration timeout) {
-    var unused =
-        registry.attempt(registry.records().claim(last, next.text(), Reliance.NOTHING), timeout);
   }
 
   private String name() {
-    return sight.machine().name();
-  }
-
-  private Holder holder() {
-    return Holder.running(id, folder.host(), copy, step instanceof Start start && !start.resumes())
-        .storedIn(store.map(ReplicaStore::id).orElse(""));
+    return assignment.name();
   }
 
   @Override
   public String claimant() {
-    return holder().text();
+    return lifecycle.holder().text();
   }
 
   @Override
   public HostAndPort listen() {
-    return Ports.forReplica(ThisHost.address(registry.hosts()));
+    return Ports.forReplica(ThisHost.address(hosts));
   }
+
+  // ---- loading ---------------------------------------------------------------------------------
 
   @Override
   public PreparedMachine prepare() {
-    Hosts hosts = registry.hosts();
     MachineId machine = hosts.machine(name());
-    MachineAssembly assembly =
+    assembly =
         new MachineAssembly(
             folder, blueprint, machine, ThisHost.address(hosts), assignment.ownDisk(), tls);
     try {
-      if (step instanceof Join join) {
-        return joining(assembly, join.live());
-      }
-      PreparedMachine prepared =
-          step instanceof Recover recover
-              ? recovering(assembly, recover)
-              : starting(assembly, (Start) step);
-      return prepared.in(new Term(machine, sight.machine().term() + 1));
+      lifecycle.load(this);
     } catch (IOException e) {
       throw new VmftException(Failure.UNREACHABLE, e.getMessage(), e);
     }
+    return lifecycle.step() instanceof Join
+        ? prepared
+        : prepared.in(new Term(machine, lifecycle.seen().machine().term() + 1));
   }
 
-  private PreparedMachine joining(MachineAssembly assembly, HostAndPort live) throws IOException {
-    OfferedMachine offered =
-        OfferedMachine.fetch(live, tls, Lookout.PATIENCE, folder.guest(blueprint));
-    if (!rehearsed && MachineOffer.isOfOtherBoard(live, tls, Lookout.PATIENCE)) {
+  @Override
+  public void fetch(HostAndPort live) throws IOException {
+    offered = OfferedMachine.fetch(live, tls, ClusterClient.PATIENCE, folder.guest(blueprint));
+    if (!rehearsed && MachineOffer.isOfOtherBoard(live, tls, ClusterClient.PATIENCE)) {
       offered.rehearse(); // a newer release takes over without having replayed anything
     }
     if (blueprint.hasSeparateDisks()) {
-      var unused = assembly.ownServer(); // refuses before the copy loses its id
+      var unused = assembly.ownServer();
     }
-    folder.deleteStores(blueprint, "");
-    if (blueprint.storage() == Blueprint.Storage.COPIES) {
-      copy = Optional.of(folder.recycleCopy(blueprint));
-    }
-    PreparedMachine machine = assembly.joining(offered, copy);
-    store.ifPresent(it -> it.prepareFor(machine));
-    return machine;
   }
 
-  private PreparedMachine starting(MachineAssembly assembly, Start start) throws IOException {
-    copy = start.copy();
-    folder.deleteStoresOfFailedStarts(blueprint);
-    resumed = start.resumes() ? Optional.of(SnapshotFile.open(savedFile())) : Optional.empty();
-    PreparedMachine machine =
+  @Override
+  public void follow(Optional<Copy> overwritten) throws IOException {
+    prepared = assembly.joining(offered, overwritten);
+    store.ifPresent(it -> it.prepareFor(prepared));
+  }
+
+  @Override
+  public Optional<String> start(Optional<Copy> copy, Optional<String> savedBy) throws IOException {
+    resumed = savedBy.map(it -> SnapshotFile.open(folder.saved(blueprint, it)));
+    prepared =
         resumed.isPresent() ? assembly.resuming(copy, resumed.get()) : assembly.booting(copy);
-    store.ifPresent(it -> it.begin(machine));
-    return machine;
+    return store.flatMap(it -> it.begin(prepared));
   }
 
-  private PreparedMachine recovering(MachineAssembly assembly, Recover recover) throws IOException {
-    copy = recover.copy();
+  @Override
+  public void recover(Optional<Copy> copy) throws IOException {
     ReplicaStore source = store.orElseThrow();
     try {
-
       Optional<StoredMachine> ready = early.take(source.files());
       StoredMachine stored =
           ready.isPresent()
               ? ready.get()
               : StoredMachine.restore(source.files(), folder.guest(blueprint), tls, () -> true);
       long start = System.nanoTime();
-      return assembly.continuing(
-          copy,
-          stored.offered(),
-          stored.machine(),
-          machine -> {
-            recovered = Optional.of(source.recover(machine, stored.restored()));
-            recoveryNanos = stored.nanos() + System.nanoTime() - start;
-            return recovered.get().at();
-          });
-    } catch (StoreException e) {
-      if (source.fallBack()) {
-        replacedDamage = Optional.of(e.getMessage());
-        return recovering(assembly, recover);
-      }
-      throw source.unusable(e);
+      prepared =
+          assembly.continuing(
+              copy,
+              stored.offered(),
+              stored.machine(),
+              machine -> {
+                recovered = Optional.of(source.recover(machine, stored.restored()));
+                recoveryNanos = stored.nanos() + System.nanoTime() - start;
+                return recovered.get().at();
+              });
     } catch (IllegalArgumentException e) { // a later release has written it
-      throw source.unusable(new StoreException(e.getMessage(), e));
+      throw new StoreException(e.getMessage(), e);
     }
   }
 
-  private Path savedFile() {
-    return folder.saved(blueprint, sight.machine().holder().replica());
+  @Override
+  public boolean fallBack(StoreException damage) {
+    replacedDamage = Optional.of(damage.getMessage());
+    return !(damage.getCause() instanceof IllegalArgumentException)
+        && Recovery.fallBack(store.orElseThrow().files());
   }
+
+  // ---- starting --------------------------------------------------------------------------------
 
   @Override
   public Network connect(Services services, NetworkInput input, TlsSettings settings) {
@@ -257,9 +205,9 @@ final class ManagedReplica implements ProtectedRun.Role {
       return Network.attach(
           assignment.network().hasNetwork() ? assignment.network() : services, input, settings);
     }
-    GatewayClient gateways = new GatewayClient(registry.hosts().machine(name()), settings, input);
+    GatewayClient gateways = new GatewayClient(hosts.machine(name()), settings, input);
     cable = Optional.of(gateways);
-    Steward.connect(gateways, sight.fleet());
+    ReplicaHandle.connect(gateways, lifecycle.seen().fleet());
     return new Network(
         gateways,
         gateways::close,
@@ -272,16 +220,16 @@ final class ManagedReplica implements ProtectedRun.Role {
                 .toList());
   }
 
-  /** The arbiter checks what the decision to start has relied on. */
   @Override
   public boolean winsStart(String claimant) {
-    Reliance reliance = step instanceof Start start ? start.reliance() : Reliance.DESCRIPTION;
-    Write claim = registry.records().claim(sight.machine(), claimant, reliance);
-    Verdict verdict;
-    do {
-      verdict = registry.attempt(claim, Registry.TIMEOUT);
-    } while (verdict == Verdict.UNKNOWN && !Thread.currentThread().isInterrupted());
-    return verdict == Verdict.WON;
+    try {
+      return loop.await(() -> lifecycle.claimStart(claimant));
+    } catch (IOException e) {
+      throw new VmftException(Failure.UNREACHABLE, e.getMessage(), e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
   }
 
   @Override
@@ -291,9 +239,9 @@ final class ManagedReplica implements ProtectedRun.Role {
     long process = ProcessHandle.current().pid();
     RunningReplica replica;
     String ready;
-    if (step instanceof Join join) {
+    if (lifecycle.step() instanceof Join join) {
       Tracing.Origin origin = with.tracing().fromRunningMachine(guestOfTrace(with));
-      replica = ProtectedRun.join(parts, join.live(), Lookout.PATIENCE, origin);
+      replica = ProtectedRun.join(parts, join.live(), ClusterClient.PATIENCE, origin);
       ready =
           "%s runs at %s. This host copies it to protect it (process %d)."
               .formatted(name(), join.live(), process);
@@ -303,7 +251,7 @@ final class ManagedReplica implements ProtectedRun.Role {
           elected(parts, with)
               .orElseThrow(() -> new IOException("another host has just started " + name()));
       ready = "%s %s on this host (process %d).".formatted(name(), how(), process);
-      if (!sight.machine().description().orElseThrow().detached()) {
+      if (!lifecycle.seen().description().detached()) {
         ready += " To protect it, type on another one: ./vmft up " + name();
       }
       ready += " Its settings: " + Advice.settings(blueprint);
@@ -341,19 +289,20 @@ final class ManagedReplica implements ProtectedRun.Role {
           waitsForBackup() ? parts.waitingForBackup() : parts,
           with.tracing().begin(parts.own(), TraceHeader.Role.UNPROTECTED, files));
     }
-    Consumer<LogEntry> trace = with.tracing().beginAt(savedFile(), parts.own(), files);
+    Path saved = folder.saved(blueprint, lifecycle.seen().machine().holder().replica());
+    Consumer<LogEntry> trace = with.tracing().beginAt(saved, parts.own(), files);
     return RunningReplica.elected(parts, resumed.get().at(), trace);
   }
 
   /** On one computer a backup is sure to come. Services boot meanwhile, to answer sooner. */
   private boolean waitsForBackup() {
-    return registry.hosts().localFolder().isPresent() && !blueprint.hasServices();
+    return hosts.localFolder().isPresent() && !blueprint.hasServices();
   }
 
   /** The folders of local hosts may end with their command, so a trace gets the guest beside it. */
   private String guestOfTrace(Surroundings with) throws IOException {
     Path trace = with.tracing().path();
-    if (trace == null || registry.hosts().localFolder().isEmpty()) {
+    if (trace == null || hosts.localFolder().isEmpty()) {
       return with.prepared().guestFiles();
     }
     Path kept =
@@ -379,14 +328,10 @@ final class ManagedReplica implements ProtectedRun.Role {
 
   @Override
   public void started(RunningReplica replica, Surroundings with) {
-    steward =
-        new Steward(
-            registry,
-            folder,
-            sight,
-            new Steward.Charge(id, copy, replica, with, cable, store),
-            tls,
-            shuttingDown);
-    steward.start();
+    store.ifPresent(it -> it.reportTo(replica));
+    with.control().onStock(new Delivery.Receiver(folder.guest(blueprint), tls, deliveries));
+    with.control().onLook(() -> loop.after(Duration.ZERO, lifecycle::onNews));
+    LocalReplica handle = new ReplicaHandle(loop, folder, lifecycle, replica, with, cable);
+    loop.after(Duration.ZERO, () -> lifecycle.onStarted(handle));
   }
 }

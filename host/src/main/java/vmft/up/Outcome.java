@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import vmft.control.Registry;
+import vmft.controller.Notes;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.fleet.Description;
@@ -30,7 +31,7 @@ public record Outcome(Registry registry, TlsSettings tls, String name, Consumer<
    * @throws VmftException if it does not become protected
    */
   public String protection() throws IOException, InterruptedException {
-    Notes notes = new Notes(progress);
+    Notes notes = new Notes(System::nanoTime, progress);
     Health.Kind before = null;
     long since = System.nanoTime();
     while (true) {
@@ -97,7 +98,7 @@ public record Outcome(Registry registry, TlsSettings tls, String name, Consumer<
    * @throws VmftException if its replicas are silent, or another command has started it
    */
   public String stop() throws IOException, InterruptedException {
-    Notes notes = new Notes(progress);
+    Notes notes = new Notes(System::nanoTime, progress);
     while (true) {
       MachineRecord machine = read(notes).machine(name);
       if (machine.phase() == Holder.Phase.SAVED) {

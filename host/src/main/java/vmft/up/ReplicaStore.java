@@ -1,26 +1,17 @@
 package vmft.up;
 
-import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
-import vmft.control.Registry;
 import vmft.core.Daemon;
-import vmft.core.Failure;
-import vmft.core.VmftException;
 import vmft.fleet.Blueprint;
-import vmft.fleet.Copy;
-import vmft.fleet.MachineRecord;
-import vmft.fleet.StoreRecord;
-import vmft.fleet.StoreRecord.State;
 import vmft.replica.Durability;
-import vmft.replica.Durability.Stage;
 import vmft.replica.Durability.Timing;
 import vmft.replica.runtime.RunningReplica;
 import vmft.run.PreparedMachine;
@@ -28,22 +19,14 @@ import vmft.snapshot.Checkpoint;
 import vmft.store.Recovery;
 import vmft.store.RestoredChain;
 import vmft.store.Store;
-import vmft.store.StoreException;
 import vmft.store.StoreFolder;
 import vmft.store.StoreLimits;
 import vmft.store.linux.Background;
-import vmft.tas.TestAndSet.Verdict;
 
-/** The store of one replica: its folder, its threads, and its record at the arbiter. */
+/** The store of one replica: its folder and its threads. */
 final class ReplicaStore implements AutoCloseable {
   private static final String LOG_THREAD = "store-log";
   private static final long POLL_MILLIS = 5;
-  private static final long TICK_MILLIS = 100;
-
-  /** A record that an earlier process has sent for the same store may arrive late. */
-  private static final int CHECK_TICKS = 600;
-
-  private static final Duration ANSWER = Duration.ofSeconds(5);
 
   /** For a checkpoint of a large machine on a slow disk. */
   private static final Duration CHECKPOINT = Duration.ofSeconds(100);
@@ -56,10 +39,6 @@ final class ReplicaStore implements AutoCloseable {
   /** Lets a benchmark show what a longer log costs. */
   private static final int STRETCH = Integer.getInteger("vmft.checkpointStretch", 1);
 
-  private final Registry registry;
-  private final MachineRecord seen;
-  private final String name;
-  private final Copy id;
   private final StoreFolder files;
   private final Blueprint blueprint;
   private final ExecutorService log = Executors.newSingleThreadExecutor(Daemon.threads(LOG_THREAD));
@@ -77,32 +56,14 @@ final class ReplicaStore implements AutoCloseable {
   private volatile Store store;
 
   private volatile Runnable onProgress = () -> {};
-  private volatile boolean recordedAsKept;
 
-  /**
-   * @param id this host, and the name of the folder
-   */
-  ReplicaStore(Registry registry, MachineFolder folder, MachineRecord machine, Copy id) {
-    this.registry = registry;
-    this.seen = machine;
-    this.name = machine.name();
-    this.id = id;
-    this.blueprint = machine.description().orElseThrow().blueprint();
-    this.files = folder.store(blueprint, id.id());
-    this.recordedAsKept = machine.faultOf(id).isEmpty();
-  }
-
-  String id() {
-    return id.id();
+  ReplicaStore(StoreFolder files, Blueprint blueprint) {
+    this.files = files;
+    this.blueprint = blueprint;
   }
 
   Durability durability() {
     return durability;
-  }
-
-  /** Whether a recovery would use it. */
-  boolean isCurrent() {
-    return recordedAsKept && durability.report().stage() == Stage.KEPT;
   }
 
   private Store use(Store next) {
@@ -149,8 +110,12 @@ final class ReplicaStore implements AutoCloseable {
     }
   }
 
-  /** Stores a machine that is about to boot or to continue, before a claim names the store. */
-  void begin(PreparedMachine machine) {
+  /**
+   * Stores a machine that is about to boot or to continue, before a claim names the store.
+   *
+   * @return why the store has failed
+   */
+  Optional<String> begin(PreparedMachine machine) {
     prepareFor(machine);
     Checkpoint at = machine.at();
     if (at == null) {
@@ -158,10 +123,9 @@ final class ReplicaStore implements AutoCloseable {
       at = new Checkpoint(0, 0, 0);
     }
     Store first = use(Store.create(parts, machine.machine(), at));
-    if (!isWritten(first)) { // the machine starts without it, and no recovery may wait for it
-      var unused = write(seen.nextRecord(id, State.LAPSED, first.failure().orElseThrow()));
-    }
+    boolean written = isWritten(first);
     durability.continueWith(first, false);
+    return written ? Optional.empty() : first.failure();
   }
 
   StoreFolder files() {
@@ -174,23 +138,6 @@ final class ReplicaStore implements AutoCloseable {
     Recovery recovery = Recovery.of(parts, machine.machine(), restored);
     durability.continueWith(use(recovery.store()), recovery.off());
     return recovery;
-  }
-
-  /** See {@link Recovery#fallBack}. */
-  boolean fallBack() {
-    return Recovery.fallBack(files);
-  }
-
-  /** Tells the arbiter, and returns what to tell the operator. */
-  VmftException unusable(StoreException cause) {
-    StoreRecord next = seen.nextRecord(id, State.UNUSABLE, cause.getMessage());
-    if (seen.faultOf(id).filter(it -> it.why().equals(next.why())).isEmpty()) {
-      var unused = write(next);
-    }
-    return new VmftException(
-        Failure.FAILED,
-        "cannot recover %s from %s: %s".formatted(name, files.path(), cause.getMessage()),
-        cause);
   }
 
   /** Waits until a store has written everything, and returns false if it has failed instead. */
@@ -210,54 +157,10 @@ final class ReplicaStore implements AutoCloseable {
     return done.getAsBoolean();
   }
 
-  /** Tells the replica of the store's progress, and the arbiter of its state, until interrupted. */
-  void accompany(RunningReplica replica, Consumer<String> operator) throws InterruptedException {
+  /** Tells the replica of the store's progress from now on. */
+  void reportTo(RunningReplica replica) {
     onProgress = replica::onStore;
     replica.onStore();
-    for (long tick = 1; ; tick++) {
-      Durability.Report report = durability.report();
-      try {
-        if (report.stage() == Stage.FAILED) {
-          recordedAsKept = false;
-          lapse(replica, report.fault(), operator);
-        } else if (report.stage() == Stage.KEPT && (!recordedAsKept || tick % CHECK_TICKS == 0)) {
-          recordedAsKept = keep(operator);
-        }
-      } catch (IOException e) {
-        // the replica itself warns of a missing majority
-      }
-      TimeUnit.MILLISECONDS.sleep(TICK_MILLIS);
-    }
-  }
-
-  /** Always writes a new version, because an older one that says "kept" may still be on its way. */
-  private void lapse(RunningReplica replica, String why, Consumer<String> operator)
-      throws IOException, InterruptedException {
-    if (write(registry.read(name).machine(name).nextRecord(id, State.LAPSED, why))) {
-      operator.accept(
-          "WARNING: the store of %s in %s has lapsed: %s. The machine runs on without it."
-              .formatted(name, files.path(), why));
-      replica.onStoreLapsed();
-      while (durability.report().stage() == Stage.FAILED) {
-        TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
-      }
-    }
-  }
-
-  private boolean keep(Consumer<String> operator) throws IOException {
-    MachineRecord machine = registry.read(name).machine(name);
-    if (machine.faultOf(id).isEmpty()) {
-      return true;
-    }
-    boolean written = write(machine.nextRecord(id, State.KEPT, ""));
-    if (written) {
-      operator.accept("This host keeps a store of %s again.".formatted(name));
-    }
-    return written;
-  }
-
-  private boolean write(StoreRecord next) {
-    return registry.attempt(registry.records().store(name, next), ANSWER) == Verdict.WON;
   }
 
   /** The next replica on this host must find the folder at rest. */

@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import vmft.controller.MachineFiles;
 import vmft.core.DurableFile;
 import vmft.core.Failure;
 import vmft.core.VmftException;
@@ -12,7 +13,7 @@ import vmft.device.disk.RemoteDisk;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Change;
 import vmft.fleet.Copy;
-import vmft.fleet.Here;
+import vmft.fleet.Inventory;
 import vmft.fleet.Setting;
 import vmft.fleet.VolumeSetting;
 import vmft.machine.MachineConfig;
@@ -34,14 +35,14 @@ record Seeding(MachineFolder folder, TlsSettings tls, Blueprint blueprint, Sourc
    * @return the copy that becomes current; empty if the current ones stay
    * @throws VmftException if the machine could not start
    */
-  Optional<Copy> prepare(Change.Seed seed, Here here) {
+  Optional<Copy> prepare(Change.Seed seed, Inventory here) {
     try {
       checkSettings();
       DurableFile.createFolders(folder.path(), DurableFile.PRIVATE_FOLDER);
       stockGuest();
       return switch (seed) {
         case NONE -> Optional.empty();
-        case OWN_COPY -> Optional.of(own(here));
+        case OWN_COPY -> Optional.of(folder.ownCopy(blueprint, here));
         case FRESH -> Optional.of(fresh());
       };
     } catch (IOException e) {
@@ -113,7 +114,7 @@ record Seeding(MachineFolder folder, TlsSettings tls, Blueprint blueprint, Sourc
       }
       return copy;
     } catch (IOException | VmftException e) {
-      folder.deleteCopy(blueprint, copy);
+      folder.delete(blueprint, MachineFiles.Item.COPY, copy.id());
       throw e;
     }
   }
@@ -147,15 +148,5 @@ record Seeding(MachineFolder folder, TlsSettings tls, Blueprint blueprint, Sourc
         DiskCopy.copy(content, copy, DiskCopy.Progress.NONE);
       }
     }
-  }
-
-  private Copy own(Here here) {
-    Copy copy = new Copy(here.host(), here.copies().iterator().next());
-    if (folder.isIncomplete(blueprint, copy)) {
-      throw VmftException.badInput(
-          "this host was still copying the disk, so its copy may be damaged; use another host, or restore the disk from a backup. The copy is in %s",
-          folder.volume(blueprint, copy.id()).getParent());
-    }
-    return copy;
   }
 }

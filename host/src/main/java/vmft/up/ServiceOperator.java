@@ -16,6 +16,9 @@ import vmft.channel.HostAndPort;
 import vmft.control.Registry;
 import vmft.control.ReplicaReport;
 import vmft.control.ThisHost;
+import vmft.controller.ClusterClient;
+import vmft.controller.Notes;
+import vmft.controller.Observation;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.fleet.Blueprint;
@@ -33,7 +36,6 @@ import vmft.mail.ServicesReport;
 import vmft.mail.ServicesReport.Service;
 import vmft.run.GuestFile;
 import vmft.tls.TlsSettings;
-import vmft.up.Lookout.Sight;
 
 /**
  * What {@code up}, {@code start} and {@code stop} do in addition for a machine with services. To
@@ -62,13 +64,13 @@ public record ServiceOperator(
    * @throws VmftException if that boot would be refused; the machine then runs on
    */
   public Wish makeWayFor(Wish wish, Operator.Sources sources) throws InterruptedException {
-    Sight sight;
+    Observation seen;
     try {
-      sight = new Lookout(registry, tls, name).look(true, Lookout.PATIENCE);
+      seen = RemoteCluster.observe(registry, tls, name, true, ClusterClient.PATIENCE);
     } catch (IOException e) {
       return wish; // the operator waits for a majority
     }
-    MachineRecord machine = sight.machine();
+    MachineRecord machine = seen.machine();
     Optional<Blueprint> old =
         machine.described().map(Description::blueprint).filter(Blueprint::hasServices);
     if (old.isEmpty()
@@ -91,20 +93,20 @@ public record ServiceOperator(
     if (machine.phase() == Phase.OFF) {
       return wish.booting(Set.of());
     }
-    if (sight.holder().isEmpty() || wish.differences(old.get()).isEmpty()) {
+    if (seen.holder().isEmpty() || wish.differences(old.get()).isEmpty()) {
       return wish;
     }
     try {
-      return replace(sight, old.get(), wish, sources);
+      return replace(seen, old.get(), wish, sources);
     } catch (IOException e) {
       throw new VmftException(
           Failure.UNREACHABLE, "%s was not replaced: %s".formatted(name, e.getMessage()), e);
     }
   }
 
-  private Wish replace(Sight sight, Blueprint old, Wish wish, Operator.Sources sources)
+  private Wish replace(Observation seen, Blueprint old, Wish wish, Operator.Sources sources)
       throws IOException, InterruptedException {
-    MachineRecord machine = sight.machine();
+    MachineRecord machine = seen.machine();
     MachineFolder folder = MachineFolder.of(registry.hosts(), name);
     if (!wish.detach()
         && !machine.described().orElseThrow().detached()
@@ -117,12 +119,12 @@ public record ServiceOperator(
     Wish booting = wish.booting(Set.of(machine.holder().host()));
     Change change =
         new Up(
-                sight.fleet(),
+                seen.fleet(),
                 off,
-                sight.watched(),
+                seen.watched(),
                 false,
                 Optional.empty(),
-                folder.here(old, Optional.empty()),
+                folder.inventory(old, Optional.empty()),
                 booting)
             .change();
     if (!(change instanceof Change.Boot boot)) {
@@ -198,7 +200,7 @@ public record ServiceOperator(
    * @return false if it has services and still runs
    */
   public boolean powerOff() throws IOException, InterruptedException {
-    Notes notes = new Notes(progress);
+    Notes notes = new Notes(System::nanoTime, progress);
     ListedRoute route = new ListedRoute(registry, tls, name);
     long deadline = System.nanoTime() + BOOT.toNanos();
     boolean obeys = false;
@@ -233,17 +235,16 @@ public record ServiceOperator(
    * @throws VmftException if one of them fails
    */
   public void awaitServices() throws IOException, InterruptedException {
-    Notes notes = new Notes(progress);
-    Lookout lookout = new Lookout(registry, tls, name);
+    Notes notes = new Notes(System::nanoTime, progress);
     long began = System.nanoTime();
     long pendingAt = began;
     while (System.nanoTime() - pendingAt < SETTLED.toNanos()) {
-      Sight sight = lookout.look(false, Lookout.PATIENCE);
-      if (sight.machine().described().filter(it -> it.blueprint().hasServices()).isEmpty()) {
+      Observation seen = RemoteCluster.observe(registry, tls, name, false, ClusterClient.PATIENCE);
+      if (seen.machine().described().filter(it -> it.blueprint().hasServices()).isEmpty()) {
         return;
       }
       Optional<ServicesReport> report =
-          sight.holder().map(ReplicaReport::services).filter(it -> !it.isStale());
+          seen.holder().map(ReplicaReport::services).filter(it -> !it.isStale());
       report.ifPresent(this::refuseProblems);
       Optional<String> pending =
           report.isEmpty()
@@ -255,7 +256,7 @@ public record ServiceOperator(
       if (pending.isPresent()) {
         pendingAt = System.nanoTime();
         if (pendingAt - began > (report.isEmpty() ? BOOT : SERVICES).toNanos()
-            || sight.machine().phase() != Phase.RUNNING) {
+            || seen.machine().phase() != Phase.RUNNING) {
           throw failure(report.isEmpty() ? "its guest reports no services" : pending.get());
         }
         notes.onceItLasts("WAITING for %s: %s".formatted(name, pending.get()));

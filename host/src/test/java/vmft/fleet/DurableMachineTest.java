@@ -39,8 +39,8 @@ class DurableMachineTest {
         at.records.store(Situation.NAME, at.machine().nextRecord(store, state, "disk; full")));
   }
 
-  private static Here having(Copy store) {
-    return new Here(store.host(), Set.of("disk"), Optional.empty(), true);
+  private static Inventory having(Copy store) {
+    return new Inventory(store.host(), Set.of("disk"), Optional.empty(), true);
   }
 
   private static String status(Situation at, Optional<Durability.Report> store) {

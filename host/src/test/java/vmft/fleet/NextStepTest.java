@@ -39,7 +39,7 @@ class NextStepTest {
   void copyThatHasBeenOverwrittenDoesNotStart() {
     Situation lost = Situation.protectedWith(Situation.VOLUME).passes(60);
 
-    assertThat(lost.step(new Here("b", Set.of("recycled"), Optional.empty(), true)))
+    assertThat(lost.step(new Inventory("b", Set.of("recycled"), Optional.empty(), true)))
         .isEqualTo(waits(Reason.NO_CURRENT_COPY));
   }
 
@@ -91,13 +91,13 @@ class NextStepTest {
   void hostWithoutTheGuestWaitsForOneThatHasIt() {
     Situation lost = Situation.protectedWith(Situation.SHARED).passes(60);
 
-    assertThat(lost.step(new Here("a", Set.of(), Optional.empty(), false)))
+    assertThat(lost.step(new Inventory("a", Set.of(), Optional.empty(), false)))
         .isEqualTo(waits(Reason.NO_GUEST));
   }
 
   @Test
   void hostThatCouldNotRestartTheMachineStartsNoProcess() {
-    Here here = Situation.here("c");
+    Inventory here = Situation.here("c");
     for (Map<Setting, String> settings : List.of(Situation.VOLUME, Situation.PORT)) {
       NextStep step = Situation.protectedWith(settings).step(here, false, Optional.empty());
 
@@ -108,7 +108,7 @@ class NextStepTest {
   @Test
   void witnessContinuesOnlyWhatAnOperatorHasGivenToIt() {
     Situation lost = Situation.protectedWith(Situation.VOLUME).passes(60);
-    Here witness = Situation.here("w");
+    Inventory witness = Situation.here("w");
 
     assertThat(lost.step(witness, false, Optional.empty())).isEqualTo(waits(Reason.NOT_THIS_HOST));
     assertThat(lost.runsOn("w").passes(60).step(witness, false, Optional.empty()))
@@ -129,7 +129,7 @@ class NextStepTest {
     assertThat(shuttingDown(pair, ReplicaState.PRIMARY, 0)).isEqualTo(Duty.HAND_OVER);
     assertThat(shuttingDown(pair, ReplicaState.UNPROTECTED, 30)).isEqualTo(Duty.SAVE);
 
-    Here saved = new Here("a", Set.of(), Optional.of("ra"), true);
+    Inventory saved = new Inventory("a", Set.of(), Optional.of("ra"), true);
     assertThat(pair.step(saved)).isEqualTo(new NextStep.RecordSaved());
     pair.claimed(pair.machine().holder().saved().text());
     assertThat(pair.step(Situation.here("b"))).isEqualTo(waits(Reason.SAVED_ELSEWHERE));
@@ -157,7 +157,7 @@ class NextStepTest {
     Situation lost = Situation.protectedWith(Situation.VOLUME).runsOn("a").passes(60);
 
     for (String host : List.of("a", "c")) {
-      Here wiped = new Here(host, Set.of(), Optional.empty(), false);
+      Inventory wiped = new Inventory(host, Set.of(), Optional.empty(), false);
       NextStep.Wait wait = (NextStep.Wait) lost.step(wiped);
       assertThat(wait.lacksFiles(lost.machine(), wiped)).isEqualTo(host.equals("a"));
     }

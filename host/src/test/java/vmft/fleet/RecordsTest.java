@@ -88,7 +88,7 @@ class RecordsTest {
       Health.Evidence nothing =
           new Health.Evidence(hostile.fleet(), true, Set.of(), Optional.empty(), Optional.empty());
 
-      assertThat(hostile.step(new Here("c", Set.of(), Optional.empty(), true)))
+      assertThat(hostile.step(new Inventory("c", Set.of(), Optional.empty(), true)))
           .isInstanceOf(NextStep.Wait.class);
       assertThat(Health.of(hostile.machine(), nothing).sentence("bank", ""))
           .doesNotContainPattern("\\p{Cntrl}");

@@ -138,16 +138,16 @@ public final class Situation {
   }
 
   /** A host that has once been a replica. */
-  static Here here(String host) {
-    return new Here(host, Set.of("disk"), Optional.empty(), true);
+  static Inventory here(String host) {
+    return new Inventory(host, Set.of("disk"), Optional.empty(), true);
   }
 
   /** What {@code vmft up} does while the holder is silent. */
-  NextStep step(Here here) {
+  NextStep step(Inventory here) {
     return step(here, true, Optional.empty());
   }
 
-  NextStep step(Here here, boolean invited, Optional<ReplicaStatus> holder) {
+  NextStep step(Inventory here, boolean invited, Optional<ReplicaStatus> holder) {
     return NextStep.of(
         fleet(), machine(), here, new NextStep.Part(invited, false, Duration.ZERO), holder);
   }
@@ -180,7 +180,7 @@ public final class Situation {
     return up(here(host), answers, wish);
   }
 
-  Change up(Here here, boolean answers, Wish wish) {
+  Change up(Inventory here, boolean answers, Wish wish) {
     MachineRecord machine = machine();
     return new Up(fleet(), machine, machine.silence(), answers, Optional.empty(), here, wish)
         .change();

@@ -52,7 +52,7 @@ class UpTest {
   void lostDiskIsReplacedByTheNewestOfTheOthers() {
     Situation lost = lostAfterTwoBackups();
     Wish withoutA = Situation.wish(Map.of(), true, "a");
-    Here blank = new Here("c", Set.of(), Optional.empty(), true);
+    Inventory blank = new Inventory("c", Set.of(), Optional.empty(), true);
 
     assertThat(Advice.noCurrentCopy(lost.machine())).contains("type on b", "--discard-disk a");
     assertThat(((Change.Boot) lost.up("b", false, withoutA)).seed())
@@ -70,7 +70,7 @@ class UpTest {
   void hostWithoutTheGuestDoesNotTakeTheOnlyDisk() {
     Wish all =
         new Wish(Map.of(), Optional.empty(), true, true, false, Set.of("a", "b", "c"), false);
-    Here bare = new Here("c", Set.of(), Optional.empty(), false);
+    Inventory bare = new Inventory("c", Set.of(), Optional.empty(), false);
 
     assertThat(refusal(lostAfterTwoBackups().up(bare, false, all))).contains("lacks the guest");
   }

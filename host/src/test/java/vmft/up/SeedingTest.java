@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Change;
-import vmft.fleet.Here;
+import vmft.fleet.Inventory;
 import vmft.fleet.Setting;
 import vmft.image.GuestFiles;
 import vmft.machine.MachineConfig;
@@ -32,7 +32,7 @@ class SeedingTest {
     settings.put(Setting.GUEST, files.load(config.imageRange()).sha256());
     Blueprint blueprint = new Blueprint("life", List.of(), files.text(), settings, Set.of());
     MachineFolder folder = new MachineFolder("a", path.resolve("machine"));
-    Here before = folder.here(blueprint, Optional.empty());
+    Inventory before = folder.inventory(blueprint, Optional.empty());
     assertThat(before.hasGuest()).isFalse();
 
     Operator.Sources sources = new Operator.Sources(files, null, Optional.empty());
@@ -40,7 +40,7 @@ class SeedingTest {
         .prepare(Change.Seed.NONE, before);
     Files.writeString(original, "another guest");
 
-    assertThat(folder.here(blueprint, Optional.empty()).hasGuest()).isTrue();
+    assertThat(folder.inventory(blueprint, Optional.empty()).hasGuest()).isTrue();
     assertThat(folder.guest(blueprint).resolve(Blueprints.guestFiles(blueprint).get(0).sha256()))
         .hasSameBinaryContentAs(TestGuests.path("kv"));
   }

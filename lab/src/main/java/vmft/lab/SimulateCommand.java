@@ -17,10 +17,10 @@ import vmft.cli.Seeds;
 import vmft.sim.Report;
 import vmft.sim.Rule;
 import vmft.sim.Simulation;
-import vmft.sim.StoreSimulation;
 import vmft.sim.Story;
 import vmft.sim.fleet.ArbiterLoad;
 import vmft.sim.fleet.FleetSimulation;
+import vmft.sim.fleet.FleetSimulation.Focus;
 
 @Command(
     name = "simulate",
@@ -35,9 +35,6 @@ final class SimulateCommand implements Callable<Integer> {
   private static final long DEFAULT_COUNT = 1_000;
   private static final int LOAD_MACHINES = 1_000;
   private static final int LOAD_HOSTS = 100;
-
-  /** The end of a run of either simulator. */
-  private record Outcome(boolean passed, Object text) {}
 
   private static final class RuleConverter implements ITypeConverter<Rule> {
     @Override
@@ -122,21 +119,16 @@ final class SimulateCommand implements Callable<Integer> {
     return runAll(Seeds.random(which == null ? DEFAULT_COUNT : Math.max(1, which.count)));
   }
 
-  private Outcome run(long seed, boolean tells) {
-    Consumer<String> story = spec.commandLine().getOut()::println;
-    if (fleet) {
-      FleetSimulation.Result result =
-          tells ? FleetSimulation.run(seed, story) : FleetSimulation.run(seed);
-      return new Outcome(result.passed(), result);
-    }
-    Consumer<String> listener = tells ? story : null;
-    Report report = stores ? StoreSimulation.run(seed, listener) : Simulation.run(seed, listener);
-    return new Outcome(report.passed(), report);
+  private Report run(long seed, boolean tells) {
+    Consumer<String> story = tells ? spec.commandLine().getOut()::println : null;
+    return fleet || stores
+        ? FleetSimulation.run(seed, fleet ? Focus.FLEET : Focus.STORES, story)
+        : Simulation.run(seed, story);
   }
 
   private int runAll(Seeds seeds) {
     Seeds.Progress progress = new Seeds.Progress(seeds);
-    Optional<Outcome> failure =
+    Optional<Report> failure =
         LongStream.rangeClosed(seeds.first(), seeds.last())
             .parallel()
             .mapToObj(seed -> run(seed, false))
@@ -153,8 +145,8 @@ final class SimulateCommand implements Callable<Integer> {
     return ExitStatus.OK.code();
   }
 
-  private int print(Outcome report) {
-    spec.commandLine().getOut().println(report.text());
+  private int print(Report report) {
+    spec.commandLine().getOut().println(report);
     return (report.passed() ? ExitStatus.OK : ExitStatus.FAILED).code();
   }
 }

@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 import vmft.sim.Report.Figure;
 
 /** Records what happens in a run: a hash over all events, the text of the last few, and figures. */
-final class EventLog {
+public final class EventLog {
   private static final int KEPT = 30;
 
   /** Formatted only when printed, because most runs print nothing. */
@@ -31,7 +31,7 @@ final class EventLog {
   /**
    * @param listener receives every event as a line of text; null for none
    */
-  EventLog(EventQueue time, Consumer<String> listener) {
+  public EventLog(EventQueue time, Consumer<String> listener) {
     this.time = time;
     this.listener = listener;
   }
@@ -52,7 +52,7 @@ final class EventLog {
     }
   }
 
-  void add(String name, long mark, Supplier<String> detail) {
+  public void add(String name, long mark, Supplier<String> detail) {
     add(name, mark, (Object) detail);
   }
 
@@ -65,7 +65,7 @@ final class EventLog {
     return hash;
   }
 
-  void count(Figure figure) {
+  public void count(Figure figure) {
     statistics.merge(figure, 1L, Long::sum);
   }
 

@@ -69,7 +69,7 @@ public record Report(
   }
 
   /** Carries out a run that writes to this log. */
-  static Report of(long seed, String option, EventLog log, Runnable run) {
+  public static Report of(long seed, String option, EventLog log, Runnable run) {
     Optional<String> violation = Optional.empty();
     try {
       run.run();

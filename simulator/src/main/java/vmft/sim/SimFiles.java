@@ -7,6 +7,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import vmft.replay.Output;
+import vmft.replica.Input;
 import vmft.store.StoreException;
 import vmft.store.StoreFiles;
 
@@ -14,7 +15,7 @@ import vmft.store.StoreFiles;
  * A store's folder on a disk with a write cache. A power cut loses or tears what was not synced,
  * and may undo the creation or deletion of any file whose name was not synced.
  */
-final class SimFiles implements StoreFiles {
+public final class SimFiles implements StoreFiles {
   private static final int SECTOR_BYTES = 16;
 
   private static final class File {
@@ -39,12 +40,12 @@ final class SimFiles implements StoreFiles {
   private NavigableMap<String, File> durable = new TreeMap<>();
 
   /** Whether the simulation has changed something that was synced. */
-  boolean damaged;
+  public boolean damaged;
 
   /**
    * @param onAccess precedes each change; it may cut the power
    */
-  SimFiles(SimRandom random, Runnable onAccess, BooleanSupplier full, StoreBug bug) {
+  public SimFiles(SimRandom random, Runnable onAccess, BooleanSupplier full, StoreBug bug) {
     this.random = random;
     this.onAccess = onAccess;
     this.full = full;
@@ -175,7 +176,7 @@ final class SimFiles implements StoreFiles {
   // ---- faults ----------------------------------------------------------------------------------
 
   /** Returns whether a file was torn. */
-  boolean losePower() {
+  public boolean losePower() {
     NavigableMap<String, File> all = new TreeMap<>(durable);
     all.putAll(files);
     boolean torn = false;
@@ -213,7 +214,7 @@ final class SimFiles implements StoreFiles {
    * Flips a bit, or deletes a file. It spares the end of the log, where nothing can tell damage
    * from a torn write.
    */
-  void damage() {
+  public void damage() {
     List<String> names = names().stream().filter(it -> files.get(it).length > 0).toList();
     if (names.isEmpty()) {
       return;

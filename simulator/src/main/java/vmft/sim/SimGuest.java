@@ -13,7 +13,6 @@ import java.util.Arrays;
 final class SimGuest {
   static final int COUNTERS = 4;
   static final int MAX_CLIENTS = 4;
-  private static final long TICK_PERIOD = 100_000; // 10 ms
   private static final int MAX_BLOCK_LENGTH = 8;
   private static final int QUIET_BLOCK_LENGTH = 100;
 
@@ -51,6 +50,7 @@ final class SimGuest {
   private final long[] lastSequence = new long[MAX_CLIENTS];
   private final long[] lastValue = new long[MAX_CLIENTS];
   private final DiskWorkload disk = new DiskWorkload(this);
+  private long tickPeriod = 100_000; // 10 ms
   private long hash = 1;
   private long outputs;
   private long lastStamp;
@@ -69,6 +69,11 @@ final class SimGuest {
     this.spins = spins;
     this.quiet = quiet;
     Arrays.fill(lastSequence, -1);
+  }
+
+  SimGuest tickingEvery(long ticks) {
+    tickPeriod = ticks;
+    return this;
   }
 
   /** Length of the next block, in instructions. */
@@ -91,7 +96,7 @@ final class SimGuest {
   void onTimer(SimMachine machine) {
     long ticks = machine.readClock();
     consume(ticks);
-    machine.setTimer(ticks + TICK_PERIOD);
+    machine.setTimer(ticks + tickPeriod);
     work += 1 + below(4);
   }
 

@@ -95,7 +95,7 @@ class SimMachine implements ReplayableMachine {
   }
 
   /** Stops the next run after about this many instructions. */
-  void stopAfter(long instructions) {
+  public void stopAfter(long instructions) {
     stopCount = count + instructions;
   }
 

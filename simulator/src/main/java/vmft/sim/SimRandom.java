@@ -22,7 +22,7 @@ public final class SimRandom {
   }
 
   /** Returns an independent generator. Numbers drawn from it do not affect this one. */
-  SimRandom fork() {
+  public SimRandom fork() {
     return new SimRandom(nextLong());
   }
 
@@ -44,7 +44,7 @@ public final class SimRandom {
     return values[below(values.length)];
   }
 
-  byte[] bytes(int count) {
+  public byte[] bytes(int count) {
     byte[] bytes = new byte[count];
     for (int i = 0; i < count; i++) {
       bytes[i] = (byte) nextLong();

@@ -4,13 +4,14 @@ import static java.nio.file.StandardOpenOption.READ;
 import static vmft.device.disk.DiskRequest.Operation.FLUSH;
 
 import java.nio.ByteBuffer;
+import java.util.stream.IntStream;
 import vmft.device.disk.DiskAnswer;
 import vmft.device.disk.DiskRequest;
 import vmft.sim.SimStorage.BlockContent;
 import vmft.store.StoredVolume;
 
 /** A host's copy of the volume of a durable machine. */
-final class SimVolume implements StoredVolume {
+public final class SimVolume implements StoredVolume {
   private static final int BLOCK = BlockContent.BYTES;
 
   private final SimStorage storage = new SimStorage();
@@ -20,13 +21,13 @@ final class SimVolume implements StoredVolume {
   /**
    * @param onAccess precedes each change by the store; it may cut the power
    */
-  SimVolume(Runnable onAccess, StoreBug bug) {
+  public SimVolume(Runnable onAccess, StoreBug bug) {
     this.onAccess = onAccess;
     this.bug = bug;
   }
 
   /** Carries out a request of the guest. */
-  DiskAnswer answer(DiskRequest request) {
+  public DiskAnswer answer(DiskRequest request) {
     byte[] data = new byte[0];
     switch (request.operation()) {
       case READ -> data = read(request.offset(), request.length());
@@ -49,13 +50,19 @@ final class SimVolume implements StoredVolume {
     }
   }
 
-  void copy(SimVolume other) {
+  public void copy(SimVolume other) {
     for (int block = 0; block < SimStorage.BLOCKS; block++) {
       storage.write(block, other.storage.read(block));
     }
   }
 
-  void losePower(SimRandom random) {
+  BlockContent[] blocks() {
+    return IntStream.range(0, SimStorage.BLOCKS)
+        .mapToObj(storage::read)
+        .toArray(BlockContent[]::new);
+  }
+
+  public void losePower(SimRandom random) {
     storage.losePower(random);
   }
 

@@ -23,7 +23,7 @@ import vmft.snapshot.SnapshotReader;
  * A simulated machine whose snapshots have only what has changed, like real ones. A snapshot is the
  * input that the machine has taken since an earlier one, so each needs all before it.
  */
-final class StorableMachine extends SimMachine {
+public final class StorableMachine extends SimMachine {
   private static final int PART_BYTES = 700;
 
   /** The first byte of a real snapshot's last part. */

@@ -1,7 +1,7 @@
 package vmft.sim;
 
-/** What a test can plant in a {@link StoreSimulation}, to prove that its checks find it. */
-enum StoreBug {
+/** What a test can plant in a simulated durable machine, to prove that its checks find it. */
+public enum StoreBug {
   NONE,
   LOG_NOT_SYNCED,
   CHECKPOINT_NOT_SYNCED,

@@ -8,7 +8,7 @@ import java.util.function.BooleanSupplier;
  * Delivers in order, with a delay: one direction of a TCP connection, or the actions of a host.
  * Everything waits while the network or the host is blocked.
  */
-final class Stream {
+public final class Stream {
   private record Transit(long at, Runnable arrival) {}
 
   private final EventQueue time;
@@ -20,12 +20,12 @@ final class Stream {
   /**
    * @param delivers whether anything can happen now; call {@link #pump} when it changes
    */
-  Stream(EventQueue time, BooleanSupplier delivers) {
+  public Stream(EventQueue time, BooleanSupplier delivers) {
     this.time = time;
     this.delivers = delivers;
   }
 
-  void send(long delay, Runnable arrival) {
+  public void send(long delay, Runnable arrival) {
     lastArrival = Math.max(lastArrival, time.now() + delay);
     inFlight.addLast(new Transit(lastArrival, arrival));
     if (lastArrival > time.now()) {
@@ -36,13 +36,22 @@ final class Stream {
   }
 
   /** Delivers what is due. */
-  void pump() {
+  public void pump() {
     while (open
         && !inFlight.isEmpty()
         && inFlight.peekFirst().at() <= time.now()
         && delivers.getAsBoolean()) {
       inFlight.removeFirst().arrival().run();
     }
+  }
+
+  /** Delivers everything now, and returns whether there was anything. */
+  public boolean flush() {
+    boolean any = !inFlight.isEmpty();
+    while (!inFlight.isEmpty()) {
+      inFlight.removeFirst().arrival().run();
+    }
+    return any;
   }
 
   /** Loses everything in flight. */

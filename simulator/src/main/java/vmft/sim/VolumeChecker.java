@@ -14,16 +14,16 @@ import vmft.sim.SimStorage.BlockContent;
 
 /** Checks that one guest reads what it has written, wherever it has run in between. */
 final class VolumeChecker implements DiskDevice.Observer {
-  private final BlockContent[] blocks = new BlockContent[SimStorage.BLOCKS];
+  private final BlockContent[] blocks;
 
   /** By outstanding read, then by block: a read may also see writes that overtake it. */
   private final Map<Long, List<Set<BlockContent>>> allowed = new HashMap<>();
 
   private final Consumer<DiskRequest> onChange;
 
-  VolumeChecker(Consumer<DiskRequest> onChange) {
+  VolumeChecker(BlockContent[] atBoot, Consumer<DiskRequest> onChange) {
     this.onChange = onChange;
-    Arrays.fill(blocks, BlockContent.ZEROS);
+    this.blocks = atBoot.clone();
   }
 
   @Override

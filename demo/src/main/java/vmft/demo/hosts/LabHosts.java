@@ -29,7 +29,7 @@ import vmft.tls.CertificateAuthority;
 import vmft.tls.Hosts.Host;
 import vmft.tls.TlsSettings;
 import vmft.up.Checkup;
-import vmft.up.Lookout;
+import vmft.up.RemoteCluster;
 
 /**
  * The hosts a, b and c of {@code tools/lab}, each with its own disk, certificate and {@code vmft
@@ -253,8 +253,7 @@ public final class LabHosts implements AutoCloseable {
 
   /** What a machine's live replica says. Unlike {@link #status}, it asks no silent host. */
   public Optional<ReplicaStatus> holder(String machine) throws IOException {
-    return new Lookout(registry, tls, machine)
-        .look(false, Duration.ofSeconds(1))
+    return RemoteCluster.observe(registry, tls, machine, false, Duration.ofSeconds(1))
         .holder()
         .map(ReplicaReport::status);
   }

@@ -9,6 +9,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import vmft.control.Registry;
+import vmft.controller.Promise;
 import vmft.core.MachineId;
 import vmft.core.Term;
 import vmft.fleet.Blueprint;
@@ -28,9 +30,6 @@ import vmft.tls.Hosts;
  * majority, delays, lost answers, and a gap between admitting a claim and applying it.
  */
 final class Arbiter {
-  static final long TIMEOUT = 20 * SECOND;
-  static final long FOR_EVER = Long.MAX_VALUE / 2;
-
   private static final long ELECTION = 700 * MILLISECOND;
 
   /** Decoding takes most of a run's time, so it is repeated only when a silence passes one. */
@@ -48,6 +47,8 @@ final class Arbiter {
   int lostAnswers;
 
   long claims;
+  long fullReads;
+  long machineReads;
 
   private final World world;
   private final List<Hosts.Host> members = new ArrayList<>();
@@ -118,19 +119,25 @@ final class Arbiter {
 
   // ---- reads -----------------------------------------------------------------------------------
 
-  void read(Task reader, Consumer<Fleet> then, Runnable failed) {
-    read(reader, world.now() + TIMEOUT, then, failed);
+  Promise<Fleet> read(Task reader) {
+    Promise<Fleet> answer = new Promise<>();
+    read(reader, world.now() + Registry.TIMEOUT.toNanos(), answer);
+    return answer;
   }
 
-  private void read(Task reader, long deadline, Consumer<Fleet> then, Runnable failed) {
+  private void read(Task reader, long deadline, Promise<Fleet> answer) {
     if (answers(reader.node) && !world.random.chance(lostAnswers)) {
       Fleet fleet = fleet();
-      reader.after(delay(), () -> then.accept(fleet));
+      reader.after(delay(), () -> answer.complete(fleet));
     } else if (world.now() >= deadline) {
-      failed.run();
+      answer.fail(Registry.noMajority());
     } else {
-      reader.afterMillis(200, 1500, () -> read(reader, deadline, then, failed));
+      reader.after(retryPause(), () -> read(reader, deadline, answer));
     }
+  }
+
+  private long retryPause() {
+    return world.random.between(200, 1500) * MILLISECOND;
   }
 
   private long delay() {
@@ -180,23 +187,18 @@ final class Arbiter {
         digest, Records.blueprint(digest, table.winners(keys.from(), keys.end())).orElseThrow());
   }
 
-  /**
-   * Repeats a claim until it has a verdict or the time is over.
-   *
-   * @param effect runs at the moment when the claim first wins, even if its writer is dead by then
-   */
-  void claim(Task writer, Write write, long timeout, Runnable effect, Consumer<Verdict> then) {
-    long deadline = world.now() + timeout;
+  /** Repeats a claim until it has a verdict or the time is over. It may outlive its writer. */
+  void claim(Task writer, Write write, long deadline, Consumer<Verdict> then) {
     Runnable retry =
         () -> {
           if (world.now() >= deadline) {
             then.accept(Verdict.UNKNOWN);
           } else {
-            claim(writer, write, deadline - world.now(), effect, then);
+            claim(writer, write, deadline, then);
           }
         };
     if (!answers(writer.node)) {
-      writer.afterMillis(200, 1500, retry);
+      writer.after(retryPause(), retry);
       return;
     }
     claims++;
@@ -205,32 +207,39 @@ final class Arbiter {
     world.queue.at(
         appliedAt,
         () -> {
-          Verdict verdict = admitted ? commit(write, effect) : Verdict.LOST;
+          Verdict verdict = admitted ? commit(write, key -> onWon(writer, key)) : Verdict.LOST;
           if (world.random.chance(lostAnswers)) {
-            writer.afterMillis(200, 1500, retry);
+            writer.after(retryPause(), retry);
           } else {
             writer.after(delay(), () -> then.accept(verdict));
           }
         });
   }
 
-  /** The same without an effect. */
-  void claim(Task writer, Write write, long timeout, Consumer<Verdict> then) {
-    claim(writer, write, timeout, () -> {}, then);
+  private void onWon(Task writer, String key) {
+    Truth truth = world.machines.get(key.replace("+want", ""));
+    if (truth != null && key.equals(truth.name)) {
+      truth.onTerm(writer, fleet().machine(key).holder());
+    } else if (truth != null) {
+      truth.onDescribed(
+          (CommandProcess) writer, fleet().machine(truth.name).description().orElseThrow());
+    }
   }
 
-  /** Applies an entry of the log. */
-  Verdict commit(Write write, Runnable effect) {
+  /**
+   * Applies an entry of the log.
+   *
+   * @param effect receives the key if the claim wins for the first time
+   */
+  Verdict commit(Write write, Consumer<String> effect) {
     Term term = write.term();
     Verdict verdict = apply(term, write.text());
     if (verdict == Verdict.WON && terms.getOrDefault(term.machine(), 0L) < term.number()) {
       terms.put(term.machine(), term.number());
       decoded = null;
-      if (world.hasReader()) {
-        String key = MachineId.displayName(term.machine().name());
-        world.tell("arbiter", key, term.number(), write.text());
-      }
-      effect.run();
+      String key = MachineId.displayName(term.machine().name());
+      world.tell("arbiter", key, term.number(), write.text());
+      effect.accept(key);
     }
     return verdict;
   }

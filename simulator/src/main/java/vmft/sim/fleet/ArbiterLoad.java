@@ -2,6 +2,7 @@ package vmft.sim.fleet;
 
 import static vmft.sim.EventQueue.SECOND;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -9,13 +10,18 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.LongSupplier;
+import java.util.function.Consumer;
+import vmft.controller.Observation;
+import vmft.controller.ReplicaLifecycle;
+import vmft.fleet.Backup;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Copy;
 import vmft.fleet.Description;
 import vmft.fleet.Fleet;
 import vmft.fleet.Holder;
+import vmft.fleet.KnownCopy;
 import vmft.fleet.MachineRecord;
+import vmft.fleet.NextStep;
 import vmft.fleet.Records;
 import vmft.fleet.Records.Reliance;
 import vmft.fleet.Records.Write;
@@ -48,23 +54,20 @@ public record ArbiterLoad(int machines, int hosts, long entries, long claims, lo
     for (int i = 0; i < hosts; i++) {
       nodes.add(new Node("host" + i, false));
     }
-    World world = new World(new SimRandom(1), nodes, Decisions.REAL, null);
+    World world = new World(new SimRandom(1), nodes, Bugs.NONE, null);
     new Faults(world).startAll();
     world.runFor(3 * SECOND);
-    List<Replica> replicas = new ArrayList<>();
     for (int i = 0; i < machines; i++) {
-      replicas.addAll(pair(world, i, nodes.get(i % hosts), nodes.get((i + 1) % hosts)));
+      pair(world, i, nodes.get(i % hosts), nodes.get((i + 1) % hosts));
     }
     world.runFor(5 * SECOND);
 
-    LongSupplier fullReads = () -> nodes.stream().mapToLong(it -> it.service.reads).sum();
-    LongSupplier ownReads = () -> replicas.stream().mapToLong(it -> it.steward.reads).sum();
-    long full = -fullReads.getAsLong();
-    long own = -ownReads.getAsLong();
+    long full = -world.arbiter.fullReads;
+    long own = -world.arbiter.machineReads;
     long claims = -world.arbiter.claims;
     world.runFor(SECONDS * SECOND);
-    full += fullReads.getAsLong();
-    own += ownReads.getAsLong();
+    full += world.arbiter.fullReads;
+    own += world.arbiter.machineReads;
     claims += world.arbiter.claims;
 
     Cost all = cost(world, Records.EVERYTHING, RECORDS_PER_READ);
@@ -79,11 +82,15 @@ public record ArbiterLoad(int machines, int hosts, long entries, long claims, lo
   }
 
   /** Sets up a machine that is protected already. */
-  private static List<Replica> pair(World world, int number, Node first, Node second) {
+  private static void pair(World world, int number, Node first, Node second) {
     String name = "machine" + number;
     Map<Setting, String> settings = Map.of(Setting.GUEST, "g1", Setting.VOLUME, "/data:1G");
     Blueprint blueprint = new Blueprint("l" + number, List.of(), "kernel", settings, Set.of());
     Description description = new Description(1, Description.Wanted.RUNNING, true, blueprint);
+    Records records = world.arbiter.records;
+    world.arbiter.store(blueprint);
+    Consumer<Write> commit = write -> world.arbiter.commit(write, key -> {});
+    commit.accept(records.describe(MachineRecord.unknown(name), description, Reliance.NOTHING));
     MachineRecord machine =
         new MachineRecord(
             name,
@@ -95,31 +102,46 @@ public record ArbiterLoad(int machines, int hosts, long entries, long claims, lo
             List.of(),
             List.of());
     Fleet fleet = new Fleet(List.of(), Map.of(name, machine));
-    Sight sight = new Sight(fleet, machine, Optional.empty(), Duration.ZERO, Duration.ZERO);
-    List<Replica> pair = new ArrayList<>();
-    for (Node node : List.of(first, second)) {
-      Agent agent = new Agent(world, node, name, false);
-      agent.folder.owner = agent;
-      Copy copy = new Copy(node.name, "%016x".formatted(number));
-      pair.add(new Replica(agent, sight, Optional.of(copy), new Disk(), false));
-    }
-    Replica primary = pair.get(0);
-    Replica backup = pair.get(1);
+    Observation seen =
+        new Observation(fleet, machine, Optional.empty(), Duration.ZERO, Duration.ZERO);
+    ModelReplica primary = load(world, first, seen);
+    ModelReplica backup = load(world, second, seen);
+    commit.accept(records.claim(machine, primary.claimant(), Reliance.NOTHING));
     primary.term = 1;
     backup.pairWith(primary);
-    Records records = world.arbiter.records;
-    world.arbiter.store(blueprint);
-    for (Write write :
-        List.of(
-            records.describe(machine, description, Reliance.NOTHING),
-            records.claim(machine, primary.claimant, Reliance.NOTHING),
-            backup.steward.backupRecord())) {
-      var unused = world.arbiter.commit(write, () -> {});
+    for (ModelReplica replica : List.of(primary, backup)) {
+      Copy copy = replica.lifecycle.holder().copies().get(0);
+      commit.accept(records.copy(name, new KnownCopy(copy, blueprint.life(), 1)));
+      if (replica == backup) {
+        commit.accept(
+            records.backup(
+                name,
+                1,
+                new Backup(second.name, Optional.of(backup.address()), Optional.of(copy))));
+      }
+      replica.process.replica = replica;
+      replica.process.after(0, replica::onStarted);
     }
-    backup.agent.replica = backup;
-    primary.run(ReplicaState.PRIMARY);
-    backup.run(ReplicaState.BACKUP);
-    return pair;
+    primary.begin(ReplicaState.PRIMARY);
+    backup.begin(ReplicaState.BACKUP);
+  }
+
+  private static ModelReplica load(World world, Node node, Observation seen) {
+    ReplicaProcess process = new ReplicaProcess(world, node, seen.machine().name(), false);
+    world.running = process;
+    process.folder.owner = process;
+    Optional<Copy> copy = Optional.of(process.folder.addCopy(seen.blueprint(), new Disk()));
+    NextStep start = new NextStep.Start(copy, false, Reliance.NOTHING);
+    ModelReplica replica =
+        new ModelReplica(
+            process,
+            new ReplicaLifecycle(process.context, process.folder, seen, start, () -> false));
+    try {
+      replica.load();
+    } catch (IOException e) {
+      throw new IllegalStateException(e);
+    }
+    return replica;
   }
 
   /** The arbiter answers with full pages, which reach beyond the end of the range. */

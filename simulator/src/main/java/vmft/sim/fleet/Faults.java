@@ -4,6 +4,8 @@ import static vmft.sim.EventQueue.SECOND;
 
 import java.util.List;
 import java.util.function.Consumer;
+import vmft.sim.Report;
+import vmft.sim.SimFiles;
 import vmft.sim.SimRandom;
 import vmft.tas.Majority;
 
@@ -29,6 +31,7 @@ final class Faults {
 
   private void begin(Object who, Object... what) {
     world.disturbedAt = world.now();
+    world.log.count(Report.Figure.FAULTS);
     world.tell(who, what);
   }
 
@@ -51,6 +54,68 @@ final class Faults {
         begin(node, "gets another build of the guest");
         node.guest = "g2";
       }
+    }
+  }
+
+  /** A fault that matters most to stores. */
+  void strikeDisk() {
+    Node node = world.nodes.get(random.below(world.nodes.size()));
+    long duration = random.between(SECOND / 2, 15 * SECOND);
+    int kind = random.below(14);
+    switch (kind) {
+      case 0, 1 -> blackout();
+      case 2, 3, 4 -> crashInWrite(node, this::blackout);
+      case 5 -> world.nodes.forEach(it -> crashInWrite(it, () -> interruptRecovery(it)));
+      case 6 -> crashInWrite(node, () -> world.queue.after(aWhile(), () -> start(node)));
+      case 7 -> strikeProcess(node);
+      case 8 -> cutPower(node);
+      case 9 -> {
+        begin(node, "has a full disk");
+        node.fullUntil = world.now() + duration;
+      }
+      case 10 -> {
+        begin(node, "has a slow disk");
+        node.slowUntil = world.now() + duration;
+      }
+      case 11 -> {
+        begin(node, "has damaged stores");
+        node.folders.values().stream().flatMap(Folder::stores).forEach(SimFiles::damage);
+      }
+      case 12 -> everyHost(1, it -> partition(it, 100));
+      default -> drain(node);
+    }
+    if (kind >= 6 && random.chance(40)) { // in the middle of the takeover or the lapse
+      world.queue.after(random.between(0, duration), this::blackout);
+    }
+  }
+
+  /** The process dies in the middle of a later write, checkpoint or recovery. */
+  private void crashInWrite(Node node, Runnable fault) {
+    node.fuse = 1 + random.below(25);
+    node.crash =
+        new Node.Crash(
+            () -> {
+              world.disturbedAt = world.now();
+              fault.run();
+            });
+  }
+
+  /** All replicas die, and the power fails while this host recovers. */
+  private void interruptRecovery(Node node) {
+    for (Node other : world.nodes) {
+      other.fuse = 0;
+      List.copyOf(other.tasks).stream()
+          .filter(ReplicaProcess.class::isInstance)
+          .forEach(Task::kill);
+    }
+    crashInWrite(node, this::blackout);
+  }
+
+  /** All hosts lose power at the same moment. */
+  private void blackout() {
+    if (!healed) {
+      world.log.count(Report.Figure.POWER_FAILURES);
+      world.nodes.forEach(this::cutPower);
     }
   }
 
@@ -78,10 +143,10 @@ final class Faults {
   private void start(Node node) {
     if (world.nodes.contains(node)
         && !node.shuttingDown
-        && (node.service == null || !node.service.alive)) {
+        && (node.service == null || !node.service.isAlive())) {
       world.tell(node, "starts vmft host");
       node.powered = true;
-      var unused = new Service(world, node);
+      var unused = new HostProcess(world, node);
     }
   }
 
@@ -105,17 +170,17 @@ final class Faults {
     awaitShutdown(node, node.service, world.now() + SHUTDOWN);
   }
 
-  private void awaitShutdown(Node node, Service service, long deadline) {
+  private void awaitShutdown(Node node, HostProcess service, long deadline) {
     if (!node.shuttingDown || node.service != service) {
       return;
     }
-    if (world.now() < deadline && node.tasks.stream().anyMatch(Agent.class::isInstance)) {
+    if (world.now() < deadline && node.tasks.stream().anyMatch(ReplicaProcess.class::isInstance)) {
       world.queue.after(SECOND, () -> awaitShutdown(node, service, deadline));
       return;
     }
     for (Task task : node.tasks) {
-      if (task instanceof Agent agent && agent.replica != null) {
-        agent.truth.onOrderlyEnd(agent.replica);
+      if (task instanceof ReplicaProcess process && process.replica != null) {
+        process.truth.onOrderlyEnd(process.replica);
       }
     }
     cutPower(node);
@@ -152,7 +217,7 @@ final class Faults {
       return;
     }
     Task task = node.tasks.get(random.below(node.tasks.size()));
-    String who = task instanceof Agent ? task.toString() : task.getClass().getSimpleName();
+    String who = task.toString();
     switch (random.below(7)) {
       case 0, 1 -> {
         task.frozenUntil = world.now() + aWhile();
@@ -167,9 +232,9 @@ final class Faults {
         task.terminate();
       }
       default -> {
-        if (task instanceof Agent agent && agent.runs() && agent.replica != null) {
+        if (task instanceof ReplicaProcess process && process.runs() && process.replica != null) {
           begin(who, "has a guest that powers off");
-          agent.replica.powerOff();
+          process.replica.powerOff();
         }
       }
     }
@@ -186,6 +251,7 @@ final class Faults {
     cutPower(node);
     begin(node, "loses its files");
     node.folders.clear();
+    node.wasWiped = true;
     world.machines.values().forEach(Truth::afterWipe);
   }
 
@@ -213,9 +279,12 @@ final class Faults {
     world.arbiter.lostAnswers = 0;
     for (Node node : world.nodes) {
       node.cutFrom.clear();
+      node.fuse = 0;
+      node.fullUntil = 0;
+      node.slowUntil = 0;
       node.draining = node.shuttingDown;
       start(node);
-      List.copyOf(node.tasks).stream().filter(Command.class::isInstance).forEach(Task::kill);
+      List.copyOf(node.tasks).stream().filter(CommandProcess.class::isInstance).forEach(Task::kill);
     }
   }
 
@@ -227,6 +296,8 @@ final class Faults {
                 node.votes()
                     && !node.shuttingDown
                     && node.tasks.stream()
-                        .allMatch(it -> it.runs() && !(it instanceof Agent a && a.shuttingDown)));
+                        .allMatch(
+                            it ->
+                                it.runs() && !(it instanceof ReplicaProcess a && a.shuttingDown)));
   }
 }

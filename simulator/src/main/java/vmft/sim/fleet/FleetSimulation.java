@@ -4,10 +4,12 @@ import static vmft.sim.EventQueue.SECOND;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import vmft.fleet.Description;
+import vmft.sim.Report;
 import vmft.sim.SimRandom;
 import vmft.sim.Violation;
 
@@ -24,28 +26,20 @@ public final class FleetSimulation {
   private final Operators operators;
   private final Inspector inspector;
 
-  /**
-   * How a run has ended.
-   *
-   * @param violation the promise that was broken, and how; empty if the run has passed
-   */
-  public record Result(long seed, long seconds, Optional<String> violation) {
-    public boolean passed() {
-      return violation.isEmpty();
-    }
+  private final Focus focus;
 
-    @Override
-    public String toString() {
-      return passed()
-          ? "Seed %d passed after %d simulated seconds.".formatted(seed, seconds)
-          : "Seed %d FAILED after %d s: %s%nIts story: ./vmft simulate --fleet --seed %1$d --verbose"
-              .formatted(seed, seconds, violation.get());
-    }
+  /** What a run has most of. */
+  public enum Focus {
+    /** Several machines of all kinds, and many commands. */
+    FLEET,
+    /** One durable machine, and faults of disks. */
+    STORES
   }
 
-  private FleetSimulation(long seed, Decisions decisions, Consumer<String> story) {
+  private FleetSimulation(long seed, Focus focus, Bugs bugs, Consumer<String> story) {
+    this.focus = focus;
     SimRandom random = new SimRandom(SimRandom.mix(seed));
-    int count = 3 + random.below(3);
+    int count = focus == Focus.STORES ? 3 : 3 + random.below(3);
     boolean hasWitness = random.chance(35);
     List<Node> nodes = new ArrayList<>();
     for (int i = 0; i < count; i++) {
@@ -55,40 +49,32 @@ public final class FleetSimulation {
     if (random.chance(25)) {
       nodes.get(random.below(count)).guest = "g2";
     }
-    world = new World(random, nodes, decisions, story);
+    world = new World(random, nodes, bugs, story);
     faults = new Faults(world);
-    operators = new Operators(world, List.of("bank", "kv", "shop").subList(0, 1 + random.below(3)));
+    int machines = focus == Focus.STORES ? 1 : 1 + random.below(3);
+    operators = new Operators(world, List.of("bank", "kv", "shop").subList(0, machines));
     inspector = new Inspector(world);
   }
 
-  public static Result run(long seed) {
-    return run(seed, Decisions.REAL, null);
-  }
-
   /**
-   * @param story receives every event
+   * Runs a seed to its end or to the first violation.
+   *
+   * @param story receives every event as a line of text; may be null
    */
-  public static Result run(long seed, Consumer<String> story) {
-    return run(seed, Decisions.REAL, story);
+  public static Report run(long seed, Focus focus, Consumer<String> story) {
+    return run(seed, focus, Bugs.NONE, story);
   }
 
-  static Result run(long seed, Decisions decisions, Consumer<String> story) {
-    FleetSimulation run = new FleetSimulation(seed, decisions, story);
-    Optional<String> violation = Optional.empty();
-    try {
-      run.disturb();
-      run.recover();
-    } catch (Violation e) {
-      violation = Optional.of(e.getMessage());
-    } catch (RuntimeException e) {
-      violation =
-          Optional.of(
-              "nothing crashes: "
-                  + e
-                  + " in "
-                  + List.of(e.getStackTrace()).stream().limit(3).toList());
-    }
-    return new Result(seed, run.world.now() / SECOND, violation);
+  static Report run(long seed, Focus focus, Bugs bugs, Consumer<String> story) {
+    FleetSimulation run = new FleetSimulation(seed, focus, bugs, story);
+    return Report.of(
+        seed,
+        " --" + focus.name().toLowerCase(Locale.ROOT),
+        run.world.log,
+        () -> {
+          run.disturb();
+          run.recover();
+        });
   }
 
   private void disturb() {
@@ -96,13 +82,15 @@ public final class FleetSimulation {
     faults.startAll();
     inspector.watch();
     world.runFor(3 * SECOND);
-    operators.createAll();
+    operators.createAll(focus == Focus.STORES ? 100 : 15);
     world.arbiter.lostAnswers = random.chance(50) ? 0 : random.below(12);
     world.runFor(random.between(0, 12 * SECOND));
-    int commands = 20 + random.below(60);
+    int commands = focus == Focus.STORES ? 10 : 20 + random.below(60);
     for (int left = 3 + random.below(12); left > 0; left--) {
       if (random.chance(commands)) {
         operators.type();
+      } else if (random.chance(focus == Focus.STORES ? 90 : 15)) {
+        faults.strikeDisk();
       } else {
         faults.strike();
       }

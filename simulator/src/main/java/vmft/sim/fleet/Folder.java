@@ -1,20 +1,32 @@
 package vmft.sim.fleet;
 
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import vmft.controller.MachineFiles;
 import vmft.fleet.Blueprint;
-import vmft.fleet.Description;
-import vmft.fleet.Here;
+import vmft.fleet.Copy;
+import vmft.fleet.Inventory;
 import vmft.fleet.Setting;
+import vmft.sim.GuestRun;
+import vmft.sim.Report;
+import vmft.sim.SimFiles;
+import vmft.sim.SimVolume;
+import vmft.sim.Violation;
 
-/** What a host keeps of one machine, like {@link vmft.up.MachineFolder}. */
-final class Folder {
+/** The files that a simulated host keeps of one machine. */
+final class Folder implements MachineFiles {
+  static final String LOCKED = "only the holder of the lock changes a replica's files";
+
   /** The writes to one disk that clients have been told of. A disk that is given up ends it. */
   static final class Ledger {
     long acknowledged;
@@ -33,74 +45,245 @@ final class Folder {
     long content;
 
     boolean synced = true;
+    boolean markedIncomplete;
+
+    /** What a durable machine has written; null before one has opened it. */
+    SimVolume blocks;
 
     boolean hasAllOf(Ledger writes) {
       return ledger == writes && content >= writes.acknowledged;
     }
   }
 
-  /** A file with the memory of a replica. */
-  record Saved(String replica, long memory) {}
+  /**
+   * A file with the memory of a replica.
+   *
+   * @param image null unless the machine is durable
+   */
+  record Saved(long memory, DurableReplica.Image image) {}
 
-  /** The files of one {@link Blueprint#life}. */
+  /** The folder of a store, and the run of the guest that it belongs to. */
+  record Stored(SimFiles files, GuestRun run) {}
+
+  /** The files of one {@link Blueprint#life}, each by id and the newest last. */
   static final class Life {
-    /** By id, the newest last. */
     final Map<String, Disk> copies = new LinkedHashMap<>();
-
+    final Map<String, Stored> stores = new LinkedHashMap<>();
+    final Map<String, Saved> saved = new LinkedHashMap<>();
     final Set<String> guests = new HashSet<>();
 
-    /** Null if there is none. */
-    Saved saved;
+    /** Written, but not committed; null if there is none. */
+    Saved unfinished;
+
+    Map<String, ?> of(Item item) {
+      return switch (item) {
+        case COPY -> copies;
+        case STORE -> stores;
+        case SAVED -> saved;
+      };
+    }
   }
 
   final Node node;
   final Map<String, Life> lives = new TreeMap<>();
 
-  /** The last process that has taken the lock. */
-  Agent owner;
+  /** The last process that has taken the lock; null after it has released that. */
+  Task owner;
 
-  Folder(Node node) {
+  private final World world;
+  private final Truth truth;
+  private boolean exists;
+  private boolean hasLog;
+  private Optional<Blueprint> remembered = Optional.empty();
+
+  Folder(World world, Node node, Truth truth) {
+    this.world = world;
     this.node = node;
-  }
-
-  boolean isLocked() {
-    return owner != null && owner.alive;
+    this.truth = truth;
   }
 
   /** Null if none runs. */
-  Replica replica() {
-    return isLocked() ? owner.replica : null;
+  SimReplica replica() {
+    return isLocked() && owner instanceof ReplicaProcess process ? process.replica : null;
   }
 
+  /** Empty if there are no such files. */
   Life life(Blueprint blueprint) {
-    return lives.computeIfAbsent(blueprint.life(), it -> new Life());
+    return lives.getOrDefault(blueprint.life(), new Life());
   }
 
-  Here here(Blueprint blueprint) {
-    Life life = life(blueprint);
-    return new Here(
-        node.name,
-        new TreeSet<>(life.copies.keySet()),
-        Optional.ofNullable(life.saved).map(Saved::replica),
-        life.guests.contains(guestOf(blueprint)));
+  /** Precedes every change. A command takes no lock, because it writes only what is new. */
+  Life change(String life) {
+    Violation.unless(
+        world.running == owner || world.running instanceof CommandProcess,
+        LOCKED,
+        () -> "%s changes those of %s".formatted(world.running, truth.name));
+    node.onDiskAccess();
+    exists = true;
+    return lives.computeIfAbsent(life, it -> new Life());
+  }
+
+  void addGuest(Blueprint blueprint) {
+    change(blueprint.life()).guests.add(guestOf(blueprint));
   }
 
   static String guestOf(Blueprint blueprint) {
     return blueprint.settings().get(Setting.GUEST);
   }
 
-  void deleteRemoved(Description description) {
-    description.blueprint().formerLives().forEach(lives::remove);
-    if (description.wanted() == Description.Wanted.REMOVED) {
-      lives.remove(description.blueprint().life());
-    }
+  Copy addCopy(Blueprint blueprint, Disk disk) {
+    Copy copy = new Copy(node.name, "c" + world.nextNumber());
+    Map<String, Disk> copies = change(blueprint.life()).copies;
+    copies.values().remove(disk);
+    copies.put(copy.id(), disk);
+    return copy;
+  }
+
+  void startLog() {
+    exists = true;
+    hasLog = true;
+  }
+
+  boolean startsWithHost() {
+    return hasLog && remembered.filter(it -> !life(it).stores.isEmpty()).isPresent();
   }
 
   Stream<Disk> disks() {
     return lives.values().stream().flatMap(life -> life.copies.values().stream());
   }
 
+  Stream<SimFiles> stores() {
+    return lives.values().stream()
+        .flatMap(life -> life.stores.values().stream())
+        .map(Stored::files);
+  }
+
   void loseUnsynced() {
-    disks().filter(disk -> !disk.synced).forEach(disk -> disk.content = Disk.TORN);
+    for (Disk disk : disks().toList()) {
+      disk.content = disk.synced ? disk.content : Disk.TORN;
+      if (disk.blocks != null) {
+        disk.blocks.losePower(world.random);
+      }
+    }
+    for (SimFiles store : stores().toList()) {
+      if (store.losePower()) {
+        world.log.count(Report.Figure.TORN);
+      }
+    }
+  }
+
+  // ---- as controllers see it -------------------------------------------------------------------
+
+  @Override
+  public String host() {
+    return node.name;
+  }
+
+  @Override
+  public String location() {
+    return truth.name;
+  }
+
+  @Override
+  public String location(Blueprint blueprint, Item item, String id) {
+    return location() + "/" + id;
+  }
+
+  @Override
+  public boolean exists() {
+    return exists;
+  }
+
+  @Override
+  public boolean isLocked() {
+    return owner != null && owner.isAlive();
+  }
+
+  @Override
+  public Optional<Lock> lock() {
+    if (isLocked() && world.bugs.locksAreExclusive()) {
+      return Optional.empty();
+    }
+    exists = true;
+    owner = world.running;
+    return Optional.of(() -> owner = null);
+  }
+
+  @Override
+  public Inventory inventory(Blueprint blueprint, Optional<String> ownDisk) {
+    Life life = life(blueprint);
+    return new Inventory(
+        node.name,
+        new TreeSet<>(life.copies.keySet()),
+        life.saved.keySet().stream().reduce((older, newer) -> newer),
+        life.guests.contains(guestOf(blueprint)));
+  }
+
+  @Override
+  public List<String> list(Blueprint blueprint, Item item) {
+    List<String> ids = new ArrayList<>(life(blueprint).of(item).keySet());
+    Collections.reverse(ids);
+    return ids;
+  }
+
+  @Override
+  public Optional<Blueprint> remembered() {
+    return remembered;
+  }
+
+  @Override
+  public void remember(Blueprint blueprint) {
+    remembered = Optional.of(blueprint);
+  }
+
+  @Override
+  public Copy recycleCopy(Blueprint blueprint) {
+    Disk disk =
+        life(blueprint).copies.values().stream()
+            .reduce((older, newer) -> newer)
+            .orElseGet(Disk::new);
+    Copy copy = addCopy(blueprint, disk);
+    disk.markedIncomplete = true;
+    return copy;
+  }
+
+  @Override
+  public boolean isIncomplete(Blueprint blueprint, Copy copy) {
+    Disk disk = life(blueprint).copies.get(copy.id());
+    return disk != null && disk.markedIncomplete;
+  }
+
+  @Override
+  public void markComplete(Blueprint blueprint, Copy copy) {
+    if (isIncomplete(blueprint, copy)) {
+      change(blueprint.life()).copies.get(copy.id()).markedIncomplete = false;
+    }
+  }
+
+  @Override
+  public void commitSave(Blueprint blueprint, String replica) throws IOException {
+    Life life = change(blueprint.life());
+    if (life.unfinished == null) {
+      throw new IOException("no memory was written");
+    }
+    life.saved.put(replica, life.unfinished);
+    life.unfinished = null;
+  }
+
+  @Override
+  public void delete(Blueprint blueprint, Item item, String id) {
+    if (life(blueprint).of(item).containsKey(id)) {
+      change(blueprint.life()).of(item).remove(id);
+      truth.afterDeletion(this);
+    }
+  }
+
+  @Override
+  public void deleteLife(String life) {
+    if (lives.containsKey(life)) {
+      lives.remove(life, change(life));
+      truth.afterDeletion(this);
+    }
+    remembered = remembered.filter(it -> !it.life().equals(life));
   }
 }

@@ -3,6 +3,7 @@ package vmft.sim.fleet;
 import static vmft.sim.EventQueue.SECOND;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -16,12 +17,13 @@ import vmft.fleet.Blueprint.Storage;
 import vmft.fleet.Description;
 import vmft.fleet.Fleet;
 import vmft.fleet.Health;
-import vmft.fleet.Here;
 import vmft.fleet.Holder.Phase;
 import vmft.fleet.HostFacts;
+import vmft.fleet.Inventory;
 import vmft.fleet.MachineRecord;
 import vmft.fleet.Reach;
 import vmft.net.Publication;
+import vmft.sim.GuestRun;
 import vmft.sim.Violation;
 import vmft.tas.Majority;
 
@@ -34,9 +36,15 @@ final class Inspector {
   /** The documented age of an answer, plus the simulated arbiter's own. */
   private static final long STALENESS = HostFacts.DEAD.toNanos() + 3 * SECOND;
 
+  private static final int LAST_ANSWERS = 3;
+
   private final World world;
   private final Set<String> flawed = new HashSet<>();
   private final List<Long> versions = new ArrayList<>();
+
+  /** What the clients of each durable machine had got when its protection returned. */
+  private final Map<GuestRun, Long> answers = new HashMap<>();
+
   private long ticks;
 
   Inspector(World world) {
@@ -71,7 +79,7 @@ final class Inspector {
     }
     versions.clear();
     versions.addAll(now);
-    Map<String, List<Publication>> published = world.decisions.published(world.arbiter.fleet());
+    Map<String, List<Publication>> published = world.bugs.published(world.arbiter.fleet());
     for (String machine : published.keySet()) {
       for (Publication port : published.get(machine)) {
         List<String> owners = ownersOf(port);
@@ -104,7 +112,7 @@ final class Inspector {
         voting.add(node.name);
       }
     }
-    return world.decisions.health(
+    return world.bugs.health(
         machine,
         new Health.Evidence(
             fleet,
@@ -114,19 +122,20 @@ final class Inspector {
             machine.backup().flatMap(Backup::address).flatMap(ask)));
   }
 
-  private Health.Sighting sighting(Replica replica) {
+  private Health.Sighting sighting(SimReplica replica) {
     List<Reach.Gateway> gateways =
         world.nodes.stream()
             .filter(node -> !node.witness)
             .map(node -> new Reach.Gateway(node.name, serves(node, replica) ? null : "no answer"))
             .toList();
-    return new Health.Sighting(replica.status(), Optional.of(new Reach(true, gateways, null)));
+    return new Health.Sighting(
+        replica.status(), Optional.of(new Reach(true, gateways, null, replica.storeReport())));
   }
 
-  private static boolean serves(Node gateway, Replica replica) {
+  private static boolean serves(Node gateway, SimReplica replica) {
     return !gateway.witness
         && gateway.votes()
-        && gateway.service.published != null
+        && gateway.service.publishes
         && gateway.reaches(replica.node);
   }
 
@@ -144,19 +153,19 @@ final class Inspector {
 
   /** Why the loss of one host could end the service. */
   private Optional<String> flaw(Truth truth) {
-    List<Replica> pair = truth.survivors();
+    List<SimReplica> pair = truth.survivors();
     if (pair.size() < 2 || !pair.get(0).node.reaches(pair.get(1).node)) {
       return Optional.of("it has no two replicas");
     }
     List<String> members = world.nodes.stream().map(it -> it.name).toList();
     List<String> voters = world.nodes.stream().filter(Node::votes).map(it -> it.name).toList();
     Majority majority = Majority.of(members, voters);
-    Replica live = pair.get(pair.get(0).state.isLive() ? 0 : 1);
+    SimReplica live = pair.get(pair.get(0).state.isLive() ? 0 : 1);
     for (Node lost : world.nodes) {
       if (!majority.losing(lost.name).exists()) {
         return Optional.of("no majority remains without " + lost);
       }
-      Replica serving = live.node == lost ? pair.get(1 - pair.indexOf(live)) : live;
+      SimReplica serving = live.node == lost ? pair.get(1 - pair.indexOf(live)) : live;
       if (serving.blueprint.usesGateways()
           && world.nodes.stream().noneMatch(it -> it != lost && serves(it, serving))) {
         return Optional.of("no host publishes its ports without " + lost);
@@ -174,14 +183,28 @@ final class Inspector {
       if (!wanted && !world.replicas(truth.name).isEmpty()) {
         return Optional.of(truth.name + " still has a replica");
       }
+      if (truth.description != null && !truth.exists() && hasFiles(truth)) {
+        return Optional.of(truth.name + " is removed, and still has files");
+      }
       if (wanted && !needsOperator(truth)) {
         Health health = health(truth.name, world.nodes.get(0));
         if (health.level() != Health.Level.PROTECTED || flaw(truth).isPresent()) {
           return Optional.of(health.sentence(truth.name, "now"));
         }
+        if (truth.survivors().get(0) instanceof DurableReplica it
+            && it.run.answers()
+                < answers.computeIfAbsent(it.run, GuestRun::answers) + LAST_ANSWERS) {
+          return Optional.of("the clients of %s get no answers".formatted(truth.name));
+        }
       }
     }
     return Optional.empty();
+  }
+
+  private boolean hasFiles(Truth truth) {
+    String life = truth.description.blueprint().life();
+    return world.nodes.stream()
+        .anyMatch(it -> world.folder(it, truth.name).lives.containsKey(life));
   }
 
   private boolean needsOperator(Truth truth) {
@@ -191,7 +214,13 @@ final class Inspector {
         || blueprint.ports().stream().anyMatch(port -> ownersOf(port).size() > 1)) {
       return true;
     }
-    if (!truth.survivors().isEmpty() || truth.isSaved()) {
+    if (!truth.survivors().isEmpty()) {
+      return false;
+    }
+    if (!machine.currentStores().isEmpty()) {
+      return world.nodes.stream().noneMatch(node -> canRecover(node, machine, blueprint));
+    }
+    if (truth.isSaved()) {
       return false;
     }
     boolean needsMemory =
@@ -202,8 +231,19 @@ final class Inspector {
             && world.nodes.stream().noneMatch(node -> canBoot(node, machine, blueprint)));
   }
 
-  private static boolean canBoot(Node node, MachineRecord machine, Blueprint blueprint) {
-    Here here = node.folders.getOrDefault(machine.name(), new Folder(node)).here(blueprint);
+  /** A store that the arbiter counts on can be recovered, unless a fault has hit its files. */
+  private boolean canRecover(Node node, MachineRecord machine, Blueprint blueprint) {
+    Folder folder = world.folder(node, machine.name());
+    return folder
+        .inventory(blueprint, Optional.empty())
+        .currentStore(machine)
+        .map(it -> Optional.ofNullable(folder.life(blueprint).stores.get(it.id())))
+        .filter(it -> it.map(store -> !store.files().damaged).orElse(!node.wasWiped))
+        .isPresent();
+  }
+
+  private boolean canBoot(Node node, MachineRecord machine, Blueprint blueprint) {
+    Inventory here = world.folder(node, machine.name()).inventory(blueprint, Optional.empty());
     return here.hasGuest()
         && (blueprint.storage() == Storage.COPIES
             ? here.currentCopy(machine).isPresent()

@@ -9,6 +9,18 @@ import java.util.TreeMap;
 
 /** A host: its processes, its files, and what has befallen it. */
 final class Node {
+  /** Unwinds the step that was running when a fault struck. */
+  static final class Crash extends Error {
+    private static final long serialVersionUID = 1L;
+
+    final transient Runnable fault;
+
+    Crash(Runnable fault) {
+      super(null, null, false, false);
+      this.fault = fault;
+    }
+  }
+
   final String name;
   final boolean witness;
   final List<Task> tasks = new ArrayList<>();
@@ -23,10 +35,20 @@ final class Node {
   boolean powered = true;
   boolean shuttingDown;
   boolean draining;
+  boolean wasWiped;
   long frozenUntil;
 
+  // Its disk
+  long fullUntil;
+  long slowUntil;
+
+  /** Accesses to the disk before {@link #crash}; 0 if none is due. */
+  int fuse;
+
+  Crash crash;
+
   /** Null before the first start. */
-  Service service;
+  HostProcess service;
 
   /** Since when all its processes run and reach the arbiter. */
   long wellSince;
@@ -44,15 +66,18 @@ final class Node {
     return service != null && service.runs();
   }
 
-  Folder folder(String machine) {
-    return folders.computeIfAbsent(machine, it -> new Folder(this));
+  /** Precedes each change of a file. */
+  void onDiskAccess() {
+    if (fuse > 0 && --fuse == 0) {
+      throw crash;
+    }
   }
 
   /** Ends all processes and loses what was not synced. */
   void cutPower() {
+    powered = false;
     List.copyOf(tasks).forEach(Task::kill);
     folders.values().forEach(Folder::loseUnsynced);
-    powered = false;
     shuttingDown = false;
     frozenUntil = 0;
   }

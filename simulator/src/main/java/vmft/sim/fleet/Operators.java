@@ -10,6 +10,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import vmft.fleet.Blueprint;
+import vmft.fleet.Change;
 import vmft.fleet.Setting;
 import vmft.fleet.Wish;
 import vmft.sim.SimRandom;
@@ -35,17 +36,25 @@ final class Operators {
     return values.get(random.below(values.size()));
   }
 
-  /** Creates each machine, as the guide says. */
-  void createAll() {
+  /**
+   * Creates each machine, as the guide says.
+   *
+   * @param durables how many of a hundred are durable
+   */
+  void createAll(int durables) {
     for (String name : names) {
       Map<Setting, String> given = new TreeMap<>();
       addDisk(given);
+      if (random.chance(durables)) {
+        given.remove(Setting.DISK);
+        given.put(Setting.DURABLE, Setting.YES);
+      }
       if (random.chance(60)) {
         given.put(Setting.PUBLISH, port(names.indexOf(name)));
       }
       boolean detach = random.chance(65);
       Node first = oneOf(world.nodes.stream().filter(it -> !it.witness).toList());
-      Command.up(world, first, name, wish(first, given, detach, false, false, Set.of()));
+      CommandProcess.up(world, first, name, wish(first, given, detach, false, false, Set.of()));
       for (Node node : world.nodes) {
         if (!detach && node != first && !node.witness && random.chance(80)) {
           world.queue.after(random.between(0, 3 * SECOND), () -> plainUp(node, name));
@@ -56,7 +65,7 @@ final class Operators {
 
   void plainUp(Node node, String name) {
     if (node.powered && !node.shuttingDown) {
-      Command.up(world, node, name, wish(node, Map.of(), false, false, false, Set.of()));
+      CommandProcess.up(world, node, name, wish(node, Map.of(), false, false, false, Set.of()));
     }
   }
 
@@ -93,13 +102,13 @@ final class Operators {
     String name = oneOf(names);
     int kind = random.below(100);
     if (kind < 12) {
-      on(node -> Command.stop(world, node, name));
+      stop(name);
       later(() -> anyUp(name, true, Map.of()));
     } else if (kind < 20) {
-      on(node -> Command.stop(world, node, name));
+      stop(name);
       later(
           () -> {
-            on(node -> Command.remove(world, node, name, true));
+            remove(name, true);
             later(() -> anyUp(name, false, Map.of()));
           });
     } else if (kind < 26) {
@@ -113,6 +122,25 @@ final class Operators {
         any(name);
       }
     }
+  }
+
+  private void stop(String name) {
+    on(
+        node ->
+            CommandProcess.change(
+                world, node, "stop", name, false, (it, answers) -> Change.stop(it)));
+  }
+
+  private void remove(String name, boolean discards) {
+    on(
+        node ->
+            CommandProcess.change(
+                world,
+                node,
+                "remove",
+                name,
+                discards,
+                (it, answers) -> Change.remove(it, answers, discards)));
   }
 
   private void later(Runnable command) {
@@ -136,9 +164,10 @@ final class Operators {
 
   private void any(String name) {
     switch (random.below(10)) {
-      case 0 -> on(node -> Command.stop(world, node, name));
-      case 1, 2 -> on(node -> Command.start(world, node, name));
-      case 3 -> on(node -> Command.remove(world, node, name, random.chance(50)));
+      case 0 -> stop(name);
+      case 1, 2 ->
+          on(node -> CommandProcess.change(world, node, "start", name, false, Change::start));
+      case 3 -> remove(name, random.chance(50));
       case 4, 5 -> on(node -> plainUp(node, name));
       default -> anyUp(name, random.chance(80), Map.of());
     }
@@ -148,6 +177,9 @@ final class Operators {
     Map<Setting, String> given = new TreeMap<>(fixed);
     if (random.chance(30)) {
       addDisk(given);
+    }
+    if (random.chance(5)) {
+      given.put(Setting.DURABLE, random.chance(50) ? Setting.YES : Setting.NO);
     }
     if (random.chance(25)) {
       given.put(Setting.MEMORY, "128");
@@ -161,6 +193,8 @@ final class Operators {
     }
     boolean detach = random.chance(50);
     boolean memory = anew && random.chance(50);
-    on(node -> Command.up(world, node, name, wish(node, given, detach, anew, memory, disks)));
+    on(
+        node ->
+            CommandProcess.up(world, node, name, wish(node, given, detach, anew, memory, disks)));
   }
 }

@@ -1,52 +1,201 @@
 package vmft.sim.fleet;
 
 import static vmft.sim.EventQueue.MILLISECOND;
+import static vmft.sim.EventQueue.SECOND;
 
-/** A process on a host. It does nothing while it is frozen, and nothing more once it has ended. */
-class Task {
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.function.Predicate;
+import vmft.channel.HostAndPort;
+import vmft.control.ControlSocket.Request.Kind;
+import vmft.control.ReplicaReport;
+import vmft.controller.ClusterClient;
+import vmft.controller.Context;
+import vmft.controller.EventLoop;
+import vmft.controller.Promise;
+import vmft.core.VmftException;
+import vmft.fleet.Blueprint;
+import vmft.fleet.Fleet;
+import vmft.fleet.Records;
+import vmft.fleet.Records.Write;
+import vmft.tas.TestAndSet.Verdict;
+
+/**
+ * A process on a host, with the loop and the connections that its controllers use. It does nothing
+ * while it is frozen, and nothing more once it has ended.
+ */
+abstract class Task implements EventLoop, ClusterClient {
+  private static final int KILLED = 137;
+
   final World world;
   final Node node;
-  boolean alive = true;
+  final Context context;
+
+  /** Empty while it is alive. */
+  OptionalInt exitCode = OptionalInt.empty();
+
   long frozenUntil;
 
   Task(World world, Node node) {
     this.world = world;
     this.node = node;
+    this.context = new Context(this, this, world.bugs, line -> world.tell(this, line));
     node.tasks.add(this);
   }
 
-  final void after(long delay, Runnable action) {
-    world.queue.after(
-        delay,
-        () -> {
-          if (runs()) {
-            action.run();
-          } else if (alive) {
-            after(Math.max(frozenUntil, node.frozenUntil) - world.now(), action);
-          }
-        });
-  }
-
-  final void afterMillis(int least, int most, Runnable action) {
-    after(world.random.between(least, most) * MILLISECOND, action);
+  final boolean isAlive() {
+    return exitCode.isEmpty();
   }
 
   final boolean runs() {
-    return alive && world.now() >= frozenUntil && world.now() >= node.frozenUntil;
+    return isAlive() && world.now() >= frozenUntil && world.now() >= node.frozenUntil;
   }
 
-  final void exit() {
-    alive = false;
+  final void exit(int code) {
+    exitCode = OptionalInt.of(code);
     node.tasks.remove(this);
+  }
+
+  /** Exits with 1, as after an error that the operator reads. */
+  final void fail(Exception cause) {
+    world.tell(this, "fails:", cause.getMessage());
+    exit(1);
   }
 
   /** SIGKILL, or a power cut. */
   void kill() {
-    exit();
+    exit(KILLED);
   }
 
   /** SIGTERM. */
   void terminate() {
-    exit();
+    kill();
+  }
+
+  // ---- the loop --------------------------------------------------------------------------------
+
+  @Override
+  public final long now() {
+    return world.now();
+  }
+
+  /** A short timer fires up to a second late, as on a busy host. That also keeps runs cheap. */
+  @Override
+  public final void after(Duration delay, Runnable step) {
+    after(Math.max(delay.toNanos(), world.random.between(0, SECOND)), step);
+  }
+
+  final void after(long delay, Runnable step) {
+    world.queue.after(
+        delay,
+        () -> {
+          if (runs()) {
+            take(step);
+          } else if (isAlive()) {
+            after(Math.max(frozenUntil, node.frozenUntil) - world.now(), step);
+          }
+        });
+  }
+
+  final Promise<Void> afterMillis(int least, int most) {
+    Promise<Void> over = new Promise<>();
+    after(world.random.between(least, most) * MILLISECOND, () -> over.complete(null));
+    return over;
+  }
+
+  /** Takes a step now. A fault may end it at any access to the disk. */
+  final void take(Runnable step) {
+    Task outer = world.running;
+    world.running = this;
+    try {
+      step.run();
+    } catch (Node.Crash crash) {
+      world.tell(this, "dies in the middle of a write");
+      crash.fault.run();
+      kill();
+    }
+    world.running = outer;
+  }
+
+  /** Most jobs take no time. Other steps and faults come before and after the rest. */
+  @Override
+  public final <T> Promise<T> call(Job<T> job) {
+    return world.random.chance(90)
+        ? execute(job)
+        : afterMillis(0, 100)
+            .then(begun -> execute(job))
+            .then(value -> afterMillis(0, 100).map(over -> value));
+  }
+
+  private static <T> Promise<T> execute(Job<T> job) {
+    try {
+      return Promise.of(job.call());
+    } catch (IOException | InterruptedException | VmftException e) {
+      return Promise.failed(e);
+    }
+  }
+
+  // ---- the cluster -----------------------------------------------------------------------------
+
+  @Override
+  public final String self() {
+    return node.name;
+  }
+
+  @Override
+  public final Records records() {
+    return world.arbiter.records;
+  }
+
+  @Override
+  public final String newId() {
+    return "i" + world.nextNumber();
+  }
+
+  @Override
+  public final Promise<Fleet> read() {
+    world.arbiter.fullReads++;
+    return world.arbiter.read(this);
+  }
+
+  @Override
+  public final Promise<Fleet> read(String machine) {
+    world.arbiter.machineReads++;
+    return world.arbiter.read(this);
+  }
+
+  @Override
+  public final Promise<Verdict> attempt(Write write, Duration timeout) {
+    Promise<Verdict> verdict = new Promise<>();
+    world.arbiter.claim(this, write, now() + timeout.toNanos(), verdict::complete);
+    return verdict;
+  }
+
+  @Override
+  public final Promise<Void> store(Blueprint blueprint) {
+    world.arbiter.store(blueprint);
+    return Promise.done();
+  }
+
+  @Override
+  public final Promise<ReplicaReport> status(HostAndPort address, Duration patience) {
+    return ask(address, patience, replica -> true);
+  }
+
+  @Override
+  public final Promise<ReplicaReport> order(
+      HostAndPort address, String machine, Kind kind, Duration patience) {
+    return ask(address, patience, replica -> replica.obeys(machine, kind));
+  }
+
+  private Promise<ReplicaReport> ask(
+      HostAndPort address, Duration patience, Predicate<SimReplica> accepts) {
+    Optional<ReplicaReport> answer =
+        world.replicaAt(node, address).filter(accepts).map(SimReplica::report);
+    Promise<Void> over = world.isSilent(node, address) ? delay(patience) : afterMillis(0, 20);
+    return over.then(
+        it -> answer.isPresent() ? Promise.of(answer.get()) : Promise.failed(world.silence));
   }
 }

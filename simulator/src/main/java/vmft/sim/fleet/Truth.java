@@ -8,6 +8,7 @@ import java.util.stream.Stream;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Blueprint.Storage;
 import vmft.fleet.Description;
+import vmft.fleet.Holder;
 import vmft.fleet.Wish;
 import vmft.sim.Violation;
 import vmft.sim.fleet.Folder.Disk;
@@ -24,7 +25,7 @@ final class Truth {
   static final String ORDERLY = "an orderly stop loses no memory";
 
   /** A host that has been well for this long has had time to speak up: two renewals. */
-  private static final long TIME_TO_SPEAK = 2 * Replica.RENEWAL;
+  private static final long TIME_TO_SPEAK = 2 * ModelReplica.RENEWAL.toNanos();
 
   final String name;
 
@@ -34,6 +35,9 @@ final class Truth {
   /** Events that may have taken the last files: wiped hosts, and boots that were cut short. */
   int mishaps;
 
+  /** By id, also those that have ended. */
+  final Map<String, SimReplica> replicas = new HashMap<>();
+
   private final World world;
   private final Map<String, Disk> sharedDisks = new HashMap<>();
 
@@ -41,13 +45,13 @@ final class Truth {
   private Ledger ledger;
 
   /** The winner of the newest term; null if that is no replica. */
-  private Replica holder;
+  private SimReplica holder;
 
   /** The last write that a client was told of in this run of the guest. */
   private long memory;
 
-  /** The holder's file; null if it has not saved the machine. */
-  private Folder.Saved saved;
+  /** The command whose boot is the newest term; null if there is none. */
+  private Task booter;
 
   private boolean saveRecorded;
 
@@ -72,9 +76,30 @@ final class Truth {
     }
   }
 
+  /** A claim has won the next term. */
+  void onTerm(Task writer, Holder claim) {
+    switch (claim.phase()) {
+      case NEW -> onBootAsked((CommandProcess) writer, !claim.copies().isEmpty());
+      case SAVED -> saveRecorded = true;
+      case OFF -> hold(null);
+      case RUNNING -> {
+        SimReplica replica = replicas.get(claim.replica());
+        if (replica.term == 0) {
+          onStart(replica, claim.booted());
+        } else {
+          onTakeover(replica);
+        }
+      }
+    }
+  }
+
+  boolean isHeldBy(SimReplica replica) {
+    return replica == holder;
+  }
+
   // ---- replicas --------------------------------------------------------------------------------
 
-  void onAcknowledged(Replica live, long write, boolean withBackup) {
+  void onAcknowledged(SimReplica live, long write, boolean withBackup) {
     memory = live == holder ? write : memory;
     // A start and a removal can both win. The replica then ends as soon as it reads that.
     boolean removed = !exists() || !live.blueprint.life().equals(life());
@@ -91,30 +116,30 @@ final class Truth {
     }
   }
 
-  void onProtected(Replica backup) {
+  void onProtected(SimReplica backup) {
     if (backup.ledger != null) {
       backup.ledger.hosts.add(backup.node.name);
     }
     mishaps = backup.partner == holder ? 0 : mishaps;
   }
 
-  void onStart(Replica replica, boolean resumes) {
-    if (resumes) {
-      require(replica.memory == memory, OLD_COPY, replica.node, "resumes old memory");
-    } else {
+  private void onStart(SimReplica replica, boolean boots) {
+    if (boots) {
       checkEndOfRun(replica.node, false);
+    } else if (replica instanceof DurableReplica durable) {
+      boolean sameRun = !(holder instanceof DurableReplica last) || last.run == durable.run;
+      require(holder != null && sameRun, OLD_COPY, replica.node, "continues an earlier run");
+      durable.run.onContinued(replica.node.name, durable.machine);
+    } else {
+      require(replica.memory == memory, OLD_COPY, replica.node, "resumes old memory");
     }
-    // A claim that was on its way wins also if its host has lost its files meanwhile.
-    boolean wiped =
-        !world.nodes.contains(replica.node)
-            || replica.node.folders.get(name) != replica.agent.folder;
-    if (!wiped && exists() && replica.blueprint.life().equals(description.blueprint().life())) {
+    if (exists() && replica.blueprint.life().equals(life())) {
       checkDisk(replica);
     }
     hold(replica);
   }
 
-  private void checkDisk(Replica replica) {
+  private void checkDisk(SimReplica replica) {
     Blueprint wanted = description.blueprint();
     if (wanted.storage() == Storage.COPIES) {
       require(
@@ -128,32 +153,20 @@ final class Truth {
     }
   }
 
-  void onTakeover(Replica replica) {
+  private void onTakeover(SimReplica replica) {
     require(replica.memory >= memory, OLD_COPY, replica.node, "continues with old memory");
     hold(replica);
   }
 
-  private void hold(Replica replica) {
+  private void hold(SimReplica replica) {
     holder = replica;
     memory = replica == null ? 0 : replica.memory;
-    saved = null;
+    booter = null;
     saveRecorded = false;
   }
 
-  void onSaved(Replica replica, Folder.Saved file) {
-    saved = replica == holder ? file : saved;
-  }
-
-  void onSaveRecorded() {
-    saveRecorded = true;
-  }
-
-  void onOff() {
-    hold(null);
-  }
-
   /** The replicas from whose memory the machine could go on. */
-  List<Replica> survivors() {
+  List<SimReplica> survivors() {
     return world.replicas(name).stream()
         .filter(it -> holder != null && it.hasMachine())
         .filter(it -> it == holder || (it.partner == holder && holder.partner == it))
@@ -161,20 +174,23 @@ final class Truth {
         .toList();
   }
 
-  /** Whether the memory is in a file on one of the hosts. */
+  /** Whether the holder has saved the memory, and its host still has that. */
   boolean isSaved() {
-    return saved != null
+    return holder != null
+        && holder.isSaved()
         && world.nodes.contains(holder.node)
-        && saved.equals(holder.node.folder(name).life(holder.blueprint).saved);
+        && holder.hasMemoryOnDisk();
   }
 
   /** A replica ends because its host shuts down or drains. */
-  void onOrderlyEnd(Replica replica) {
+  void onOrderlyEnd(SimReplica replica) {
     boolean struck = replica.partner != null && replica.partner.crashed;
-    boolean saving = holder != null && holder != replica && holder.agent.alive && saved == null;
+    // Its partner saves the machine, or has done so. Only a failure can take that file.
+    boolean saving =
+        holder != null && holder != replica && (holder.process.isAlive() || holder.isSaved());
     if (exists() && !struck && !saving && replica.blueprint.life().equals(life())) {
       require(
-          !survivors().equals(List.of(replica)) || isSaved(),
+          !survivors().equals(List.of(replica)) || replica.hasMemoryOnDisk(),
           ORDERLY,
           replica.node,
           "ends the last replica as",
@@ -191,7 +207,7 @@ final class Truth {
     if (!exists() || holder == null || !holder.blueprint.life().equals(life())) {
       return;
     }
-    for (Replica replica : survivors()) {
+    for (SimReplica replica : survivors()) {
       require(!hadTimeToSpeak(replica.node), RESTART, by, "ends the run on", replica.node);
     }
     require(
@@ -209,12 +225,16 @@ final class Truth {
   // ---- operators -------------------------------------------------------------------------------
 
   /**
-   * @param seed the new first copy; null if there is none
    * @param hasCopies whether any copy stays or becomes current
    */
-  void onBootAsked(Node by, Wish typed, Disk seed, boolean hasCopies) {
+  private void onBootAsked(CommandProcess command, boolean hasCopies) {
+    Node by = command.node;
+    Wish typed = command.typed;
+    Disk seed = command.seed;
     checkEndOfRun(by, typed.discardsMemory());
+    require(seed == null || seed.synced, OLD_COPY, by, "boots from a half-written copy");
     hold(null);
+    booter = command;
     mishaps += by.witness ? 2 : 1; // a witness keeps what it is given to itself
     if (seed == null && hasCopies) {
       return;
@@ -231,11 +251,12 @@ final class Truth {
     }
   }
 
-  void onBootDescribed() {
-    mishaps = Math.max(0, mishaps - 1);
-  }
-
-  void onDescribed(Description next, Wish typed) {
+  void onDescribed(CommandProcess command, Description next) {
+    Wish typed = command.typed;
+    if (command == booter) {
+      booter = null;
+      mishaps = Math.max(0, mishaps - 1);
+    }
     if (exists() && next.wanted() == Description.Wanted.REMOVED) {
       require(typed.discardsMemory() || !hasData(), OVERWRITTEN, "remove deletes the volume");
       require(typed.discardsMemory() || !saveRecorded, ORDERLY, "remove deletes saved memory");
@@ -269,11 +290,7 @@ final class Truth {
   /** A host has lost its files, or has been removed. */
   void afterWipe() {
     mishaps++;
-    if (saved != null && holder.node.folders.isEmpty()) {
-      holder.crashed = true; // the stop was orderly, but then a failure has taken the saved memory
-    }
     if (ledger != null && world.nodes.stream().noneMatch(this::hasCurrentCopy)) {
-      ledger.acknowledged = Long.MAX_VALUE; // no copy may start
       ledger.hosts.clear();
     }
   }

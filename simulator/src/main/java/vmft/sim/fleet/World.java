@@ -1,9 +1,9 @@
 package vmft.sim.fleet;
 
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -11,6 +11,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import vmft.channel.HostAndPort;
+import vmft.sim.EventLog;
 import vmft.sim.EventQueue;
 import vmft.sim.SimRandom;
 
@@ -20,7 +21,12 @@ final class World {
 
   final EventQueue queue = new EventQueue();
   final SimRandom random;
-  final Decisions decisions;
+  final Bugs bugs;
+  final EventLog log;
+  final DurableSettings durables;
+
+  /** Why every question to a replica fails; one stack trace serves the whole run. */
+  final IOException silence = new IOException("the replica does not answer");
 
   /** The members; a removed host is switched off for good. */
   final List<Node> nodes = new ArrayList<>();
@@ -28,20 +34,24 @@ final class World {
   final Map<String, Truth> machines = new TreeMap<>();
   final Arbiter arbiter;
 
-  /** Null if nobody reads the story. */
-  private final Consumer<String> story;
-
   private final Map<String, Node> byName = new HashMap<>();
-  private final Map<HostAndPort, Replica> listeners = new HashMap<>();
+  private final Map<HostAndPort, SimReplica> listeners = new HashMap<>();
   private long counter;
 
   /** When the last fault has begun. */
   long disturbedAt;
 
-  World(SimRandom random, List<Node> hosts, Decisions decisions, Consumer<String> story) {
+  /** The process that takes a step; null between steps. */
+  Task running;
+
+  /**
+   * @param story receives every event; null if nobody reads it
+   */
+  World(SimRandom random, List<Node> hosts, Bugs bugs, Consumer<String> story) {
     this.random = random;
-    this.decisions = decisions;
-    this.story = story;
+    this.bugs = bugs;
+    this.log = new EventLog(queue, story);
+    this.durables = DurableSettings.draw(random);
     nodes.addAll(hosts);
     hosts.forEach(node -> byName.put(node.name, node));
     this.arbiter = new Arbiter(this);
@@ -68,11 +78,15 @@ final class World {
     return machines.computeIfAbsent(machine, name -> new Truth(this, name));
   }
 
+  Folder folder(Node node, String machine) {
+    return node.folders.computeIfAbsent(machine, name -> new Folder(this, node, truth(name)));
+  }
+
   /** Takes the first free port, so that addresses pass from one machine to another. */
-  HostAndPort listen(Replica replica) {
+  HostAndPort listen(SimReplica replica) {
     for (int port = FIRST_PORT; ; port++) {
       HostAndPort address = new HostAndPort(replica.node.name, port);
-      Replica former = listeners.get(address);
+      SimReplica former = listeners.get(address);
       if (former == null || !former.isAlive()) {
         listeners.put(address, replica);
         return address;
@@ -80,24 +94,28 @@ final class World {
     }
   }
 
-  /** The replica of a machine that answers a host at an address. */
-  Optional<Replica> replicaAt(Node from, HostAndPort address, String machine) {
-    return Optional.ofNullable(listeners.get(address))
-        .filter(it -> it.answers(from) && it.truth.name.equals(machine));
+  /** The replica that answers a host at an address. */
+  Optional<SimReplica> replicaAt(Node from, HostAndPort address) {
+    return Optional.ofNullable(listeners.get(address)).filter(it -> it.answers(from));
+  }
+
+  /** The same, if it is one of this machine. */
+  Optional<SimReplica> replicaAt(Node from, HostAndPort address, String machine) {
+    return replicaAt(from, address).filter(it -> it.truth.name.equals(machine));
   }
 
   /** Whether a question gets neither an answer nor a refusal. */
   boolean isSilent(Node from, HostAndPort address) {
     Node to = byName.get(address.host());
-    Replica replica = listeners.get(address);
+    SimReplica replica = listeners.get(address);
     return !from.reaches(to)
         || now() < to.frozenUntil
         || (replica != null && replica.isAlive() && !replica.answers(from));
   }
 
   /** The replicas of a machine whose processes exist. */
-  List<Replica> replicas(String machine) {
-    List<Replica> found = new ArrayList<>();
+  List<SimReplica> replicas(String machine) {
+    List<SimReplica> found = new ArrayList<>();
     for (Node node : nodes) {
       Folder folder = node.folders.get(machine);
       if (folder != null && folder.replica() != null) {
@@ -107,14 +125,10 @@ final class World {
     return found;
   }
 
-  boolean hasReader() {
-    return story != null;
-  }
-
   void tell(Object who, Object... words) {
-    if (story != null) {
-      String what = Stream.of(words).map(String::valueOf).collect(Collectors.joining(" "));
-      story.accept(String.format(Locale.ROOT, "%8.3f  %-14s %s", now() / 1e9, who, what));
-    }
+    log.add(
+        who.toString(),
+        words.length,
+        () -> Stream.of(words).map(String::valueOf).collect(Collectors.joining(" ")));
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Simulates whole fleets in virtual time: the real decisions of {@link vmft.fleet} and the real
- * table of the arbiter, with models of the processes that carry the decisions out. Each model names
- * the class whose order of steps it mirrors.
+ * Simulates whole fleets in virtual time. It runs the real loops of {@link vmft.controller}, the
+ * arbiter's real table, and for durable machines the real replicas and stores. The classes here
+ * stand for what is outside those: processes, folders, the network and Raft.
  */
 package vmft.sim.fleet;

@@ -12,29 +12,36 @@ import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import vmft.controller.Observation;
 import vmft.fleet.Blueprint.Storage;
 import vmft.fleet.Change;
 import vmft.fleet.Copy;
 import vmft.fleet.Duty;
 import vmft.fleet.Fleet;
 import vmft.fleet.Health;
-import vmft.fleet.Here;
 import vmft.fleet.HostRecord;
+import vmft.fleet.Inventory;
 import vmft.fleet.MachineRecord;
 import vmft.fleet.NextStep;
 import vmft.fleet.NextStep.Reason;
 import vmft.fleet.Records.Reliance;
 import vmft.fleet.Up;
 import vmft.net.Publication;
+import vmft.sim.Report;
+import vmft.sim.fleet.FleetSimulation.Focus;
 
 /** The real decisions pass, and every checker finds a bug that is planted in them. */
 class FleetSimulationTest {
   private static final int SEEDS = 300;
 
+  private static Report run(long seed) {
+    return FleetSimulation.run(seed, Focus.FLEET, null);
+  }
+
   @Test
   void fleetsKeepTheirPromises() {
-    assertThat(LongStream.rangeClosed(1, SEEDS).mapToObj(FleetSimulation::run))
-        .allMatch(FleetSimulation.Result::passed);
+    assertThat(LongStream.rangeClosed(1, SEEDS).mapToObj(FleetSimulationTest::run))
+        .allMatch(Report::passed);
   }
 
   /**
@@ -43,16 +50,16 @@ class FleetSimulationTest {
    */
   @Test
   void rareSeedsPass() {
-    assertThat(LongStream.of(1228, 29646, 29809, 45492, 50916).mapToObj(FleetSimulation::run))
-        .allMatch(FleetSimulation.Result::passed);
+    assertThat(LongStream.of(1228, 29646, 29809, 45492, 50916).mapToObj(FleetSimulationTest::run))
+        .allMatch(Report::passed);
   }
 
   @Test
   void seedDeterminesTheStory() {
     List<String> first = new ArrayList<>();
     List<String> second = new ArrayList<>();
-    FleetSimulation.run(7, first::add);
-    FleetSimulation.run(7, second::add);
+    FleetSimulation.run(7, Focus.FLEET, first::add);
+    FleetSimulation.run(7, Focus.FLEET, second::add);
 
     assertThat(first).hasSizeGreaterThan(20).isEqualTo(second);
   }
@@ -65,22 +72,24 @@ class FleetSimulationTest {
     assertThat(load.entries()).isGreaterThan(load.claims());
   }
 
-  private static void assertFinds(String invariant, Decisions bug) {
+  private static void assertFinds(String invariant, Bugs bug) {
     assertThat(
             LongStream.rangeClosed(1, 10 * SEEDS)
-                .mapToObj(seed -> FleetSimulation.run(seed, bug, null).violation().orElse(""))
+                .mapToObj(
+                    seed ->
+                        FleetSimulation.run(seed, Focus.FLEET, bug, null).violation().orElse(""))
                 .anyMatch(found -> found.startsWith(invariant)))
         .as(invariant)
         .isTrue();
   }
 
   /** Replaces one reason to wait. */
-  private static Decisions insteadOf(Reason reason, BiFunction<Sight, Here, NextStep> wrong) {
-    return new Decisions() {
+  private static Bugs insteadOf(Reason reason, BiFunction<Observation, Inventory, NextStep> wrong) {
+    return new Bugs() {
       @Override
-      public NextStep nextStep(Sight sight, Here here, boolean invited, boolean leaving) {
-        NextStep step = REAL.nextStep(sight, here, invited, leaving);
-        NextStep planted = step.equals(new NextStep.Wait(reason)) ? wrong.apply(sight, here) : null;
+      public NextStep nextStep(Observation seen, Inventory here, boolean invited, boolean leaving) {
+        NextStep step = REAL.nextStep(seen, here, invited, leaving);
+        NextStep planted = step.equals(new NextStep.Wait(reason)) ? wrong.apply(seen, here) : null;
         return planted == null ? step : planted;
       }
     };
@@ -92,7 +101,7 @@ class FleetSimulationTest {
         Truth.OLD_COPY,
         insteadOf(
             Reason.NO_CURRENT_COPY,
-            (sight, here) ->
+            (seen, here) ->
                 here.copies().stream()
                     .map(id -> Optional.of(new Copy(here.host(), id)))
                     .map(copy -> new NextStep.Start(copy, false, Reliance.DESCRIPTION_AND_SILENCE))
@@ -104,7 +113,7 @@ class FleetSimulationTest {
   void findsNewThatStartsWithAnEmptyVolume() {
     assertFinds(
         Truth.OVERWRITTEN,
-        new Decisions() {
+        new Bugs() {
           @Override
           public Change up(Up up) {
             return up.change() instanceof Change.Boot boot && !boot.copies().isEmpty()
@@ -120,8 +129,8 @@ class FleetSimulationTest {
         Truth.RESTART,
         insteadOf(
             Reason.NO_ANSWER,
-            (sight, here) ->
-                sight.blueprint().storage() == Storage.SHARED
+            (seen, here) ->
+                seen.blueprint().storage() == Storage.SHARED
                     ? new NextStep.Start(Optional.empty(), false, Reliance.DESCRIPTION)
                     : null));
   }
@@ -130,7 +139,7 @@ class FleetSimulationTest {
   void findsLastReplicaThatEndsWithoutSaving() {
     assertFinds(
         Truth.ORDERLY,
-        new Decisions() {
+        new Bugs() {
           @Override
           public Duty duty(Fleet fleet, MachineRecord machine, Duty.Replica replica) {
             Duty duty = Duty.of(fleet, machine, replica);
@@ -143,7 +152,7 @@ class FleetSimulationTest {
   void findsPortThatIsPublishedForTwoMachines() {
     assertFinds(
         Inspector.PORTS,
-        new Decisions() {
+        new Bugs() {
           @Override
           public Map<String, List<Publication>> published(Fleet fleet) {
             Map<String, List<Publication>> ports = new TreeMap<>();
@@ -161,7 +170,7 @@ class FleetSimulationTest {
   void findsHealthThatIgnoresTheVotes() {
     assertFinds(
         Inspector.PROMISE,
-        new Decisions() {
+        new Bugs() {
           @Override
           public Health health(MachineRecord machine, Health.Evidence seen) {
             Set<String> all =
@@ -174,14 +183,27 @@ class FleetSimulationTest {
   }
 
   @Test
+  void findsTwoProcessesInOneFolder() {
+    assertFinds(
+        Folder.LOCKED,
+        new Bugs() {
+          @Override
+          public boolean locksAreExclusive() {
+            return false;
+          }
+        });
+  }
+
+  @Test
   void findsSpareThatNeverJoins() {
     assertFinds(
         Inspector.RECOVERY,
-        new Decisions() {
+        new Bugs() {
           @Override
-          public NextStep nextStep(Sight sight, Here here, boolean invited, boolean leaving) {
-            NextStep step = REAL.nextStep(sight, here, invited, leaving);
-            return step instanceof NextStep.Join && sight.machine().term() > 2
+          public NextStep nextStep(
+              Observation seen, Inventory here, boolean invited, boolean leaving) {
+            NextStep step = REAL.nextStep(seen, here, invited, leaving);
+            return step instanceof NextStep.Join && seen.machine().term() > 2
                 ? new NextStep.Wait(Reason.SPARE)
                 : step;
           }

@@ -1,4 +1,4 @@
-package vmft.host;
+package vmft.controller;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

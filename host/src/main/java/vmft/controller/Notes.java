@@ -1,7 +1,8 @@
-package vmft.up;
+package vmft.controller;
 
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
 /**
  * Tells the operator why a command waits. Most reasons are gone within seconds, and then not worth
@@ -10,12 +11,14 @@ import java.util.function.Consumer;
 public final class Notes {
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
+  private final LongSupplier clock;
   private final Consumer<String> operator;
   private String reason = "";
   private long since;
   private boolean told;
 
-  public Notes(Consumer<String> operator) {
+  public Notes(LongSupplier clock, Consumer<String> operator) {
+    this.clock = clock;
     this.operator = operator;
   }
 
@@ -28,9 +31,9 @@ public final class Notes {
   void onceItLasts(String now, Consumer<String> tell) {
     if (!now.equals(reason)) {
       reason = now;
-      since = System.nanoTime();
+      since = clock.getAsLong();
       told = false;
-    } else if (!told && System.nanoTime() - since >= PATIENCE_NANOS) {
+    } else if (!told && clock.getAsLong() - since >= PATIENCE_NANOS) {
       told = true;
       tell.accept(now);
     }

@@ -1,8 +1,9 @@
-package vmft.sim;
+package vmft.sim.fleet;
 
 import static vmft.sim.EventQueue.MICROSECOND;
 import static vmft.sim.EventQueue.MILLISECOND;
 
+import java.time.Duration;
 import java.util.function.Consumer;
 import vmft.channel.Heartbeat;
 import vmft.channel.Message;
@@ -18,12 +19,17 @@ import vmft.replica.Milestone;
 import vmft.replica.Replica;
 import vmft.replica.ReplicaPorts;
 import vmft.sim.Report.Figure;
+import vmft.sim.SimRandom;
+import vmft.sim.SimVolume;
+import vmft.sim.StoreBug;
+import vmft.sim.Stream;
+import vmft.sim.Violation;
 import vmft.tas.TestAndSet.Verdict;
 
-/** Connects a {@link StoreReplica} to its partner, the arbiter, its volume and the clients. */
-final class StorePorts implements ReplicaPorts {
-  private final StoreReplica own;
-  private final StoreSimulation world;
+/** Connects a {@link DurableReplica} to its partner, the arbiter, its volume and the clients. */
+final class DurablePorts implements ReplicaPorts {
+  private final DurableReplica own;
+  private final World world;
   private final SimRandom random;
 
   /** Requests to the volume. A joining backup's first one copies it. */
@@ -36,7 +42,8 @@ final class StorePorts implements ReplicaPorts {
 
   /** One end of a logging channel. */
   private final class End {
-    private final Stream incoming = new Stream(world.time, () -> true);
+    private final Stream incoming =
+        new Stream(world.queue, () -> this.other.replica().node.reaches(own.node));
     private End other;
 
     void receive(Message message) {
@@ -46,6 +53,7 @@ final class StorePorts implements ReplicaPorts {
     private void onMessage(Message message, Replica to, long now) {
       if (channel != this && message instanceof Message.Join && to.refusalOf(message).isEmpty()) {
         channel = this;
+        other.replica().pairWith(own);
       }
       if (channel == this) {
         to.onMessage(message, now);
@@ -65,16 +73,16 @@ final class StorePorts implements ReplicaPorts {
       }
     }
 
-    StoreReplica replica() {
+    DurableReplica replica() {
       return own;
     }
   }
 
-  StorePorts(StoreReplica own, SimRandom random) {
+  DurablePorts(DurableReplica own, SimRandom random) {
     this.own = own;
-    this.world = own.host.world;
+    this.world = own.world;
     this.random = random;
-    requests = new Stream(world.time, () -> true);
+    requests = new Stream(world.queue, own.process::runs);
   }
 
   private long delay() {
@@ -82,10 +90,19 @@ final class StorePorts implements ReplicaPorts {
         30 * MICROSECOND, random.chance(3) ? 10 * MILLISECOND : 400 * MICROSECOND);
   }
 
-  void connect(StorePorts live) {
+  void connect(DurablePorts live) {
     channel = new End();
     channel.other = live.new End();
     channel.other.other = channel;
+  }
+
+  /** Delivers what has waited for the end of a partition or a freeze. */
+  void pump() {
+    requests.pump();
+    if (channel != null) {
+      channel.incoming.pump();
+      channel.other.incoming.pump();
+    }
   }
 
   /**
@@ -108,7 +125,7 @@ final class StorePorts implements ReplicaPorts {
     if (channel == null) {
       return;
     }
-    boolean lies = world.bug == StoreBug.ACKNOWLEDGED_ON_RECEIPT;
+    boolean lies = world.bugs.ofStores() == StoreBug.ACKNOWLEDGED_ON_RECEIPT;
     channel.other.receive(
         lies && message instanceof Acknowledgement it
             ? new Acknowledgement(it.receivedEnd(), it.executedCount(), true, it.obstacle())
@@ -117,9 +134,9 @@ final class StorePorts implements ReplicaPorts {
 
   @Override
   public void sendHeartbeat(Heartbeat heartbeat) {
-    if (channel != null) {
-      StoreReplica other = channel.other.replica();
-      world.time.after(delay(), () -> other.deposit((to, now) -> to.onHeartbeat(heartbeat, now)));
+    if (channel != null && own.node.reaches(channel.other.replica().node)) {
+      DurableReplica other = channel.other.replica();
+      world.queue.after(delay(), () -> other.deposit((to, now) -> to.onHeartbeat(heartbeat, now)));
     }
   }
 
@@ -139,38 +156,46 @@ final class StorePorts implements ReplicaPorts {
 
   @Override
   public void claimTerm(Term term, boolean probeFirst) {
-    world.arbiter.claim(
-        term.number(), own.claim, it -> own.deposit((to, now) -> to.onVerdict(it, now)));
+    ask(term, it -> own.deposit((to, now) -> to.onVerdict(it, now)));
   }
 
   @Override
   public void askArbiter(AskArbiter question) {
-    Consumer<Verdict> answer = it -> own.deposit((to, now) -> to.onArbiter(question, it, now));
-    if (question.won() == null) {
-      world.arbiter.probe(answer);
+    ask(question.won(), it -> own.deposit((to, now) -> to.onArbiter(question, it, now)));
+  }
+
+  /**
+   * @param term null for a probe
+   */
+  private void ask(Term term, Consumer<Verdict> answer) {
+    Duration timeout = world.durables.settings().questions().timeout();
+    if (term != null) {
+      own.claim(term.number(), timeout).listen(answer, own.process::fail);
+    } else if (world.arbiter.answers(own.node)) {
+      own.process.after(delay(), () -> answer.accept(Verdict.WON));
     } else {
-      world.arbiter.claim(question.won().number(), own.claim, answer);
+      own.process.after(timeout.toNanos(), () -> answer.accept(Verdict.UNKNOWN));
     }
   }
 
   @Override
   public void transmit(Output output) {
-    world.onOutput(own, output);
+    own.onOutput(output);
   }
 
   @Override
   public void submit(DiskRequest request) {
     boolean copies = request.number() == -1 && channel != null;
-    SimVolume source = copies ? channel.other.replica().host.volume : null;
+    SimVolume source = copies ? channel.other.replica().disk.blocks : null;
     Runnable execution =
         () -> {
           if (copies) {
-            own.host.volume.copy(source);
+            own.disk.blocks.copy(source);
           }
-          DiskAnswer answer = own.host.volume.answer(request);
+          DiskAnswer answer = own.disk.blocks.answer(request);
           own.deposit((to, now) -> to.onInput(new Input.DiskAnswered(answer)));
         };
-    requests.send(delay(), own.alive(execution));
+    requests.send(delay(), own.whileAlive(execution));
   }
 
   @Override
@@ -180,7 +205,7 @@ final class StorePorts implements ReplicaPorts {
 
   @Override
   public void milestone(Milestone milestone) {
-    world.log.add(own.host.name + " reports", 0, milestone.kind() + " " + milestone.detail());
+    world.tell(own.process, "reports", milestone.kind(), milestone.detail());
     if (milestone.kind() == Milestone.Kind.LOG_REPLAYED) {
       world.log.count(Figure.TAKEOVERS);
     } else if (milestone.kind() == Milestone.Kind.PROTECTED) {

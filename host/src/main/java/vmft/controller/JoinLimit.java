@@ -1,10 +1,10 @@
-package vmft.host;
+package vmft.controller;
 
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Limits how many new backups start on one host at the same time. Thread-safe. */
+/** Limits how many new backups start on one host at the same time. */
 final class JoinLimit {
   /** One that takes longer waits for a network or a disk, and lets the next one start. */
   static final Duration LONGEST = Duration.ofSeconds(20);
@@ -22,14 +22,14 @@ final class JoinLimit {
   /**
    * Whether a backup of this machine may start now. If so, it counts until it has {@link #ended}.
    */
-  synchronized boolean admits(String machine, long now) {
+  boolean admits(String machine, long now) {
     joining.remove(machine);
     joining.values().removeIf(began -> now - began > LONGEST.toNanos());
     return joining.size() < limit && joining.put(machine, now) == null;
   }
 
   /** The machine has its backup, or the process here is gone. */
-  synchronized void ended(String machine) {
+  void ended(String machine) {
     joining.remove(machine);
   }
 }

@@ -10,7 +10,12 @@ import java.util.Set;
  * @param savedBy the replica whose memory is saved here; empty if there is none
  * @param hasGuest whether it has all files of the guest
  */
-public record Here(String host, Set<String> copies, Optional<String> savedBy, boolean hasGuest) {
+public record Inventory(
+    String host, Set<String> copies, Optional<String> savedBy, boolean hasGuest) {
+  public static Inventory empty(String host) {
+    return new Inventory(host, Set.of(), Optional.empty(), false);
+  }
+
   /** This host's store, if it counts. Whether its files are there, only a recovery finds out. */
   public Optional<Copy> currentStore(MachineRecord machine) {
     return machine.currentStores().stream().filter(store -> store.host().equals(host)).findFirst();

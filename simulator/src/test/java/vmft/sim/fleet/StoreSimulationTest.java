@@ -1,4 +1,4 @@
-package vmft.sim;
+package vmft.sim.fleet;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,19 +7,24 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import vmft.sim.Report;
 import vmft.sim.Report.Figure;
+import vmft.sim.StoreBug;
+import vmft.sim.fleet.FleetSimulation.Focus;
 
 class StoreSimulationTest {
   private static final int SEEDS = 150;
   private static final int SEEDS_FOR_A_BUG = 5_000;
 
   /** Seeds that show the rarer bugs; they are tried first. */
-  private static final long[] TELLING_SEEDS = {0, 14, 53, 86, 286, 762};
+  private static final long[] TELLING_SEEDS = {0, 1, 3, 4, 63, 121, 163};
 
   @Test
   void durableMachineKeepsItsPromiseUnderEveryKindOfFault() {
     List<Report> reports =
-        LongStream.range(0, SEEDS).mapToObj(seed -> StoreSimulation.run(seed, null)).toList();
+        LongStream.range(0, SEEDS)
+            .mapToObj(seed -> FleetSimulation.run(seed, Focus.STORES, null))
+            .toList();
 
     assertThat(reports).filteredOn(it -> !it.passed()).isEmpty();
     for (Figure figure :
@@ -36,7 +41,7 @@ class StoreSimulationTest {
 
   @Test
   void fullCheckpointThatIsDeletedBeforeItGetsItsNameOnlyLetsTheStoreLapse() {
-    Report report = StoreSimulation.run(49_209, null);
+    Report report = FleetSimulation.run(49_209, Focus.STORES, null);
 
     assertThat(report.passed()).isTrue();
     assertThat(report.count(Figure.LAPSES)).isPositive();
@@ -44,15 +49,23 @@ class StoreSimulationTest {
 
   @Test
   void seedDeterminesTheRun() {
-    assertThat(StoreSimulation.run(7, null).hash()).isEqualTo(StoreSimulation.run(7, null).hash());
+    assertThat(FleetSimulation.run(7, Focus.STORES, null).hash())
+        .isEqualTo(FleetSimulation.run(7, Focus.STORES, null).hash());
   }
 
   @ParameterizedTest
   @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
   void plantedBugIsCaught(StoreBug bug) {
+    Bugs planted =
+        new Bugs() {
+          @Override
+          public StoreBug ofStores() {
+            return bug;
+          }
+        };
     assertThat(
             LongStream.concat(LongStream.of(TELLING_SEEDS), LongStream.range(0, SEEDS_FOR_A_BUG))
-                .anyMatch(seed -> !StoreSimulation.run(seed, null, bug).passed()))
+                .anyMatch(seed -> !FleetSimulation.run(seed, Focus.STORES, planted, null).passed()))
         .isTrue();
   }
 }

@@ -1,0 +1,113 @@
+package vmft.controller;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import vmft.core.VmftException;
+import vmft.fleet.Blueprint;
+import vmft.fleet.Copy;
+import vmft.fleet.Description;
+import vmft.fleet.Inventory;
+
+/**
+ * The files that one host keeps of one machine, and the rules for deleting them. Methods that throw
+ * {@link IOException} block, so controllers call them in a job.
+ */
+public interface MachineFiles {
+  /** What a folder can hold several of. Each one has an id. */
+  enum Item {
+    /** Of the disk. */
+    COPY,
+    STORE,
+    /** The memory of a stopped machine. Its id is that of the replica that saved it. */
+    SAVED
+  }
+
+  /** The right of one process to use the folder. It ends with the process at the latest. */
+  interface Lock extends AutoCloseable {
+    @Override
+    void close() throws IOException;
+  }
+
+  String host();
+
+  /** The folder's path, for messages. */
+  String location();
+
+  String location(Blueprint blueprint, Item item, String id);
+
+  boolean exists() throws IOException;
+
+  boolean isLocked() throws IOException;
+
+  /** Creates the folder if it is missing. Empty if another process has the lock. */
+  Optional<? extends Lock> lock() throws IOException;
+
+  /**
+   * @param ownDisk address of this host's separate disk, if the operator has named it
+   */
+  Inventory inventory(Blueprint blueprint, Optional<String> ownDisk) throws IOException;
+
+  /** Returns ids, the newest first. */
+  List<String> list(Blueprint blueprint, Item item) throws IOException;
+
+  /** The blueprint of the last replica, in case the arbiter loses its data. */
+  Optional<Blueprint> remembered() throws IOException;
+
+  void remember(Blueprint blueprint) throws IOException;
+
+  /**
+   * Gives the newest copy a new id, durably, so that it can be overwritten. Only the blocks that
+   * differ then have to be copied. The copy is incomplete until it is marked complete.
+   */
+  Copy recycleCopy(Blueprint blueprint) throws IOException;
+
+  /** Whether a copy may be a mixture of two states of the disk. */
+  boolean isIncomplete(Blueprint blueprint, Copy copy) throws IOException;
+
+  void markComplete(Blueprint blueprint, Copy copy) throws IOException;
+
+  /** Turns the memory that a replica has written into an {@link Item#SAVED}, durably. */
+  void commitSave(Blueprint blueprint, String replica) throws IOException;
+
+  void delete(Blueprint blueprint, Item item, String id) throws IOException;
+
+  /** Deletes everything of one {@link Blueprint#life}, and forgets its blueprint. */
+  void deleteLife(String life) throws IOException;
+
+  /**
+   * @param kept empty to delete all
+   */
+  default void deleteOthers(Blueprint blueprint, Item item, String kept) throws IOException {
+    for (String id : list(blueprint, item)) {
+      if (!id.equals(kept)) {
+        delete(blueprint, item, id);
+      }
+    }
+  }
+
+  /** Deletes the files of machines that an operator has removed, and of no other. */
+  default void deleteRemoved(Description description) throws IOException {
+    for (String life : description.blueprint().formerLives()) {
+      deleteLife(life);
+    }
+    if (description.wanted() == Description.Wanted.REMOVED) {
+      deleteLife(description.blueprint().life());
+    }
+  }
+
+  /**
+   * This host's outdated copy, for a boot after the current ones are lost.
+   *
+   * @throws VmftException if it is incomplete
+   */
+  default Copy ownCopy(Blueprint blueprint, Inventory local) throws IOException {
+    Copy copy = new Copy(host(), local.copies().iterator().next());
+    if (isIncomplete(blueprint, copy)) {
+      throw VmftException.badInput(
+          "this host was still copying the disk, so its copy may be damaged; use another host, or restore the disk from a backup. The copy is in %s",
+          location(blueprint, Item.COPY, copy.id()));
+    }
+    return copy;
+  }
+}

@@ -1,0 +1,34 @@
+package vmft.controller;
+
+import java.time.Duration;
+import java.util.Optional;
+import vmft.control.ReplicaReport;
+import vmft.fleet.Blueprint;
+import vmft.fleet.Description;
+import vmft.fleet.Fleet;
+import vmft.fleet.MachineRecord;
+import vmft.fleet.Watch;
+
+/**
+ * What a process has seen of a machine at one moment.
+ *
+ * @param machine silent for at most as long as it has been {@code watched}
+ * @param holder what the replica at the holder's address says, if it runs this machine
+ * @param vacant see {@link Watch#vacant}
+ */
+public record Observation(
+    Fleet fleet,
+    MachineRecord machine,
+    Optional<ReplicaReport> holder,
+    Duration watched,
+    Duration vacant) {
+
+  /** Only for a machine that has one. */
+  public Description description() {
+    return machine.description().orElseThrow();
+  }
+
+  public Blueprint blueprint() {
+    return description().blueprint();
+  }
+}

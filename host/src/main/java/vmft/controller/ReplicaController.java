@@ -1,0 +1,349 @@
+package vmft.controller;
+
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import vmft.channel.HostAndPort;
+import vmft.control.ControlSocket.Request.Kind;
+import vmft.controller.MachineFiles.Item;
+import vmft.fleet.Backup;
+import vmft.fleet.Blueprint;
+import vmft.fleet.Copy;
+import vmft.fleet.Description;
+import vmft.fleet.Duty;
+import vmft.fleet.Duty.Departure;
+import vmft.fleet.Fleet;
+import vmft.fleet.Holder;
+import vmft.fleet.HostRecord;
+import vmft.fleet.KnownCopy;
+import vmft.fleet.MachineRecord;
+import vmft.fleet.Records.Reliance;
+import vmft.fleet.Records.Write;
+import vmft.log.Invariants;
+import vmft.protocol.ReplicaState;
+import vmft.replica.ReplicaStatus;
+import vmft.tas.TestAndSet.Verdict;
+
+/**
+ * The control loop of a running replica. It keeps the replica's records at the arbiter, and carries
+ * out its {@link Duty}. Neither waits for the other, so a machine can be saved without a majority.
+ */
+final class ReplicaController {
+  /** How long one request to the arbiter or to a replica may take. */
+  static final Duration ANSWER = Duration.ofSeconds(5);
+
+  /** As often as a live replica repeats its claim. */
+  private static final Duration RENEWAL = Duration.ofSeconds(5);
+
+  /** The supervisor says at once when there is news, so this is only a fallback. */
+  private static final Duration READ = Duration.ofSeconds(15);
+
+  /** A host that departs depends on what the others do. */
+  private static final Duration DEPARTING_READ = Duration.ofSeconds(1);
+
+  private static final Duration TICK = Duration.ofMillis(100);
+  private static final Duration RETRY = Duration.ofSeconds(1);
+
+  /** Each attempt pauses the guest. */
+  private static final Duration SAVE_RETRY = Duration.ofSeconds(5);
+
+  private final Context context;
+  private final EventLoop loop;
+  private final ClusterClient cluster;
+  private final MachineFiles files;
+  private final String name;
+  private final Blueprint blueprint;
+  private final Holder self;
+  private final Optional<Copy> copy;
+  private final LocalReplica replica;
+  private final Optional<StoreController> store;
+  private final BooleanSupplier shuttingDown;
+  private final Notes notes;
+
+  // At most one of each is under way.
+  private Promise<Void> recording = Promise.done();
+  private Promise<Void> acting = Promise.done();
+  private Promise<Void> changingFiles = Promise.done();
+
+  private Fleet fleet;
+
+  /** The last one that the arbiter had. */
+  private Description description;
+
+  private boolean hasNews = true;
+  private long readAt;
+  private long renewedAt;
+  private long copyRecordedIn;
+  private boolean tidy;
+  private ReplicaState state;
+  private long stateSince;
+  private long shuttingDownSince;
+  private boolean wasLive;
+  private boolean savesInStore;
+  private boolean endedReplica;
+  private boolean stopped;
+
+  /**
+   * @param self what the replica says in its claims
+   */
+  ReplicaController(
+      Context context,
+      MachineFiles files,
+      Observation seen,
+      Holder self,
+      LocalReplica replica,
+      BooleanSupplier shuttingDown) {
+    this.context = context;
+    this.loop = context.loop();
+    this.cluster = context.cluster();
+    this.files = files;
+    this.name = seen.machine().name();
+    this.blueprint = seen.blueprint();
+    this.self = self;
+    this.copy = self.copies().stream().findFirst();
+    this.replica = replica;
+    this.store =
+        Optional.of(new Copy(self.host(), self.store()))
+            .filter(it -> blueprint.isDurable())
+            .map(it -> new StoreController(context, files, seen, it, replica));
+    this.shuttingDown = shuttingDown;
+    this.notes = context.notes();
+    this.fleet = seen.fleet();
+    this.description = seen.description();
+    this.readAt = loop.now();
+    this.renewedAt = readAt - RENEWAL.toNanos();
+    this.shuttingDownSince = readAt;
+  }
+
+  /** Takes one turn, and schedules the next one. */
+  void tick() {
+    if (stopped) {
+      return;
+    }
+    ReplicaStatus status = replica.status();
+    wasLive |= status.state().isLive();
+    if (!recording.isPending()) {
+      recording = keepRecords(status);
+    }
+    store.ifPresent(StoreController::tick);
+    if (!acting.isPending() && !endedReplica && !replica.isSaved()) {
+      acting = carryOut(duty(status.state()));
+    }
+    loop.after(TICK, this::tick);
+  }
+
+  void onNews() {
+    hasNews = true;
+  }
+
+  /** The replica has ended. Completes once this controller changes no file any more. */
+  Promise<Void> stop() {
+    stopped = true;
+    store.ifPresent(StoreController::stop);
+    return changingFiles.recover(failure -> Promise.done());
+  }
+
+  boolean hasSaved() {
+    return replica.isSaved();
+  }
+
+  /** Whether the last attempt to save the machine has used its store instead of a file. */
+  boolean savesInStore() {
+    return savesInStore;
+  }
+
+  /** Whether this controller has ended the replica on purpose, without saving the machine. */
+  boolean hasEndedReplica() {
+    return endedReplica;
+  }
+
+  boolean wasLive() {
+    return wasLive;
+  }
+
+  // ---- records ---------------------------------------------------------------------------------
+
+  private Promise<Void> keepRecords(ReplicaStatus status) {
+    boolean follows = status.state() == ReplicaState.BACKUP;
+    boolean couldTakeOver = follows && replica.hasCurrentDisk();
+    boolean newCopy =
+        copy.isPresent()
+            && (couldTakeOver || status.state().isLive())
+            && status.term() > copyRecordedIn;
+    boolean renews = couldTakeOver && loop.since(renewedAt).compareTo(RENEWAL) >= 0;
+    Duration period = departure() == Departure.NONE ? READ : DEPARTING_READ;
+    boolean reads = hasNews || loop.since(readAt).compareTo(period) >= 0;
+    return when(newCopy, () -> changeFiles(() -> files.markComplete(blueprint, copy.orElseThrow())))
+        .then(done -> when(renews, () -> recordBackup(status.term())))
+        .then(done -> when(newCopy, () -> recordCopy(status.term())))
+        .then(done -> when(reads, this::read))
+        .then(done -> when(!tidy && (follows || status.state().isLive()), this::deleteOutdated))
+        .recover(
+            failure -> {
+              hasNews = true; // the replica itself warns of a missing majority
+              return loop.delay(RETRY);
+            });
+  }
+
+  private Promise<Void> when(boolean due, Supplier<Promise<Void>> step) {
+    return due && !stopped ? step.get() : Promise.done();
+  }
+
+  private Promise<Void> changeFiles(EventLoop.Action change) {
+    Invariants.check(!stopped, "an ended replica changes no files: id=%s", self.replica());
+    changingFiles = loop.run(change);
+    return changingFiles;
+  }
+
+  private Promise<Void> recordBackup(long term) {
+    long began = loop.now();
+    Backup backup = new Backup(files.host(), Optional.of(replica.address()), copy, self.store());
+    return write(cluster.records().backup(name, term, backup), () -> renewedAt = began);
+  }
+
+  private Promise<Void> recordCopy(long term) {
+    KnownCopy known = new KnownCopy(copy.orElseThrow(), blueprint.life(), term);
+    return write(cluster.records().copy(name, known), () -> copyRecordedIn = term);
+  }
+
+  private Promise<Void> write(Write record, Runnable onVerdict) {
+    return cluster
+        .attempt(record, ANSWER)
+        .map(
+            verdict -> {
+              if (verdict != Verdict.UNKNOWN) {
+                onVerdict.run();
+              }
+              return null;
+            });
+  }
+
+  private Promise<Void> read() {
+    hasNews = false;
+    readAt = loop.now();
+    return cluster
+        .read(name)
+        .then(
+            latest -> {
+              fleet = latest;
+              return loop.run(() -> replica.useGateways(latest));
+            })
+        .then(done -> when(true, this::keepDescription));
+  }
+
+  private Promise<Void> keepDescription() {
+    MachineRecord machine = fleet.machine(name);
+    description = machine.description().orElse(description);
+    if (machine.description().isPresent() || !replica.status().state().isLive()) {
+      return Promise.done();
+    }
+    // The arbiter has lost its data.
+    return cluster
+        .store(description.blueprint())
+        .then(
+            done ->
+                cluster.write(cluster.records().describe(machine, description, Reliance.NOTHING)))
+        .map(won -> null);
+  }
+
+  /** A replica runs here, so saved memory and other stores, copies and guests are out of date. */
+  private Promise<Void> deleteOutdated() {
+    tidy = true;
+    return changeFiles(
+        () -> {
+          files.deleteOthers(blueprint, Item.STORE, self.store());
+          files.deleteOthers(blueprint, Item.SAVED, "");
+          files.deleteOthers(blueprint, Item.COPY, copy.map(Copy::id).orElse(""));
+          replica.pruneGuests();
+        });
+  }
+
+  // ---- duties ----------------------------------------------------------------------------------
+
+  private Departure departure() {
+    if (shuttingDown.getAsBoolean()) {
+      return Departure.SHUTTING_DOWN;
+    }
+    return fleet.host(files.host()).filter(HostRecord::isDraining).isPresent()
+        ? Departure.DRAINING
+        : Departure.NONE;
+  }
+
+  private Duty duty(ReplicaState present) {
+    Departure departure = departure();
+    stateSince = present != state || departure == Departure.NONE ? loop.now() : stateSince;
+    shuttingDownSince = departure == Departure.SHUTTING_DOWN ? shuttingDownSince : loop.now();
+    state = present;
+    Duty.Replica own =
+        new Duty.Replica(
+            blueprint.life(),
+            state,
+            departure,
+            loop.since(stateSince),
+            loop.since(shuttingDownSince));
+    return context.decisions().duty(fleet, fleet.machine(name), own);
+  }
+
+  private Promise<Void> carryOut(Duty duty) {
+    if (duty == Duty.CONTINUE) {
+      notes.clear();
+      return Promise.done();
+    }
+    Promise<Void> action =
+        switch (duty) {
+          case HAND_OVER -> change(Kind.FAILOVER);
+          case DROP_BACKUP -> change(Kind.DROP_BACKUP);
+          case ASK_TO_BE_DROPPED -> askToBeDropped();
+          case SAVE -> save();
+          case END, CONTINUE -> end();
+        };
+    return action.then(done -> loop.delay(TICK));
+  }
+
+  /** A claim may never be answered. The next duty then follows from the replica's state. */
+  private Promise<Void> change(Kind kind) {
+    Promise<Void> over = loop.delay(ANSWER);
+    replica
+        .change(kind)
+        .listen(
+            obstacle -> {
+              obstacle.ifPresent(
+                  it ->
+                      notes.onceItLasts(
+                          "WAITING: %s cannot leave this host yet: %s".formatted(name, it)));
+              over.complete(null);
+            },
+            over::fail);
+    return over;
+  }
+
+  private Promise<Void> askToBeDropped() {
+    Optional<HostAndPort> live = fleet.machine(name).holder().address();
+    if (live.isEmpty()) {
+      return Promise.done();
+    }
+    return cluster
+        .order(live.get(), name, Kind.DROP_BACKUP, ANSWER)
+        .handle(
+            report -> Promise.done(),
+            e -> {
+              notes.onceItLasts(
+                  "WAITING: the backup of %s cannot leave yet: %s".formatted(name, e.getMessage()));
+              return Promise.done();
+            });
+  }
+
+  private Promise<Void> save() {
+    savesInStore = store.filter(StoreController::isCurrent).isPresent();
+    return replica
+        .save(savesInStore)
+        .then(ended -> ended ? Promise.done() : loop.delay(SAVE_RETRY));
+  }
+
+  private Promise<Void> end() {
+    endedReplica = true;
+    replica.end();
+    return Promise.done();
+  }
+}

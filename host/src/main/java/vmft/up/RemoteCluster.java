@@ -1,0 +1,98 @@
+package vmft.up;
+
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Duration;
+import java.util.function.Consumer;
+import vmft.channel.HostAndPort;
+import vmft.control.ControlSocket.Request.Kind;
+import vmft.control.Registry;
+import vmft.control.ReplicaReport;
+import vmft.controller.ClusterClient;
+import vmft.controller.Context;
+import vmft.controller.Decisions;
+import vmft.controller.EventLoop;
+import vmft.controller.Observation;
+import vmft.controller.Observer;
+import vmft.controller.Promise;
+import vmft.fleet.Blueprint;
+import vmft.fleet.Fleet;
+import vmft.fleet.Records;
+import vmft.fleet.Records.Write;
+import vmft.run.OfferedMachine;
+import vmft.run.Orders;
+import vmft.tas.TestAndSet.Verdict;
+import vmft.tls.TlsSettings;
+
+/** The real arbiter and the real replicas. Each request is a job of the loop. */
+public record RemoteCluster(EventLoop loop, Registry registry, TlsSettings tls)
+    implements ClusterClient {
+
+  public Context context(Consumer<String> log) {
+    return new Context(loop, this, Decisions.REAL, log);
+  }
+
+  /**
+   * Looks at a machine once, for a caller without a loop; see {@link Observer#observe}.
+   *
+   * @throws IOException with one line if no majority of the hosts answers
+   */
+  public static Observation observe(
+      Registry registry, TlsSettings tls, String name, boolean everything, Duration patience)
+      throws IOException {
+    try (ThreadLoop loop = new ThreadLoop("observer")) {
+      Context context = new RemoteCluster(loop, registry, tls).context(line -> {});
+      return loop.await(() -> new Observer(context, name, false).observe(everything, patience));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted while asking the arbiter");
+    }
+  }
+
+  @Override
+  public String self() {
+    return registry.hosts().self();
+  }
+
+  @Override
+  public Records records() {
+    return registry.records();
+  }
+
+  @Override
+  public String newId() {
+    return MachineFolder.newId();
+  }
+
+  @Override
+  public Promise<Fleet> read() {
+    return loop.call(registry::read);
+  }
+
+  @Override
+  public Promise<Fleet> read(String machine) {
+    return loop.call(() -> registry.read(machine));
+  }
+
+  @Override
+  public Promise<Verdict> attempt(Write write, Duration timeout) {
+    return loop.call(() -> registry.attempt(write, timeout));
+  }
+
+  @Override
+  public Promise<Void> store(Blueprint blueprint) {
+    return loop.run(() -> registry.store(blueprint));
+  }
+
+  @Override
+  public Promise<ReplicaReport> status(HostAndPort replica, Duration patience) {
+    return loop.call(() -> OfferedMachine.status(replica, tls, patience));
+  }
+
+  @Override
+  public Promise<ReplicaReport> order(
+      HostAndPort replica, String machine, Kind kind, Duration patience) {
+    return loop.call(
+        () -> Orders.give(replica, tls, registry.hosts().machine(machine), kind, patience));
+  }
+}

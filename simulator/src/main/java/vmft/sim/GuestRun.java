@@ -1,0 +1,107 @@
+package vmft.sim;
+
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.stream.LongStream;
+import vmft.device.disk.DiskRequest;
+import vmft.device.disk.RemoteDisk.Use;
+import vmft.log.LogEntry.OutputKind;
+import vmft.replay.Output;
+import vmft.sim.Report.Figure;
+import vmft.sim.SimClient.Command;
+import vmft.sim.SimClient.ReplyFrame;
+import vmft.sim.SimClient.RequestFrame;
+import vmft.sim.SimStorage.BlockContent;
+
+/**
+ * One run of a durable machine's guest from its boot on, with its clients. Whatever has left the
+ * machine must stay true, and the guest must read what it has written, wherever it continues.
+ */
+public final class GuestRun {
+  private static final int CLIENTS = 2;
+
+  /** Fleets run for minutes, so this guest's timer is slow. */
+  private static final long TICK_PERIOD = 5_000_000; // 500 ms
+
+  private final EventLog log;
+
+  /** The volume at the boot; null without one. */
+  private final BlockContent[] blocks;
+
+  /** By index. An output that a power cut has kept back leaves a gap. */
+  private final NavigableMap<Long, SimGuest.Stamp> released = new TreeMap<>();
+
+  /** How often each client has been told that its counter went up. */
+  private final long[] confirmed = new long[CLIENTS];
+
+  /**
+   * @param volume null without one
+   */
+  public GuestRun(EventLog log, SimVolume volume) {
+    this.log = log;
+    this.blocks = volume == null ? null : volume.blocks();
+  }
+
+  /**
+   * A machine that is about to boot or to be restored.
+   *
+   * @param onChange learns of each write that the guest requests
+   */
+  public StorableMachine newMachine(
+      LongSupplier clock, SimRandom random, Consumer<DiskRequest> onChange) {
+    DiskDevice disk =
+        blocks == null ? null : new DiskDevice(Use.SEPARATE, new VolumeChecker(blocks, onChange));
+    SimGuest guest = new SimGuest(false, false).tickingEvery(TICK_PERIOD);
+    return new StorableMachine(new SimMachine.Parts(guest, 8, clock, random, disk, List.of()));
+  }
+
+  /** A client adds to a counter of its own, and repeats each request until it is answered. */
+  public byte[] request(SimRandom random) {
+    int client = random.below(CLIENTS);
+    return new RequestFrame(client, confirmed[client], Command.ADD, client).encode();
+  }
+
+  /** How many answers the client with the fewest has got. */
+  public long answers() {
+    return LongStream.of(confirmed).min().orElseThrow();
+  }
+
+  public void onOutput(String host, Output output) {
+    SimGuest.Stamp stamp = OutputChecker.stampOf(output);
+    log.add(host + " releases", stamp.index(), stamp::toString);
+    log.count(Figure.OUTPUTS);
+    SimGuest.Stamp first = released.putIfAbsent(stamp.index(), stamp);
+    Violation.unless(
+        first == null || first.equals(stamp),
+        "outputs continue the history that clients have seen",
+        () -> "%s after %s".formatted(stamp, first));
+    if (output.kind() == OutputKind.FRAME) {
+      onReply(ReplyFrame.parse(output.data()).orElseThrow());
+    }
+  }
+
+  private void onReply(ReplyFrame reply) {
+    Violation.unless(
+        reply.value() == reply.sequence() + 1, "every confirmed write is there", reply::toString);
+    if (reply.sequence() == confirmed[reply.client()]) {
+      confirmed[reply.client()]++;
+      log.count(Figure.REQUESTS);
+    }
+  }
+
+  /** A replica has won the right to continue this run from a store or a file. */
+  public void onContinued(String host, StorableMachine machine) {
+    log.count(Figure.RECOVERIES);
+    if (!released.isEmpty()) {
+      SimGuest.Stamp last = released.lastEntry().getValue();
+      List<SimGuest.Stamp> own = machine.stamps;
+      Violation.unless(
+          own.size() > last.index() && own.get((int) last.index()).equals(last),
+          "a recovered machine has produced every output that has left",
+          () -> "%s has %d outputs, without %s".formatted(host, own.size(), last));
+    }
+  }
+}

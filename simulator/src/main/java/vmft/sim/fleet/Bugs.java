@@ -1,0 +1,31 @@
+package vmft.sim.fleet;
+
+import java.util.List;
+import java.util.Map;
+import vmft.controller.Decisions;
+import vmft.fleet.Fleet;
+import vmft.fleet.Health;
+import vmft.fleet.MachineRecord;
+import vmft.net.Publication;
+import vmft.sim.StoreBug;
+
+/** Tests override one method to plant a bug, and expect a checker to find it. */
+interface Bugs extends Decisions {
+  Bugs NONE = new Bugs() {};
+
+  default Health health(MachineRecord machine, Health.Evidence seen) {
+    return Health.of(machine, seen);
+  }
+
+  default Map<String, List<Publication>> published(Fleet fleet) {
+    return fleet.published();
+  }
+
+  default StoreBug ofStores() {
+    return StoreBug.NONE;
+  }
+
+  default boolean locksAreExclusive() {
+    return true;
+  }
+}

@@ -1,0 +1,116 @@
+package vmft.sim.fleet;
+
+import static vmft.sim.EventQueue.SECOND;
+
+import java.io.IOException;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import vmft.controller.MachineCommand;
+import vmft.controller.Observation;
+import vmft.controller.Promise;
+import vmft.fleet.Blueprint;
+import vmft.fleet.Change;
+import vmft.fleet.Copy;
+import vmft.fleet.Inventory;
+import vmft.fleet.MachineRecord;
+import vmft.fleet.Wish;
+import vmft.sim.fleet.Folder.Disk;
+
+/** An operator's command about one machine: runs a {@link MachineCommand}. */
+final class CommandProcess extends Task implements MachineCommand.Inputs {
+  /** What the operator has typed, and thus agreed to lose. */
+  final Wish typed;
+
+  /** The first copy of the last boot that it has prepared; null if that keeps the current ones. */
+  Disk seed;
+
+  private final Folder folder;
+  private final MachineCommand command;
+
+  private CommandProcess(World world, Node node, String machine, Wish typed) {
+    super(world, node);
+    this.typed = typed;
+    this.folder = world.folder(node, machine);
+    this.command = new MachineCommand(context, machine, folder, this);
+  }
+
+  static void up(World world, Node node, String machine, Wish wish) {
+    world.tell(node, "types: up", machine, wish);
+    new CommandProcess(world, node, machine, wish)
+        .run(
+            it -> it.up(wish, !wish.detach()),
+            () -> {
+              if (!wish.detach()) {
+                var unused = new ReplicaProcess(world, node, machine, true).start();
+              }
+            });
+  }
+
+  /**
+   * @param discards whether the operator agrees to lose the machine's data
+   */
+  static void change(
+      World world,
+      Node node,
+      String verb,
+      String machine,
+      boolean discards,
+      BiFunction<MachineRecord, Boolean, Change> decision) {
+    world.tell(node, "types:", verb, machine, discards ? "--discard" : "");
+    Wish consent = new Wish(Map.of(), Optional.empty(), false, false, discards, Set.of(), false);
+    new CommandProcess(world, node, machine, consent).run(it -> it.change(decision), () -> {});
+  }
+
+  private void run(Function<MachineCommand, Promise<Change>> verb, Runnable then) {
+    afterMillis(1, 40)
+        .then(started -> verb.apply(command))
+        .listen(
+            change -> {
+              world.tell(this, "is done:", change);
+              exit(0);
+              then.run();
+            },
+            this::fail);
+  }
+
+  @Override
+  public Optional<Copy> seed(Change.Boot boot, Inventory local) throws IOException {
+    Blueprint blueprint = boot.next().blueprint();
+    if (typed.guest().isPresent() && !typed.hasOtherGuestThan(blueprint)) {
+      folder.addGuest(blueprint);
+    }
+    Optional<Copy> copy =
+        switch (boot.seed()) {
+          case NONE -> Optional.empty();
+          case OWN_COPY -> Optional.of(folder.ownCopy(blueprint, local));
+          case FRESH -> Optional.of(folder.addCopy(blueprint, new Disk()));
+        };
+    seed = copy.map(it -> folder.life(blueprint).copies.get(it.id())).orElse(null);
+    return copy;
+  }
+
+  @Override
+  public long epochSeconds() {
+    return 1_800_000_000 + now() / SECOND;
+  }
+
+  // The simulated hosts have no separate disks, and have never run an older release.
+
+  @Override
+  public Optional<String> ownDisk() {
+    return Optional.empty();
+  }
+
+  @Override
+  public Optional<Blueprint> ofOlderRelease(Observation seen) {
+    return Optional.empty();
+  }
+
+  @Override
+  public String toString() {
+    return "command@" + node;
+  }
+}

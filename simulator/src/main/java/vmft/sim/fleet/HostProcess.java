@@ -1,0 +1,76 @@
+package vmft.sim.fleet;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import vmft.channel.HostAndPort;
+import vmft.controller.HostController;
+import vmft.controller.Supervisor;
+import vmft.fleet.Fleet;
+import vmft.fleet.HostFacts;
+
+/** {@code vmft host}: runs a {@link HostController} and a {@link Supervisor}. */
+final class HostProcess extends Task implements HostController.Host, Supervisor.Host {
+  final long startedAt;
+
+  /** Whether its gateway has learned which ports to publish. */
+  boolean publishes;
+
+  private final long freeMiB;
+  private final int processors;
+
+  HostProcess(World world, Node node) {
+    super(world, node);
+    startedAt = world.now();
+    freeMiB = 1024L << world.random.below(2);
+    processors = 2 << world.random.below(2);
+    node.service = this;
+    node.draining = false;
+    after(0, () -> Supervisor.prepareRecoveries(this));
+    after(
+        Duration.ZERO,
+        () -> new HostController(context, this, new Supervisor(context, this)).poll());
+  }
+
+  @Override
+  public HostFacts facts() {
+    Optional<HostAndPort> gateway =
+        Optional.of(new HostAndPort(node.name, 7100)).filter(it -> !node.witness);
+    return new HostFacts(true, node.witness, node.draining, freeMiB, gateway);
+  }
+
+  @Override
+  public void publish(Fleet fleet) {
+    publishes = true;
+  }
+
+  @Override
+  public int processors() {
+    return processors;
+  }
+
+  @Override
+  public Folder files(String machine) {
+    return world.folder(node, machine);
+  }
+
+  @Override
+  public List<String> storedMachines() {
+    return node.folders.keySet().stream().filter(it -> files(it).startsWithHost()).toList();
+  }
+
+  @Override
+  public Supervisor.Child launch(String machine) throws IOException {
+    if (node.shuttingDown) {
+      throw new IOException("the host shuts down");
+    }
+    files(machine).startLog();
+    return new ReplicaProcess(world, node, machine, false).start();
+  }
+
+  @Override
+  public String toString() {
+    return "host@" + node;
+  }
+}

@@ -1,0 +1,289 @@
+package vmft.sim.fleet;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import vmft.channel.HostAndPort;
+import vmft.control.ControlSocket.Request.Kind;
+import vmft.control.ReplicaReport;
+import vmft.controller.LocalReplica;
+import vmft.controller.Promise;
+import vmft.controller.ReplicaLifecycle;
+import vmft.fleet.Blueprint;
+import vmft.fleet.Blueprint.Storage;
+import vmft.fleet.Copy;
+import vmft.fleet.Fleet;
+import vmft.fleet.NextStep;
+import vmft.fleet.Reach;
+import vmft.fleet.Records.Reliance;
+import vmft.fleet.Records.Write;
+import vmft.protocol.ReplicaState;
+import vmft.run.ReplicaEnd;
+import vmft.sim.fleet.Folder.Disk;
+import vmft.sim.fleet.Folder.Ledger;
+import vmft.sim.fleet.Folder.Saved;
+import vmft.tas.TestAndSet.Verdict;
+
+/** A simulated replica, as its controllers and the checkers see it. */
+abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
+  final ReplicaProcess process;
+  final ReplicaLifecycle lifecycle;
+  final World world;
+  final Node node;
+  final Truth truth;
+  final Blueprint blueprint;
+
+  /** Its copy or the shared disk; null without one. */
+  Disk disk;
+
+  /** The writes that it continues; null without a disk. */
+  Ledger ledger;
+
+  /** The other replica of its term; null if there is none. */
+  SimReplica partner;
+
+  /** What it has saved; null until it has. */
+  Saved saved;
+
+  ReplicaState state = ReplicaState.PAIRING;
+  long term;
+
+  /** The number of the last write in its memory. */
+  long memory;
+
+  boolean crashed;
+  private HostAndPort address;
+  private final Promise<ReplicaEnd> ended = new Promise<>();
+
+  SimReplica(ReplicaProcess process, ReplicaLifecycle lifecycle) {
+    this.process = process;
+    this.lifecycle = lifecycle;
+    this.world = process.world;
+    this.node = process.node;
+    this.truth = process.truth;
+    this.blueprint = lifecycle.seen().blueprint();
+  }
+
+  /** Takes the first turn, after the replica has won its first term. */
+  abstract void goLive();
+
+  /**
+   * @return false if the live replica turns it away
+   */
+  abstract boolean join(SimReplica live);
+
+  /** The guest switches its machine off. */
+  abstract void powerOff();
+
+  /** The replica has ended, or its process has died. */
+  void close() {}
+
+  // ---- from loading to the end -----------------------------------------------------------------
+
+  final Promise<ReplicaEnd> run() {
+    return process
+        .afterMillis(10, 1500)
+        .then(over -> process.run(this::load))
+        .then(over -> process.afterMillis(1, 500))
+        .then(over -> begin())
+        .then(
+            begun -> {
+              if (!begun) {
+                state = ReplicaState.HALTED;
+                close();
+                return Promise.failed(new IOException("another host was first"));
+              }
+              onStarted();
+              return ended;
+            });
+  }
+
+  final void load() throws IOException {
+    lifecycle.load(this);
+    address = world.listen(this);
+    truth.replicas.put(lifecycle.holder().replica(), this);
+  }
+
+  private Promise<Boolean> begin() {
+    if (lifecycle.step() instanceof NextStep.Join join) {
+      return Promise.of(
+          world.replicaAt(node, join.live(), truth.name).filter(this::join).isPresent());
+    }
+    return lifecycle
+        .claimStart(claimant())
+        .map(
+            won -> {
+              if (won) {
+                term = lifecycle.seen().machine().term() + 1;
+                goLive();
+              }
+              return won;
+            });
+  }
+
+  final void onStarted() {
+    process.replica = this;
+    lifecycle.onStarted(this);
+  }
+
+  final void become(ReplicaState next) {
+    state = next;
+    world.tell(process, lifecycle.holder().replica(), "is", next, "in term", term);
+  }
+
+  /** Closing the disk takes a moment. */
+  final void finish(ReplicaState last) {
+    become(last);
+    ReplicaEnd end = new ReplicaEnd(status(), 0, false);
+    close();
+    process.replica = null;
+    process.afterMillis(1, 300).listen(over -> ended.complete(end), ended::fail);
+  }
+
+  final Promise<Verdict> claim(long number, Duration timeout) {
+    Write claim =
+        process.records().claim(lifecycle.seen().machine(), number, claimant(), Reliance.NOTHING);
+    return process.attempt(claim, timeout);
+  }
+
+  final String claimant() {
+    return lifecycle.holder().text() + " " + address;
+  }
+
+  // ---- files -----------------------------------------------------------------------------------
+
+  @Override
+  public void fetch(HostAndPort live) throws IOException {
+    partner = world.replicaAt(node, live, truth.name).orElseThrow(() -> world.silence);
+    process.folder.addGuest(blueprint);
+  }
+
+  final void open(Optional<Copy> copy) throws IOException {
+    disk = blueprint.sharedDisk().map(truth::sharedDisk).orElse(null);
+    if (copy.isPresent()) {
+      disk = find(process.folder.life(blueprint).copies, copy.get().id());
+    }
+    ledger = disk == null ? null : disk.ledger;
+  }
+
+  final Saved resume(String savedBy) throws IOException {
+    Saved file = find(process.folder.life(blueprint).saved, savedBy);
+    memory = file.memory();
+    return file;
+  }
+
+  private static <T> T find(Map<String, T> files, String id) throws IOException {
+    return Optional.ofNullable(files.get(id))
+        .orElseThrow(() -> new IOException(id + " is missing"));
+  }
+
+  final void writeMemory(DurableReplica.Image image) {
+    Folder.Life life = process.folder.change(blueprint.life());
+    saved = new Saved(memory, image);
+    life.unfinished = saved;
+  }
+
+  /** Whether the machine can continue from this host's files. */
+  boolean hasMemoryOnDisk() {
+    return saved != null
+        && world.folder(node, truth.name).life(blueprint).saved.containsValue(saved);
+  }
+
+  @Override
+  public final void pruneGuests() {
+    process.folder.life(blueprint).guests.retainAll(Set.of(Folder.guestOf(blueprint)));
+  }
+
+  // ---- what has really been written ------------------------------------------------------------
+
+  /** The live replica has accepted this one, and begins to overwrite its copy. */
+  final void pairWith(SimReplica live) {
+    partner = live;
+    live.partner = this;
+    term = live.term;
+    ledger = live.ledger;
+    if (blueprint.storage() == Storage.COPIES) {
+      disk.content = Disk.TORN;
+      disk.synced = false;
+      truth.afterDeletion(process.folder);
+    }
+  }
+
+  /** This replica has got the memory and the disk of its partner. */
+  final void onCopied() {
+    memory = partner.memory;
+    if (blueprint.storage() == Storage.COPIES) {
+      disk.ledger = partner.disk.ledger;
+      disk.content = partner.disk.content;
+      disk.synced = true;
+    }
+    truth.onProtected(this);
+  }
+
+  /** A client is told of a write, once every replica has it. */
+  final void acknowledge() {
+    long number = world.nextNumber();
+    boolean both = state == ReplicaState.PRIMARY;
+    for (SimReplica it : both ? List.of(this, partner) : List.of(this)) {
+      it.memory = number;
+      if (it.disk != null) {
+        it.disk.content = number;
+      }
+    }
+    truth.onAcknowledged(this, number, both);
+  }
+
+  // ---- as others see it ------------------------------------------------------------------------
+
+  final boolean isAlive() {
+    return process.isAlive() && !state.isFinal();
+  }
+
+  final boolean answers(Node from) {
+    return process.replica == this && process.runs() && from.reaches(node);
+  }
+
+  /** Whether the machine could go on from its memory. */
+  final boolean hasMachine() {
+    return isAlive() && state != ReplicaState.PAIRING && state != ReplicaState.JOINING;
+  }
+
+  final ReplicaReport report() {
+    String machine = process.records().key(truth.name).name();
+    Reach reach = new Reach(true, List.of(), null, storeReport());
+    return new ReplicaReport(
+        null, 0, machine, 0, null, null, null, false, 0, null, status(), reach, null, null);
+  }
+
+  final boolean obeys(String machine, Kind order) {
+    if (machine.equals(truth.name)) {
+      process.after(0, order == Kind.LOOK ? lifecycle::onNews : () -> change(order));
+    }
+    return machine.equals(truth.name);
+  }
+
+  @Override
+  public final HostAndPort address() {
+    return address;
+  }
+
+  /** The checkers derive from the network which gateways a replica reaches. */
+  @Override
+  public final void useGateways(Fleet fleet) {}
+
+  @Override
+  public boolean isSaved() {
+    return saved != null;
+  }
+
+  @Override
+  public final void end() {
+    if (isAlive()) {
+      truth.onOrderlyEnd(this);
+      finish(ReplicaState.HALTED);
+    }
+  }
+}
