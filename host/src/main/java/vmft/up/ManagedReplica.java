@@ -14,6 +14,7 @@ import vmft.controller.ClusterClient;
 import vmft.controller.LocalReplica;
 import vmft.controller.ReplicaLifecycle;
 import vmft.core.Daemon;
+import vmft.core.DurableFile;
 import vmft.core.Failure;
 import vmft.core.MachineId;
 import vmft.core.Term;

@@ -285,6 +285,11 @@ final class DurableReplica extends SimReplica {
 
   void onOutput(Output output) {
     run.onOutput(node.name, output);
+    Consumer<Node> fault = world.onNextOutput;
+    if (fault != null) {
+      world.onNextOutput = null;
+      world.queue.after(0, () -> fault.accept(node));
+    }
     // An old primary may release what its successor has released long ago.
     if (state.isUnprotected() || (state == ReplicaState.PRIMARY && truth.isHeldBy(this))) {
       acknowledge();

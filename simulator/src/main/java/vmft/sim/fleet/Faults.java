@@ -63,7 +63,8 @@ final class Faults {
     long duration = random.between(SECOND / 2, 15 * SECOND);
     int kind = random.below(14);
     switch (kind) {
-      case 0, 1 -> blackout();
+      case 0 -> blackout();
+      case 1 -> world.onNextOutput = this::blackoutThatOutlastsTurns;
       case 2, 3, 4 -> crashInWrite(node, this::blackout);
       case 5 -> world.nodes.forEach(it -> crashInWrite(it, () -> interruptRecovery(it)));
       case 6 -> crashInWrite(node, () -> world.queue.after(aWhile(), () -> start(node)));
@@ -119,6 +120,14 @@ final class Faults {
     }
   }
 
+  /** One host returns so late that another one continues its machines. */
+  private void blackoutThatOutlastsTurns(Node late) {
+    if (!healed && late.powered) {
+      cutPower(late, 60 * SECOND);
+      blackout();
+    }
+  }
+
   private void everyHost(long within, Consumer<Node> fault) {
     for (Node node : world.nodes) {
       world.queue.after(
@@ -132,10 +141,14 @@ final class Faults {
   }
 
   private void cutPower(Node node) {
+    cutPower(node, aWhile() * (random.chance(25) ? 3 : 1));
+  }
+
+  private void cutPower(Node node, long duration) {
     if (node.powered) {
       begin(node, "loses power");
       node.cutPower();
-      world.queue.after(aWhile() * (random.chance(25) ? 3 : 1), () -> start(node));
+      world.queue.after(duration, () -> start(node));
     }
   }
 

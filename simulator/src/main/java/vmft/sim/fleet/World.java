@@ -44,6 +44,9 @@ final class World {
   /** The process that takes a step; null between steps. */
   Task running;
 
+  /** A fault that strikes when a durable machine has just answered; it gets that host. */
+  Consumer<Node> onNextOutput;
+
   /**
    * @param story receives every event; null if nobody reads it
    */

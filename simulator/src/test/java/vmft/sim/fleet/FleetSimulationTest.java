@@ -44,16 +44,6 @@ class FleetSimulationTest {
         .allMatch(Report::passed);
   }
 
-  /**
-   * A dead host under a new leader; a host that loses its files right after it has saved a machine;
-   * starts whose machine or host is removed at that moment; a boot from an incomplete copy.
-   */
-  @Test
-  void rareSeedsPass() {
-    assertThat(LongStream.of(1228, 29646, 29809, 45492, 50916).mapToObj(FleetSimulationTest::run))
-        .allMatch(Report::passed);
-  }
-
   @Test
   void seedDeterminesTheStory() {
     List<String> first = new ArrayList<>();

@@ -16,9 +16,6 @@ class StoreSimulationTest {
   private static final int SEEDS = 150;
   private static final int SEEDS_FOR_A_BUG = 5_000;
 
-  /** Seeds that show the rarer bugs; they are tried first. */
-  private static final long[] TELLING_SEEDS = {0, 1, 3, 4, 63, 121, 163};
-
   @Test
   void durableMachineKeepsItsPromiseUnderEveryKindOfFault() {
     List<Report> reports =
@@ -40,14 +37,6 @@ class StoreSimulationTest {
   }
 
   @Test
-  void fullCheckpointThatIsDeletedBeforeItGetsItsNameOnlyLetsTheStoreLapse() {
-    Report report = FleetSimulation.run(49_209, Focus.STORES, null);
-
-    assertThat(report.passed()).isTrue();
-    assertThat(report.count(Figure.LAPSES)).isPositive();
-  }
-
-  @Test
   void seedDeterminesTheRun() {
     assertThat(FleetSimulation.run(7, Focus.STORES, null).hash())
         .isEqualTo(FleetSimulation.run(7, Focus.STORES, null).hash());
@@ -64,7 +53,7 @@ class StoreSimulationTest {
           }
         };
     assertThat(
-            LongStream.concat(LongStream.of(TELLING_SEEDS), LongStream.range(0, SEEDS_FOR_A_BUG))
+            LongStream.range(0, SEEDS_FOR_A_BUG)
                 .anyMatch(seed -> !FleetSimulation.run(seed, Focus.STORES, planted, null).passed()))
         .isTrue();
   }
