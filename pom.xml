@@ -92,7 +92,7 @@
     <!-- How many classes of a module are tested at once. Most tests compute on one core, or wait. -->
     <test.processes>2</test.processes>
     <!-- Tags of the tests that ./vmft test leaves out; see "Tests" in CONTRIBUTING.md. -->
-    <test.without>end-to-end,campaign,slow</test.without>
+    <test.without>end-to-end,campaign</test.without>
     <!-- JVM options of the tests. Few of them run for long enough to repay what C2 costs. -->
     <test.jvm.options>-Xshare:auto -XX:+UseSerialGC -XX:TieredStopAtLevel=1</test.jvm.options>
     <!-- What the JDK in use asks for besides: see the profiles. -->

@@ -201,8 +201,7 @@ test_one() {
   maven --no-transfer-progress -Dvmft.quick -pl "$modules" -am -Dsurefire.failIfNoSpecifiedTests=false -Dtest.without=none \
     test -Dtest="$1" "${@:2}" \
     9<&- || return
-  # Maven cannot insist on a match, because the modules before this one have none.
-  [[ -n $(test_reports | xargs -0r grep -l '<testcase ') ]] || fail 2 "no test matches '$1'; check the name of the method"
+  require_some_test "no test matches '$1'; check the name of the method"
   report_skipped_tests
 }
 
@@ -236,7 +235,20 @@ test_end_to_end() {
   for part in guests shim java; do
     is_fresh "$part" || build "$part"
   done
-  test_jars -Dvmft.quick -Dgroups=end-to-end -Dtest.without=campaign -Dtest.processes=1 verify "$@"
+  # Maven starts no JVM for a module without one of the included classes. -Dtest overrides them.
+  test_jars -Dvmft.quick -Dgroups=end-to-end -Dtest.without=campaign -Dtest.processes=1 \
+    -Dsurefire.includes="$(end_to_end_classes)" -Dsurefire.failIfNoSpecifiedTests=false verify "$@" || return
+  require_some_test "no end-to-end test matches '${*}'; check the name, and that the test has that tag"
+}
+
+# The classes with end-to-end tests, separated by commas.
+end_to_end_classes() {
+  grep -rlF --include='*Test.java' '@Tag("end-to-end")' "$VMFT_HOME"/*/src | sed 's|.*/src/test/java/||' | paste -sd,
+}
+
+# require_some_test MESSAGE: Maven cannot insist on a match, because some modules have none.
+require_some_test() {
+  [[ -n $(test_reports | xargs -0r grep -l '<testcase ') ]] || fail 2 "$1"
 }
 
 # test_jars MAVEN-ARGUMENT...: the processes of these tests use the jars of the last build, and their archive of classes.

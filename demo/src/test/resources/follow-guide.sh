@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# follow-guide.sh GUIDE VMFT FOLDER: does what a guide says, on the hosts of tools/lab.
+# follow-guide.sh VMFT FOLDER GUIDE...: does what the guides say, on the hosts of tools/lab.
 #
 # The guide's commands are indented and begin with the host: "a$ ./vmft status". The lines below a command are output that must
 # appear; … stands for anything. A command without output must end successfully. Commands without a prompt are not run.
 set -euo pipefail
 shopt -s extglob
 
-GUIDE=$1 VMFT=$2 FOLDER=$3
+VMFT=$1 FOLDER=$2
 PATIENCE=240 # seconds for each line of output; Linux boots slowly on a busy computer
 
 # install HOST: a new host has vmft and nothing else. Its own name leads to 127.0.1.1, as on Debian.
@@ -66,7 +66,7 @@ kill_host() {
 run() {
   finish
   last=("$@")
-  printf '%s$ %s\n' "$1" "$2"
+  printf '[%d s] %s$ %s\n' "$SECONDS" "$1" "$2"
   silent=yes
   output=$(mktemp "$FOLDER/output-XXXX")
   case $2 in
@@ -95,6 +95,7 @@ expect() {
   silent=no
   until [[ $(tr -d '\0' <"$output") == *${1//…/*}* ]]; do
     if [[ $ended == yes && ${last[1]} =~ ^(./vmft\ (status|logs|disk info)|curl) ]]; then
+      sleep 1          # each attempt takes a core from the hosts
       run "${last[@]}" # a query: a change may take some seconds, and a busy host may answer too late
       silent=no ended=no
     fi
@@ -118,5 +119,5 @@ while IFS= read -r line; do
   elif [[ $block == yes ]]; then
     expect "${line#"${line%%[^ ]*}"}"
   fi
-done <"$GUIDE"
+done < <(cat "${@:3}")
 finish

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,6 +22,7 @@ final class HostCommandTest {
   @TempDir private Path folder;
 
   @Test
+  @Tag("end-to-end")
   void removedHostEndsAndTheOthersUpdateTheirLists() throws Exception {
     try (TestHosts hosts = new TestHosts(folder, "a", "b", "c");
         Registry records = hosts.records()) {

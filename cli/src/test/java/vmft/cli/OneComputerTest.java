@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -40,12 +41,13 @@ class OneComputerTest {
     kill(processes());
   }
 
+  /** The folder example of README.md, with busybox for Python. */
   @Test
   @Tag("end-to-end")
   void durableServiceKeepsItsDataThroughEveryKillAndStop() throws Exception {
     Files.writeString(Files.createDirectory(folder.resolve("www")).resolve("index.html"), "hello");
     int port = FreePorts.next();
-    String service = "web --copy www:/www --memory 192";
+    String service = "web --copy www:/www --env TOKEN=hush-hush --memory 192";
     String up =
         "up %s --volume /data:32M --publish %d:80 --durable --detach -- httpd -f -h /www"
             .formatted(service, port);
@@ -54,18 +56,42 @@ class OneComputerTest {
         .filteredOn(it -> !isMemoryKeeper(it))
         .as("the hosts and two replicas")
         .hasSize(3);
-    assertThat(computer.run(0, "status web")).contains("PROTECTED", "loss of a process only");
-    String boot = exec("echo first >/data/log; cat /proc/sys/kernel/random/boot_id");
+    String boot = exec("cat /proc/sys/kernel/random/boot_id");
 
-    for (String role : List.of("PRIMARY", "BACKUP")) {
-      kill(List.of(awaitProtected("web", role)));
-      exec("echo " + role + " >>/data/log");
-      assertThat(get(port)).isEqualTo("hello");
-    }
+    Computer.Command waiting =
+        computer
+            .start(
+                "exec web -- sh -c",
+                "echo $TOKEN >/data/log; echo 0; until [ -e /tmp/go ]; do sleep 0.1; done; seq 30000; exit 7")
+            .endInput()
+            .awaitOutput("0");
+    kill(List.of(awaitProtected("web", "PRIMARY")));
+    assertThat(exec("touch /tmp/go; echo primary >>/data/log; cat /data/log").lines())
+        .containsExactly("hush-hush", "primary");
+    assertThat(waiting.awaitExit(7).lines())
+        .containsExactlyElementsOf(
+            IntStream.rangeClosed(0, 30_000).mapToObj(Integer::toString).toList());
+    assertThat(get(port)).isEqualTo("hello");
+
+    kill(List.of(awaitProtected("web", "BACKUP")));
+    assertThat(exec("echo backup >>/data/log; cat /data/log").lines())
+        .containsExactly("hush-hush", "primary", "backup");
+    assertThat(get(port)).isEqualTo("hello");
+    awaitProtected("web", "PRIMARY");
+    String shown =
+        computer.run(0, "status web")
+            + computer.run(0, "status --json")
+            + computer.run(0, "logs web");
+    assertThat(shown)
+        .contains("PROTECTED", "loss of a process only", "its service is running", "vmft: ready")
+        .doesNotContain("hush");
+
     kill(processes());
     assertThat(computer.run(0, "status web")).contains("does NOT ANSWER", "./vmft start web");
     computer.run(0, "start web");
-    assertThat(exec("cat /proc/sys/kernel/random/boot_id")).as("its memory").isEqualTo(boot);
+    assertThat(exec("cat /proc/sys/kernel/random/boot_id /data/log"))
+        .as("its memory and its data")
+        .isEqualTo(boot + "hush-hush\nprimary\nbackup\n");
     assertThat(get(port)).isEqualTo("hello");
     computer.run(0, "snapshot web past.vm --at -1s");
     assertThat(folder.resolve("past.vm.volume")).isNotEmptyFile();
@@ -73,10 +99,14 @@ class OneComputerTest {
 
     computer.run(0, "stop web");
     assertThat(computer.run(0, "status web")).contains("web is STOPPED");
-    computer.run(0, "run " + service + " -- sh -c", "echo alone >>/data/log");
+    computer
+        .start("run " + service + " --volume /volume:64M -- true")
+        .awaitMessage("write --volume /data:64M")
+        .awaitExit(2);
+    computer.run(3, "run " + service + " -- sh -c", "echo alone >>/data/log; exit 3");
     computer.run(0, "start web");
     assertThat(exec("cat /data/log").lines())
-        .containsExactly("first", "PRIMARY", "BACKUP", "alone");
+        .containsExactly("hush-hush", "primary", "backup", "alone");
   }
 
   @Test

@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,6 +26,7 @@ import vmft.tls.TlsSettings;
 
 /** The same command on all hosts, whatever happens to them. */
 @Timeout(3600)
+@Tag("end-to-end")
 final class UpCommandTest {
   private static final String[] NAMES = {"a", "b", "c", "d", "e"};
 

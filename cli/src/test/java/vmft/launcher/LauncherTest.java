@@ -358,6 +358,9 @@ class LauncherTest {
   @Test
   void endToEndTestsRunOneAtATimeOnTheLastBuild() throws Exception {
     machine.withAllTools("17.0.1");
+    Path tests = Files.createDirectories(machine.clone.resolve("demo/src/test/java/vmft"));
+    Files.writeString(tests.resolve("PairTest.java"), "@Tag(\"end-to-end\") class PairTest {}");
+    Files.writeString(tests.resolve("UnitTest.java"), "class UnitTest {}");
     assertThat(machine.vmft("test").exit()).isZero();
     int earlierCalls = machine.callsOf("mvn").size();
 
@@ -369,8 +372,13 @@ class LauncherTest {
         .last()
         .asString()
         .contains(" -Dgroups=end-to-end ", " -Dtest.processes=1 ")
+        .contains(" -Dsurefire.includes=vmft/PairTest.java ")
         .doesNotContain(" -T ")
         .endsWith(" verify -Dvmft.seed=2");
+
+    Result none = machine.tool("mvn", "").vmft("test", "--end-to-end", "-Dtest=UnitTest");
+    assertThat(none.exit()).isEqualTo(2);
+    assertThat(none.err()).contains("no end-to-end test matches '-Dtest=UnitTest'");
   }
 
   @Test

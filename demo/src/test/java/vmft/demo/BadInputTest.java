@@ -10,6 +10,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.cluster.Cluster;
@@ -79,6 +80,7 @@ class BadInputTest {
   }
 
   @Test
+  @Tag("end-to-end")
   void whatAReplicaRefusesIsAUsageErrorOfItsCommand() throws Exception {
     Path disk = Files.write(folder.resolve("d.qcow2"), new byte[] {'Q', 'F', 'I', (byte) 0xfb});
     Files.write(disk, new byte[65_532], StandardOpenOption.APPEND);
@@ -103,6 +105,7 @@ class BadInputTest {
   }
 
   @Test
+  @Tag("end-to-end")
   void primaryIsToldWhyItDoesNotPair() throws Exception {
     try (TestCluster test = new TestCluster(folder);
         Pair pair = test.startFirst(new Pair.Settings("kv"))) {

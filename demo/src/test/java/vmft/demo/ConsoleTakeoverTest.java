@@ -20,6 +20,7 @@ import vmft.cli.JavaCommand;
 import vmft.cluster.Pair;
 
 /** {@code vmft console} at a real pair whose primary is killed. */
+@Tag("end-to-end")
 class ConsoleTakeoverTest {
   private static final int LINES = 300;
   private static final int KILLED_AFTER = 100;
@@ -44,7 +45,6 @@ class ConsoleTakeoverTest {
   }
 
   @Test
-  @Tag("slow")
   void virtioSessionSurvivesFailoverWithEveryByteSeenAndTypedOnce() throws Exception {
     typeThroughFailover("virtio");
   }

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 import vmft.cli.JavaCommand;
 
 /** Runs {@code vmft demo shop} in tools/lab. */
-@Tag("slow")
+@Tag("campaign")
 class DemoShopTest {
   private static final Path HOME = Path.of("..").toAbsolutePath().normalize();
 

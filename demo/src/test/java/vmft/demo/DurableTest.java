@@ -25,6 +25,7 @@ import vmft.protocol.ReplicaState;
 import vmft.store.SnapshotFile;
 
 /** A durable machine on three local hosts, with the commands that operators type. */
+@Tag("end-to-end")
 class DurableTest {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final List<String> HOSTS = List.of("a", "b", "c");
@@ -88,7 +89,7 @@ class DurableTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("campaign")
   void backupsStoreServesWhenThePrimarysIsDamagedAndKeepsThePast() throws Exception {
     List<String> up = List.of("up", "bank", "--durable", "--volume=/data:16M");
     try (LocalHosts hosts = new LocalHosts(folder, HOSTS)) {
@@ -133,7 +134,7 @@ class DurableTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("campaign")
   void laterReleaseTakesOverAndOnlyItReplaysItsLog() throws Exception {
     List<String> up = List.of("up", "kv", "--durable");
     try (LocalHosts hosts = new LocalHosts(folder, HOSTS)) {
@@ -172,7 +173,7 @@ class DurableTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("campaign")
   void statusNamesAStoreWhoseFolderIsGone() throws Exception {
     List<String> up = List.of("up", "kv", "--durable");
     try (LocalHosts hosts = new LocalHosts(folder, HOSTS)) {

@@ -27,6 +27,7 @@ import vmft.replica.Milestone;
  * Faults at random moments in the traffic of real processes. A failing run prints its seed; {@code
  * ./vmft test FailoverTest -Dvmft.kills=100} kills a hundred times.
  */
+@Tag("end-to-end")
 class FailoverTest {
   private static final int KILLS = Integer.getInteger("vmft.kills", 2);
   private static final long SEED = Long.getLong("vmft.seed", 20_100);
@@ -57,7 +58,6 @@ class FailoverTest {
   }
 
   @Test
-  @Tag("slow")
   void newBackupJoinsAfterEachFailure() throws Exception {
     try (Pair pair = cluster.startPair("kv");
         KvWorkload clients = cluster.attachClients(4, SEED)) {
@@ -73,7 +73,6 @@ class FailoverTest {
   }
 
   @Test
-  @Tag("slow")
   void frozenPrimaryHaltsUnheardAfterThawing() throws Exception {
     Scenario.Result result = cluster.run(Fault.FREEZE, timing(new Random(SEED)), SEED);
     assertProved(result, "freeze");
@@ -81,7 +80,6 @@ class FailoverTest {
   }
 
   @Test
-  @Tag("slow")
   void machineMovesWhenItsPrimaryLosesTheClients() throws Exception {
     try (Pair pair =
         cluster.startFirst(new Pair.Settings("kv", Relay.linksIf(true), false, List.of()))) {
@@ -104,25 +102,20 @@ class FailoverTest {
     assertThat(result.survivor()).isEqualTo("backup");
   }
 
-  /** Without hosts, because the description of a machine names one engine. */
   @Test
-  @Tag("slow")
   void backupOnAnotherEngineTakesOver() throws Exception {
-    try (TestCluster parts = new TestCluster(folder.resolve("engines"))) {
-      for (List<String> engines : List.of(List.of("jit", "unicorn"), List.of("unicorn", "jit"))) {
-        try (Pair pair = parts.startMixedPair("kv", engines.get(0), engines.get(1));
-            KvWorkload clients = parts.attachClients(4, SEED)) {
-          awaitAnswers(pair, clients);
-          pair.primary().kill();
-          assertThatBackupContinues(pair, clients);
-        }
+    for (List<String> engines : List.of(List.of("jit", "unicorn"), List.of("unicorn", "jit"))) {
+      try (Pair pair = cluster.startMixedPair("kv", engines.get(0), engines.get(1));
+          KvWorkload clients = cluster.attachClients(4, SEED)) {
+        awaitAnswers(pair, clients);
+        pair.primary().kill();
+        assertThatBackupContinues(pair, clients);
       }
     }
   }
 
   /** The guest reports a failure if one of its harts has lost its place. */
   @Test
-  @Tag("slow")
   void severalHartsContinueOnTheBackup() throws Exception {
     try (Pair pair = cluster.startPair("harts", "--smp", "4", "--digest-every", "100000")) {
       TestCluster.await("the machine is protected", pair::isProtected);

@@ -6,51 +6,120 @@ import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashMap;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** docs/FAILURE_MODES.md names a test for each failure; the tests must exist. */
+/** Each row of docs/FAILURE_MODES.md cites a test that CI runs, or names a campaign. */
 class FailureModesDocumentTest {
   private static final Path ROOT = Path.of("..");
-  private static final Pattern TEST_NAME = Pattern.compile("`([A-Z]\\w+Test)#(\\w+)`");
+  private static final Pattern CITED_TEST = Pattern.compile("`([A-Z]\\w+Test(?:#\\w+)?)`");
+  private static final Pattern CITED_CAMPAIGN = Pattern.compile("campaign `([^`]+)`");
+  private static final Pattern TEST_ANNOTATION =
+      Pattern.compile("@(Test|ParameterizedTest|RepeatedTest)\\b");
+  private static final Pattern METHOD = Pattern.compile("(?m)^  (?:\\w+ )*void (\\w+)\\(");
+  private static final Pattern CLASS = Pattern.compile("(?m)^(?:\\w+ )*class ");
+  private static final Pattern TAG = Pattern.compile("(?m)^ *@Tag\\(\"([^\"]+)\"\\)");
 
-  @Test
-  void everyNamedTestExists() throws IOException {
-    String document = Files.readString(ROOT.resolve("docs/FAILURE_MODES.md"));
-    List<MatchResult> named = TEST_NAME.matcher(document).results().toList();
-    assertThat(named).isNotEmpty();
-    Map<String, Path> sources = testSources();
-    for (MatchResult test : named) {
-      assertThat(sources).containsKey(test.group(1));
-      assertThat(Files.readString(sources.get(test.group(1))))
-          .as(test.group())
-          .containsPattern("@Test\\s+(?:@Tag\\S+\\s+)?void " + test.group(2) + "\\(");
+  /**
+   * @param tags its own, and those of its class
+   */
+  private record TestMethod(String className, String name, List<String> tags) {
+    boolean isNamedBy(String citation) {
+      return citation.equals(className) || citation.equals(className + "#" + name);
+    }
+
+    boolean isCampaign() {
+      return tags.contains("campaign");
     }
   }
 
-  private static Map<String, Path> testSources() throws IOException {
-    Map<String, Path> sources = new HashMap<>();
+  private static final List<TestMethod> TESTS = new ArrayList<>();
+  private static String document;
+  private static String campaigns;
+
+  @BeforeAll
+  static void readSources() throws IOException {
+    document = Files.readString(ROOT.resolve("docs/FAILURE_MODES.md"));
+    campaigns =
+        Files.readString(ROOT.resolve("CONTRIBUTING.md"))
+            .split("\n## Campaigns\n", -1)[1]
+            .split("\n## ", -1)[0];
     try (DirectoryStream<Path> modules = Files.newDirectoryStream(ROOT)) {
       for (Path module : modules) {
-        Path tests = module.resolve("src/test/java");
-        if (Files.isDirectory(tests)) {
-          addSources(tests, sources);
+        Path sources = module.resolve("src/test/java");
+        if (Files.isDirectory(sources)) {
+          try (Stream<Path> files = Files.walk(sources)) {
+            for (Path file : files.filter(it -> it.toString().endsWith("Test.java")).toList()) {
+              addTests(file);
+            }
+          }
         }
       }
     }
-    return sources;
   }
 
-  private static void addSources(Path tests, Map<String, Path> sources) throws IOException {
-    try (Stream<Path> files = Files.walk(tests)) {
-      files
-          .filter(Files::isRegularFile)
-          .forEach(file -> sources.put(file.getFileName().toString().replace(".java", ""), file));
+  /** The format check guarantees the indentation, and the blank line before each member. */
+  private static void addTests(Path file) throws IOException {
+    String className = file.getFileName().toString().replace(".java", "");
+    String source = Files.readString(file);
+    Matcher header = CLASS.matcher(source);
+    String classHeader = header.find() ? source.substring(0, header.start()) : "";
+    for (Matcher method = METHOD.matcher(source); method.find(); ) {
+      int start = Math.max(source.lastIndexOf("\n\n", method.start()), classHeader.length());
+      String annotations = source.substring(start, method.start());
+      if (TEST_ANNOTATION.matcher(annotations).find()) {
+        TESTS.add(new TestMethod(className, method.group(1), find(TAG, classHeader + annotations)));
+      }
     }
+  }
+
+  @Test
+  void everyCitedTestExists() {
+    assertThat(find(CITED_TEST, document))
+        .isNotEmpty()
+        .filteredOn(cited -> TESTS.stream().noneMatch(test -> test.isNamedBy(cited)))
+        .as("cited tests that do not exist")
+        .isEmpty();
+  }
+
+  @Test
+  void everyRowCitesATestThatCiRunsOrNamesACampaign() {
+    List<String> rows =
+        document
+            .lines()
+            .filter(line -> line.startsWith("| ") && !line.endsWith("| test |"))
+            .toList();
+
+    assertThat(rows)
+        .isNotEmpty()
+        .filteredOn(row -> !isProof(row.substring(row.lastIndexOf(" | "))))
+        .as("rows without a test that CI runs, and without a campaign of CONTRIBUTING.md")
+        .isEmpty();
+  }
+
+  private static boolean isProof(String cell) {
+    return find(CITED_CAMPAIGN, cell).stream().anyMatch(campaigns::contains)
+        || find(CITED_TEST, cell).stream()
+            .anyMatch(
+                cited -> TESTS.stream().anyMatch(it -> it.isNamedBy(cited) && !it.isCampaign()));
+  }
+
+  @Test
+  void everyTestRunsInCiOrHasARowAmongTheCampaigns() {
+    assertThat(TESTS.stream().flatMap(test -> test.tags().stream()).distinct())
+        .isSubsetOf("end-to-end", "campaign");
+    assertThat(TESTS)
+        .filteredOn(test -> test.isCampaign() && !campaigns.contains(test.className()))
+        .as("campaigns that CONTRIBUTING.md does not list")
+        .isEmpty();
+  }
+
+  private static List<String> find(Pattern pattern, String text) {
+    return pattern.matcher(text).results().map(found -> found.group(1)).toList();
   }
 }

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.cluster.Pair;
@@ -18,6 +19,7 @@ import vmft.event.Event;
 import vmft.replica.Milestone;
 
 /** Guests that power off, crash or reboot, by commands at the console of a real pair. */
+@Tag("end-to-end")
 class GuestEndsTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
@@ -95,6 +97,8 @@ class GuestEndsTest {
       expectEnd(pair, exitCode);
       assertThat(crashReport(pair.primary())).isEmpty();
       assertThat(crashReport(pair.backup())).isEmpty();
+      assertThat(pair.console("primary")).isNotEmptyFile();
+      assertThat(pair.console("backup")).isEmptyFile();
     }
   }
 

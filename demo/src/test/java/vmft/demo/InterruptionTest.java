@@ -9,17 +9,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** However a demo ends, its processes end with it. */
+@Tag("campaign")
 class InterruptionTest {
   @TempDir private Path folder;
 
   @Test
-  @Tag("slow")
   void interruptedDemoLeavesNoProcessBehind() throws Exception {
     assertNothingSurvives("INT");
   }
 
   @Test
-  @Tag("slow")
   void killedDemoLeavesNoProcessBehind() throws Exception {
     assertNothingSurvives("KILL");
   }

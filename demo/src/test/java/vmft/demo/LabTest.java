@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import vmft.cli.JavaCommand;
 
 /** Primary and backup on hosts of their own, with links as slow as those between two cities. */
-@Tag("slow")
+@Tag("campaign")
 class LabTest {
   static final String LAB = Path.of("../tools/lab").toAbsolutePath().toString();
 

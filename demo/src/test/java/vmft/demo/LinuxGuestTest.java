@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import vmft.setup.Guests;
 
 /** Debian's kernel with test programs in user mode. */
-@Tag("slow")
+@Tag("end-to-end")
 class LinuxGuestTest {
   private static final Path GUEST = Guests.resolve("linux-redis-server");
 

@@ -13,6 +13,7 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.channel.HostAndPort;
@@ -22,6 +23,7 @@ import vmft.demo.harness.ConsoleProcess;
 import vmft.setup.Guests;
 
 /** New backups that know only what the live replica prints, and lack the files of its guest. */
+@Tag("end-to-end")
 class OfferedMachineTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final Pattern ADVICE = Pattern.compile("\\./vmft (backup --join .*)");

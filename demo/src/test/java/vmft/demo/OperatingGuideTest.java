@@ -1,62 +1,75 @@
 package vmft.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import vmft.cli.JavaCommand;
 import vmft.core.UserFolders;
 
 /** Follows guides word for word in tools/lab. */
-@Tag("slow")
+@Tag("end-to-end")
 class OperatingGuideTest {
   private static final String VMFT = Path.of("../vmft").toAbsolutePath().toString();
+  private static final Path RESOURCES = Path.of("src/test/resources").toAbsolutePath();
 
   @TempDir private Path folder;
 
-  /**
-   * The manual, from empty hosts to the replacement of a dead one, and a machine in the network of
-   * its hosts, maintenance in the wrong order, a service of one's own, and a host that the others
-   * do not reach.
-   */
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "../docs/OPERATING.md",
-        "src/test/resources/bridges.md",
-        "src/test/resources/maintenance.md",
-        "src/test/resources/services.md",
-        "src/test/resources/unreachable.md"
-      })
-  void everyCommandWorksAndPrintsWhatTheGuideSays(String guide) throws Exception {
+  @BeforeEach
+  void requireLab() throws Exception {
     LabTest.requireLab(folder.resolve("probe"));
-    Path log = folder.resolve("log");
-    // The lab has no way to Debian's mirrors, so the guide's own command must find it built.
-    assumeTrue(
-        LabTest.run(log, List.of(VMFT, "image", "linux", "--package", "postgresql")) == 0,
-        () -> LabTest.text(log));
-    assumeTrue(
-        LabTest.run(log, List.of(VMFT, "image", "--parts", "--package", "busybox")) == 0,
-        () -> LabTest.text(log));
+  }
+
+  /** From empty hosts to the replacement of a dead one. */
+  @Test
+  void everyCommandOfTheManualPrintsWhatItSays() throws Exception {
+    buildImage("linux", "--package", "postgresql");
+    follow(List.of(Path.of("../docs/OPERATING.md")));
+  }
+
+  /** Tasks and mistakes that the manual does not type out. They share their hosts. */
+  @Test
+  @Tag("campaign")
+  void maintenanceServicesFirewallsAndBridgesWorkOnThreeHosts() throws Exception {
+    buildImage("--parts", "--package", "busybox");
+    follow(
+        Stream.of("hosts.md", "maintenance.md", "services.md", "unreachable.md", "bridges.md")
+            .map(RESOURCES::resolve)
+            .toList());
+  }
+
+  /** The lab cannot reach Debian's mirrors, so a guide's command must find its guest built. */
+  private void buildImage(String... options) throws Exception {
+    run(Stream.concat(Stream.of(VMFT, "image"), Stream.of(options)).toList());
+  }
+
+  private void follow(List<Path> guides) throws Exception {
     List<String> line =
-        List.of(
-            "env",
-            "XDG_CACHE_HOME=" + UserFolders.cache(System.getenv()).getParent(),
-            LabTest.LAB,
-            "up",
-            "--fast",
-            Path.of("src/test/resources/follow-guide.sh").toAbsolutePath().toString(),
-            Path.of(guide).toAbsolutePath().toString(),
-            launcher().toString(),
-            Files.createDirectory(folder.resolve("hosts")).toString());
+        new ArrayList<>(
+            List.of(
+                "env",
+                "XDG_CACHE_HOME=" + UserFolders.cache(System.getenv()).getParent(),
+                LabTest.LAB,
+                "up",
+                "--fast",
+                RESOURCES.resolve("follow-guide.sh").toString(),
+                launcher().toString(),
+                Files.createDirectory(folder.resolve("hosts")).toString()));
+    guides.forEach(guide -> line.add(guide.toAbsolutePath().toString()));
+    run(line);
+  }
+
+  private void run(List<String> line) throws Exception {
+    Path log = folder.resolve("log");
     assertThat(LabTest.run(log, line)).as(() -> LabTest.text(log)).isZero();
   }
 

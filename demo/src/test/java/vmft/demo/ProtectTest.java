@@ -15,6 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import vmft.cli.Main;
 import vmft.demo.picture.WatchedPage;
 
+@Tag("end-to-end")
 class ProtectTest {
   private static final Pattern PROTECTED =
       Pattern.compile("vmft: PROTECTED: the machine runs in process (\\d+)");
@@ -26,18 +27,34 @@ class ProtectTest {
 
   /** Another process tells the operator about each failure, and shows it on a page. */
   @Test
-  @Tag("slow")
-  void protectionReturnsAfterEachFailure() throws Exception {
+  void protectionReturnsAfterEachFailureAndEveryReplicaRecords() throws Exception {
     String run = folder.resolve("run").toString();
+    String trace = folder.resolve("kv.trace").toString();
     Map<String, String> withoutList = Map.of("VMFT_CERTS", folder.resolve("none").toString());
     try (UserCommand protect =
-            UserCommand.start(folder, "protect", "kv", "--memory", "64M", "--dir", run);
+            UserCommand.start(
+                folder,
+                "protect",
+                "kv",
+                "--memory",
+                "64M",
+                "--dir",
+                run,
+                "--trace",
+                trace,
+                "--max-silence",
+                "9000");
         UserCommand host =
             UserCommand.start(folder, withoutList, "host", "--http", "0", "--on-event", ALARM);
         WatchedPage page = WatchedPage.open(() -> PAGE.matcher(host.err()))) {
       TestCluster.await("the guest runs", () -> protect.out().contains("ready"));
       TestCluster.await("it is protected", () -> livePids(protect).size() == 1);
-      assertThat(protect.handle().children()).as("besides the command: two replicas").hasSize(2);
+      assertThat(protect.err()).contains(trace + ".2");
+      assertThat(protect.handle().children())
+          .as("besides the command: two replicas")
+          .map(ProtectTest::commandLine)
+          .hasSize(2)
+          .allMatch(it -> it.contains("--max-silence=9000"));
       page.awaitText("is PROTECTED since");
       page.save("watch-before", "✓");
       ProcessHandle.of(livePids(protect).get(0)).orElseThrow().destroyForcibly();
@@ -62,29 +79,10 @@ class ProtectTest {
       protect.await();
       TestCluster.await("all are gone", () -> children.stream().noneMatch(ProcessHandle::isAlive));
     }
-  }
-
-  @Test
-  @Tag("slow")
-  void upRecordsBothReplicasOnOneComputerAndLeavesNoProcessBehind() throws Exception {
-    Map<String, String> withoutList = Map.of("VMFT_CERTS", folder.resolve("none").toString());
-    String trace = folder.resolve("kv.trace").toString();
-    try (UserCommand up =
-        UserCommand.start(
-            folder, withoutList, "up", "kv", "--trace", trace, "--max-silence", "9000")) {
-      TestCluster.await("the guest runs", () -> up.out().contains("ready"));
-      assertThat(up.err()).contains(trace + ".2");
-      List<ProcessHandle> children = up.handle().children().toList();
-      assertThat(children)
-          .map(ProtectTest::commandLine)
-          .hasSize(2)
-          .allMatch(it -> it.contains("--max-silence=9000"));
-      up.signal("TERM");
-      up.await();
-      assertThat(children).noneMatch(ProcessHandle::isAlive);
-    }
-    for (String file : List.of(trace, trace + ".2")) {
-      assertThat(Main.commandLine().execute("replay", file)).as(file).isZero();
+    for (String replica : List.of("", ".2", ".3", ".4")) {
+      assertThat(Main.commandLine().execute("replay", trace + replica))
+          .as(trace + replica)
+          .isZero();
     }
   }
 

@@ -10,16 +10,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.cluster.Cluster;
 
-/** An operator's own services, with the real runtime, on one computer. */
+/** Compose files, with the real runtime, on one computer. */
+@Tag("end-to-end")
 class ServicesTest {
   private static final String VMFT = Path.of("../vmft").toAbsolutePath().toString();
 
@@ -66,15 +63,14 @@ class ServicesTest {
   @TempDir private Path folder;
 
   @Test
-  @Tag("slow")
   void servicesOfAComposeFileStartInOrderFindEachOtherAndEndCleanly() throws Exception {
     shell(IMAGE);
     int port = Cluster.freePort().port();
     Files.writeString(folder.resolve("compose.yaml"), COMPOSE.formatted(port));
     Files.writeString(folder.resolve("page"), "welcome");
-    try (UserCommand run =
+    try (UserCommand up =
         start(
-            "run",
+            "up",
             "compose-test",
             "--file",
             "compose.yaml",
@@ -82,8 +78,8 @@ class ServicesTest {
             "256",
             "--volume",
             "/volume:32M")) {
-      awaitOutput(run, "service sick is unhealthy");
-      awaitOutput(run, "sick | 65534 /old red shown");
+      awaitOutput(up, "service sick is unhealthy");
+      awaitOutput(up, "sick | 65534 /old red shown");
       assertThat(get(port)).isEqualTo("welcome");
       TestCluster.await(
           "status shows it",
@@ -93,76 +89,13 @@ class ServicesTest {
       assertThat(type("exec", "compose-test", "--", "true").err())
           .contains("--service: first, web, sick");
 
-      run.signal("TERM");
-      assertThat(run.await()).as(run.err()).isZero();
-      assertThat(run.out()).containsSubsequence("sick | good bye", "service web exited");
-    }
-  }
-
-  @Test
-  void folderKeepsItsDataAndItsCommandsThroughATakeover() throws Exception {
-    shell("\"$0\" image --parts --package busybox; mkdir www; echo one >www/index.html");
-    int port = Cluster.freePort().port();
-    String[] service = {
-      "folder-test", "--copy", "www:/www", "--env", "TOKEN=hush-hush", "--memory", "192"
-    };
-    try (UserCommand up =
-        start(
-            line(
-                "up",
-                service,
-                "--volume",
-                "/data:32M",
-                "--publish",
-                port + ":80",
-                "--",
-                "httpd",
-                "-f",
-                "-h",
-                "/www"))) {
-      awaitOutput(up, "vmft: ready");
-      TestCluster.await("it is protected", () -> up.err().contains("kill -9"));
-      TestCluster.await(
-          "the service runs",
-          () -> output("status", "folder-test").contains("its service is running"));
-      try (UserCommand exec =
-          start(
-              "exec",
-              "folder-test",
-              "--",
-              "sh",
-              "-c",
-              "echo $TOKEN >/data/note; echo begun; until [ -e /tmp/go ]; do sleep 0.1; done; seq 30000; exit 7")) {
-        awaitOutput(exec, "begun");
-        Matcher live = Pattern.compile("kill -9 (\\d+)").matcher(up.err());
-        assertThat(live.find()).isTrue();
-        ProcessHandle.of(Long.parseLong(live.group(1))).orElseThrow().destroyForcibly();
-        TestCluster.await(
-            "the backup takes commands",
-            () ->
-                output("exec", "folder-test", "--", "sh", "-c", "touch /tmp/go; echo done")
-                    .contains("done"));
-        assertThat(exec.await()).as(exec.err()).isEqualTo(7);
-        assertThat(exec.out().lines().skip(1))
-            .containsExactlyElementsOf(
-                IntStream.rangeClosed(1, 30_000).mapToObj(Integer::toString).toList());
-      }
-      assertThat(get(port)).isEqualTo("one\n");
-      assertThat(output("logs", "folder-test") + output("status", "--json"))
-          .contains("vmft: ready")
-          .doesNotContain("hush");
-      assertThat(type("stop", "folder-test").await()).isZero();
+      up.signal("TERM");
       assertThat(up.await()).as(up.err()).isZero();
+      assertThat(up.out()).containsSubsequence("sick | good bye", "service web exited");
     }
-    assertThat(type(line("run", service, "--volume", "/volume:64M", "--", "true")).err())
-        .contains("write --volume /data:64M");
-    UserCommand next = type(line("run", service, "--", "sh", "-c", "cat /data/note; exit 3"));
-    assertThat(next.out()).contains("hush-hush");
-    assertThat(next.await()).isEqualTo(3);
   }
 
   @Test
-  @Tag("slow")
   void serviceWhoseDependencyHasFailedEndsTheRun() throws Exception {
     shell(IMAGE);
     Files.writeString(
@@ -186,12 +119,6 @@ class ServicesTest {
       assertThat(run.await()).isEqualTo(3);
       assertThat(run.out()).doesNotContain("too early");
     }
-  }
-
-  private static String[] line(String command, String[] service, String... rest) {
-    return Stream.of(new String[] {command}, service, rest)
-        .flatMap(Stream::of)
-        .toArray(String[]::new);
   }
 
   private void shell(String script) throws Exception {

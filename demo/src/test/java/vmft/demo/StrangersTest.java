@@ -34,7 +34,8 @@ import vmft.tas.TestAndSet.Verdict;
 import vmft.tas.raft.ArbiterGroup;
 import vmft.tas.raft.RaftTestAndSet;
 
-/** Strangers, and machines that end in order: neither may cause a failover. */
+/** Strangers on the network neither cause a failover nor prevent one. */
+@Tag("end-to-end")
 class StrangersTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
@@ -53,7 +54,6 @@ class StrangersTest {
 
   /** A host that may connect, and knows the machine's name, but is no replica. */
   @Test
-  @Tag("slow")
   void hostThatIsNoReplicaCannotActForAMachine() throws Exception {
     Cluster cluster = test.cluster();
     DiskServer disk =
@@ -105,7 +105,6 @@ class StrangersTest {
   }
 
   @Test
-  @Tag("slow")
   void newBackupJoinsDuringAFloodOnEveryPort() throws Exception {
     try (Pair pair = test.startPair("kv");
         KvWorkload clients = test.attachClients(4, 4)) {
@@ -129,20 +128,6 @@ class StrangersTest {
       assertThat(HistoryChecker.check(clients.history())).isEmpty();
       assertThat(test.cluster().arbiter()).allMatch(VmftProcess::isAlive);
       assertThat(test.cluster().networkSwitch().isAlive()).isTrue();
-    }
-  }
-
-  @Test
-  @Tag("slow")
-  void machineThatPowersOffEndsBothReplicasWithoutAFailover() throws Exception {
-    try (Pair pair = test.startPair("hello")) {
-      for (VmftProcess replica : List.of(pair.primary(), pair.backup())) {
-        assertThat(replica.awaitExit(TIMEOUT)).as(replica.name()).hasValue(0);
-        assertThat(replica.first(Milestone.Kind.SUSPECTED)).as(replica.name()).isEmpty();
-        assertThat(replica.first(Milestone.Kind.LIVE)).as(replica.name()).isEmpty();
-      }
-      assertThat(pair.console("primary")).isNotEmptyFile();
-      assertThat(pair.console("backup")).isEmptyFile();
     }
   }
 }

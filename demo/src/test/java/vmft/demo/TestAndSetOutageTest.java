@@ -18,7 +18,7 @@ import vmft.demo.kv.KvWorkload;
 import vmft.replica.Milestone;
 
 /** Replicas of the arbiter are killed and restarted around a failover. */
-@Tag("slow")
+@Tag("end-to-end")
 class TestAndSetOutageTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
@@ -47,7 +47,7 @@ class TestAndSetOutageTest {
   }
 
   @Test
-  void backupWaitsForAMajorityAndThenTakesOver() throws Exception {
+  void backupWaitsForAMajorityAndTakesOverWithTwoOfThree() throws Exception {
     try (Pair pair = test.startPair("kv");
         KvWorkload clients = test.attachClients(1, 1)) {
       Cluster cluster = test.cluster();
@@ -66,15 +66,6 @@ class TestAndSetOutageTest {
       TestCluster.await("answers arrive", () -> clients.answers().count() > answered + 50);
       clients.stop();
       assertThat(HistoryChecker.check(clients.history())).isEmpty();
-    }
-  }
-
-  @Test
-  void failoverWorksWithOneOfThreeDown() throws Exception {
-    try (Pair pair = test.startPair("kv")) {
-      test.cluster().arbiter().get(2).kill();
-      pair.primary().kill();
-      assertThat(pair.backup().await(Milestone.Kind.LIVE, TIMEOUT)).isPresent();
     }
   }
 

@@ -21,7 +21,7 @@ import vmft.cluster.Pair;
 import vmft.net.passt.PasstUplink;
 
 /** A program with an ordinary socket talks to a protected machine through passt. */
-@Tag("slow")
+@Tag("end-to-end")
 class UplinkTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final int RETRY_AFTER_MILLIS = 200;

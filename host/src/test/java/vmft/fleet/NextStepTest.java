@@ -144,6 +144,22 @@ class NextStepTest {
   }
 
   @Test
+  void backupThatCannotTakeOverEndsWithoutSaving() {
+    Situation pair = Situation.protectedWith(Situation.VOLUME);
+
+    assertThat(shuttingDown(pair, ReplicaState.CLAIMING_TO_TAKE_OVER, 0)).isEqualTo(Duty.CONTINUE);
+    assertThat(shuttingDown(pair, ReplicaState.CLAIMING_TO_TAKE_OVER, 60)).isEqualTo(Duty.END);
+  }
+
+  @Test
+  void machineWithoutADiskIsLostWithItsHosts() {
+    Situation lost = Situation.protectedWith(Map.of()).passes(60);
+
+    assertThat(lost.step(Situation.here("a"))).isEqualTo(waits(Reason.LOST));
+    assertThat(Advice.of(Reason.LOST, lost.machine())).contains("--new");
+  }
+
+  @Test
   void removedMachineLeavesNoFilesNoPortsAndNoAlarm() {
     Situation removed = Situation.protectedWith(Situation.PORT).wanted(Wanted.REMOVED);
 

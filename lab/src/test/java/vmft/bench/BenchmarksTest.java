@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import vmft.cluster.ClusterException;
 
 /** Runs the benchmarks briefly to keep them working. Does not judge the figures. */
-@Tag("slow")
+@Tag("campaign")
 class BenchmarksTest {
   private static final Path IMAGES = Path.of(System.getenv("VMFT_GUESTS"));
 

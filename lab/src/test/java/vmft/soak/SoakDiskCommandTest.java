@@ -13,7 +13,6 @@ import vmft.cli.Main;
  * A short {@code vmft soak disk}. Run {@code ./vmft soak disk --kills 200 --kill both} for a long
  * one.
  */
-@Tag("slow")
 class SoakDiskCommandTest {
   private static final String KILLS = System.getProperty("vmft.kills", "2");
   private static final String SEED = System.getProperty("vmft.seed", "4");
@@ -21,6 +20,7 @@ class SoakDiskCommandTest {
   @TempDir private Path folder;
 
   @Test
+  @Tag("campaign")
   void diskMatchesTheLogWheneverAReplicaIsKilled() {
     String own = folder.resolve("run").toString();
     assertThat(

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.io.TempDir;
 import vmft.cli.Main;
 
 /** A short {@code vmft soak power}. */
-@Tag("slow")
+@Tag("campaign")
 class SoakPowerCommandTest {
   @TempDir private Path folder;
 

@@ -20,7 +20,7 @@ import vmft.sim.Report.Figure;
  * Repeats one run without faults and kills a host at the next step each time: between any two
  * actions of its replica, and between any two stages of a disk request.
  */
-@Tag("slow")
+@Tag("end-to-end")
 class KillEverywhereTest {
   // Short runs in which no fault occurs.
   private static final long SHARED_DISK = 770;
@@ -75,6 +75,7 @@ class KillEverywhereTest {
     Simulation.run(seed, null, never);
     assertThat(never.steps()).isGreaterThan(50);
     return IntStream.rangeClosed(1, never.steps())
+        .parallel()
         .mapToObj(step -> Simulation.run(seed, null, new KillAtStep(role, step)))
         .toList();
   }
@@ -90,6 +91,7 @@ class KillEverywhereTest {
     "PRIMARY, " + JOIN_WITH_COPY_OF_DISK,
     "BACKUP, " + JOIN_WITH_COPY_OF_DISK
   })
+  @Tag("campaign")
   void survivesAnyDeathWhileNewBackupJoins(Role victim, long seed) {
     List<Report> reports = killAtEveryStep(Change.JOIN, victim, seed);
     assertThat(reports).allMatch(Report::passed);
@@ -135,6 +137,7 @@ class KillEverywhereTest {
 
   private static List<Report> killAtEveryStep(Change change, Role victim, long seed, int steps) {
     return IntStream.rangeClosed(1, steps)
+        .parallel()
         .mapToObj(step -> Simulation.run(seed, null, new KillDuringChange(change, victim, step)))
         .toList();
   }

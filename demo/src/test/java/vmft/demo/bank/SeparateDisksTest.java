@@ -1,7 +1,6 @@
 package vmft.demo.bank;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.file.Files;
@@ -29,7 +28,7 @@ import vmft.replica.Milestone;
 
 /** Each replica has its own disk (paper §4.1), and the survivor's has every byte. */
 @TestMethodOrder(OrderAnnotation.class)
-@Tag("slow")
+@Tag("end-to-end")
 class SeparateDisksTest {
   /** Knows the transfers of earlier tests, which stay on the disks. */
   private static final Audit AUDIT = new Audit();
@@ -100,19 +99,12 @@ class SeparateDisksTest {
     }
   }
 
+  /**
+   * The primary updates its old disk first. One new backup has an old copy, the next one an empty
+   * disk.
+   */
   @Test
   @Order(3)
-  void outdatedDiskIsUpdatedBeforeItsReplicaCounts() throws Exception {
-    try (Pair pair = startBackup("level")) {
-      List<String> updated =
-          List.of("--disk", primaryDisk.uri() + ",mode=separate,from=" + backupDisk.uri());
-      assertThatCode(() -> pair.protect(updated)).doesNotThrowAnyException();
-    }
-  }
-
-  /** One new backup has an old copy of the disk, the next one an empty disk. */
-  @Test
-  @Order(4)
   void machineGetsNewBackupsWithDisksOfTheirOwn() throws Exception {
     DiskServer emptyDisk = serve("empty-disk");
     emptyDisk.awaitReady();

@@ -25,6 +25,7 @@ import vmft.nbd.store.RemoteStore;
 import vmft.picture.PictureData.Check;
 
 /** Faults of and around a shared disk, with real processes. All tests use one bank in turn. */
+@Tag("end-to-end")
 class SharedDiskTest {
   private static final long SEED = Long.getLong("vmft.seed", 40_400);
   private static final int CLIENTS = 8;
@@ -55,7 +56,6 @@ class SharedDiskTest {
   }
 
   @Test
-  @Tag("slow")
   void bankWaitsForAKilledDiskServerAndLosesNothing() throws Exception {
     try (Pair pair =
         bank.startBackup(folder.resolve("restart"), false, "--silence-limit", "5000")) {
@@ -84,7 +84,6 @@ class SharedDiskTest {
   }
 
   @Test
-  @Tag("slow")
   void copyOfADiskInUseIsASnapshotOfOneMoment() throws Exception {
     Path copy = folder.resolve("copy.img");
     try (Pair pair = bank.startBackup(folder.resolve("copy"), false, "--silence-limit", "5000")) {

@@ -13,7 +13,7 @@ import vmft.setup.GuestFolder;
 import vmft.setup.Guests;
 
 /** A short {@code vmft demo linux-disk}: first its disk server is killed, then the primary. */
-@Tag("slow")
+@Tag("campaign")
 class DemoLinuxDiskTest {
   private static final String SEED = System.getProperty("vmft.seed", "30400");
 

@@ -12,13 +12,13 @@ import vmft.cli.Main;
 import vmft.setup.GuestFolder;
 
 /** A short {@code vmft demo linux}. */
+@Tag("campaign")
 class DemoLinuxTest {
   private static final String SEED = System.getProperty("vmft.seed", "30300");
 
   @TempDir private Path folder;
 
   @Test
-  @Tag("slow")
   void connectionCounterShellAndClockSurviveTheirHost() {
     assumeTrue(
         Stream.of(LinuxServer.values()).anyMatch(server -> GuestFolder.isOne(server.folder())),
