@@ -124,7 +124,7 @@ ensure_guest_for() {
   case " ${*,,} " in # the topics of bench are case-insensitive
     *" --help "* | *" -h "*) ;;
     " demo linux-disk "*) ensure_linux_guest ;;
-    " demo debian "* | " soak power"*" --postgres "*) ensure_guest debian --name debian-demo --package postgresql --package nginx ;;
+    " demo debian "*) ensure_guest debian --name debian-demo --package postgresql --package nginx ;;
     " demo linux "*) ensure_demo_guest ;;
     " bench"*" programs "*)
       ensure_linux_guest --name linux-bench --memory 2048 --native "${BENCH_PACKAGES[@]/#/--package=}"
@@ -134,7 +134,7 @@ ensure_guest_for() {
     " bench"*" durable "*) ensure_linux_guest --package redis-server ;;&
     " soak hosts"*" --bank "*) ;;
     " soak blackout "*) ensure_linux_guest --name linux-blackout --package postgresql --package redis-server ;;
-    " soak hosts "* | " soak upgrade "*) ensure_linux_guest --package postgresql ;;
+    " soak hosts "* | " soak upgrade "* | " soak power"*" --postgres "*) ensure_linux_guest --package postgresql ;;
     " soak disk "* | " soak power "* | " soak machines "* | *" --guest"*) ;;
     " soak connections "*) ensure_linux_guest --package dropbear ;;
     " soak compilers "*)

@@ -106,6 +106,7 @@ extra_needs() {
   ! needs_unicorn "$@" || echo unicorn
   service_needs "$@"
   case "$* " in
+    "soak power "*--postgres*) echo passt postgresql ;;
     "switch "*--passt* | "switch "*--publish* | "run "*--passt* | "run "*--publish* | "qemu "*-netdev* | "protect "*--publish* | \
       "demo linux "* | "soak power "*) echo passt ;;
     "soak connections "*) echo passt ssh ;;

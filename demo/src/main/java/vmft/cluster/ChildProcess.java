@@ -135,9 +135,16 @@ public class ChildProcess implements AutoCloseable {
     return exited ? OptionalInt.of(process.exitValue()) : OptionalInt.empty();
   }
 
-  /** Sends SIGKILL and returns at once. */
-  public final void destroy() {
-    process.destroyForcibly();
+  /** Sends SIGTERM and returns at once. */
+  public final void terminate() {
+    process.toHandle().destroy();
+  }
+
+  /** This process, if it runs, and all that it has started. */
+  public final List<ProcessHandle> tree() {
+    return isAlive()
+        ? Stream.concat(Stream.of(process.toHandle()), process.descendants()).toList()
+        : List.of();
   }
 
   /** Sends SIGKILL and waits until the process is gone. */
@@ -145,11 +152,13 @@ public class ChildProcess implements AutoCloseable {
     process.destroyForcibly().waitFor();
   }
 
-  /** Kills the process if it still runs. */
+  /** Kills the process if it still runs, and its children, which would disturb the next run. */
   @Override
   public final void close() {
     try {
+      List<ProcessHandle> all = tree();
       kill();
+      all.forEach(ProcessHandle::destroyForcibly);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -37,13 +37,9 @@ public final class Cluster implements AutoCloseable {
   private static final int ARBITER_REPLICAS = 3;
 
   /** Replicas run on the first two. */
-  private static final List<String> HOSTS = List.of("a", "b", "witness");
-
-  /** The path of tools/lab if it runs this process, which is then on the host {@code witness}. */
-  private static final String LAB = System.getenv("VMFT_LAB");
+  private static final List<String> HOSTS = List.of("a", "b", Lab.WITNESS);
 
   private final Path folder;
-  private final List<String> commonOptions;
   private final Deque<AutoCloseable> children = new ArrayDeque<>();
   private final Thread atExit = new Thread(this::stopChildren, "stop-cluster");
   private boolean closed;
@@ -55,15 +51,11 @@ public final class Cluster implements AutoCloseable {
   private final List<String> publications = new ArrayList<>();
   private VmftProcess networkSwitch;
 
-  /**
-   * Prepares a cluster without starting anything.
-   *
-   * @param commonOptions further options for every process
-   */
-  public Cluster(Path folder, String... commonOptions) throws IOException {
+  /** Prepares a cluster without starting anything. */
+  public Cluster(Path folder) throws IOException {
     this.folder = DurableFile.createFolders(folder);
-    this.commonOptions = List.of(commonOptions);
-    if (LAB != null) {
+
+    if (Lab.isPresent()) {
       String certificates = System.getenv("VMFT_CERTS");
       if (certificates == null) {
         throw VmftException.badInput(
@@ -85,7 +77,7 @@ public final class Cluster implements AutoCloseable {
 
   /** A port of this host that is free for TCP and UDP. Never returns the same port twice. */
   public static HostAndPort freePort() {
-    return freePort("witness");
+    return freePort(Lab.WITNESS);
   }
 
   /**
@@ -94,7 +86,7 @@ public final class Cluster implements AutoCloseable {
    * @param host a host of the lab; without a lab, all are this computer
    */
   static HostAndPort freePort(String host) {
-    return new HostAndPort(LAB == null ? "127.0.0.1" : host, FreePorts.next());
+    return new HostAndPort(Lab.isPresent() ? host : "127.0.0.1", FreePorts.next());
   }
 
   /**
@@ -173,20 +165,6 @@ public final class Cluster implements AutoCloseable {
     }
   }
 
-  /** Whether the hosts are those of tools/lab. */
-  public static boolean isInLab() {
-    return LAB != null;
-  }
-
-  /** Changes a link between the hosts, for example {@code cut a}; see tools/lab. */
-  public void changeLink(String... command) throws IOException, InterruptedException {
-    List<String> line = new ArrayList<>(List.of(LAB));
-    line.addAll(List.of(command));
-    if (new ProcessBuilder(line).inheritIO().start().waitFor() != 0) {
-      throw new ClusterException("failed: " + String.join(" ", line));
-    }
-  }
-
   /** Starts an arbiter replica again, with the claims it had, and returns at once. */
   public void restartArbiter(int replica) throws IOException {
     arbiter.get(replica).close();
@@ -226,7 +204,7 @@ public final class Cluster implements AutoCloseable {
   public VmftProcess start(
       String name, Path processFolder, List<String> jvmOptions, List<String> arguments)
       throws IOException {
-    return startOn("witness", name, processFolder, jvmOptions, arguments);
+    return startOn(Lab.WITNESS, name, processFolder, jvmOptions, arguments);
   }
 
   /** The same on another host, see {@link #freePort(String)}. */
@@ -235,18 +213,13 @@ public final class Cluster implements AutoCloseable {
       throws IOException {
     requireOpen(name);
     List<String> all = new ArrayList<>(arguments);
-    all.addAll(commonOptions);
+
     all.addAll(List.of("--json", "--stop-with-stdin"));
     List<String> line = JavaCommand.of(jvmOptions, all);
-    if (LAB != null) {
-      line.addAll(0, List.of(LAB, "on", host));
+    if (Lab.isPresent()) {
+      line.addAll(0, Lab.on(host));
     }
-    VmftProcess process =
-        VmftProcess.start(
-            name,
-            line,
-            processFolder.resolve(name + ".log"),
-            processFolder.resolve(name + ".events"));
+    VmftProcess process = VmftProcess.start(name, line, processFolder);
     children.push(process);
     return process;
   }

@@ -4,24 +4,11 @@ package vmft.cluster;
 public final class ClusterException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  private final boolean badInput;
-
   public ClusterException(String message) {
-    this(message, false);
-  }
-
-  ClusterException(String message, boolean badInput) {
     super(message);
-    this.badInput = badInput;
   }
 
   public ClusterException(String message, Throwable cause) {
     super(message, cause);
-    badInput = false;
-  }
-
-  /** Whether a process has refused its arguments. */
-  public boolean isBadInput() {
-    return badInput;
   }
 }

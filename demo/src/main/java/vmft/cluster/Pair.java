@@ -5,7 +5,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import vmft.channel.HostAndPort;
 import vmft.cli.JavaCommand;
@@ -21,8 +20,6 @@ import vmft.replica.ReplicaStatus;
  * replaced. Confined to one thread.
  */
 public final class Pair implements AutoCloseable {
-  /** A replica that has lost the claim ends much sooner, unless its process is frozen. */
-  private static final long TIME_TO_END = TimeUnit.SECONDS.toNanos(5);
 
   private final Cluster cluster;
   private final Path folder;
@@ -41,9 +38,6 @@ public final class Pair implements AutoCloseable {
   private VmftProcess backup;
   private VmftProcess primary;
   private int replacements;
-
-  /** Since when the machine runs on one replica although the other process exists; 0 if not. */
-  private long overdueSince;
 
   /** A way to a server that a demo or test can cut. */
   public interface Link extends AutoCloseable {
@@ -156,36 +150,6 @@ public final class Pair implements AutoCloseable {
     replacement.awaitReady(Cluster.START_TIMEOUT);
   }
 
-  /**
-   * Starts a new backup in the place of a dead replica if the other one runs the machine alone. A
-   * frozen process that has lost the machine is ended.
-   *
-   * @return whether it did
-   * @throws ClusterException if the new backup could not start; try again
-   */
-  public boolean replaceDead() throws IOException, InterruptedException {
-    VmftProcess dead = standby();
-    boolean unprotected =
-        live()
-            .status()
-            .filter(status -> status.state() == ReplicaState.UNPROTECTED && !status.protectionOff())
-            .isPresent();
-    if (!unprotected || dead.isFrozen()) { // who froze it here will thaw it
-      overdueSince = 0;
-      return false;
-    }
-    if (dead.isAlive()) {
-      overdueSince = overdueSince == 0 ? System.nanoTime() : overdueSince;
-      if (System.nanoTime() - overdueSince < TIME_TO_END) {
-        return false;
-      }
-      dead.kill();
-    }
-    overdueSince = 0;
-    replace(dead);
-    return true;
-  }
-
   private VmftProcess start(
       String name,
       List<String> command,
@@ -287,11 +251,7 @@ public final class Pair implements AutoCloseable {
 
   /** Whether either replica could fail now without losing the machine. */
   public boolean isProtected() {
-    return Stream.of(primary, backup)
-        .allMatch(
-            replica ->
-                replica.isAlive()
-                    && replica.status().filter(status -> status.isProtected()).isPresent());
+    return primary.is(ReplicaStatus::isProtected) && backup.is(ReplicaStatus::isProtected);
   }
 
   /** Kills both replicas. */

@@ -22,7 +22,6 @@ import vmft.replica.ReplicaStatus;
  * exits when the pipe closes, so it never outlives its parent. Thread-safe.
  */
 public final class VmftProcess extends ChildProcess {
-  private static final int BAD_INPUT_CODE = 2;
 
   private volatile boolean frozen;
 
@@ -33,6 +32,12 @@ public final class VmftProcess extends ChildProcess {
 
   private VmftProcess(String name, List<String> command, Path log) throws IOException {
     super(name, command, log);
+  }
+
+  /** Starts a process that writes {@code NAME.log} and {@code NAME.events} into a folder. */
+  public static VmftProcess start(String name, List<String> command, Path folder)
+      throws IOException {
+    return start(name, command, folder.resolve(name + ".log"), folder.resolve(name + ".events"));
   }
 
   /**
@@ -88,6 +93,11 @@ public final class VmftProcess extends ChildProcess {
     return lastSample().map(Event::status);
   }
 
+  /** Whether the process runs, and its latest status is as wanted. */
+  public boolean is(Predicate<ReplicaStatus> wanted) {
+    return isAlive() && status().filter(wanted).isPresent();
+  }
+
   public Optional<Event> await(Milestone.Kind kind, Duration timeout) throws InterruptedException {
     return await(named(kind.eventName()), timeout);
   }
@@ -120,7 +130,7 @@ public final class VmftProcess extends ChildProcess {
       throw new ClusterException(
           "%s was not ready within %d s; see %s".formatted(name(), timeout.toSeconds(), log()));
     }
-    throw new ClusterException(exitReason(), exitCode().orElseThrow() == BAD_INPUT_CODE);
+    throw new ClusterException(exitReason());
   }
 
   public boolean isFrozen() {

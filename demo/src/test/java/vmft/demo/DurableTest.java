@@ -17,9 +17,8 @@ import org.junit.jupiter.api.io.TempDir;
 import vmft.cli.JavaCommand;
 import vmft.cluster.Cluster;
 import vmft.cluster.VmftProcess;
-import vmft.demo.bank.PoweredHosts;
 import vmft.demo.harness.Await;
-import vmft.demo.scenario.LocalHosts;
+import vmft.demo.harness.HostGroup;
 import vmft.event.Event;
 import vmft.protocol.ReplicaState;
 import vmft.store.SnapshotFile;
@@ -61,7 +60,7 @@ class DurableTest {
     }
   }
 
-  private static void powerOn(LocalHosts hosts, List<String> up) throws Exception {
+  private static void powerOn(HostGroup hosts, List<String> up) throws Exception {
     for (String host : HOSTS) {
       hosts.start(host, List.of("host"));
     }
@@ -92,14 +91,14 @@ class DurableTest {
   @Tag("campaign")
   void backupsStoreServesWhenThePrimarysIsDamagedAndKeepsThePast() throws Exception {
     List<String> up = List.of("up", "bank", "--durable", "--volume=/data:16M");
-    try (LocalHosts hosts = new LocalHosts(folder, HOSTS)) {
+    try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LOOPBACK)) {
       powerOn(hosts, up);
       hosts.process("a", "up").awaitReady(PATIENCE);
       hosts.start("b", up);
       awaitStatus("is PROTECTED");
       String boot = type("b", "logs", "bank");
 
-      hosts.close();
+      hosts.cutPower();
       damageCheckpointsOf("a");
       powerOn(hosts, up);
       VmftProcess second = hosts.start("b", up);
@@ -137,34 +136,34 @@ class DurableTest {
   @Tag("campaign")
   void laterReleaseTakesOverAndOnlyItReplaysItsLog() throws Exception {
     List<String> up = List.of("up", "kv", "--durable");
-    try (LocalHosts hosts = new LocalHosts(folder, HOSTS)) {
+    try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LOOPBACK)) {
       powerOn(hosts, up);
       hosts.process("a", "up").awaitReady(PATIENCE);
       String boot = type("c", "logs", "kv");
 
-      hosts.use(PoweredHosts.laterRelease(1));
+      hosts.use(HostGroup.laterRelease(1));
       VmftProcess later = hosts.start("b", up);
       Await.until(
           () -> later.status().filter(it -> it.state() == ReplicaState.UNPROTECTED).isPresent(),
           PATIENCE,
           () -> "the later release did not take over");
       awaitStatus("it runs on b");
-      hosts.close();
+      hosts.cutPower();
 
-      hosts.use(PoweredHosts.laterRelease(2));
+      hosts.use(HostGroup.laterRelease(2));
       powerOn(hosts, up);
       hosts.start("b", up);
       awaitStatus("can replay its log");
-      hosts.close();
+      hosts.cutPower();
 
-      hosts.use(PoweredHosts.laterRelease(1));
+      hosts.use(HostGroup.laterRelease(1));
       powerOn(hosts, up);
       awaitNote(hosts.start("b", up), "continues from its store");
       awaitStatus("is PROTECTED");
       assertThat(type("c", "stop", "kv")).contains("saved on");
-      hosts.close();
+      hosts.cutPower();
 
-      hosts.use(PoweredHosts.laterRelease(2));
+      hosts.use(HostGroup.laterRelease(2));
       powerOn(hosts, up);
       hosts.start("b", up);
       awaitStatus("is PROTECTED");
@@ -176,10 +175,10 @@ class DurableTest {
   @Tag("campaign")
   void statusNamesAStoreWhoseFolderIsGone() throws Exception {
     List<String> up = List.of("up", "kv", "--durable");
-    try (LocalHosts hosts = new LocalHosts(folder, HOSTS)) {
+    try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LOOPBACK)) {
       powerOn(hosts, up);
       hosts.process("a", "up").awaitReady(PATIENCE);
-      hosts.close();
+      hosts.cutPower();
       Path store = newest("a", "/store-\\w+");
       Path away = Files.move(store, folder.resolve("away"));
 

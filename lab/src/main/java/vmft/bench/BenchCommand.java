@@ -76,7 +76,7 @@ public final class BenchCommand implements Callable<Integer> {
     /** Topics that need only the guests that come with vmft. */
     static final Set<Topic> COMMON = EnumSet.of(SPIN, MEMORY, IDLE, LATENCY);
 
-    /** Topics that compare with native packages, and start no pair on the workbench. */
+    /** Topics that compare with native packages. */
     static final Set<Topic> REAL = EnumSet.of(PROGRAMS, SERVICES);
   }
 
@@ -164,17 +164,10 @@ public final class BenchCommand implements Callable<Integer> {
       linux = GuestFolder.read(LinuxBoot.guest("linux", guest));
     }
     List<Section> sections = new ArrayList<>();
-    try (Workbench bench = new Workbench(this::report, false)) {
+    try (Workbench bench = new Workbench(this::report)) {
       for (Topic topic : chosen) {
         List<Section> measured =
-            measure(
-                    topic,
-                    Topic.REAL.contains(topic) || topic == Topic.DURABLE
-                        ? bench
-                        : bench.withArbiter())
-                .stream()
-                .map(it -> it.withNotes(conditions()))
-                .toList();
+            measure(topic, bench).stream().map(it -> it.withNotes(conditions())).toList();
         sections.addAll(measured);
         measured.forEach(this::show);
       }
@@ -209,8 +202,7 @@ public final class BenchCommand implements Callable<Integer> {
       case SERVICES -> services(bench);
       case DURABLE ->
           List.of(
-              new DurableLatency(bench, images.resolve("kv.elf"))
-                  .measure(quick ? 200 : PINGS_UNTIL_COMPILED, quick ? 200 : 5000),
+              latency(bench, 200).measureDurable(),
               new DurableBenchmark(
                       bench,
                       LinuxBoot.guest("linux --package redis-server", "linux-redis-server"),
@@ -218,15 +210,12 @@ public final class BenchCommand implements Callable<Integer> {
                   .measure(repetitions));
       case IDLE ->
           List.of(
-              new IdleBenchmark(bench, Guest.service(images, "idle"))
+              new IdleBenchmark(bench, images.resolve("idle.elf"))
                   .measure(Duration.ofSeconds(quick ? 3 : 10)));
-      case LATENCY ->
-          List.of(
-              new LatencyBenchmark(bench, Guest.service(images, "kv"))
-                  .measure(quick ? 2000 : PINGS_UNTIL_COMPILED, quick ? 2000 : 5000));
+      case LATENCY -> List.of(latency(bench, 2000).measure());
       case TAKEOVER ->
           List.of(
-              new TakeoverBenchmark(bench, Guest.service(images, "kv"))
+              new TakeoverBenchmark(bench, images.resolve("kv.elf"))
                   .measure(repetitions, Duration.ofSeconds(quick ? 0 : 8)));
       case LINUX ->
           new SpeedBenchmark(bench, Guest.linux(linux, quick ? 1 : 8), Optional.empty())
@@ -239,6 +228,14 @@ public final class BenchCommand implements Callable<Integer> {
       }
       case NBD -> List.of(new NbdBenchmark(bench, quick).measure(repetitions));
     };
+  }
+
+  private LatencyBenchmark latency(Workbench bench, int quickPings) {
+    return new LatencyBenchmark(
+        bench,
+        images.resolve("kv.elf"),
+        quick ? quickPings : PINGS_UNTIL_COMPILED,
+        quick ? quickPings : 5000);
   }
 
   private List<Section> bare(Workbench bench, Guest bare) throws IOException, InterruptedException {

@@ -23,7 +23,6 @@ final class DiskBenchmark {
   private final int factor;
   private final Guest guest;
   private final List<Row> rows;
-  private int disks;
 
   /** How the guest is protected, and who reads from the disk. */
   private enum Mode {
@@ -58,8 +57,9 @@ final class DiskBenchmark {
   }
 
   private Map<Phase, Lap> run(Mode mode) throws IOException, InterruptedException {
-    DiskServer disk = startDisk();
-    DiskServer other = mode == Mode.SEPARATE_DISKS ? startDisk() : disk;
+    // The server remembers the owner of an image, so each run needs a new one.
+    DiskServer disk = bench.startDisk(DISK_MIB);
+    DiskServer other = mode == Mode.SEPARATE_DISKS ? bench.startDisk(DISK_MIB) : disk;
     try {
       return mode == Mode.ALONE
           ? bench.run(mode.title, guest, mode.options(disk))
@@ -70,14 +70,6 @@ final class DiskBenchmark {
         Files.deleteIfExists(each.image());
       }
     }
-  }
-
-  /** The server remembers the owner of an image, so each run needs a new one. */
-  private DiskServer startDisk() throws IOException, InterruptedException {
-    String name = "disk-" + ++disks;
-    DiskServer disk = bench.cluster().startDiskServer(name, bench.randomFile(name, DISK_MIB));
-    disk.awaitReady();
-    return disk;
   }
 
   /** One section for each phase. */

@@ -13,23 +13,18 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.SynchronizedHistogram;
 import vmft.bench.Section.Figure;
 import vmft.channel.HostAndPort;
 import vmft.cluster.Cluster;
 import vmft.cluster.ClusterException;
-import vmft.cluster.VmftProcess;
-import vmft.demo.harness.Await;
-import vmft.demo.harness.RedisClient;
+import vmft.demo.harness.HostGroup;
+import vmft.demo.linux.RedisClient;
 import vmft.demo.scenario.ClientThreads;
-import vmft.demo.scenario.LocalHosts;
-import vmft.replica.ReplicaStatus;
 
 /** What {@code --durable} costs Redis, beside its own way to survive a power cut. */
 final class DurableBenchmark {
-  private static final List<String> HOSTS = List.of("a", "b", "c");
   private static final Duration PATIENCE = Duration.ofMinutes(3);
 
   private static final int CONNECTIONS = 50;
@@ -43,7 +38,7 @@ final class DurableBenchmark {
 
   /** The machines. Redis syncs each write if it has a volume. */
   private enum Way {
-    PROTECTED("protected", ""),
+    PROTECTED("protected", "--no-durable"),
     DURABLE("durable", "--durable"),
     APPEND_FILE("appendfsync always", "--volume=/data:1G");
 
@@ -92,7 +87,7 @@ final class DurableBenchmark {
     for (int run = 0; run < repetitions; run++) {
       for (Way way : Way.values()) {
         bench.progress("durable, %d of %d: %s".formatted(run + 1, repetitions, way.text));
-        measure(way, bench.scratch(way + "-" + run), run == 0);
+        measure(way, run == 0);
       }
     }
     List<Figure> figures = new ArrayList<>();
@@ -119,14 +114,13 @@ final class DurableBenchmark {
     return values.computeIfAbsent(way + " " + measure, key -> new ArrayList<>());
   }
 
-  private void measure(Way way, Path folder, boolean alsoIdle)
-      throws IOException, InterruptedException {
-    try (Cluster network = new Cluster(Files.createDirectories(folder));
-        LocalHosts hosts = new LocalHosts(folder, HOSTS)) {
-      InetSocketAddress redis = network.publish(6379).toSocketAddress();
-      network.startSwitch(false);
-      network.networkSwitch().awaitReady(PATIENCE);
-      VmftProcess replica = start(hosts, way, network.switchAddress());
+  private void measure(Way way, boolean alsoIdle) throws IOException, InterruptedException {
+    try (HostGroup hosts = bench.hosts(HostGroup.Site.LOOPBACK)) {
+      HostAndPort published = Cluster.freePort();
+      String network = "--switch=" + hosts.startSwitch("--publish=" + published + ":6379");
+      hosts.startAll().up("a", List.of(guest.toString(), "--name=redis", network, way.option));
+      long replica = hosts.awaitProtection().holder().orElseThrow().process();
+      InetSocketAddress redis = published.toSocketAddress();
       RedisClient.awaitServer(redis, PATIENCE);
       var unused = set(redis, CONNECTIONS, load, new CheckpointPauses()); // warms the JVMs up
       unused = set(redis, 1, load.multipliedBy(2), new CheckpointPauses());
@@ -134,7 +128,7 @@ final class DurableBenchmark {
       Histogram latency =
           set(redis, 1, load.multipliedBy(way == Way.DURABLE ? LATENCY_LOADS : 2), pauses);
       if (way == Way.DURABLE) {
-        CheckpointPauses.Slowest slowest = pauses.in(folder);
+        CheckpointPauses.Slowest slowest = pauses.in(hosts.folder());
         values(way, Measure.PAUSE).addAll(slowest.during());
         values(way, Measure.BEFORE).addAll(slowest.before());
       }
@@ -147,36 +141,15 @@ final class DurableBenchmark {
       if (alsoIdle) {
         values(way, Measure.IDLE).add(idle(replica, way));
       }
-      if (replica.status().filter(ReplicaStatus::isProtected).isEmpty()) {
-        throw new ClusterException("the machine has lost its protection");
-      }
+      hosts.requireProtection("redis");
     }
-  }
-
-  private VmftProcess start(LocalHosts hosts, Way way, HostAndPort network)
-      throws IOException, InterruptedException {
-    List<String> up =
-        Stream.of("up", guest.toString(), "--switch=" + network, way.option)
-            .filter(it -> !it.isEmpty())
-            .toList();
-    for (String host : HOSTS) {
-      hosts.start(host, List.of("host"));
-    }
-    VmftProcess first = hosts.start("a", up);
-    first.awaitReady(PATIENCE);
-    hosts.start("b", up);
-    Await.until(
-        () -> first.status().filter(ReplicaStatus::isProtected).isPresent(),
-        PATIENCE,
-        () -> "the machine was not protected");
-    return first;
   }
 
   /**
    * A durable machine first rests for two checkpoints: one has what the load has changed, and the
    * next may be full for that reason.
    */
-  private double idle(VmftProcess replica, Way way) throws IOException, InterruptedException {
+  private double idle(long replica, Way way) throws IOException, InterruptedException {
     Duration time = way == Way.DURABLE ? rest : load;
     TimeUnit.MILLISECONDS.sleep(time.toMillis() * (way == Way.DURABLE ? 2 : 1));
     long before = written(replica);
@@ -189,8 +162,8 @@ final class DurableBenchmark {
   }
 
   /** In whole pages, as the disk gets them. */
-  private static long written(VmftProcess replica) throws IOException {
-    String counters = Files.readString(Path.of("/proc", Long.toString(replica.pid()), "io"));
+  private static long written(long replica) throws IOException {
+    String counters = Files.readString(Path.of("/proc", Long.toString(replica), "io"));
     Matcher bytes = Pattern.compile("(?m)^write_bytes: (\\d+)").matcher(counters);
     return bytes.find() ? Long.parseLong(bytes.group(1)) : 0;
   }
@@ -203,16 +176,15 @@ final class DurableBenchmark {
     List<RedisClient> clients = new ArrayList<>();
     try (ClientThreads threads = new ClientThreads()) {
       while (clients.size() < connections) {
-        clients.add(new RedisClient(redis, PATIENCE, PATIENCE));
-        var unused = clients.get(clients.size() - 1).ask("PING");
+        clients.add(new RedisClient(redis, PATIENCE));
+        clients.get(clients.size() - 1).ask("PING");
       }
       for (RedisClient client : clients) {
         threads.start(
             Integer.MAX_VALUE,
             () -> {
               long start = System.nanoTime();
-              var unused =
-                  client.ask("SET", "key:" + ThreadLocalRandom.current().nextInt(KEYS), "xxx");
+              client.ask("SET", "key:" + ThreadLocalRandom.current().nextInt(KEYS), "xxx");
               long took = (System.nanoTime() - start) / 1_000;
               micros.recordValue(took);
               pauses.onAnswer(System.currentTimeMillis(), took);
@@ -224,9 +196,7 @@ final class DurableBenchmark {
         throw new ClusterException("a request has failed: " + threads.broken());
       }
     } finally {
-      for (RedisClient client : clients) {
-        client.close();
-      }
+      clients.forEach(RedisClient::close);
     }
     return micros;
   }

@@ -50,11 +50,6 @@ record Guest(
             new Phase("own-page", "corners: flags", "corners: own-page")));
   }
 
-  /** Runs until it is stopped, without phases. */
-  static Guest service(Path images, String name) {
-    return bare(images, name, List.of());
-  }
-
   private static Guest bare(Path images, String name, boolean quick) {
     Phase phase = new Phase(name, "", name + ": checksum");
     return bare(images, quick ? name + "-short" : name, List.of(phase));
@@ -67,6 +62,11 @@ record Guest(
         List.of(image.toString()),
         List.of("-m", "128", "-bios", "none", "-kernel", image.toString()),
         phases);
+  }
+
+  /** The arguments of a vmft command that runs this guest. */
+  List<String> arguments(String command, List<String> options) {
+    return Stream.of(List.of(command), vmftOptions, options).flatMap(List::stream).toList();
   }
 
   /** Whether it needs no firmware. */

@@ -7,7 +7,6 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
-import vmft.cluster.ClusterException;
 
 /**
  * The thread of another process that runs a guest.
@@ -17,6 +16,9 @@ import vmft.cluster.ClusterException;
 record GuestThread(Path folder) {
   /** In place of a name: all threads of the process, and the children that it has waited for. */
   static final String ALL = "*";
+
+  /** In place of a time: the thread has ended, or has not begun. */
+  static final long GONE = -1;
 
   /** Fields of /proc/PID/stat, counted from the one after the name. */
   private static final int UTIME = 11;
@@ -37,7 +39,7 @@ record GuestThread(Path folder) {
     }
   }
 
-  /** Reads a thread's CPU time. Looks the thread up at the first reading, when the guest runs. */
+  /** Reads a thread's CPU time. Looks the thread up at each reading until it is there. */
   static LongSupplier cpuNanos(long process, String name) {
     if (name.equals(ALL)) {
       return () -> new GuestThread(Path.of("/proc/" + process)).coarseCpuNanos(CHILDREN_STIME);
@@ -47,12 +49,8 @@ record GuestThread(Path folder) {
 
       @Override
       public long getAsLong() {
-        if (thread == null) {
-          thread =
-              find(process, name)
-                  .orElseThrow(() -> new ClusterException("no thread is named " + name));
-        }
-        return thread.cpuNanos();
+        thread = thread == null ? find(process, name).orElse(null) : thread;
+        return thread == null ? GONE : thread.cpuNanos();
       }
     };
   }
@@ -66,7 +64,7 @@ record GuestThread(Path folder) {
   private long coarseCpuNanos(int last) {
     String stat = read(folder.resolve("stat"));
     if (stat.isEmpty()) {
-      throw new ClusterException("the thread that runs the guest ended too early");
+      return GONE;
     }
     String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
     return Arrays.stream(fields, UTIME, last + 1).mapToLong(Long::parseLong).sum() * NANOS_PER_TICK;

@@ -1,35 +1,30 @@
 package vmft.bench;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import vmft.bench.Section.Figure;
 import vmft.channel.Heartbeat;
 import vmft.channel.Heartbeat.Sender;
-import vmft.channel.HostAndPort;
-import vmft.cluster.Cluster;
 import vmft.cluster.ClusterException;
 import vmft.cluster.VmftProcess;
 import vmft.core.Term;
+import vmft.demo.harness.Await;
+import vmft.demo.harness.HostGroup;
 import vmft.event.Event;
 import vmft.protocol.ProtocolSettings;
+import vmft.replica.ReplicaStatus;
 
-/** The traffic that protects an idle guest with 100 timer ticks a second. */
-final class IdleBenchmark {
+/**
+ * The traffic that protects an idle guest with 100 timer ticks a second. Its replicas run in the
+ * foreground, where they report their bytes.
+ */
+record IdleBenchmark(Workbench bench, Path guest) {
   private static final double GOAL_BYTES_PER_TICK = 8;
   private static final double GOAL_KBIT_PER_SECOND = 50;
   private static final int ATTEMPTS = 5;
   private static final Duration SETTLE = Duration.ofSeconds(1);
-  private static final Duration SAMPLE_TIMEOUT = Duration.ofSeconds(30);
-
-  private final Workbench bench;
-  private final Guest guest;
-
-  IdleBenchmark(Workbench bench, Guest guest) {
-    this.bench = bench;
-    this.guest = guest;
-  }
 
   /**
    * Retries, because default timeouts determine the traffic and can split a pair on a busy host.
@@ -47,12 +42,17 @@ final class IdleBenchmark {
 
   private Section attempt(Duration length) throws IOException, InterruptedException {
     bench.progress("idle: watching a protected guest for " + length.toSeconds() + " s");
-    HostAndPort listen = Cluster.freePort();
-    try (VmftProcess backup = bench.startBackup(guest, listen, List.of());
-        VmftProcess primary =
-            bench.start("primary", guest, bench.primaryOptions(listen, List.of()))) {
-      Event first = sampleAfter(primary, 0);
-      Event start = sampleAfter(primary, first.atMicros() + SETTLE.toNanos() / 1_000);
+    try (HostGroup hosts = bench.hosts(HostGroup.Site.LOOPBACK)) {
+      VmftProcess primary = hosts.startAll().start("a", List.of("up", guest.toString()));
+      primary.awaitReady(HostGroup.PATIENCE);
+      hosts.start("b", List.of("up", guest.toString()));
+      Await.until(
+          () -> primary.is(ReplicaStatus::isProtected),
+          HostGroup.PATIENCE,
+          () -> "the machine was not protected");
+      Event start =
+          sampleAfter(
+              primary, primary.lastSample().orElseThrow().atMicros() + SETTLE.toNanos() / 1_000);
       Event end = sampleAfter(primary, start.atMicros() + length.toNanos() / 1_000);
       if (!end.status().isProtected()) {
         throw new ClusterException("the pair split: " + end.status().reason());
@@ -63,16 +63,11 @@ final class IdleBenchmark {
 
   /** The primary's next status sample after this moment. */
   private static Event sampleAfter(VmftProcess primary, long micros) throws InterruptedException {
-    long deadline = System.nanoTime() + SAMPLE_TIMEOUT.toNanos();
-    while (primary.isAlive() && System.nanoTime() < deadline) {
-      Optional<Event> sample = primary.lastSample().filter(event -> event.atMicros() >= micros);
-      if (sample.isPresent()) {
-        return sample.get();
-      }
-      Thread.sleep(10);
-    }
-    throw new ClusterException(
-        "the primary reports no status: " + primary.lastErrorLine().orElse("it gave no reason"));
+    Await.until(
+        () -> primary.lastSample().orElseThrow().atMicros() >= micros,
+        HostGroup.PATIENCE,
+        () -> "the primary reported no status");
+    return primary.lastSample().orElseThrow();
   }
 
   private static Section section(Event start, Event end) {

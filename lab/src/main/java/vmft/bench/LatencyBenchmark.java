@@ -1,98 +1,139 @@
 package vmft.bench;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import org.HdrHistogram.Histogram;
 import vmft.bench.Section.Figure;
-import vmft.channel.HostAndPort;
-import vmft.cluster.Cluster;
-import vmft.cluster.VmftProcess;
+import vmft.demo.harness.HostGroup;
+import vmft.store.StoreFiles;
+import vmft.store.StoreFolder;
 
 /**
- * The latency that protection adds: pings to the same guest in turn, alone, protected, and
- * protected with TLS.
+ * The latency that protection and durability add. Pings go in turn to several machines with the
+ * same guest, so that all meet the same disturbances.
+ *
+ * @param guest answers pings at 10.0.2.15
+ * @param warmUp pings to each machine that do not count
+ * @param samples of each machine
  */
-final class LatencyBenchmark {
+record LatencyBenchmark(Workbench bench, Path guest, int warmUp, int samples) {
   private static final double GOAL_MICROS = 100;
-  private static final int PINGS_PER_TURN = 100;
+  private static final int PER_TURN = 100;
 
-  private final Workbench bench;
-  private final Guest guest;
+  /** About the log of one ping. */
+  private static final int RECORD_BYTES = 200;
 
-  /**
-   * @param guest answers pings at 10.0.2.15
-   */
-  LatencyBenchmark(Workbench bench, Guest guest) {
-    this.bench = bench;
-    this.guest = guest;
-  }
+  /** A disk that syncs without a pause is faster than one that waits for the next request. */
+  private static final long PAUSE_NANOS = 200_000;
 
-  /**
-   * @param warmUp pings to each guest that do not count
-   * @param samples of each guest
-   */
-  Section measure(int warmUp, int samples) throws IOException, InterruptedException {
+  /** Alone, protected, and protected with TLS. */
+  Section measure() throws IOException, InterruptedException {
     bench.progress("latency: %d pings, alone, protected and with TLS in turn".formatted(samples));
-    try (Workbench secure = new Workbench(bench::progress, true).withArbiter();
-        Pinger alone = new Pinger(bench);
-        Pinger guarded = new Pinger(bench);
-        Pinger encrypted = new Pinger(secure);
-        VmftProcess single = bench.start("run", guest, alone.switchOption());
-        Pair plainPair = new Pair(bench, guarded);
-        Pair encryptedPair = new Pair(secure, encrypted)) {
-      List<Pinger> clients = List.of(alone, guarded, encrypted);
-      for (Pinger client : clients) {
-        client.awaitGuest();
-      }
-      pingInTurn(clients, warmUp);
+    try (HostGroup hosts = bench.hosts(HostGroup.Site.LOOPBACK);
+        HostGroup secure = bench.hosts(HostGroup.Site.LOOPBACK_WITH_TLS);
+        Pinger alone = new Pinger(hosts.tls());
+        Pinger guarded = new Pinger(hosts.tls());
+        Pinger encrypted = new Pinger(secure.tls())) {
+      hosts.start("a", List.of("run", guest.toString(), alone.switchOption()));
+      guarded.up(hosts.startAll(Workbench.PATIENT), guest.toString(), "--name=protected");
+      encrypted.up(secure.startAll(Workbench.PATIENT), guest.toString(), "--name=protected");
+      takeTurns(List.of(alone, guarded, encrypted), counts -> {});
+      hosts.requireProtection("protected");
+      secure.requireProtection("protected");
+      double median = alone.micros(50);
+      double tail = alone.micros(99);
+      return new Section(
+          "Output rule: latency that protection adds, %d samples each".formatted(samples),
+          "an answer leaves only after the backup has its log, so each client waits for one round"
+              + " trip between the hosts",
+          List.of(
+              Figure.of("alone, median", "us", median),
+              Figure.of("protected, median", "us", guarded.micros(50)),
+              Figure.of("added, median", "us", guarded.micros(50) - median).atMost(GOAL_MICROS),
+              Figure.of("protected with TLS, median", "us", encrypted.micros(50)),
+              Figure.of("alone, 99th percentile", "us", tail),
+              Figure.of("protected, 99th percentile", "us", guarded.micros(99)),
+              Figure.of("added, 99th percentile", "us", guarded.micros(99) - tail)),
+          List.of(
+              "one ping at a time through the switch; all hosts and the client share this machine"));
+    }
+  }
+
+  /** Protected and durable on the same hosts, with syncs of plain files in between. */
+  Section measureDurable() throws IOException, InterruptedException {
+    bench.progress("durable: %d pings, protected and durable in turn".formatted(samples));
+    Histogram syncNanos = new Histogram(/* significant digits */ 3);
+    ExecutorService second = Executors.newSingleThreadExecutor();
+    try (HostGroup hosts = bench.hosts(HostGroup.Site.LOOPBACK);
+        Pinger plain = new Pinger(hosts.tls());
+        Pinger durable = new Pinger(hosts.tls());
+        StoreFiles.Output one = filled("one");
+        StoreFiles.Output two = filled("two")) {
+      plain.up(hosts.startAll(Workbench.PATIENT), guest.toString(), "--name=protected");
+      durable.up(hosts, guest.toString(), "--name=durable", "--durable");
+      takeTurns(
+          List.of(plain, durable),
+          counts -> {
+            for (int i = 0; counts && i < PER_TURN; i++) {
+              LockSupport.parkNanos(PAUSE_NANOS);
+              CompletableFuture<Long> other =
+                  CompletableFuture.supplyAsync(() -> sync(two), second);
+              syncNanos.recordValue(Math.max(sync(one), other.join()));
+            }
+          });
+      hosts.requireProtection("protected");
+      hosts.requireProtection("durable");
+      double sync = syncNanos.getValueAtPercentile(50) / 1e3;
+      return new Section(
+          "Durable: latency that it adds, %d samples each".formatted(samples),
+          "an answer leaves only after both hosts have synced its log",
+          List.of(
+              Figure.of("protected, median", "µs", plain.micros(50)),
+              Figure.of("durable, median", "µs", durable.micros(50)),
+              Figure.of("one sync of two files at once, median", "µs", sync),
+              Figure.of("added beyond that", "µs", durable.micros(50) - plain.micros(50) - sync)
+                  .atMost(GOAL_MICROS)),
+          List.of("one ping at a time; all hosts share this machine's cores and its disk"));
+    } finally {
+      second.shutdown();
+    }
+  }
+
+  /**
+   * @param afterTurn learns whether the turn has counted
+   */
+  private void takeTurns(List<Pinger> clients, Consumer<Boolean> afterTurn)
+      throws InterruptedException {
+    for (boolean counts : List.of(false, true)) {
       clients.forEach(Pinger::reset);
-      pingInTurn(clients, samples);
-      return section(alone, guarded, encrypted, samples);
-    }
-  }
-
-  private final class Pair implements AutoCloseable {
-    private final VmftProcess backup;
-    private final VmftProcess primary;
-
-    Pair(Workbench bench, Pinger client) throws IOException, InterruptedException {
-      HostAndPort listen = Cluster.freePort();
-      List<String> options = Workbench.concat(client.switchOption(), Workbench.PATIENT);
-      backup = bench.startBackup(guest, listen, options);
-      primary = bench.start("primary", guest, bench.primaryOptions(listen, options));
-    }
-
-    @Override
-    public void close() {
-      primary.close();
-      backup.close();
-    }
-  }
-
-  private static void pingInTurn(List<Pinger> clients, int samples) throws InterruptedException {
-    for (int done = 0; done < samples; done += PINGS_PER_TURN) {
-      for (Pinger client : clients) {
-        client.ping(PINGS_PER_TURN);
+      for (int done = 0; done < (counts ? samples : warmUp); done += PER_TURN) {
+        for (Pinger client : clients) {
+          client.ping(PER_TURN);
+        }
+        afterTurn.accept(counts);
       }
     }
   }
 
-  private static Section section(Pinger alone, Pinger guarded, Pinger encrypted, int samples) {
-    double median = alone.micros(50);
-    double tail = alone.micros(99);
-    return new Section(
-        "Output rule: latency that protection adds, %d samples each".formatted(samples),
-        "an answer leaves only after the backup has its log, so each client waits for one round"
-            + " trip between the hosts",
-        List.of(
-            Figure.of("alone, median", "us", median),
-            Figure.of("protected, median", "us", guarded.micros(50)),
-            Figure.of("added, median", "us", guarded.micros(50) - median).atMost(GOAL_MICROS),
-            Figure.of("protected with TLS, median", "us", encrypted.micros(50)),
-            Figure.of("alone, 99th percentile", "us", tail),
-            Figure.of("protected, 99th percentile", "us", guarded.micros(99)),
-            Figure.of("added, 99th percentile", "us", guarded.micros(99) - tail)),
-        List.of(
-            "one ping at a time through the switch; both hosts, switch and client share this"
-                + " machine"));
+  /** Like the log of a store, it has its blocks already. */
+  private StoreFiles.Output filled(String name) {
+    StoreFiles.Output file = new StoreFolder(bench.scratch("syncs")).create(name);
+    file.reserve((samples + PER_TURN) * RECORD_BYTES);
+    file.sync();
+    return file;
+  }
+
+  /** Returns its nanoseconds. */
+  private static long sync(StoreFiles.Output file) {
+    long start = System.nanoTime();
+    file.append(new byte[RECORD_BYTES]);
+    file.sync();
+    return System.nanoTime() - start;
   }
 }

@@ -8,7 +8,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import vmft.bench.Section.Figure;
 import vmft.channel.HostAndPort;
 import vmft.cluster.ChildProcess;
@@ -24,8 +23,6 @@ final class NbdBenchmark {
 
   /** Warm-up ends when a round gains less than this. */
   private static final double WARM = 1.1;
-
-  private static final long FIO_EXTRA_SECONDS = 30;
 
   private static final Job RANDOM_READ = new Job("randread", 4, 32);
   private static final Job RANDOM_WRITE = new Job("randwrite", 4, 32);
@@ -70,7 +67,7 @@ final class NbdBenchmark {
   }
 
   Section measure(int repetitions) throws IOException, InterruptedException {
-    DiskServer disk = bench.cluster().startDiskServer("disk", bench.randomFile("ours", fileMib()));
+    DiskServer disk = bench.startDisk(fileMib());
     HostAndPort address = Cluster.freePort();
     List<String> nbdkit =
         List.of(
@@ -81,10 +78,8 @@ final class NbdBenchmark {
             "-p",
             Integer.toString(address.port()),
             "file",
-            bench.randomFile("theirs", fileMib()).toString());
-    try (ChildProcess other = new ChildProcess("nbdkit", nbdkit, bench.log("nbdkit"))) {
-      other.read(line -> {}, () -> {});
-      disk.awaitReady();
+            bench.randomFile(fileMib()).toString());
+    try (Session other = new Session(bench, "nbdkit", nbdkit)) {
       Server ours = new Server(disk.uri(), disk.process());
       Server theirs = new Server("nbd://" + address + "/", other);
       warmUp(ours);
@@ -108,7 +103,7 @@ final class NbdBenchmark {
   }
 
   /** Gives the JVM time to compile the server: it normally runs for days. */
-  private void warmUp(Server server) throws InterruptedException {
+  private void warmUp(Server server) throws IOException, InterruptedException {
     bench.progress("disk server: warming up");
     double before = 0;
     for (int i = 0; i < (quick ? 1 : MAX_WARM_UPS); i++) {
@@ -121,7 +116,7 @@ final class NbdBenchmark {
   }
 
   private void compare(Job job, Server ours, Server theirs, int repetitions, List<Figure> figures)
-      throws InterruptedException {
+      throws IOException, InterruptedException {
     double[] ourRate = new double[repetitions];
     double[] theirRate = new double[repetitions];
     double[] ratio = new double[repetitions];
@@ -143,7 +138,7 @@ final class NbdBenchmark {
   }
 
   /** Requests a second. */
-  private double fio(Job job, Server server) throws InterruptedException {
+  private double fio(Job job, Server server) throws IOException, InterruptedException {
     double seconds = quick ? 0.3 : 3;
     Path output = bench.scratch("fio.json");
     List<String> command =
@@ -162,28 +157,19 @@ final class NbdBenchmark {
             "--randseed=1",
             "--output-format=json",
             "--output=" + output);
-    try {
-      Process process =
-          new ProcessBuilder(command)
-              .redirectErrorStream(true)
-              .redirectOutput(bench.log("fio").toFile())
-              .start();
-      if (!process.waitFor((long) (2 * seconds) + FIO_EXTRA_SECONDS, TimeUnit.SECONDS)) {
-        process.destroyForcibly();
-        throw new ClusterException("fio does not finish: " + job);
-      }
-      String text = Files.readString(output, UTF_8);
-      int json = text.indexOf('{'); // after warnings
-      if (json < 0) {
-        throw new ClusterException("fio printed no result for " + job + ": " + text.strip());
-      }
-      JsonNode result = Json.MAPPER.readTree(text.substring(json)).path("jobs").path(0);
-      if (result.path("error").asInt() != 0) {
-        throw new ClusterException("fio: error " + result.get("error") + " in " + job);
-      }
-      return result.path(job.pattern().endsWith("read") ? "read" : "write").path("iops").asDouble();
-    } catch (IOException e) {
-      throw new ClusterException("cannot run fio: " + e.getMessage() + "; install fio", e);
+    try (Session fio = new Session(bench, "fio, " + job, command)) {
+      fio.finish();
     }
+    String text = Files.readString(output, UTF_8);
+    JsonNode result =
+        Json.MAPPER.readTree(text.substring(Math.max(0, text.indexOf('{')))); // after warnings
+    double rate =
+        result
+            .at("/jobs/0/" + (job.pattern().endsWith("read") ? "read" : "write") + "/iops")
+            .asDouble();
+    if (rate <= 0) {
+      throw new ClusterException("fio printed no result for " + job);
+    }
+    return rate;
   }
 }

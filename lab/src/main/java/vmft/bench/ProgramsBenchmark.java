@@ -68,6 +68,6 @@ final class ProgramsBenchmark {
   private static List<String> machine(Contender contender, Guest guest) {
     return contender.kind() == Kind.QEMU
         ? Qemu.command(guest)
-        : contender.vmft(Workbench.concat(List.of("run"), guest.vmftOptions()));
+        : contender.vmft(guest.arguments("run", List.of()));
   }
 }

@@ -63,6 +63,6 @@ enum Qemu {
     if (!icount.isEmpty()) {
       command.addAll(List.of("-icount", icount.endsWith("=") ? icount + log : icount));
     }
-    return new Row(title, () -> bench.time(title, GUEST_THREAD, command, guest.phases(), () -> 0));
+    return new Row(title, () -> bench.time(title, GUEST_THREAD, command, guest, () -> 0));
   }
 }

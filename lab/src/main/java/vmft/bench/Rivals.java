@@ -43,7 +43,7 @@ final class Rivals {
 
   private static Optional<Row> row(
       String name, boolean available, Workbench bench, Guest guest, List<String> command) {
-    Row.Subject subject = () -> bench.time(name, GuestThread.ALL, command, guest.phases(), () -> 0);
+    Row.Subject subject = () -> bench.time(name, GuestThread.ALL, command, guest, () -> 0);
     return available ? Optional.of(new Row(name, subject)) : Optional.empty();
   }
 }

@@ -41,15 +41,12 @@ final class Server implements AutoCloseable {
 
   private List<String> command() throws IOException {
     Guest guest = Guest.linuxService(packages.guest());
-    List<String> machine =
-        Workbench.concat(
-            guest.vmftOptions(),
-            List.of("--publish", "127.0.0.1:%d:%d".formatted(port, service.guestPort())));
-    List<String> protect = List.of("protect", "--dir", bench.scratch("pair-" + port).toString());
+    String publish = "--publish=127.0.0.1:%d:%d".formatted(port, service.guestPort());
+    String logs = "--dir=" + bench.scratch("pair-" + port);
     return switch (contender.kind()) {
       case NATIVE -> packages.command(service.script("", "serve", port));
-      case UNPROTECTED -> contender.vmft(Workbench.concat(List.of("run"), machine));
-      case PROTECTED -> contender.vmft(Workbench.concat(protect, machine));
+      case UNPROTECTED -> contender.vmft(guest.arguments("run", List.of(publish)));
+      case PROTECTED -> contender.vmft(guest.arguments("protect", List.of(publish, logs)));
       case QEMU ->
           Workbench.concat(Qemu.command(guest), Qemu.publishing(port, service.guestPort()));
     };

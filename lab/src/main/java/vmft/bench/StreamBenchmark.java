@@ -19,6 +19,7 @@ import vmft.core.Daemon;
 import vmft.net.netty.SwitchServer;
 import vmft.net.passt.PasstUplink;
 import vmft.setup.GuestFolder;
+import vmft.tls.TlsSettings;
 
 /** What protection costs a guest that sends and receives a long TCP stream. */
 final class StreamBenchmark implements AutoCloseable {
@@ -81,7 +82,8 @@ final class StreamBenchmark implements AutoCloseable {
     Path passt =
         PasstUplink.find().orElseThrow(() -> new ClusterException("passt is not installed"));
     InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    try (SwitchServer ethernet = SwitchServer.start(anyPort, bench.tls(), Optional.empty());
+    try (SwitchServer ethernet =
+            SwitchServer.start(anyPort, TlsSettings.LOCAL_ONLY, Optional.empty());
         PasstUplink uplink = PasstUplink.start(passt, List.of(), ethernet, bench::progress)) {
       List<String> options = List.of("--switch", HostAndPort.of(ethernet.address()).toString());
       return guarded

@@ -5,12 +5,13 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import vmft.cluster.ClusterException;
-import vmft.demo.harness.ConsoleProcess.Line;
 
-/** What a contender has printed, with this host's time of each line. */
+/** What a contender has printed, and what it had cost by each line. */
 record Transcript(String contender, List<Line> lines) {
   /** From this line on, a guest only reports its shutdown. */
   private static final String END = "vmft: ended with ";
+
+  record Line(String text, Lap reading) {}
 
   /** The first group of the first line in which a pattern occurs. */
   Optional<String> find(Pattern pattern) {
@@ -23,31 +24,39 @@ record Transcript(String contender, List<Line> lines) {
 
   /** The same for a line that must be there. */
   String require(Pattern pattern) {
-    return find(pattern).orElseThrow(() -> missing(pattern.pattern()));
+    return find(pattern).orElseThrow(() -> failure("expected a line with '" + pattern + "'"));
   }
 
-  /** The time between the first lines that contain the texts of a phase. */
+  Optional<Line> first(String text) {
+    return lines.stream().filter(line -> line.text().contains(text)).findFirst();
+  }
+
+  /** The cost between the first lines that contain the texts of a phase. */
+  Lap lap(Guest.Phase phase) {
+    Lap start = reading(phase.from());
+    Lap end = reading(phase.to());
+    if (start.cpuNanos() == GuestThread.GONE || end.cpuNanos() == GuestThread.GONE) {
+      throw failure("found no thread that runs the guest during " + phase.name());
+    }
+    return end.minus(start);
+  }
+
   double seconds(Guest.Phase phase) {
-    long start = nanos(phase.from());
-    return (nanos(phase.to()) - start) / 1e9;
+    return reading(phase.to()).minus(reading(phase.from())).wallNanos() / 1e9;
   }
 
-  private long nanos(String text) {
-    return lines.stream()
-        .filter(line -> line.text().contains(text))
-        .findFirst()
-        .orElseThrow(() -> missing(text))
-        .nanos();
+  private Lap reading(String text) {
+    return first(text).orElseThrow(() -> failure("expected a line with '" + text + "'")).reading();
   }
 
-  private ClusterException missing(String expected) {
+  /** Names the last line before the shutdown, which usually has the cause. */
+  ClusterException failure(String problem) {
     String last =
         lines.stream()
             .map(Line::text)
             .takeWhile(text -> !text.startsWith(END))
             .filter(text -> !text.isBlank())
             .reduce("none", (earlier, later) -> later);
-    return new ClusterException(
-        "%s: expected a line with '%s'; last line: %s".formatted(contender, expected, last));
+    return new ClusterException("%s: %s; last line: %s".formatted(contender, problem, last));
   }
 }

@@ -7,24 +7,27 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.regex.Matcher;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import vmft.channel.HostAndPort;
+import vmft.cluster.ClusterException;
+import vmft.cluster.Programs;
 import vmft.core.DurableFile;
-import vmft.demo.hosts.LabHosts;
-import vmft.demo.hosts.Programs;
+import vmft.demo.harness.Await;
+import vmft.demo.harness.HostGroup;
 import vmft.demo.linux.LinuxBoot;
+import vmft.demo.scenario.ClientThreads;
 import vmft.picture.PictureData.Check;
 
 /**
  * PostgreSQL in the guest {@value #GUEST}, as its clients know it. It must keep every transaction
  * that it has confirmed to any {@link Pgbench}. Confined to one thread.
  */
-final class Database implements Books {
+final class Database implements GuestService.Measured {
   static final String GUEST = "linux-postgresql";
   static final String NAME = "db";
-  static final String PUBLISH = "5432:5432";
+  static final int PORT = 5432;
 
   private static final Pattern PASSWORD =
       Pattern.compile("password of the user postgres is (\\w+)");
@@ -45,7 +48,8 @@ final class Database implements Books {
       """
           .formatted(Pgbench.REST.toMillis());
 
-  private final LabHosts hosts;
+  private final Supplier<HostAndPort> address;
+  private final int connections;
   private final Path folder;
   private final String password;
   private final List<Pgbench> runs = new ArrayList<>();
@@ -55,19 +59,36 @@ final class Database implements Books {
    * Waits until the server answers, and creates pgbench's tables.
    *
    * @param console supplies what the guest has printed
+   * @param address chooses where each client connects
+   * @param connections that {@link #work} opens
    */
-  Database(LabHosts hosts, Path folder, LabHosts.Look<String> console, String address)
+  Database(
+      Path folder, Await.Attempt<String> console, Supplier<HostAndPort> address, int connections)
       throws IOException, InterruptedException {
-    this.hosts = hosts;
+    this.address = address;
+    this.connections = connections;
     this.folder = DurableFile.createFolders(folder.resolve("pgbench"));
     Files.writeString(this.folder.resolve("script"), SCRIPT);
     password =
-        hosts.await(
-            "the guest did not print its password",
+        Await.success(
             () ->
-                console.take().map(PASSWORD::matcher).filter(Matcher::find).map(it -> it.group(1)));
-    awaitAnswer(address);
-    var unused = Programs.output(client(address, "pgbench", "--initialize", "--init-steps=dtGp"));
+                PASSWORD
+                    .matcher(console.get())
+                    .results()
+                    .findFirst()
+                    .orElseThrow(() -> new IOException("see " + folder))
+                    .group(1),
+            HostGroup.PATIENCE,
+            "the guest did not print its password");
+    awaitAnswer();
+    var unused =
+        Programs.output(client(address.get(), "pgbench", "--initialize", "--init-steps=dtGp"));
+  }
+
+  /** The database of the detached machine {@value #NAME}. */
+  static Database on(HostGroup hosts, Supplier<HostAndPort> address)
+      throws IOException, InterruptedException {
+    return new Database(hosts.folder(), () -> hosts.type("b", "logs", NAME), address, 2);
   }
 
   /** Finds the guest, or says how to build it. */
@@ -76,54 +97,46 @@ final class Database implements Books {
   }
 
   /** Keepalives let a client notice that the other end has forgotten its connection. */
-  private ProcessBuilder client(String address, String... command) {
+  private ProcessBuilder client(HostAndPort server, String... command) {
     List<String> line = new ArrayList<>(List.of(command));
     line.add(
-        "host=%s user=postgres dbname=postgres sslmode=disable gssencmode=disable keepalives_idle=2 keepalives_interval=1 keepalives_count=120"
-            .formatted(address));
+        "host=%s port=%s user=postgres dbname=postgres sslmode=disable gssencmode=disable keepalives_idle=2 keepalives_interval=1 keepalives_count=120"
+            .formatted(server.host(), server.port()));
     ProcessBuilder client = new ProcessBuilder(line).directory(folder.toFile());
     client.environment().put("PGPASSWORD", password);
     return client;
   }
 
-  private String query(String address, String statement) throws IOException, InterruptedException {
-    ProcessBuilder psql = client(address, "psql", "-XAt", "-c", statement);
-    psql.environment().put("PGCONNECT_TIMEOUT", "3");
-    return Programs.output(psql);
-  }
-
   @Override
-  public void awaitAnswer(String address) throws InterruptedException {
-    var unused = answer(address, "select 1");
+  public void awaitAnswer() throws InterruptedException {
+    query("select 1");
   }
 
-  private String answer(String address, String statement) throws InterruptedException {
-    return hosts.await("PostgreSQL did not answer", () -> Optional.of(query(address, statement)));
+  /** Repeats a statement until the server has answered it. */
+  private String query(String statement) throws InterruptedException {
+    return Await.success(
+        () -> {
+          ProcessBuilder psql = client(address.get(), "psql", "-XAt", "-c", statement);
+          psql.environment().put("PGCONNECT_TIMEOUT", "3");
+          return Programs.output(psql);
+        },
+        HostGroup.PATIENCE,
+        "PostgreSQL did not answer");
   }
 
   /** Runs a shell command as the server's user. */
-  void runInGuest(String address, String command) throws InterruptedException {
-    var unused = answer(address, "copy (select where false) to program '%s'".formatted(command));
+  void runInGuest(String command) throws InterruptedException {
+    query("copy (select where false) to program '%s'".formatted(command));
   }
 
-  /** As {@link #audit}, after a boot, so that only the volume can know the transactions. */
-  List<Check> auditOnDisk(String address) throws IOException, InterruptedException {
-    for (Pgbench run : runs) {
-      run.stop();
-    }
-    var unused = hosts.type("a", List.of("stop", NAME));
-    unused = hosts.type("a", List.of("up", NAME, "--new", "--discard-memory", "--detach"));
-    return audit(address);
-  }
-
-  /** Starts clients that connect to this address. */
-  Pgbench load(String address, int count) throws IOException {
+  /** Starts clients that connect to this address, and returns when they commit. */
+  Pgbench load(HostAndPort server, int count) throws IOException, InterruptedException {
     String log = "log-" + runs.size();
     Pgbench run =
         new Pgbench(
-            address,
+            server.toString(),
             client(
-                address,
+                server,
                 "pgbench",
                 "--no-vacuum",
                 "--file=script",
@@ -138,21 +151,37 @@ final class Database implements Books {
             clients);
     clients += count;
     runs.add(run);
+    run.awaitCommits();
     return run;
   }
 
   @Override
-  public void work(String address) throws IOException, InterruptedException {
-    load(address, 2).awaitCommits();
+  public void work() throws IOException, InterruptedException {
+    load(address.get(), connections);
   }
 
   @Override
-  public List<Check> audit(String address) throws IOException, InterruptedException {
+  public ClientThreads.Delays finishWork() throws IOException, InterruptedException {
+    Pgbench last = runs.get(runs.size() - 1);
+    last.awaitCommits();
+    last.stop();
+    if (last.broken().isPresent()) {
+      throw new ClusterException("a connection broke " + last.broken().get());
+    }
+    return last.delays(0, Long.MAX_VALUE);
+  }
+
+  /** Ends all clients. */
+  void stop() throws IOException, InterruptedException {
     for (Pgbench run : runs) {
       run.stop();
     }
-    String rows =
-        answer(address, "select tid, count(*), max(bid) from pgbench_history group by tid");
+  }
+
+  @Override
+  public List<Check> audit() throws IOException, InterruptedException {
+    stop();
+    String rows = query("select tid, count(*), max(bid) from pgbench_history group by tid");
     Map<Integer, Integer> stored = new HashMap<>();
     for (String row : rows.lines().toList()) {
       int[] cells = Stream.of(row.split("\\|", -1)).mapToInt(Integer::parseInt).toArray();
@@ -165,8 +194,7 @@ final class Database implements Books {
     long found =
         told.stream().filter(it -> it.number() <= stored.getOrDefault(it.client(), 0)).count();
     String difference =
-        answer(
-            address,
+        query(
             "select (select sum(abalance) from pgbench_accounts) - (select sum(delta) from pgbench_history)");
     return List.of(
         new Check(

@@ -1,51 +1,159 @@
 package vmft.soak;
 
 import java.io.IOException;
-import java.time.Duration;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import vmft.cluster.Lab;
+import vmft.core.DurableFile;
+import vmft.demo.harness.Await;
+import vmft.demo.harness.HostGroup;
+import vmft.protocol.ReplicaState;
+import vmft.replica.ReplicaStatus;
 
-/** Chooses when the power fails. Each method returns when that moment has come. */
-interface Moments {
+/**
+ * Chooses when the power fails, and aims at each phase of a machine, however slow the hosts are.
+ * Each method returns when its moment has come. A moment is named after what the machine is found
+ * doing, which need not be what was aimed at.
+ *
+ * @param durable whether the machine writes checkpoints, and continues from them
+ * @param stretch see {@code --stretch}; the clients work for longer, so that the log grows
+ */
+record Moments(HostGroup hosts, boolean durable, int stretch, Random random) {
+  /** Several checkpoints and syncs. */
+  static final int WORK_MILLIS = 3_000;
+
+  /** About as long as a process needs to restore a checkpoint and replay the log. */
+  private static final int RECOVERY_MILLIS = 6_000;
+
+  /** About as long as Linux needs to boot and get a backup. */
+  private static final int BOOT_MILLIS = 25_000;
+
+  /** Before, while and after the backup takes over. */
+  private static final int MAX_LEAD_MILLIS = 4_000;
+
+  private static final int POLL_MILLIS = 100;
+
   /**
    * @param name completes "the power fails"
-   * @param lead for how long the others outlive the first host
    * @param first the host that loses power first; empty for any order
+   * @param leadMillis for how long the others outlive that host
    */
-  record Moment(String name, Optional<String> first, Duration lead) {
+  record Moment(String name, Optional<String> first, int leadMillis) {
     Moment(String name) {
-      this(name, Optional.empty(), Duration.ZERO);
+      this(name, Optional.empty(), 0);
     }
   }
 
-  /** The share of the recoveries that are cut short. */
-  double interrupted();
+  /** The last one is only for durable machines. */
+  private enum Aim {
+    ANY,
+    JOIN,
+    PROTECTED,
+    TAKEOVER,
+    CHECKPOINT
+  }
+
+  /** Whether to cut a recovery short. The odds are about the share of the time that it takes. */
+  boolean interrupts() {
+    return random.nextDouble() < (durable ? 0.6 : 1 / 3.0);
+  }
 
   /** Clients get answers. */
-  Moment duringWork(Random random) throws IOException, InterruptedException;
+  Moment duringWork() throws IOException, InterruptedException {
+    TimeUnit.MILLISECONDS.sleep((stretch - 1L) * WORK_MILLIS);
+    Aim aim = Aim.values()[random.nextInt(Aim.values().length - (durable ? 0 : 1))];
+    switch (aim) {
+      case ANY -> {}
+      case JOIN ->
+          hosts.awaitHolder(
+              Database.NAME, "no backup joined", it -> it.state() != ReplicaState.UNPROTECTED);
+      case PROTECTED, TAKEOVER ->
+          hosts.awaitHolder(Database.NAME, "no backup joined", ReplicaStatus::isProtected);
+      case CHECKPOINT -> {
+        await(this::writesCheckpoint, "no checkpoint was written");
+        Lab.freeze(HostGroup.NAMES);
+        return new Moment(writesCheckpoint() ? "during a checkpoint" : "after a checkpoint");
+      }
+    }
+    TimeUnit.MILLISECONDS.sleep(random.nextInt(WORK_MILLIS));
+    if (aim != Aim.TAKEOVER) {
+      return new Moment(phase().orElse("while no replica answers"));
+    }
+    String primary =
+        hosts
+            .awaitFleet("the arbiter did not answer", fleet -> true)
+            .machine(Database.NAME)
+            .holder()
+            .host();
+    return new Moment("around a takeover", Optional.of(primary), random.nextInt(MAX_LEAD_MILLIS));
+  }
 
   /** The hosts have just returned. */
-  Moment duringRecovery(Random random) throws IOException, InterruptedException;
+  Moment duringRecovery() throws InterruptedException {
+    boolean early = random.nextBoolean();
+    if (!early) {
+      await(Moments::hasReplica, "no host began a recovery");
+    }
+    TimeUnit.MILLISECONDS.sleep(random.nextInt(durable || early ? RECOVERY_MILLIS : BOOT_MILLIS));
+    return new Moment(early ? "while the hosts start" : phase().orElse("during a recovery"));
+  }
 
-  /** For a machine that boots again: before, while and after a backup joins. */
-  Moments BLIND =
-      new Moments() {
-        @Override
-        public double interrupted() {
-          return 1 / 3.0;
-        }
+  private static void await(BooleanSupplier condition, String problem) throws InterruptedException {
+    Await.until(
+        () -> {
+          TimeUnit.MILLISECONDS.sleep(POLL_MILLIS); // the hosts need the processors
+          return condition.getAsBoolean();
+        },
+        HostGroup.PATIENCE,
+        () -> problem);
+  }
 
-        @Override
-        public Moment duringWork(Random random) throws InterruptedException {
-          TimeUnit.MILLISECONDS.sleep(random.nextInt(10_000));
-          return new Moment("under load");
-        }
+  private Optional<String> phase() {
+    try {
+      ReplicaStatus status = hosts.holder(Database.NAME);
+      return Optional.of(
+              status.isProtected()
+                  ? "while protected"
+                  : status.state() == ReplicaState.UNPROTECTED
+                      ? "without a backup"
+                      : "during a join")
+          .filter(name -> status.state().isLive());
+    } catch (IOException e) {
+      return Optional.empty();
+    }
+  }
 
-        @Override
-        public Moment duringRecovery(Random random) throws InterruptedException {
-          TimeUnit.MILLISECONDS.sleep(random.nextInt(25_000));
-          return new Moment("soon after the last time");
+  /** The lab has its own processes. */
+  private static boolean hasReplica() {
+    return ProcessHandle.allProcesses()
+        .map(process -> Path.of("/proc", Long.toString(process.pid()), "cmdline"))
+        .anyMatch(
+            file -> {
+              try {
+                return Files.readString(file).contains("--machine=" + Database.NAME);
+              } catch (IOException e) {
+                return false; // it has ended
+              }
+            });
+  }
+
+  private boolean writesCheckpoint() {
+    for (String host : HostGroup.NAMES) {
+      try (Stream<Path> files = Files.walk(hosts.home(host))) {
+        if (files.anyMatch(
+            it -> it.toString().matches(".*/store-\\w+/.*" + DurableFile.UNFINISHED))) {
+          return true;
         }
-      };
+      } catch (IOException | UncheckedIOException e) {
+        // a file was deleted meanwhile
+      }
+    }
+    return false;
+  }
 }

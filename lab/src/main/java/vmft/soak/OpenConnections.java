@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import vmft.cluster.ClusterException;
+import vmft.core.Daemon;
 import vmft.demo.harness.Await;
 
 /** The clients of {@code vmft soak connections}. Their servers are in {@code connections.sh}. */
@@ -59,13 +60,13 @@ final class OpenConnections implements AutoCloseable {
   /** Starts the servers and connects to them. */
   void open(Path sshLog) throws IOException, InterruptedException {
     sshClient = new ProcessBuilder(sshCommand()).redirectError(sshLog.toFile()).start();
-    inBackground(() -> ssh.read(sshClient.getInputStream()));
+    Daemon.start("client", () -> ssh.read(sshClient.getInputStream()));
     awaitLine(ssh, 1);
     listen(connect(SUBSCRIPTION), subscription);
     listen(connect(DOWNLOAD), download);
     listen(connect(UPLOADED), upload);
     Socket uploading = connect(UPLOAD);
-    inBackground(() -> upload(uploading));
+    Daemon.start("client", () -> upload(uploading));
     idleSocket = connect(IDLE);
     listen(idleSocket, idle);
     awaitProgress();
@@ -96,7 +97,7 @@ final class OpenConnections implements AutoCloseable {
 
   private static void listen(Socket socket, NumberedLines lines) throws IOException {
     InputStream in = socket.getInputStream();
-    inBackground(() -> lines.read(in));
+    Daemon.start("client", () -> lines.read(in));
   }
 
   private void upload(Socket socket) {
@@ -112,12 +113,6 @@ final class OpenConnections implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-  }
-
-  private static void inBackground(Runnable client) {
-    Thread thread = new Thread(client, "client");
-    thread.setDaemon(true);
-    thread.start();
   }
 
   List<NumberedLines> all() {

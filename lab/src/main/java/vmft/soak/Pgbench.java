@@ -15,10 +15,10 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import vmft.cluster.Programs;
 import vmft.core.Daemon;
 import vmft.demo.harness.Await;
-import vmft.demo.hosts.LabHosts;
-import vmft.demo.hosts.Programs;
+import vmft.demo.harness.HostGroup;
 import vmft.demo.scenario.ClientThreads;
 
 /** One run of pgbench, until it is stopped or its connections break. */
@@ -73,7 +73,7 @@ final class Pgbench {
     int before = busySeconds.get();
     Await.until(
         () -> busySeconds.get() > before || !process.isAlive(),
-        LabHosts.PATIENCE,
+        HostGroup.PATIENCE,
         () -> "pgbench committed nothing through " + address);
   }
 
@@ -83,11 +83,9 @@ final class Pgbench {
    */
   void stop() throws IOException, InterruptedException {
     if (process.isAlive()) {
-      var unused =
-          Programs.output(
-              new ProcessBuilder("sh", "-c", "kill -ALRM " + process.pid() + " || true"));
+      Programs.run(List.of("sh", "-c", "kill -ALRM " + process.pid() + " || true"));
     }
-    Await.until(() -> !process.isAlive(), LabHosts.PATIENCE, () -> "pgbench did not end");
+    Await.until(() -> !process.isAlive(), HostGroup.PATIENCE, () -> "pgbench did not end");
   }
 
   /** Why a connection has broken; empty if none has. */
@@ -111,11 +109,6 @@ final class Pgbench {
           new Transaction(client, counts.merge(client, 1, Integer::sum), began, ended));
     }
     return transactions;
-  }
-
-  /** Whether its log has every transaction that has ended before this time. */
-  boolean hasLogged(long micros) throws IOException {
-    return !process.isAlive() || transactions().stream().anyMatch(it -> it.ended >= micros);
   }
 
   /** Of the transactions that have ended between these times. */

@@ -6,18 +6,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
-import java.util.Optional;
+import java.util.Random;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import vmft.cli.JavaCommand;
 import vmft.cli.Ranges;
-import vmft.demo.hosts.LabHosts;
-import vmft.demo.hosts.Programs;
-import vmft.demo.hosts.TornLogs;
+import vmft.cluster.Lab;
+import vmft.cluster.Programs;
+import vmft.demo.harness.HostGroup;
 import vmft.demo.linux.LinuxBoot;
 import vmft.demo.scenario.Demo;
-import vmft.picture.PictureData.Check;
 
 /** {@code vmft soak blackout}: a durable machine whose hosts all lose power, again and again. */
 @Command(
@@ -41,7 +40,6 @@ public final class SoakBlackoutCommand extends Demo {
   private static final String GUEST = "linux-blackout";
   static final String BUILD =
       "linux --name " + GUEST + " --package postgresql --package redis-server";
-  private static final String ADDRESS = LabHosts.GUEST_ADDRESS;
   private static final int MEMORY_MIB = 640;
 
   @Option(
@@ -98,46 +96,46 @@ public final class SoakBlackoutCommand extends Demo {
     Ranges.require("--times", times, 1, 100_000);
     Ranges.require("--fill", fillMiB, 0, 3000);
     Ranges.require("--stretch", stretch, 1, 100);
-    LabHosts.requireLab("soak blackout");
+    Lab.require("--fast ./vmft soak blackout");
     guest = LinuxBoot.guest(BUILD, GUEST);
   }
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-    screen().line("Seed %d; files go to %s".formatted(seed(), folder()));
-    List<String> service =
-        Stream.concat(Stream.of("host"), hostOptions.stream().map(it -> "--" + it)).toList();
-    TornLogs logs = new TornLogs(seed());
-    try (LabHosts hosts = new LabHosts(folder(), true)) {
-      hosts.tear(logs);
-      hosts.setEnvironment(environment());
-      hosts.startAll(service);
-      screen().line(hosts.type("a", up()));
-      Database database =
-          new Database(
-              hosts,
-              folder(),
-              () -> Optional.of(hosts.type("b", List.of("logs", Database.NAME))),
-              ADDRESS);
-      try (WaitingClients clients = new WaitingClients(database, ADDRESS, fillMiB)) {
-        PowerCuts power = new PowerCuts(hosts, clients, service, List.of(ADDRESS), seed());
-        PowerCuts.Totals cuts =
-            inTurn
-                ? power.runInTurn(times, Database.NAME, stretch, screen())
-                : power.run(times, new AimedMoments(hosts, Database.NAME, stretch), screen());
-        boolean proved = cuts.lastAudit().stream().allMatch(Check::passed);
-        screen().heading("The power has failed");
-        cuts.moments().forEach((name, count) -> screen().line("%4d  %s".formatted(count, name)));
-        screen().heading("Proof");
-        cuts.lastAudit().forEach(screen()::check);
-        printVerdict(proved, summary(cuts, logs.torn()));
-        return new Results(proved, cuts, logs.torn());
+    printSeed();
+    List<String> environment = environment();
+    try (HostGroup hosts = new HostGroup(folder(), HostGroup.Site.LAB_WITH_BRIDGES)) {
+      hosts.use(
+          arguments ->
+              Stream.concat(environment.stream(), JavaCommand.of(List.of(), arguments).stream())
+                  .toList());
+      hosts.startAll(hostOptions.stream().map(it -> "--" + it).toArray(String[]::new));
+      screen()
+          .line(
+              hosts.up(
+                  "a",
+                  List.of(
+                      guest.toString(),
+                      "--name=" + Database.NAME,
+                      "--durable",
+                      "--volume=/data:512M",
+                      "--memory=" + (MEMORY_MIB + fillMiB + fillMiB / 8),
+                      "--bridge=" + Lab.BRIDGE,
+                      "--address=" + Lab.GUEST_ADDRESS + "/24")));
+      try (WaitingClients clients = new WaitingClients(hosts, fillMiB)) {
+        PowerCuts power =
+            new PowerCuts(clients, new Moments(hosts, true, stretch, new Random(seed())));
+        PowerCuts.Totals cuts = power.run(times, inTurn, screen());
+        boolean proved =
+            conclude(cuts.lastAudit(), cuts.summary() + " Torn log files: " + power.tornLogs());
+        return new Results(proved, cuts, power.tornLogs());
       }
     }
   }
 
+  /** The words that precede each command of a host. */
   private List<String> environment() throws IOException, InterruptedException {
-    List<String> variables = new ArrayList<>();
+    List<String> variables = new ArrayList<>(List.of("env"));
     if (withoutSync) {
       variables.add("LD_PRELOAD=" + compileSkipSync());
     }
@@ -154,30 +152,7 @@ public final class SoakBlackoutCommand extends Demo {
       Files.copy(text, source);
     }
     Path library = folder().resolve("skip-sync.so").toAbsolutePath();
-    var unused =
-        Programs.output(
-            new ProcessBuilder(
-                "cc", "-shared", "-fPIC", "-o", library.toString(), source.toString()));
+    Programs.run(List.of("cc", "-shared", "-fPIC", "-o", library.toString(), source.toString()));
     return library;
-  }
-
-  private List<String> up() {
-    List<String> up = new ArrayList<>(List.of("up", guest.toString(), "--name", Database.NAME));
-    up.addAll(List.of("--durable", "--detach", "--volume", "/data:512M"));
-    up.addAll(List.of("--memory", Integer.toString(MEMORY_MIB + fillMiB + fillMiB / 8)));
-    up.addAll(List.of("--bridge", LabHosts.BRIDGE, "--address", ADDRESS + "/24"));
-    return up;
-  }
-
-  private static String summary(PowerCuts.Totals cuts, int torn) {
-    List<Double> seconds = cuts.secondsToAnswer().stream().sorted().toList();
-    return String.format(
-        Locale.ROOT,
-        "%d power cuts tore %d log files; the machine answered after %.1f to %.1f s, median %.1f s.",
-        cuts.cuts(),
-        torn,
-        seconds.get(0),
-        seconds.get(seconds.size() - 1),
-        seconds.get(seconds.size() / 2));
   }
 }

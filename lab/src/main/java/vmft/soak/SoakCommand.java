@@ -184,8 +184,7 @@ public final class SoakCommand extends Demo {
                     monitor.instructions(),
                     monitor.logBytes(),
                     monitor.maxLagMillis()));
-    proof.checks().forEach(screen()::check);
-    printVerdict(proof.passed(), "the replicas stayed identical, within their memory limit.");
+    conclude(proof.checks(), "the replicas stayed identical, within their memory limit.");
     return new Results(
         proof.passed(),
         monitor.seconds(),

@@ -17,13 +17,14 @@ import picocli.CommandLine.Option;
 import vmft.cli.Ranges;
 import vmft.cluster.Cluster;
 import vmft.cluster.ClusterException;
+import vmft.cluster.Lab;
 import vmft.cluster.Pair;
 import vmft.cluster.VmftProcess;
-import vmft.core.VmftException;
 import vmft.demo.harness.Await;
 import vmft.demo.harness.ConsoleProcess;
 import vmft.demo.linux.LinuxBoot;
 import vmft.demo.scenario.Demo;
+import vmft.demo.scenario.FaultLoop;
 import vmft.net.GatewayPort;
 import vmft.replica.Milestone;
 
@@ -48,21 +49,6 @@ public final class SoakConnectionsCommand extends Demo {
 
   /** Every stream sends something in this time. */
   private static final long LOSS_MILLIS = 300;
-
-  /** The lab's eth0 is a TAP interface, which a replica takes for another machine's port. */
-  private static final String MAKE_BRIDGE =
-      """
-      set -e
-      address=$(ip -brief -4 address show eth0 | awk '{ print $3 }')
-      ip address flush dev eth0
-      ip link add br0 type bridge
-      ip link add lab up type bridge
-      ip link add cable up master br0 type veth peer name plug
-      ip link set plug master lab up
-      ip link set eth0 master lab
-      ip address add "$address" dev br0
-      ip link set br0 up
-      """;
 
   @Option(
       names = "--outages",
@@ -103,10 +89,7 @@ public final class SoakConnectionsCommand extends Demo {
   protected void checkOptions() {
     outages.forEach(seconds -> Ranges.require("--outages", seconds, 1, 600));
     Ranges.require("--times", times, 1, 1000);
-    if (!Cluster.isInLab()) {
-      throw VmftException.badInput(
-          "this soak needs hosts whose links it can cut; run: tools/lab up ./vmft soak connections");
-    }
+    Lab.require("./vmft soak connections");
     guest = LinuxBoot.guest("linux --package dropbear", "linux-dropbear");
   }
 
@@ -125,16 +108,22 @@ public final class SoakConnectionsCommand extends Demo {
         }
         connections.open(folder().resolve("ssh.log"));
         List<Round> rounds = new ArrayList<>();
-        for (int time = 0; time < times; time++) {
-          for (int seconds : outages) {
-            Round round =
-                takeOver(cluster, pair, connections, seconds, time % 2 == 0 ? "out" : "in");
-            rounds.add(round);
-            printProgress(
-                "%3d  outage of %d ms; then pauses in ms: %s"
-                    .formatted(rounds.size(), round.outageMillis, round.pauseMillis));
-          }
-        }
+        FaultLoop.run(
+            number -> number <= times * outages.size(),
+            List::of,
+            number -> {
+              int seconds = outages.get((number - 1) % outages.size());
+              Round round =
+                  takeOver(
+                      pair,
+                      connections,
+                      seconds,
+                      (number - 1) / outages.size() % 2 == 0 ? "out" : "in");
+              rounds.add(round);
+              return "outage of %d ms; then pauses in ms: %s"
+                  .formatted(round.outageMillis, round.pauseMillis);
+            },
+            screen());
         return summarize(rounds, connections);
       }
     }
@@ -144,11 +133,11 @@ public final class SoakConnectionsCommand extends Demo {
   private Map<Integer, InetSocketAddress> prepareNetwork(Cluster cluster, List<String> options)
       throws IOException, InterruptedException {
     if (bridge) {
-      cluster.changeLink("on", "a", "sh", "-c", MAKE_BRIDGE);
-      cluster.changeLink("on", "b", "sh", "-c", MAKE_BRIDGE);
-      cluster.changeLink(
-          "on", "witness", "ip", "address", "add", GatewayPort.GATEWAY + "/24", "dev", "eth0");
-      options.addAll(List.of("--bridge", "br0"));
+      Lab.addBridge("a");
+      Lab.addBridge("b");
+      Lab.run(
+          "on", Lab.WITNESS, "ip", "address", "add", GatewayPort.GATEWAY + "/24", "dev", "eth0");
+      options.addAll(List.of("--bridge", Lab.BRIDGE));
     }
     Map<Integer, InetSocketAddress> addresses = new HashMap<>();
     for (int port : OpenConnections.GUEST_PORTS) {
@@ -166,16 +155,16 @@ public final class SoakConnectionsCommand extends Demo {
    * @param lostDirection of the frames that the clients' host loses just before
    */
   private static Round takeOver(
-      Cluster cluster, Pair pair, OpenConnections connections, int seconds, String lostDirection)
+      Pair pair, OpenConnections connections, int seconds, String lostDirection)
       throws IOException, InterruptedException {
     VmftProcess victim = pair.live();
     VmftProcess survivor = pair.standby();
-    cluster.changeLink("cut", "witness", lostDirection);
+    Lab.run("cut", Lab.WITNESS, lostDirection);
     TimeUnit.MILLISECONDS.sleep(LOSS_MILLIS);
     survivor.freeze();
     long killed = System.nanoTime();
     victim.kill();
-    cluster.changeLink("mend", "witness");
+    Lab.run("mend", Lab.WITNESS);
     TimeUnit.NANOSECONDS.sleep(killed + TimeUnit.SECONDS.toNanos(seconds) - System.nanoTime());
     survivor.thaw();
     if (survivor.await(Milestone.Kind.LIVE, TIMEOUT).isEmpty()) {

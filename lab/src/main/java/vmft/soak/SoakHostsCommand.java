@@ -3,17 +3,18 @@ package vmft.soak;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
-import java.util.Locale;
-import java.util.Optional;
+import java.util.Random;
+import java.util.function.Supplier;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import vmft.channel.HostAndPort;
 import vmft.cli.Ranges;
+import vmft.cluster.Lab;
 import vmft.core.VmftException;
-import vmft.demo.hosts.LabHosts;
+import vmft.demo.harness.HostGroup;
 import vmft.demo.scenario.Demo;
-import vmft.demo.scenario.Proof;
+import vmft.demo.scenario.FaultLoop;
 import vmft.picture.PictureData.Check;
 import vmft.protocol.ProtocolSettings;
 
@@ -63,7 +64,7 @@ public final class SoakHostsCommand extends Demo {
 
   /** The outcome, also printed by {@code --json}. One of faults and power cuts is null. */
   private record Results(
-      boolean verdict, HostFaults.Totals faults, PowerCuts.Totals powerCuts, List<Check> checks)
+      boolean verdict, HostOutages.Totals faults, PowerCuts.Totals powerCuts, List<Check> checks)
       implements Result {}
 
   @Override
@@ -78,84 +79,66 @@ public final class SoakHostsCommand extends Demo {
     if (bank && (bridge || !all)) {
       throw VmftException.badInput("--bank needs --all, and cannot be combined with --bridge");
     }
-    LabHosts.requireLab("soak hosts");
+    Lab.require("--fast ./vmft soak hosts");
     guest = bank ? Path.of("bank") : Database.requireGuest();
   }
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-    screen().line("Seed %d; files go to %s".formatted(seed(), folder()));
-    List<String> service =
-        maxSilence == null ? List.of("host") : List.of("host", "--max-silence=" + maxSilence);
-    List<String> addresses = bridge ? List.of(LabHosts.GUEST_ADDRESS) : LabHosts.NAMES;
-    try (LabHosts hosts = new LabHosts(folder(), bridge)) {
-      hosts.startAll(service);
-      screen().line(hosts.type("a", up()));
-      Proof proof = new Proof();
-      HostFaults.Totals faults = null;
-      PowerCuts.Totals cuts = null;
-      if (all) {
-        Books books = bank ? new Bank() : database(hosts, addresses.get(0));
-        cuts =
-            new PowerCuts(hosts, books, service, addresses, seed())
-                .run(times, Moments.BLIND, screen());
-        cuts.lastAudit().forEach(proof::add);
-      } else {
-        Database database = database(hosts, addresses.get(0));
-        faults = new HostFaults(hosts, database, service, addresses, seed()).run(times, screen());
-        proof.add(checkConnections(faults));
-        database.audit(addresses.get(0)).forEach(proof::add);
+    printSeed();
+    Random random = new Random(seed());
+    List<String> addresses = bridge ? List.of(Lab.GUEST_ADDRESS) : HostGroup.NAMES;
+    Supplier<HostAndPort> any =
+        () ->
+            new HostAndPort(
+                addresses.get(random.nextInt(addresses.size())), bank ? Bank.PORT : Database.PORT);
+    try (HostGroup hosts =
+        new HostGroup(
+            folder(), bridge ? HostGroup.Site.LAB_WITH_BRIDGES : HostGroup.Site.LAB_WITH_DISKS)) {
+      hosts.startAll(
+          maxSilence == null ? new String[0] : new String[] {"--max-silence=" + maxSilence});
+      screen().line(hosts.up("a", machine()));
+      if (!all) {
+        return failEach(new HostOutages(hosts, Database.on(hosts, any), addresses, times, random));
       }
-      var unused = hosts.awaitProtection();
-      screen().heading("Proof");
-      proof.checks().forEach(screen()::check);
-      printVerdict(proof.passed(), all ? summary(cuts) : summary(faults.rounds()));
-      return new Results(proof.passed(), faults, cuts, proof.checks());
+      GuestService service = bank ? new Bank(any) : Database.on(hosts, any);
+      PowerCuts.Totals cuts =
+          new PowerCuts(service, new Moments(hosts, false, 1, random)).run(times, false, screen());
+      hosts.awaitProtection();
+      return new Results(conclude(cuts.lastAudit(), cuts.summary()), null, cuts, cuts.lastAudit());
     }
   }
 
-  private Database database(LabHosts hosts, String address)
-      throws IOException, InterruptedException {
-    return new Database(
-        hosts,
-        folder(),
-        () -> Optional.of(hosts.type("b", List.of("logs", Database.NAME))),
-        address);
-  }
-
-  private List<String> up() {
-    List<String> up = new ArrayList<>(List.of("up", guest.toString(), "--name", Database.NAME));
-    up.addAll(List.of("--volume", bank ? "/data:16M" : "/data:256M", "--detach"));
+  private List<String> machine() {
+    List<String> up =
+        new ArrayList<>(
+            List.of(
+                guest.toString(),
+                "--name=" + Database.NAME,
+                bank ? "--volume=/data:16M" : "--volume=/data:256M"));
     up.addAll(
         bridge
-            ? List.of("--bridge", LabHosts.BRIDGE, "--address", LabHosts.GUEST_ADDRESS + "/24")
-            : List.of("--publish", bank ? Bank.PUBLISH : Database.PUBLISH));
+            ? List.of("--bridge=" + Lab.BRIDGE, "--address=" + Lab.GUEST_ADDRESS + "/24")
+            : List.of(
+                bank
+                    ? "--publish=%d:%<d/udp".formatted(Bank.PORT)
+                    : "--publish=%d:%<d".formatted(Database.PORT)));
     return up;
   }
 
-  private Check checkConnections(HostFaults.Totals faults) {
-    String broken = faults.broken();
-    return new Check(
-        broken.isEmpty(),
-        bridge ? "no connection broke" : "no connection through another host broke",
-        broken.isEmpty() ? faults.rounds().size() + " faults" : broken);
-  }
-
-  private static String summary(List<HostFaults.Round> faults) {
-    return String.format(
-        Locale.ROOT,
-        "%d faults; longest pause %.2f s, slowest transaction %.2f s.",
-        faults.size(),
-        faults.stream().mapToDouble(HostFaults.Round::pauseMillis).max().orElseThrow() / 1e3,
-        faults.stream().mapToDouble(HostFaults.Round::waitMillis).max().orElseThrow() / 1e3);
-  }
-
-  private static String summary(PowerCuts.Totals cuts) {
-    return String.format(
-        Locale.ROOT,
-        "%d power cuts; the machine answered again by itself after %.0f to %.0f s.",
-        cuts.cuts(),
-        Collections.min(cuts.secondsToAnswer()),
-        Collections.max(cuts.secondsToAnswer()));
+  private Results failEach(HostOutages outages) throws IOException, InterruptedException {
+    List<Check> checks = FaultLoop.run(outages::has, outages, outages, screen());
+    HostOutages.Totals faults = outages.totals();
+    screen().heading("Pause, and slowest transaction");
+    double longest = 0;
+    for (HostOutages.Round round : faults.rounds()) {
+      printProgress(
+          text(
+              "%-7s %-6s %5.2f s %5.2f s",
+              round.role(), round.fault(), round.pauseMillis() / 1e3, round.waitMillis() / 1e3));
+      longest = Math.max(longest, round.pauseMillis() / 1e3);
+    }
+    String claim = text("%d faults; longest pause %.2f s.", faults.rounds().size(), longest);
+    return new Results(conclude(checks, claim), faults, null, checks);
   }
 }

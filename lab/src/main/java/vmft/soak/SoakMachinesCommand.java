@@ -4,17 +4,19 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import vmft.channel.HostAndPort;
+import vmft.check.Operation.Request;
+import vmft.check.Operation.Request.Kind;
 import vmft.cli.Ranges;
-import vmft.demo.hosts.LabHosts;
+import vmft.cluster.Lab;
+import vmft.demo.harness.HostGroup;
+import vmft.demo.kv.KvClient;
 import vmft.demo.scenario.Demo;
 import vmft.fleet.Fleet;
 
@@ -86,68 +88,53 @@ public final class SoakMachinesCommand extends Demo {
   protected void checkOptions() {
     Ranges.require("--count", count, 1, 100);
     Ranges.require("--host-silence", hostSilence, 100, 60_000);
-    LabHosts.requireLab("soak machines");
-  }
-
-  private List<String> service() {
-    return List.of("host", "--silence-limit=" + hostSilence);
+    Lab.require("--fast ./vmft soak machines");
   }
 
   @Override
   protected Result run() throws IOException, InterruptedException {
     screen().line("Files go to " + folder());
-    List<Counter> counters = new ArrayList<>();
-    try (LabHosts hosts = new LabHosts(folder(), false)) {
-      hosts.startAll(service());
+    try (HostGroup hosts = new HostGroup(folder(), HostGroup.Site.LAB_WITH_DISKS)) {
+      hosts.startAll("--silence-limit=" + hostSilence);
       for (int number = 0; number < count; number++) {
-        int port = FIRST_PORT + number;
-        String host = LabHosts.NAMES.get(number % LabHosts.NAMES.size());
+        String publish = "--publish=%d:7000/udp".formatted(FIRST_PORT + number);
         screen()
             .line(
-                hosts.type(
-                    host,
-                    List.of(
-                        "up",
-                        "kv-quiet",
-                        "--name=kv" + number,
-                        "--publish=" + port + ":7000/udp",
-                        "--detach")));
-        counters.add(new Counter(CLIENTS, port));
+                hosts.up(
+                    HostGroup.NAMES.get(number % HostGroup.NAMES.size()),
+                    List.of("kv-quiet", "--name=kv" + number, publish)));
       }
-      var unused = hosts.awaitProtection();
-      boolean kept = addToAll(counters);
+      hosts.awaitProtection();
+      boolean kept = countUpTo(1);
       Cost each = measureIdle();
-      print(
-          "each machine: %.0f MiB, and %.1f %% of a core while it is idle",
-          each.mebibytes, each.percentOfCore);
-      return loseHost(hosts, counters, each, kept);
-    } finally {
-      counters.forEach(Counter::close);
+      printProgress(
+          text(
+              "each machine: %.0f MiB, and %.1f %% of a core while it is idle",
+              each.mebibytes, each.percentOfCore));
+
+      hosts.awaitProtection();
+      long struck = System.nanoTime();
+      hosts.cutPower(VICTIM);
+      kept &= countUpTo(2);
+      double toAnswer = report(struck, VICTIM + " has lost power; all machines have answered");
+      hosts.awaitFleet("not all machines got a backup", SoakMachinesCommand::allHaveLeftTheVictim);
+      double toBackups = report(struck, "all have a backup again");
+
+      long back = System.nanoTime();
+      hosts.boot(VICTIM);
+      hosts.awaitProtection();
+      double toProtection = report(back, VICTIM + " is back; all are PROTECTED");
+      kept &= countUpTo(3);
+      printVerdict(kept, "%d machines have kept their memory.".formatted(count));
+      return new Results(kept, count, each, toAnswer, toBackups, toProtection);
     }
   }
 
-  private Results loseHost(LabHosts hosts, List<Counter> counters, Cost each, boolean keptBefore)
-      throws IOException, InterruptedException {
-    var unused = hosts.awaitProtection();
-    long struck = System.nanoTime();
-    hosts.cutPower(VICTIM);
-    boolean kept = addToAll(counters) && keptBefore;
-    double toAnswer = secondsSince(struck);
-    print("%s has lost power; all machines have answered after %.1f s", VICTIM, toAnswer);
-    var unusedFleet =
-        hosts.await(
-            "not all machines got a backup",
-            () -> Optional.of(hosts.fleet()).filter(SoakMachinesCommand::allHaveLeftTheVictim));
-    double toBackups = secondsSince(struck);
-    print("all have a backup again after %.0f s", toBackups);
-    long back = System.nanoTime();
-    hosts.boot(VICTIM, service());
-    unused = hosts.awaitProtection();
-    double toProtection = secondsSince(back);
-    print("%s is back with its vote; all are PROTECTED %.0f s later", VICTIM, toProtection);
-    kept &= addToAll(counters);
-    printVerdict(kept, "%d machines have kept their memory.".formatted(count));
-    return new Results(kept, count, each, toAnswer, toBackups, toProtection);
+  /** Prints and returns the seconds since a moment. */
+  private double report(long nanoTime, String event) {
+    double seconds = secondsSince(nanoTime);
+    printProgress(text("%s after %.1f s", event, seconds));
+    return seconds;
   }
 
   private static boolean allHaveLeftTheVictim(Fleet fleet) {
@@ -158,10 +145,18 @@ public final class SoakMachinesCommand extends Demo {
                     && it.backup().filter(backup -> !backup.host().equals(VICTIM)).isPresent());
   }
 
-  private static boolean addToAll(List<Counter> counters) throws IOException {
+  /** Adds one to a number in each machine, and tells whether all then have this value. */
+  private boolean countUpTo(long value) throws IOException, InterruptedException {
+    byte[] request = KvClient.encode(1, value, new Request(Kind.ADD, 0, 1, 0));
     boolean kept = true;
-    for (Counter counter : counters) {
-      kept &= counter.add();
+    for (int port = FIRST_PORT; port < FIRST_PORT + count; port++) {
+      kept &=
+          Datagrams.ask(
+                      new HostAndPort(CLIENTS, port),
+                      request,
+                      answer -> KvClient.decode(answer, 1, value))
+                  .value()
+              == value;
     }
     return kept;
   }
@@ -197,13 +192,5 @@ public final class SoakMachinesCommand extends Demo {
     } catch (IOException e) {
       return 0; // it has ended
     }
-  }
-
-  private static double secondsSince(long nanos) {
-    return (System.nanoTime() - nanos) / 1e9;
-  }
-
-  private void print(String format, Object... values) {
-    screen().line(String.format(Locale.ROOT, format, values));
   }
 }

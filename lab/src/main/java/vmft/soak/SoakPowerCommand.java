@@ -2,7 +2,7 @@ package vmft.soak;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
@@ -14,11 +14,12 @@ import vmft.cli.Ranges;
 import vmft.cluster.Cluster;
 import vmft.cluster.ClusterException;
 import vmft.cluster.DiskServer;
-import vmft.demo.bank.PoweredHosts;
-import vmft.demo.harness.Await;
-import vmft.demo.linux.DemoDebianCommand;
+import vmft.demo.harness.HostGroup;
 import vmft.demo.scenario.ClientThreads;
 import vmft.demo.scenario.Demo;
+import vmft.demo.scenario.FaultLoop;
+import vmft.picture.PictureData.Check;
+import vmft.setup.GuestFolder;
 
 /** {@code vmft soak power}: all hosts fail at once, again and again. */
 @Command(
@@ -34,18 +35,13 @@ import vmft.demo.scenario.Demo;
       "Two hosts run 'vmft up', and a third one the machine's network and disk. Stops at the first"
           + " error.",
       "",
-      "Exit codes: 0 nothing was lost; 1 something was; 2 wrong usage; 3 no Debian guest."
+      "Exit codes: 0 nothing was lost; 1 something was; 2 wrong usage; 3 no such guest."
     },
     mixinStandardHelpOptions = true)
 public final class SoakPowerCommand extends Demo {
   private static final int MAX_WORK_MILLIS = 4000;
 
-  /**
-   * A guest that has just booted is slow, and a power cut before its first commit proves nothing.
-   */
-  private static final int MIN_ANSWERS = 50;
-
-  private static final Duration WORK_TIMEOUT = Duration.ofMinutes(3);
+  private static final int CONNECTIONS = 20;
 
   @Option(
       names = "--times",
@@ -56,9 +52,7 @@ public final class SoakPowerCommand extends Demo {
 
   @Option(
       names = "--postgres",
-      description =
-          "Run PostgreSQL on Debian, which needs a minute for each start, instead of the small"
-              + " guest 'bank'.")
+      description = "Run PostgreSQL under pgbench instead of the small guest 'bank'.")
   private boolean database;
 
   @Option(
@@ -84,7 +78,14 @@ public final class SoakPowerCommand extends Demo {
       description = "With --postgres: keep so much random data in the guest's memory, up to 1792.")
   private int fillMiB;
 
+  private final HostAndPort published = Cluster.freePort();
+  private final HostAndPort network = Cluster.freePort();
   private Path guest;
+  private ForegroundMachine machine;
+  private GuestService.Measured service;
+  private Random random;
+  private int cuts;
+  private double slowest;
 
   /** How long the machine did not answer after the power came back, in seconds. */
   private record Totals(boolean verdict, int powerCuts, double slowestRestart) implements Result {}
@@ -93,93 +94,99 @@ public final class SoakPowerCommand extends Demo {
   protected void checkOptions() {
     Ranges.require("--times", times, 1, 100_000);
     Ranges.require("--fill", fillMiB, 0, database ? 1792 : 0);
-    guest = database ? DemoDebianCommand.requireGuest() : Path.of("bank");
+    guest = database ? Database.requireGuest().toAbsolutePath() : Path.of("bank");
   }
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-    screen().line("%d power cuts, seed %d; files go to %s".formatted(times, seed(), folder()));
-    Path disk =
+    printSeed();
+    random = new Random(seed());
+    try (HostGroup hosts = new HostGroup(folder(), HostGroup.Site.LOOPBACK)) {
+      if (upgrade != null && !upgrade.isEmpty()) {
+        hosts.use(ForegroundMachine.release(upgrade));
+      }
+      machine = new ForegroundMachine(hosts, guest, host -> List.of());
+      create(hosts);
+      List<Check> checks =
+          FaultLoop.run(round -> round <= times, service, this::cutPower, screen());
+      boolean proved =
+          conclude(
+              checks,
+              "the machine came back by itself after every power cut, with all that it had kept.");
+      return new Totals(proved, cuts, slowest);
+    }
+  }
+
+  private void create(HostGroup hosts) throws IOException, InterruptedException {
+    Path disk = DiskServer.createImage(hosts.folder().resolve("disk.img"), database ? 256 : 16);
+    HostAndPort server = Cluster.freePort();
+    hosts.configure(
+        ForegroundMachine.THIRD, List.of("--disk=data=" + disk, "--disk-port=" + server.port()));
+    boot(hosts);
+    List<String> options =
+        new ArrayList<>(List.of("--disk=nbd://" + server + "/data", "--switch=" + network));
+    if (database) { // a file in memory may take half of it
+      options.add("--memory=" + (512 + 2 * fillMiB));
+      options.add("--append=" + GuestFolder.read(guest).append() + " vmft.volume=/data");
+    }
+    machine.create(options);
+    service =
         database
-            ? DemoDebianCommand.prepareDisk(guest, folder()).file()
-            : DiskServer.createImage(folder().resolve("bank.img"), 16);
-    HostAndPort published = Cluster.freePort();
-    String publish = published + (database ? ":5432" : ":7001/udp");
-    try (PoweredHosts hosts = new PoweredHosts(folder(), guest.toString(), disk);
-        LastingClients clients =
-            database ? new LastingDatabase(published, fillMiB) : new LastingBank(disk)) {
-      if (fillMiB > 0) { // a file in memory may take half of it
-        hosts.addOptions("--memory", Integer.toString(512 + 2 * fillMiB));
-      }
-      return run(hosts, publish, clients);
-    }
+            ? new Database(folder(), machine::console, () -> published, CONNECTIONS)
+            : new Bank(() -> published);
   }
 
-  private void upgrade(PoweredHosts hosts, int number, ClientThreads clients)
-      throws IOException, InterruptedException {
-    if (upgrade.isEmpty()) {
-      upgrade(hosts, PoweredHosts.laterRelease(number), "a later release", clients);
-    } else {
-      upgrade(hosts, PoweredHosts.laterRelease(0), "this release", clients);
+  private void boot(HostGroup hosts) throws IOException, InterruptedException {
+    for (String host : HostGroup.NAMES) {
+      hosts.boot(host);
+    }
+    String publish = published + ":" + (database ? Database.PORT : Bank.PORT + "/udp");
+    hosts.start(
+        ForegroundMachine.THIRD, List.of("switch", "--listen=" + network, "--publish=" + publish));
+  }
+
+  private String cutPower(int round) throws IOException, InterruptedException {
+    if (service instanceof Database server && fillMiB > 0) {
+      server.runInGuest("head -c %dM /dev/urandom >/dev/shm/fill".formatted(fillMiB));
+    }
+    if (upgrade != null && upgrade.isEmpty()) {
+      upgrade(HostGroup.laterRelease(round), "a later release");
+    } else if (upgrade != null) {
+      upgrade(HostGroup.withJava(), "this release");
       if (!stay) {
-        upgrade(hosts, PoweredHosts.release(upgrade), upgrade, clients);
+        upgrade(ForegroundMachine.release(upgrade), upgrade);
       }
     }
+    TimeUnit.MILLISECONDS.sleep(100 + random.nextInt(MAX_WORK_MILLIS));
+    long live = machine.count(it -> it.state().isLive());
+    if (live != 1) {
+      throw new ClusterException("expected one live replica, found " + live);
+    }
+    machine.hosts().cutPower();
+    cuts = round;
+    service.onPowerCut();
+    long start = System.nanoTime();
+    boot(machine.hosts());
+    for (String host : ForegroundMachine.REPLICAS) {
+      machine.up(host, List.of());
+    }
+    service.awaitAnswer();
+    slowest = Math.max(slowest, secondsSince(start));
+    return text("answers after %.1f s", secondsSince(start));
   }
 
-  private void upgrade(
-      PoweredHosts hosts, UnaryOperator<List<String>> release, String name, ClientThreads clients)
+  /** Has clients of its own, so that their delays are those of this step. */
+  private void upgrade(UnaryOperator<List<String>> release, String name)
       throws IOException, InterruptedException {
-    clients.takeDelays();
-    hosts.upgrade(release);
-    ClientThreads.Delays delays = clients.takeDelays();
-    if (!clients.broken().isEmpty()) {
-      throw new ClusterException(
-          "the change to %s broke a connection: %s".formatted(name, clients.broken()));
-    }
+    service.finishWork();
+    service.work();
+    machine.upgrade(release);
+    ClientThreads.Delays delays = service.finishWork();
     screen()
         .line(
-            "       runs on %s; longest pause %.0f ms, no client waited longer than %.0f ms"
-                .formatted(name, delays.pauseMillis(), delays.waitMillis()));
-  }
-
-  private Totals run(PoweredHosts hosts, String publish, LastingClients clients)
-      throws IOException, InterruptedException {
-    Random random = new Random(seed());
-    if (upgrade != null && !upgrade.isEmpty()) {
-      hosts.use(PoweredHosts.release(upgrade));
-    }
-    clients.connect(hosts.start(publish));
-    double slowest = 0;
-    for (int number = 1; number <= times; number++) {
-      clients.work(random.nextLong());
-      Await.until(
-          () -> clients.threads().answers() >= MIN_ANSWERS,
-          WORK_TIMEOUT,
-          () -> "the machine did not give %d answers".formatted(MIN_ANSWERS));
-      TimeUnit.MILLISECONDS.sleep(100 + random.nextInt(MAX_WORK_MILLIS));
-      if (upgrade != null) {
-        upgrade(hosts, number, clients.threads());
-      }
-      hosts.requireOneLive();
-      hosts.cutPower();
-      clients.abort();
-      long start = System.nanoTime();
-      List<String> findings = clients.connect(hosts.start(publish));
-      double restart = (System.nanoTime() - start) / 1e9;
-      slowest = Math.max(slowest, restart);
-      screen()
-          .line(
-              "%5d  answers after %4.1f s; %s: %s"
-                  .formatted(
-                      number, restart, clients.summary(), findings.isEmpty() ? "ok" : "FAILED"));
-      if (!findings.isEmpty()) {
-        findings.forEach(finding -> screen().line("      " + finding));
-        return new Totals(false, number, slowest);
-      }
-    }
-    printVerdict(
-        true, "the machine came back by itself after every power cut, with all that it had kept.");
-    return new Totals(true, times, slowest);
+            text(
+                "       runs on %s; longest pause %.0f ms, no client waited longer than %.0f ms",
+                name, delays.pauseMillis(), delays.waitMillis()));
+    service.work();
   }
 }

@@ -1,32 +1,26 @@
 package vmft.soak;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static vmft.soak.ForegroundMachine.REPLICAS;
+import static vmft.soak.ForegroundMachine.THIRD;
 
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import vmft.channel.HostAndPort;
 import vmft.cluster.DiskServer;
-import vmft.demo.bank.PoweredHosts;
-import vmft.demo.harness.Await;
-import vmft.demo.hosts.LabHosts;
-import vmft.demo.hosts.Programs;
+import vmft.cluster.Lab;
+import vmft.cluster.Programs;
+import vmft.demo.harness.HostGroup;
 import vmft.demo.scenario.Demo;
-import vmft.demo.scenario.Proof;
 import vmft.fleet.Health;
-import vmft.fleet.HostRecord;
-import vmft.fleet.MachineRecord;
 import vmft.picture.PictureData.Check;
 import vmft.setup.GuestFolder;
 import vmft.up.Checkup;
@@ -48,8 +42,6 @@ import vmft.up.Checkup;
     },
     mixinStandardHelpOptions = true)
 public final class SoakUpgradeCommand extends Demo {
-  private static final List<String> REPLICAS = List.of("a", "b");
-  private static final String THIRD = "c";
   private static final int DISK_MIB = 256;
   private static final int CLIENTS = 4;
   private static final String CONSOLE_PORT = ":7600";
@@ -68,11 +60,9 @@ public final class SoakUpgradeCommand extends Demo {
   private boolean separate;
 
   private Path guest;
-  private LabHosts hosts;
-  private UnaryOperator<List<String>> old;
-  private final Map<String, Process> services = new HashMap<>();
-  private final Map<String, Process> ups = new HashMap<>();
-  private final Proof proof = new Proof();
+  private HostGroup hosts;
+  private ForegroundMachine machine;
+  private Database database;
 
   /** The outcome, also printed by {@code --json}. */
   private record Results(boolean verdict, double pauseMillis, List<Check> checks)
@@ -80,107 +70,67 @@ public final class SoakUpgradeCommand extends Demo {
 
   @Override
   protected void checkOptions() {
-    LabHosts.requireLab("soak upgrade " + commit);
-    guest = Database.requireGuest();
-    old = PoweredHosts.release(commit);
+    Lab.require("--fast ./vmft soak upgrade " + commit);
+    guest = Database.requireGuest().toAbsolutePath();
   }
 
   @Override
   protected Result run() throws IOException, InterruptedException {
     screen().line("Files go to " + folder());
-    screen().line(Programs.output(new ProcessBuilder(old.apply(List.of("--version")))));
-    try (LabHosts lab = new LabHosts(folder(), separate)) {
+    try (HostGroup lab =
+        new HostGroup(
+            folder(), separate ? HostGroup.Site.LAB_WITH_BRIDGES : HostGroup.Site.LAB_WITH_DISKS)) {
       hosts = lab;
       startOldRelease();
-      String address = separate ? LabHosts.GUEST_ADDRESS : THIRD;
-      Path console = folder().resolve("up-a.log");
-      Database database =
-          new Database(
-              hosts,
-              folder(),
-              () -> Optional.of(new String(Files.readAllBytes(console), UTF_8)),
-              address);
+      HostAndPort address = new HostAndPort(separate ? Lab.GUEST_ADDRESS : THIRD, Database.PORT);
+      database = new Database(folder(), machine::console, () -> address, CLIENTS);
       awaitPair("the old release protects the machine");
-      double pause =
-          separate ? upgradeSeparate(database, address) : upgradeShared(database, address);
-      Checkup machine = awaitPair("all hosts have this release");
-      proof.check(
-          machine.machine().described().isPresent(),
-          "the machine has a description",
-          machine.sentence());
-      database.audit(address).forEach(proof::add);
-      screen().heading("Proof");
-      proof.checks().forEach(screen()::check);
-      printVerdict(
-          proof.passed(),
-          String.format(
-              Locale.ROOT, "upgraded from %s; longest pause %.1f s.", commit, pause / 1e3));
-      return new Results(proof.passed(), pause, proof.checks());
+      database.work();
+      double pause = separate ? upgradeSeparate() : upgradeShared();
+      Checkup status = awaitPair("all hosts have this release");
+      List<Check> checks = new ArrayList<>(database.audit());
+      checks.add(
+          new Check(
+              status.machine().described().isPresent(),
+              "the machine has a description",
+              status.sentence()));
+      String claim = text("upgraded from %s; longest pause %.1f s.", commit, pause / 1e3);
+      return new Results(conclude(checks, claim), pause, checks);
     }
   }
-
-  // ---- the old set-up --------------------------------------------------------------------------
 
   private void startOldRelease() throws IOException, InterruptedException {
-    for (String host : LabHosts.NAMES) {
-      if (hasDisk(host)) {
-        var unused = DiskServer.createImage(hosts.home(host).resolve("disk.img"), DISK_MIB);
-      }
-      services.put(host, hosts.start(host, old, service(host)));
+    UnaryOperator<List<String>> old = ForegroundMachine.release(commit);
+    screen().line(Programs.output(new ProcessBuilder(old.apply(List.of("--version")))));
+    hosts.use(old);
+    for (String host : separate ? REPLICAS : List.of(THIRD)) {
+      String disk =
+          "--disk=data=" + DiskServer.createImage(hosts.home(host).resolve("disk.img"), DISK_MIB);
+      hosts.configure(host, separate ? List.of(disk) : List.of(disk, "--switch"));
     }
-    var unused = hosts.await("the old hosts did not start", () -> Optional.of(hosts.fleet()));
-    String append = GuestFolder.read(guest).append() + " vmft.volume=/data";
-    List<String> first =
+    for (String host : HostGroup.NAMES) {
+      hosts.startService(host);
+    }
+    machine =
+        new ForegroundMachine(
+            hosts,
+            guest,
+            host ->
+                separate
+                    ? List.of(
+                        disk(host) + ",mode=separate", "--console-listen=" + host + CONSOLE_PORT)
+                    : List.of());
+    String append = "--append=" + GuestFolder.read(guest).append() + " vmft.volume=/data";
+    machine.create(
         separate
             ? List.of(
-                "--append",
-                append + " vmft.address=" + LabHosts.GUEST_ADDRESS + "/24",
-                "--bridge",
-                LabHosts.BRIDGE)
-            : List.of("--append", append, "--publish", Database.PUBLISH, "--disk", disk(THIRD));
-    startUp("a", old, first);
-    unused =
-        hosts.await(
-            "the machine did not start",
-            () -> Optional.of(hosts.fleet()).filter(it -> !it.names().isEmpty()));
-    startUp("b", old, List.of());
-  }
-
-  private boolean hasDisk(String host) {
-    return separate == REPLICAS.contains(host);
-  }
-
-  private List<String> service(String host) {
-    List<String> service = new ArrayList<>(List.of("host"));
-    if (hasDisk(host)) {
-      service.add("--disk=data=" + hosts.home(host).resolve("disk.img"));
-    }
-    if (!separate && host.equals(THIRD)) {
-      service.add("--switch");
-    }
-    return service;
+                append + " vmft.address=" + Lab.GUEST_ADDRESS + "/24", "--bridge=" + Lab.BRIDGE)
+            : List.of(append, "--publish=%d:%<d".formatted(Database.PORT), disk(THIRD)));
   }
 
   private static String disk(String host) {
-    return "nbds://" + host + ":10809/data";
+    return "--disk=nbds://" + host + ":10809/data";
   }
-
-  private void startUp(String host, UnaryOperator<List<String>> release, List<String> options)
-      throws IOException {
-    List<String> up =
-        new ArrayList<>(
-            List.of(
-                "up", release.equals(old) ? guest.toAbsolutePath().toString() : Database.GUEST));
-    up.addAll(options);
-    if (separate) {
-      up.addAll(
-          List.of(
-              "--disk", disk(host) + ",mode=separate", "--console-listen", host + CONSOLE_PORT));
-    }
-    ups.put(host, hosts.start(host, release, up));
-  }
-
-  // ---- the upgrade -----------------------------------------------------------------------------
 
   /**
    * The machine moves with its connections. Only those through the third host's switch break, when
@@ -188,50 +138,24 @@ public final class SoakUpgradeCommand extends Demo {
    *
    * @return the longest pause before that, in milliseconds
    */
-  private double upgradeShared(Database database, String address)
-      throws IOException, InterruptedException {
-    Pgbench clients = database.load(address, CLIENTS);
-    clients.awaitCommits();
-    end(ups.get("b")); // the backup first
-    var unusedStatus =
-        hosts.awaitStatus(
-            it -> it.holder().filter(live -> live.status().state().isUnprotected()).isPresent());
-    for (String host : List.of("b", "a")) {
-      restartService(host);
-      if (host.equals("a")) {
-        end(ups.get(host));
-      }
-      startUp(host, LabHosts.THIS_RELEASE, List.of());
-      unusedStatus = hosts.awaitStatus(it -> it.machine().holder().host().equals("b"));
-      printProgress(host + " has this release");
-    }
-    var unused = awaitPair("both replicas have this release");
-    screen().line(detach());
-    for (String host : REPLICAS) {
-      end(ups.get(host));
-      unused = awaitPair("the up on " + host + " has ended");
-    }
-    clients.awaitCommits();
-    clients.stop();
-    proof.check(
-        clients.broken().isEmpty(),
-        "no connection broke while the replicas were upgraded",
-        clients.broken().orElse(clients.transactions().size() + " transactions"));
-    Pgbench cutOff = database.load(address, CLIENTS);
-    cutOff.awaitCommits();
-    restartService(THIRD);
-    database.awaitAnswer(address);
-    cutOff.stop();
-    return clients.delays(0, Long.MAX_VALUE).pauseMillis();
-  }
-
-  /** A machine with a switch and a disk on one host runs, and is NOT PROTECTED. */
-  private String detach() throws InterruptedException {
+  private double upgradeShared() throws IOException, InterruptedException {
+    machine.upgrade(HostGroup.withJava());
+    awaitPair("both replicas have this release");
     try {
-      return hosts.type("b", List.of("up", Database.GUEST, "--detach"));
+      screen().line(hosts.up("b", List.of(Database.GUEST)));
     } catch (IOException e) {
-      return e.getMessage();
+      screen().line(e.getMessage()); // with switch and disk on one host, it runs NOT PROTECTED
     }
+    for (String host : REPLICAS) {
+      machine.replica(host).terminate();
+      machine.awaitEnd(machine.replica(host));
+      awaitPair("the up on " + host + " has ended");
+    }
+    double pause = database.finishWork().pauseMillis();
+    database.work();
+    machine.restartService(THIRD);
+    database.awaitAnswer();
+    return pause;
   }
 
   /**
@@ -239,62 +163,34 @@ public final class SoakUpgradeCommand extends Demo {
    *
    * @return the time without a server, in milliseconds
    */
-  private double upgradeSeparate(Database database, String address)
-      throws IOException, InterruptedException {
-    Pgbench clients = database.load(address, CLIENTS);
-    clients.awaitCommits();
-    restartService(THIRD);
-    var unused = awaitPair(THIRD + " has this release");
-    String last = record().holder().host();
-    Process console = hosts.start(last, old, List.of("console", last + CONSOLE_PORT));
+  private double upgradeSeparate() throws IOException, InterruptedException {
+    ProcessBuilder console = hosts.command("a", List.of("console", "a" + CONSOLE_PORT));
+    hosts.use(HostGroup.withJava());
+    machine.restartService(THIRD);
+    awaitPair(THIRD + " has this release");
     long began = System.nanoTime();
-    try (OutputStream keys = console.getOutputStream()) {
+    try (OutputStream keys =
+        console.redirectOutput(ProcessBuilder.Redirect.DISCARD).start().getOutputStream()) {
       keys.write("\npoweroff\n".getBytes(UTF_8));
     }
-    for (Process up : ups.values()) {
-      awaitEnd(up);
+    for (String host : REPLICAS) {
+      machine.awaitEnd(machine.replica(host));
     }
     for (String host : REPLICAS) {
-      restartService(host);
+      machine.restartService(host);
     }
-    startUp(last, LabHosts.THIS_RELEASE, List.of("--new", "--discard-disk", "none"));
-    database.awaitAnswer(address);
-    double outage = (System.nanoTime() - began) / 1e6;
-    clients.stop();
-    startUp(last.equals("a") ? "b" : "a", LabHosts.THIS_RELEASE, List.of());
-    return outage;
-  }
-
-  private void restartService(String host) throws IOException, InterruptedException {
-    end(services.get(host));
-    services.put(host, hosts.start(host, LabHosts.THIS_RELEASE, service(host)));
-    var unused =
-        hosts.await(
-            host + " did not return", () -> hosts.fleet().host(host).filter(HostRecord::votes));
-  }
-
-  private static void end(Process process) throws InterruptedException {
-    process.destroy();
-    awaitEnd(process);
-  }
-
-  private static void awaitEnd(Process process) throws InterruptedException {
-    Await.until(
-        () -> !process.isAlive(),
-        LabHosts.PATIENCE,
-        () -> "process " + process.pid() + " did not end");
-  }
-
-  private MachineRecord record() throws IOException {
-    return hosts.fleet().machine(Database.GUEST);
+    machine.up("a", List.of("--new", "--discard-disk", "none"));
+    database.awaitAnswer();
+    machine.up("b", List.of());
+    return secondsSince(began) * 1e3;
   }
 
   /** Waits until the machine has a backup, and any host but the third one may fail. */
   private Checkup awaitPair(String step) throws InterruptedException {
-    Checkup machine =
+    Checkup status =
         hosts.awaitStatus(
             it -> it.health().gaps().stream().allMatch(gap -> OF_THE_SET_UP.contains(gap.kind())));
-    printProgress(step + "; it runs on " + machine.machine().holder().host());
-    return machine;
+    printProgress(step + "; it runs on " + status.machine().holder().host());
+    return status;
   }
 }

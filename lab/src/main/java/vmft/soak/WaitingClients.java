@@ -10,9 +10,11 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.stream.IntStream;
+import vmft.channel.HostAndPort;
+import vmft.cluster.Lab;
 import vmft.demo.harness.Await;
-import vmft.demo.harness.RedisClient;
-import vmft.demo.hosts.LabHosts;
+import vmft.demo.harness.HostGroup;
+import vmft.demo.linux.RedisClient;
 import vmft.demo.scenario.ClientThreads;
 import vmft.picture.PictureData.Check;
 
@@ -20,8 +22,9 @@ import vmft.picture.PictureData.Check;
  * Clients of Redis and PostgreSQL that each keep one connection through all power cuts. Redis keeps
  * its keys only in memory.
  */
-final class WaitingClients implements Books, AutoCloseable {
-  private static final int REDIS_PORT = 6379;
+final class WaitingClients implements GuestService, AutoCloseable {
+  private static final InetSocketAddress REDIS = new InetSocketAddress(Lab.GUEST_ADDRESS, 6379);
+  private static final HostAndPort POSTGRES = new HostAndPort(Lab.GUEST_ADDRESS, Database.PORT);
   private static final int WRITERS = 3;
   private static final int WRITES_PER_SECOND = 40;
 
@@ -33,8 +36,8 @@ final class WaitingClients implements Books, AutoCloseable {
   /** A connection that the machine has forgotten or set back may hang instead of breaking. */
   private static final Duration SILENCE = Duration.ofMinutes(3);
 
+  private final HostGroup hosts;
   private final Database database;
-  private final InetSocketAddress redis;
   private final List<RedisClient> connections = new ArrayList<>();
   private final ClientThreads threads = new ClientThreads();
 
@@ -47,13 +50,11 @@ final class WaitingClients implements Books, AutoCloseable {
   /**
    * @param fillMiB data that Redis gets first
    */
-  WaitingClients(Database database, String address, int fillMiB)
-      throws IOException, InterruptedException {
-    this.database = database;
-    this.redis = new InetSocketAddress(address, REDIS_PORT);
-    database.runInGuest(
-        address, "redis-server --daemonize yes --protected-mode no --save \"\" --dir /tmp");
-    awaitAnswer(address);
+  WaitingClients(HostGroup hosts, int fillMiB) throws IOException, InterruptedException {
+    this.hosts = hosts;
+    this.database = Database.on(hosts, () -> POSTGRES);
+    database.runInGuest("redis-server --daemonize yes --protected-mode no --save \"\" --dir /tmp");
+    awaitAnswer();
     fill(fillMiB);
   }
 
@@ -65,20 +66,20 @@ final class WaitingClients implements Books, AutoCloseable {
       for (int key = 0; key < mebibytes; key++) {
         if (key < DIFFERENT_VALUES) {
           random.nextBytes(value);
-          var unused = filler.ask("SET", "fill:" + key, new String(value, ISO_8859_1));
+          filler.ask("SET", "fill:" + key, new String(value, ISO_8859_1));
         } else {
-          var unused = filler.ask("COPY", "fill:" + key % DIFFERENT_VALUES, "fill:" + key);
+          filler.ask("COPY", "fill:" + key % DIFFERENT_VALUES, "fill:" + key);
         }
       }
     }
   }
 
   private RedisClient connect() throws IOException {
-    return new RedisClient(redis, SILENCE, SILENCE);
+    return new RedisClient(REDIS, SILENCE);
   }
 
   @Override
-  public void work(String address) throws IOException, InterruptedException {
+  public void work() throws IOException, InterruptedException {
     if (bankers != null) {
       return;
     }
@@ -88,8 +89,7 @@ final class WaitingClients implements Books, AutoCloseable {
       int number = writer;
       threads.start(WRITES_PER_SECOND, () -> write(connection, number));
     }
-    bankers = database.load(address, 2);
-    bankers.awaitCommits();
+    bankers = database.load(POSTGRES, 2);
   }
 
   /** Redis answers with the new length of the list, so a lost or repeated write shows at once. */
@@ -103,13 +103,13 @@ final class WaitingClients implements Books, AutoCloseable {
   }
 
   @Override
-  public void awaitAnswer(String address) throws InterruptedException {
-    RedisClient.awaitServer(redis, LabHosts.PATIENCE);
+  public void awaitAnswer() throws InterruptedException {
+    RedisClient.awaitServer(REDIS, HostGroup.PATIENCE);
   }
 
   /** A new connection asks first, because TCP lets the old ones wait for longer with each retry. */
   @Override
-  public List<Check> interimAudit(String address) throws IOException, InterruptedException {
+  public List<Check> check() throws IOException, InterruptedException {
     int[] told = IntStream.range(0, WRITERS).map(confirmed::get).toArray();
     int found = 0;
     try (RedisClient auditor = connect()) {
@@ -130,7 +130,7 @@ final class WaitingClients implements Books, AutoCloseable {
         () ->
             !threads.broken().isEmpty()
                 || IntStream.range(0, WRITERS).allMatch(it -> confirmed.get(it) > told[it]),
-        LabHosts.PATIENCE,
+        HostGroup.PATIENCE,
         () -> "a client of Redis did not continue");
     bankers.awaitCommits();
     String broken = bankers.broken().orElse(threads.broken());
@@ -143,19 +143,21 @@ final class WaitingClients implements Books, AutoCloseable {
   }
 
   @Override
-  public List<Check> audit(String address) throws IOException, InterruptedException {
-    List<Check> checks = new ArrayList<>(interimAudit(address));
+  public List<Check> audit() throws IOException, InterruptedException {
+    List<Check> checks = new ArrayList<>(check());
     if (checks.stream().allMatch(Check::passed)) {
-      checks.addAll(database.auditOnDisk(address));
+      // After a boot, only the volume can know the transactions.
+      database.stop();
+      hosts.type("a", "stop", Database.NAME);
+      hosts.up("a", List.of(Database.NAME, "--new", "--discard-memory"));
+      checks.addAll(database.audit());
     }
     return checks;
   }
 
   @Override
-  public void close() throws IOException {
+  public void close() {
     threads.close();
-    for (RedisClient connection : connections) {
-      connection.close();
-    }
+    connections.forEach(RedisClient::close);
   }
 }

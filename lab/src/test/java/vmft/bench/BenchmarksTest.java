@@ -23,12 +23,12 @@ class BenchmarksTest {
   private static Workbench bench;
 
   @BeforeAll
-  static void startArbiter() throws Exception {
-    bench = new Workbench(progress -> {}, false).withArbiter();
+  static void openBench() throws Exception {
+    bench = new Workbench(progress -> {});
   }
 
   @AfterAll
-  static void stopArbiter() {
+  static void closeBench() throws Exception {
     bench.close();
   }
 
@@ -38,9 +38,9 @@ class BenchmarksTest {
         new ArrayList<>(
             new SpeedBenchmark(bench, Guest.spin(IMAGES, true), Optional.empty())
                 .measure(1, false));
-    Guest idle = Guest.service(IMAGES, "idle");
+    Path idle = IMAGES.resolve("idle.elf");
     sections.add(new IdleBenchmark(bench, idle).measure(Duration.ofMillis(600)));
-    sections.add(new LatencyBenchmark(bench, Guest.service(IMAGES, "kv")).measure(100, 100));
+    sections.add(new LatencyBenchmark(bench, IMAGES.resolve("kv.elf"), 100, 100).measure());
     assertThat(sections).hasSize(3);
     assertThat(sections)
         .flatExtracting(Section::figures)
@@ -51,7 +51,7 @@ class BenchmarksTest {
   @Test
   void measuresTakeoverAndArrivalOfSpare() throws Exception {
     Section section =
-        new TakeoverBenchmark(bench, Guest.service(IMAGES, "kv")).measure(1, Duration.ZERO);
+        new TakeoverBenchmark(bench, IMAGES.resolve("kv.elf")).measure(1, Duration.ZERO);
     assertThat(section.figures()).hasSize(3).allMatch(figure -> figure.median() > 0);
     assertThat(section.figures().get(2).median()).isGreaterThan(section.figures().get(0).median());
   }

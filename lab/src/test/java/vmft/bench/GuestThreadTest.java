@@ -1,13 +1,11 @@
 package vmft.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import vmft.cluster.ClusterException;
 
 class GuestThreadTest {
   @TempDir private Path thread;
@@ -27,9 +25,7 @@ class GuestThreadTest {
 
   @Test
   void reportsEndedThread() {
-    assertThatThrownBy(() -> new GuestThread(thread).cpuNanos())
-        .isInstanceOf(ClusterException.class)
-        .hasMessageContaining("too early");
+    assertThat(new GuestThread(thread).cpuNanos()).isEqualTo(GuestThread.GONE);
   }
 
   @Test

@@ -1,19 +1,19 @@
 package vmft.demo.hosts;
 
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import vmft.demo.harness.Await;
+import vmft.demo.harness.HostGroup;
 import vmft.demo.hosts.ShopConnection.Order;
+import vmft.demo.linux.GuestClient;
 import vmft.demo.scenario.ClientThreads;
 import vmft.picture.PictureData.Check;
 
@@ -22,7 +22,6 @@ import vmft.picture.PictureData.Check;
  * ordering. Each item is ordered only once. The methods are confined to one thread.
  */
 final class Customers implements AutoCloseable {
-  private static final int PORT = 8080;
 
   /** For each client. Leaves a small computer the time for a state transfer. */
   private static final int ORDERS_PER_SECOND = 10;
@@ -32,35 +31,25 @@ final class Customers implements AutoCloseable {
 
   private record Client(ShopConnection connection, ClientThreads thread) {}
 
-  private final LabHosts hosts;
   private final Map<String, Client> clients = new TreeMap<>();
   private final Set<Order> confirmed = ConcurrentHashMap.newKeySet();
   private final AtomicLong items = new AtomicLong();
   private final List<String> broken = new ArrayList<>();
 
-  Customers(LabHosts hosts) {
-    this.hosts = hosts;
-  }
-
   /** Starts the client of a host, and returns when its first order is confirmed. */
-  void connect(String host) throws InterruptedException {
-    ShopConnection connection =
-        hosts.await("the shop did not answer through " + host, () -> Optional.of(open(host)));
+  void connect(String host) throws IOException, InterruptedException {
+    ShopConnection connection = open(host);
+    order(connection);
     ClientThreads thread = new ClientThreads();
     thread.start(ORDERS_PER_SECOND, () -> order(connection));
     clients.put(host, new Client(connection, thread));
   }
 
-  private ShopConnection open(String host) throws IOException {
-    ShopConnection connection = new ShopConnection(new InetSocketAddress(host, PORT), FIRST_ANSWER);
-    try {
-      order(connection);
-      connection.setTimeout(LabHosts.PATIENCE);
-      return connection;
-    } catch (IOException e) {
-      connection.close();
-      throw e;
-    }
+  private static ShopConnection open(String host) throws IOException, InterruptedException {
+    ShopConnection connection =
+        GuestClient.connect(HostGroup.PATIENCE, () -> new ShopConnection(host, FIRST_ANSWER));
+    connection.setTimeout(HostGroup.PATIENCE);
+    return connection;
   }
 
   private void order(ShopConnection connection) throws IOException {
@@ -68,7 +57,7 @@ final class Customers implements AutoCloseable {
   }
 
   /** Ends the client of a host. Its last order may be stored without a confirmation. */
-  void disconnect(String host) throws IOException, InterruptedException {
+  void disconnect(String host) throws InterruptedException {
     Client client = clients.remove(host);
     if (client != null) {
       client.connection.close();
@@ -85,7 +74,7 @@ final class Customers implements AutoCloseable {
       ClientThreads thread = clients.get(host).thread;
       Await.until(
           () -> thread.answers() >= goal.getValue() || !thread.broken().isEmpty(),
-          LabHosts.PATIENCE,
+          HostGroup.PATIENCE,
           () -> "the shop did not confirm orders through " + host);
       if (!thread.broken().isEmpty()) {
         broken.add("through " + host + ": " + thread.broken());
@@ -111,7 +100,10 @@ final class Customers implements AutoCloseable {
   /** Ends the clients, and compares their confirmations with the shop's list. */
   List<Check> audit(String host) throws IOException, InterruptedException {
     close();
-    List<Order> stored = hosts.await("the shop did not list its orders", () -> list(host));
+    List<Order> stored;
+    try (ShopConnection connection = open(host)) {
+      stored = connection.list();
+    }
     Set<Order> lost = new HashSet<>(confirmed);
     stored.forEach(lost::remove);
     long storedItems = stored.stream().map(Order::item).distinct().count();
@@ -131,16 +123,9 @@ final class Customers implements AutoCloseable {
             broken.isEmpty() ? "every order got its answer" : String.join("; ", broken)));
   }
 
-  private static Optional<List<Order>> list(String host) throws IOException {
-    try (ShopConnection connection =
-        new ShopConnection(new InetSocketAddress(host, PORT), LabHosts.PATIENCE)) {
-      return Optional.of(connection.list());
-    }
-  }
-
   @Override
-  public void close() throws IOException, InterruptedException {
-    for (String host : LabHosts.NAMES) {
+  public void close() throws InterruptedException {
+    for (String host : HostGroup.NAMES) {
       disconnect(host);
     }
   }

@@ -5,14 +5,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import vmft.cluster.Lab;
+import vmft.cluster.Programs;
 import vmft.core.Failure;
 import vmft.core.UserFolders;
 import vmft.core.VmftException;
+import vmft.demo.harness.HostGroup;
 import vmft.demo.scenario.Demo;
-import vmft.demo.scenario.Proof;
 import vmft.fleet.MachineRecord;
 import vmft.json.Json;
 import vmft.picture.PictureData.Check;
@@ -38,7 +39,6 @@ import vmft.picture.PictureData.Check;
     mixinStandardHelpOptions = true)
 public final class DemoShopCommand extends Demo {
   private static final String NAME = "shop";
-  private static final List<String> SERVICE = List.of("host");
   private static final List<String> TAGS = List.of("postgres", "python");
 
   /** About five seconds, in which the replicas connect to a host that has returned. */
@@ -84,7 +84,7 @@ public final class DemoShopCommand extends Demo {
 
   @Override
   protected void checkOptions() {
-    LabHosts.requireLab("demo shop");
+    Lab.require("--fast ./vmft demo shop");
     if (!Files.isDirectory(example)) {
       throw new VmftException(
           Failure.MISSING, example + " is missing; run this demo from a clone of vmft");
@@ -98,16 +98,14 @@ public final class DemoShopCommand extends Demo {
       buildImages();
     }
     screen().line("Starting the hosts a, b and c. Their disks and logs go to " + folder());
-    try (LabHosts hosts = new LabHosts(folder(), false);
-        Customers customers = new Customers(hosts)) {
-      hosts.startAll(SERVICE);
+    try (HostGroup hosts = new HostGroup(folder(), HostGroup.Site.LAB_WITH_DISKS);
+        Customers customers = new Customers()) {
+      hosts.startAll();
       double secondsToStart = up(hosts);
-      for (String host : LabHosts.NAMES) {
+      for (String host : HostGroup.NAMES) {
         customers.connect(host);
       }
-      printProtected(
-          String.format(
-              Locale.ROOT, "after %.0f s; clients order through a, b and c", secondsToStart));
+      printProtected(text("after %.0f s; clients order through a, b and c", secondsToStart));
       customers.awaitOrders(ORDERS_BETWEEN_CUTS);
 
       screen().heading("Each host loses power");
@@ -115,13 +113,10 @@ public final class DemoShopCommand extends Demo {
       screen().heading("All hosts lose power at once");
       Blackout blackout = cutAll(hosts, customers);
 
-      Proof proof = new Proof();
-      customers.audit("a").forEach(proof::add);
-      screen().heading("Proof");
-      proof.checks().forEach(screen()::check);
+      List<Check> checks = customers.audit("a");
       int orders = customers.confirmedOrders();
-      printVerdict(proof.passed(), summary(orders, cuts, blackout));
-      return new Results(proof.passed(), secondsToStart, cuts, blackout, orders, proof.checks());
+      boolean proved = conclude(checks, summary(orders, cuts, blackout));
+      return new Results(proved, secondsToStart, cuts, blackout, orders, checks);
     }
   }
 
@@ -138,7 +133,7 @@ public final class DemoShopCommand extends Demo {
     screen().line("Building the images postgres and python in " + images + " (a few minutes)");
     List<String> command = List.of(example.resolve("build-images").toString(), images.toString());
     try {
-      var unused = Programs.output(new ProcessBuilder(command));
+      Programs.run(command);
     } catch (IOException e) {
       throw new VmftException(
           Failure.MISSING,
@@ -149,11 +144,10 @@ public final class DemoShopCommand extends Demo {
   }
 
   /** Types the one command, and returns its duration in seconds. */
-  private double up(LabHosts hosts) throws IOException, InterruptedException {
+  private double up(HostGroup hosts) throws IOException, InterruptedException {
     List<String> arguments = List.of("up", NAME, "--file", "compose.yaml", "--detach");
     screen().heading("On host a: vmft " + String.join(" ", arguments));
-    ProcessBuilder up =
-        hosts.command("a", LabHosts.THIS_RELEASE, arguments).directory(example.toFile());
+    ProcessBuilder up = hosts.command("a", arguments).directory(example.toFile());
     up.environment().put("IMAGES", images.toString());
     // The host's own cache is empty, and the lab cannot download Debian's packages.
     Path cache = UserFolders.cache(System.getenv()).toAbsolutePath().getParent();
@@ -164,96 +158,73 @@ public final class DemoShopCommand extends Demo {
   }
 
   /** Cuts the primary whenever it has not had its turn, because a takeover is the hardest case. */
-  private List<Cut> cutEach(LabHosts hosts, Customers customers)
+  private List<Cut> cutEach(HostGroup hosts, Customers customers)
       throws IOException, InterruptedException {
     List<Cut> cuts = new ArrayList<>();
-    List<String> remaining = new ArrayList<>(LabHosts.NAMES);
+    List<String> remaining = new ArrayList<>(HostGroup.NAMES);
     while (!remaining.isEmpty()) {
       MachineRecord machine = hosts.awaitProtection().machine();
       String primary = machine.holder().host();
       String host = remaining.contains(primary) ? primary : remaining.get(0);
       remaining.remove(host);
-      cuts.add(cutOne(hosts, customers, host, roleOf(host, machine)));
+      cuts.add(cutOne(hosts, customers, host, HostGroup.roleOf(host, machine)));
       customers.connect(host);
       customers.awaitOrders(ORDERS_BETWEEN_CUTS);
     }
     return cuts;
   }
 
-  private Cut cutOne(LabHosts hosts, Customers customers, String host, String role)
+  private Cut cutOne(HostGroup hosts, Customers customers, String host, String role)
       throws IOException, InterruptedException {
     var unusedPause = customers.takePauseMillis();
     long start = System.nanoTime();
     hosts.cutPower(host);
     customers.disconnect(host);
     customers.awaitOrders(ORDERS_DURING_OUTAGE);
-    hosts.boot(host, SERVICE);
-    var unused = hosts.awaitProtection();
+    hosts.boot(host);
+    hosts.awaitProtection();
     double seconds = secondsSince(start);
     customers.awaitOrders(1); // an order that still waits belongs to this pause
     Cut cut = new Cut(host, role, customers.takePauseMillis(), seconds);
     printProgress(
-        String.format(
-            Locale.ROOT,
+        text(
             "%s (%s): clients wait at most %.2f s; protected again after %.0f s; %d orders so far",
-            host,
-            role,
-            cut.pauseMillis / 1e3,
-            seconds,
-            customers.confirmedOrders()));
+            host, role, cut.pauseMillis / 1e3, seconds, customers.confirmedOrders()));
     return cut;
   }
 
-  private Blackout cutAll(LabHosts hosts, Customers customers)
+  private Blackout cutAll(HostGroup hosts, Customers customers)
       throws IOException, InterruptedException {
-    var unusedBefore = hosts.awaitProtection();
-    // A cut takes longer than a takeover, so all hosts stop first.
-    for (String host : LabHosts.NAMES) {
-      hosts.lab("freeze", host);
-    }
-    for (String host : LabHosts.NAMES) {
-      hosts.cutPower(host);
+    hosts.awaitProtection();
+    hosts.cutPower();
+    for (String host : HostGroup.NAMES) {
       customers.disconnect(host);
     }
     printProgress("a, b and c are off after " + customers.confirmedOrders() + " orders");
     long start = System.nanoTime();
-    for (String host : LabHosts.NAMES) {
-      hosts.boot(host, SERVICE);
+    for (String host : HostGroup.NAMES) {
+      hosts.boot(host);
     }
-    for (String host : LabHosts.NAMES) {
+    for (String host : HostGroup.NAMES) {
       customers.connect(host);
     }
     double secondsToAnswer = secondsSince(start);
-    var unused = hosts.awaitProtection();
+    hosts.awaitProtection();
     Blackout blackout = new Blackout(secondsToAnswer, secondsSince(start));
     printProgress(
-        String.format(
-            Locale.ROOT,
+        text(
             "the power returns: the shop takes orders after %.0f s, and is protected after %.0f s",
-            blackout.secondsToAnswer,
-            blackout.secondsToProtection));
+            blackout.secondsToAnswer, blackout.secondsToProtection));
     customers.awaitOrders(ORDERS_DURING_OUTAGE);
     return blackout;
   }
 
-  private static String roleOf(String host, MachineRecord machine) {
-    if (machine.holder().host().equals(host)) {
-      return "primary";
-    }
-    return machine.backup().orElseThrow().host().equals(host) ? "backup" : "spare";
-  }
-
   private static String summary(int orders, List<Cut> cuts, Blackout blackout) {
-    return String.format(
-        Locale.ROOT,
+    return text(
         "none of %d confirmed orders was lost. Clients waited at most %.1f s when a host failed,"
             + " and %.0f s after all had failed.",
         orders,
         cuts.stream().mapToDouble(Cut::pauseMillis).max().orElseThrow() / 1e3,
         blackout.secondsToAnswer);
-  }
-
-  private static double secondsSince(long nanos) {
-    return (System.nanoTime() - nanos) / 1e9;
   }
 }

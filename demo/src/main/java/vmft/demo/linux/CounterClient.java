@@ -34,7 +34,7 @@ final class CounterClient extends GuestConnection {
   }
 
   @Override
-  void request() throws IOException {
+  protected void request() throws IOException {
     increment(1);
   }
 

@@ -2,8 +2,7 @@ package vmft.demo.linux;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
-import vmft.cluster.ClusterException;
+import vmft.demo.harness.Await;
 
 /**
  * A client of a server in the guest. It connects once: after any exception it is useless, because
@@ -11,11 +10,6 @@ import vmft.cluster.ClusterException;
  * #close}.
  */
 public abstract class GuestClient implements AutoCloseable {
-  /** Opens a connection. */
-  @FunctionalInterface
-  public interface Connector<T> {
-    T connect() throws IOException;
-  }
 
   /**
    * Connects to a server that may still be starting. Waits for a first answer, because passt
@@ -23,23 +17,16 @@ public abstract class GuestClient implements AutoCloseable {
    *
    * @param patience how long to retry
    */
-  public static <T extends GuestClient> T connect(Duration patience, Connector<T> connector)
+  public static <T extends GuestClient> T connect(Duration patience, Await.Attempt<T> connector)
       throws InterruptedException {
-    long deadline = System.nanoTime() + patience.toNanos();
-    while (true) {
-      try {
-        T connection = connector.connect();
-        connection.requestOrClose();
-        return connection;
-      } catch (IOException e) {
-        if (System.nanoTime() > deadline) {
-          throw new ClusterException(
-              "the server in the guest did not answer within %d s: %s"
-                  .formatted(patience.toSeconds(), e.getMessage()));
-        }
-        TimeUnit.MILLISECONDS.sleep(100);
-      }
-    }
+    return Await.success(
+        () -> {
+          T connection = connector.get();
+          connection.requestOrClose();
+          return connection;
+        },
+        patience,
+        "the server in the guest did not answer");
   }
 
   final void requestOrClose() throws IOException {
@@ -52,7 +39,7 @@ public abstract class GuestClient implements AutoCloseable {
   }
 
   /** Makes a typical request and checks the answer. */
-  abstract void request() throws IOException;
+  protected abstract void request() throws IOException;
 
   @Override
   public abstract void close();

@@ -1,6 +1,6 @@
 package vmft.demo.linux;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
@@ -10,11 +10,15 @@ import java.net.InetSocketAddress;
 import java.net.ProtocolException;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** A client that speaks its protocol directly on a TCP connection. */
-abstract class GuestConnection extends GuestClient {
-  /** Of a line, and of any other part of an answer. */
-  private static final int MAX_BYTES = 1 << 20;
+public abstract class GuestConnection extends GuestClient {
+  /** Of a line, and of any other part of an answer. Enough for a shop's orders of several hours. */
+  private static final int MAX_BYTES = 8 << 20;
+
+  private static final Pattern CONTENT_LENGTH = Pattern.compile("Content-Length: (\\d{1,9})");
 
   private final Socket socket = new Socket();
   private final DataInputStream in;
@@ -22,11 +26,11 @@ abstract class GuestConnection extends GuestClient {
   /**
    * @param timeout for the connection, and for each answer
    */
-  GuestConnection(InetSocketAddress server, Duration timeout) throws IOException {
+  protected GuestConnection(InetSocketAddress server, Duration timeout) throws IOException {
     try {
       socket.setTcpNoDelay(true);
       socket.connect(server, (int) timeout.toMillis());
-      socket.setSoTimeout((int) timeout.toMillis());
+      setTimeout(timeout);
       in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
     } catch (IOException e) {
       socket.close();
@@ -34,17 +38,43 @@ abstract class GuestConnection extends GuestClient {
     }
   }
 
+  /** Changes the timeout for each answer. */
+  public final void setTimeout(Duration timeout) throws IOException {
+    socket.setSoTimeout((int) timeout.toMillis());
+  }
+
+  /** Makes {@link #close} reset the connection. */
+  final void resetAtClose() throws IOException {
+    socket.setSoLinger(true, 0);
+  }
+
+  /** Each character is a byte. */
   final void send(String text) throws IOException {
-    send(text.getBytes(UTF_8));
+    socket.getOutputStream().write(text.getBytes(ISO_8859_1));
   }
 
-  final void send(byte[] bytes) throws IOException {
-    socket.getOutputStream().write(bytes);
-  }
-
-  /** What the server sends. */
-  final DataInputStream in() {
-    return in;
+  /**
+   * Makes an HTTP request, and returns the body of the answer. An HTTP library would reconnect
+   * silently, and hide a broken connection.
+   *
+   * @param request method and path
+   * @param status that the answer must have
+   */
+  protected final byte[] http(String request, String body, int status) throws IOException {
+    send(
+        "%s HTTP/1.1\r\nHost: guest\r\nContent-Length: %s\r\n\r\n%s"
+            .formatted(request, body.length(), body));
+    String first = readLine();
+    int length = -1;
+    for (String header = readLine(); !header.isEmpty(); header = readLine()) {
+      Matcher announced = CONTENT_LENGTH.matcher(header);
+      length = announced.matches() ? Integer.parseInt(announced.group(1)) : length;
+    }
+    if (!first.startsWith("HTTP/1.1 " + status + " ") || length < 0) {
+      throw new ProtocolException(
+          "expected status %s with a length, found %s".formatted(status, first));
+    }
+    return readBytes(length);
   }
 
   /** Reads a line of ASCII, without its end. */
@@ -70,7 +100,7 @@ abstract class GuestConnection extends GuestClient {
 
   private static void requireShort(int length) throws ProtocolException {
     if (length < 0 || length > MAX_BYTES) {
-      throw new ProtocolException("expected at most a megabyte, the server sends " + length);
+      throw new ProtocolException("expected at most 8 MiB, the server sends " + length);
     }
   }
 

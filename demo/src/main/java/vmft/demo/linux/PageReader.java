@@ -9,7 +9,6 @@ import java.time.Duration;
 
 /** Reads the same page again and again over one HTTP connection. */
 final class PageReader extends GuestConnection {
-  private static final String LENGTH = "Content-Length: ";
 
   /** Null before the first answer. */
   private String page;
@@ -19,18 +18,8 @@ final class PageReader extends GuestConnection {
   }
 
   @Override
-  void request() throws IOException {
-    send("GET / HTTP/1.1\r\nHost: guest\r\n\r\n");
-    String status = readLine();
-    int length = 0;
-    for (String header = readLine(); !header.isEmpty(); header = readLine()) {
-      length =
-          header.startsWith(LENGTH) ? Integer.parseInt(header.substring(LENGTH.length())) : length;
-    }
-    String now = new String(readBytes(length), UTF_8);
-    if (!status.startsWith("HTTP/1.1 200 ")) {
-      throw new ProtocolException("expected a page, nginx sent " + status);
-    }
+  protected void request() throws IOException {
+    String now = new String(http("GET /", "", 200), UTF_8);
     if (page != null && !now.equals(page)) {
       throw new ProtocolException("nginx sent another page than before: " + now);
     }

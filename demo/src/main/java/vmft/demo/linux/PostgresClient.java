@@ -47,7 +47,7 @@ public final class PostgresClient extends GuestClient {
   }
 
   @Override
-  void request() throws IOException {
+  protected void request() throws IOException {
     query("select 1");
   }
 

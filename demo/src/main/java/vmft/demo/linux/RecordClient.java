@@ -43,7 +43,7 @@ final class RecordClient extends GuestConnection {
 
   /** Sends some records and waits until all of them are acknowledged. */
   @Override
-  void request() throws IOException {
+  protected void request() throws IOException {
     int count = 1 + random.nextInt(MAX_TOGETHER);
     long first = sent.getAndAdd(count);
     StringBuilder lines = new StringBuilder();

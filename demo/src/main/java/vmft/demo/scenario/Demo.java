@@ -22,6 +22,7 @@ import vmft.core.VmftException;
 import vmft.json.Json;
 import vmft.picture.Picture;
 import vmft.picture.PictureData;
+import vmft.picture.PictureData.Check;
 import vmft.picture.PictureData.Machine;
 
 /** What all demos and soak tests have in common: options, the run folder, output, exit code. */
@@ -140,9 +141,7 @@ public abstract class Demo implements Callable<Integer> {
       int failures, Duration rest, Pair pair, Workload workload)
       throws IOException, InterruptedException {
     RepeatedFailover.Result result = RepeatedFailover.run(failures, rest, pair, workload, screen);
-    screen.heading("Proof");
-    result.checks().forEach(screen::check);
-    printVerdict(result.verdict(), result.summary() + "; nothing was lost");
+    conclude(result.checks(), result.summary() + "; nothing was lost");
     return result;
   }
 
@@ -150,6 +149,10 @@ public abstract class Demo implements Callable<Integer> {
     screen.line(
         "Starting %s processes. Logs, traces and packet captures go to %s"
             .formatted(processes, folder));
+  }
+
+  protected final void printSeed() {
+    screen.line("Seed %d; files go to %s".formatted(seed, folder));
   }
 
   protected final void printProgress(String line) {
@@ -187,6 +190,24 @@ public abstract class Demo implements Callable<Integer> {
   protected static String pause(Scenario.Result result) {
     return String.format(
         Locale.ROOT, "clients waited at most %.1f s", result.longestPauseMillis() / 1e3);
+  }
+
+  /** Prints the checks and the verdict, and returns whether all have passed. */
+  protected final boolean conclude(List<Check> checks, String claim) {
+    boolean proved = !checks.isEmpty() && checks.stream().allMatch(Check::passed);
+    screen.heading("Proof");
+    checks.forEach(screen::check);
+    printVerdict(proved, claim);
+    return proved;
+  }
+
+  /** Formats numbers in the same way in every locale. */
+  public static String text(String format, Object... values) {
+    return String.format(Locale.ROOT, format, values);
+  }
+
+  public static double secondsSince(long nanoTime) {
+    return (System.nanoTime() - nanoTime) / 1e9;
   }
 
   /** Prints the final verdict. */

@@ -83,27 +83,33 @@ public final class RepeatedFailover {
   public static Result run(int failures, Duration rest, Pair pair, Workload workload, Screen screen)
       throws IOException, InterruptedException {
     workload.start(new LiveView(screen, pair, workload));
-    rest(rest, pair, workload);
     Incident incident = new Incident(Fault.KILL_PRIMARY);
     List<Round> rounds = new ArrayList<>();
     List<Moment> events = new ArrayList<>();
-    for (int number = 1; number <= failures; number++) {
-      long killed = System.currentTimeMillis();
-      Round round = fail(incident, pair, workload);
-      rounds.add(round);
-      String event =
-          String.format(
-              Locale.ROOT,
-              "killed the live replica; the backup took over after %.0f ms; protected again after"
-                  + " %.1f s",
-              round.live(),
-              round.protectedAgain() / 1e3);
-      events.add(new Moment(killed, "failed", event));
-      screen.line("  %3d  %s".formatted(number, event));
-      rest(rest, pair, workload);
-    }
     Proof proof = new Proof();
-    workload.finish(incident, proof);
+    FaultLoop.Faults kill =
+        number -> {
+          rest(rest, pair, workload);
+          long killed = System.currentTimeMillis();
+          Round round = fail(incident, pair, workload);
+          rounds.add(round);
+          String event =
+              String.format(
+                  Locale.ROOT,
+                  "killed the live replica; the backup took over after %.0f ms; protected again after"
+                      + " %.1f s",
+                  round.live(),
+                  round.protectedAgain() / 1e3);
+          events.add(new Moment(killed, "failed", event));
+          return event;
+        };
+    FaultLoop.Clients clients =
+        () -> {
+          rest(rest, pair, workload);
+          workload.finish(incident, proof);
+          return proof.checks();
+        };
+    FaultLoop.run(number -> number <= failures, clients, kill, screen);
     return new Result(
         proof.passed(),
         workload.answers().count(),

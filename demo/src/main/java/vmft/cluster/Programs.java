@@ -1,12 +1,18 @@
-package vmft.demo.hosts;
+package vmft.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
+import java.util.List;
 
 /** Runs other programs to their end. */
 public final class Programs {
   private Programs() {}
+
+  /** The same as {@link #output} for a program whose output does not matter. */
+  public static void run(List<String> command) throws IOException, InterruptedException {
+    var unused = output(new ProcessBuilder(command));
+  }
 
   /**
    * @return what the program has printed

@@ -1,4 +1,4 @@
-package vmft.demo.hosts;
+package vmft.soak;
 
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  * <p>The lab stops a host's processes before its disk, so a sync that has begun still completes. No
  * process has learned that, so such a sync is undone here.
  */
-public final class TornLogs {
+final class TornLogs {
   private static final int SECTOR = 512;
   private static final int TAIL_BYTES = 1 << 20;
 
@@ -71,12 +71,12 @@ public final class TornLogs {
   private final Map<Path, List<Tail>> tails = new HashMap<>();
   private int torn;
 
-  public TornLogs(long seed) {
+  TornLogs(long seed) {
     random = new Random(seed);
   }
 
   /** Number of files that have lost something. */
-  public int torn() {
+  int torn() {
     return torn;
   }
 

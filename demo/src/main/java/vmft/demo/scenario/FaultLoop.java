@@ -1,0 +1,63 @@
+package vmft.demo.scenario;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.function.IntPredicate;
+import vmft.cluster.ClusterException;
+import vmft.picture.PictureData.Check;
+
+/** The loop of every soak test: clients work, a fault strikes, and the clients' data is checked. */
+public final class FaultLoop {
+  /** The clients of a machine, who know what it has confirmed to them. */
+  public interface Clients {
+    /**
+     * Starts clients unless they still work, and returns when the machine has something to lose.
+     */
+    default void work() throws IOException, InterruptedException {}
+
+    /** Checks what can be checked after each fault; the clients may go on. */
+    default List<Check> check() throws IOException, InterruptedException {
+      return List.of();
+    }
+
+    /** Ends the clients, and compares what they were told with what the machine has. */
+    List<Check> audit() throws IOException, InterruptedException;
+  }
+
+  /** What goes wrong. */
+  @FunctionalInterface
+  public interface Faults {
+    /**
+     * Causes a fault, and returns when the machine works again.
+     *
+     * @param round counts from 1
+     * @return one line about what has happened
+     */
+    String strike(int round) throws IOException, InterruptedException;
+  }
+
+  private FaultLoop() {}
+
+  /**
+   * Plays rounds until there are no more, or a check fails.
+   *
+   * @param more whether there is a round with this number
+   * @return the checks of the round that has failed, or else those of the final audit
+   */
+  public static List<Check> run(IntPredicate more, Clients clients, Faults faults, Screen screen)
+      throws IOException, InterruptedException {
+    for (int round = 1; more.test(round); round++) {
+      try {
+        clients.work();
+        screen.line("%5d  %s".formatted(round, faults.strike(round)));
+        List<Check> checks = clients.check();
+        if (!checks.stream().allMatch(Check::passed)) {
+          return checks;
+        }
+      } catch (ClusterException e) {
+        throw new ClusterException("round %d: %s".formatted(round, e.getMessage()), e);
+      }
+    }
+    return clients.audit();
+  }
+}

@@ -1,0 +1,137 @@
+package vmft.soak;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import vmft.cluster.ClusterException;
+import vmft.cluster.VmftProcess;
+import vmft.control.ControlSocket;
+import vmft.control.ReplicaReport;
+import vmft.demo.harness.Await;
+import vmft.demo.harness.HostGroup;
+import vmft.replica.ReplicaStatus;
+
+/**
+ * A machine as releases without {@code up --detach} ran it: the hosts a and b each have an {@code
+ * up} in the foreground.
+ *
+ * @param guest name or folder
+ * @param ownOptions what each {@code up} on a host gets
+ */
+record ForegroundMachine(HostGroup hosts, Path guest, Function<String, List<String>> ownOptions) {
+  static final List<String> REPLICAS = List.of("a", "b");
+  static final String THIRD = "c";
+  private static final Duration HAND_OVER = Duration.ofSeconds(15);
+
+  /** Turns the arguments of vmft into a command line of a release from this clone's history. */
+  static UnaryOperator<List<String>> release(String commit) {
+    Map<String, String> user = System.getenv();
+    String tool = user.getOrDefault("VMFT_HOME", ".") + "/tools/release";
+    String builds = user.getOrDefault("XDG_CACHE_HOME", user.get("HOME") + "/.cache");
+    List<String> command = List.of("env", "XDG_CACHE_HOME=" + builds, tool, commit);
+    return arguments -> Stream.concat(command.stream(), arguments.stream()).toList();
+  }
+
+  /** Starts {@code up} on a host. */
+  VmftProcess up(String host, List<String> options) throws IOException {
+    List<String> up =
+        new ArrayList<>(List.of("up", guest.toString(), "--console=" + console(host)));
+    up.addAll(ownOptions.apply(host));
+    up.addAll(options);
+    return hosts.start(host, up);
+  }
+
+  /** Boots the machine on a, and then lets b protect it. */
+  void create(List<String> options) throws IOException, InterruptedException {
+    up("a", options);
+    await(() -> replica("a").is(it -> it.state().isLive()), "the machine did not start");
+    up("b", List.of());
+    awaitBackup();
+  }
+
+  private Path console(String host) {
+    return hosts.folder().resolve(host + ".console");
+  }
+
+  /** What the guest has printed since {@link #create}. */
+  String console() throws IOException {
+    return Files.readString(console("a"), ISO_8859_1);
+  }
+
+  VmftProcess replica(String host) {
+    return hosts.process(host, "up");
+  }
+
+  /** Gives both hosts another release, one after the other, as an operator does. */
+  void upgrade(UnaryOperator<List<String>> release) throws IOException, InterruptedException {
+    hosts.use(release);
+    awaitBackup();
+    for (String host : REPLICAS) {
+      VmftProcess old = replica(host);
+      if (old.is(it -> it.state().isLive())) {
+        Await.success(() -> handOver(old), HostGroup.PATIENCE, host + " did not hand over");
+        await(() -> !old.is(it -> it.state().isLive()), host + " stayed live");
+      }
+      old.kill();
+      // The other replica claims the next term, for which the arbiter needs this host.
+      await(() -> count(it -> it.state().isUnprotected()) == 1, "no replica continued");
+      restartService(host);
+      VmftProcess next = up(host, List.of());
+      await(
+          () -> next.is(it -> it.state().isLive() || it.isProtected()) || !next.isAlive(),
+          host + " did not join");
+      if (!next.isAlive()) {
+        throw new ClusterException(next.exitReason());
+      }
+    }
+    awaitBackup();
+  }
+
+  /** Fails while the replicas are too busy. */
+  private static ReplicaReport handOver(VmftProcess live) throws IOException {
+    ReplicaReport report =
+        ControlSocket.ask(
+            live.pid(),
+            new ControlSocket.Request(ControlSocket.Request.Kind.FAILOVER, null),
+            HAND_OVER);
+    if (report.obstacle() != null) {
+      throw new IOException(report.obstacle());
+    }
+    return report;
+  }
+
+  /** Starts a host's service again, with the release that the hosts use now. */
+  void restartService(String host) throws IOException, InterruptedException {
+    hosts.process(host, "host").terminate();
+    awaitEnd(hosts.process(host, "host"));
+    hosts.startService(host);
+    hosts.process(host, "host").awaitReady(HostGroup.PATIENCE);
+  }
+
+  void awaitEnd(VmftProcess process) throws InterruptedException {
+    await(() -> !process.isAlive(), process.name() + " did not end");
+  }
+
+  void awaitBackup() throws InterruptedException {
+    await(() -> count(ReplicaStatus::isProtected) == 2, "the machine was not protected");
+  }
+
+  /** The number of replicas in a state. */
+  long count(Predicate<ReplicaStatus> wanted) {
+    return REPLICAS.stream().filter(host -> replica(host).is(wanted)).count();
+  }
+
+  private void await(Await.Condition condition, String problem) throws InterruptedException {
+    Await.until(condition, HostGroup.PATIENCE, () -> "see " + hosts.folder() + ": " + problem);
+  }
+}

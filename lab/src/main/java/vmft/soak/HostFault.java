@@ -1,0 +1,88 @@
+package vmft.soak;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import vmft.cluster.Lab;
+import vmft.control.ReplicaReport;
+import vmft.demo.harness.HostGroup;
+import vmft.fleet.Blueprint;
+import vmft.fleet.Setting;
+import vmft.tas.raft.ArbiterGroup;
+import vmft.up.Checkup;
+
+/** What can befall one host of a lab. */
+enum HostFault {
+  POWER("loses power"),
+  FREEZE("is frozen"),
+  CUT("is cut off"),
+  CUT_OUT("loses what it sends"),
+  CUT_IN("loses what it receives"),
+  FLAP("is cut off again and again"),
+  DELAY("sends late"),
+  NO_CLIENTS("is cut off from the clients"),
+  NO_ARBITER("is cut off from the arbiter"),
+  NO_ARBITER_AND_KILL("is cut off from the arbiter, and the other replica is killed"),
+  KILL("loses its replica");
+
+  /** Completes a sentence about the host. */
+  final String text;
+
+  HostFault(String text) {
+    this.text = text;
+  }
+
+  /** Whether both replicas must continue. */
+  boolean isHarmless() {
+    return this == DELAY || this == NO_ARBITER;
+  }
+
+  /**
+   * @param machine protected; a fault that needs a replica or a switch is for its host and switch
+   */
+  void strike(HostGroup hosts, String host, Checkup machine, Random random)
+      throws IOException, InterruptedException {
+    boolean isPrimary = machine.machine().holder().host().equals(host);
+    switch (this) {
+      case POWER -> hosts.cutPower(host);
+      case FREEZE -> Lab.run("freeze", host);
+      case CUT -> Lab.run("cut", host);
+      case CUT_OUT -> Lab.run("cut", host, "out");
+      case CUT_IN -> Lab.run("cut", host, "in");
+      case FLAP -> {
+        for (int times = 2 + random.nextInt(8); times > 0; times--) {
+          for (String change : List.of("cut", "mend")) {
+            Lab.run(change, host);
+            TimeUnit.MILLISECONDS.sleep(random.nextInt(1_000));
+          }
+        }
+      }
+      case DELAY -> Lab.run("delay", host, Integer.toString(random.nextInt(101)));
+      case NO_CLIENTS -> {
+        Blueprint blueprint = machine.machine().described().orElseThrow().blueprint();
+        Lab.run("block", host, blueprint.get(Setting.SWITCH).orElseThrow().replaceFirst(".*:", ""));
+      }
+      case NO_ARBITER -> Lab.run("block", host, Integer.toString(ArbiterGroup.PORT));
+      case NO_ARBITER_AND_KILL -> {
+        NO_ARBITER.strike(hosts, host, machine, random);
+        kill(isPrimary ? machine.backup() : machine.holder());
+      }
+      case KILL -> kill(isPrimary ? machine.holder() : machine.backup());
+    }
+  }
+
+  private static void kill(Optional<ReplicaReport> replica) {
+    ProcessHandle.of(replica.orElseThrow().process()).ifPresent(ProcessHandle::destroyForcibly);
+  }
+
+  /** Ends the fault. A delay stays until the next one, so that it meets other faults. */
+  void repair(HostGroup hosts, String host) throws IOException, InterruptedException {
+    switch (this) {
+      case POWER -> hosts.boot(host);
+      case FREEZE -> Lab.run("thaw", host);
+      default -> Lab.run("mend", host);
+    }
+  }
+}

@@ -1,0 +1,171 @@
+package vmft.soak;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import vmft.channel.HostAndPort;
+import vmft.demo.harness.HostGroup;
+import vmft.demo.scenario.ClientThreads;
+import vmft.demo.scenario.FaultLoop;
+import vmft.picture.PictureData.Check;
+import vmft.protocol.ReplicaState;
+import vmft.up.Checkup;
+
+/** One host after the other fails while pgbench works, and returns. */
+final class HostOutages implements FaultLoop.Clients, FaultLoop.Faults {
+  /** Shared among the addresses. */
+  private static final int CLIENTS = 3;
+
+  /** Longer than a takeover would take, so that a needless one shows. */
+  private static final long SPARE_OUTAGE_MILLIS = 2_000;
+
+  /** Replicas connect to a host that is back with their next probe. Until then it votes slowly. */
+  private static final long BETWEEN_FAULTS_SECONDS = 5;
+
+  /**
+   * One fault. Its times are those of the clients whose connections have to survive, until the next
+   * fault.
+   *
+   * @param role what the host was for the machine
+   */
+  record Round(String host, String fault, String role, double pauseMillis, double waitMillis) {}
+
+  /**
+   * How the faults went.
+   *
+   * @param broken why a connection broke that had to survive; empty if none did
+   */
+  record Totals(List<Round> rounds, String broken) {}
+
+  /**
+   * @param micros since 1970
+   */
+  private record Strike(
+      String host, HostFault fault, String role, long micros, List<Pgbench> others) {}
+
+  private final List<Map.Entry<String, HostFault>> plan = new ArrayList<>();
+  private final Map<String, Pgbench> clients = new TreeMap<>();
+  private final List<Strike> strikes = new ArrayList<>();
+  private final HostGroup hosts;
+  private final Database database;
+  private final List<String> addresses;
+  private final Random random;
+
+  /**
+   * @param addresses the hosts that publish the port, or the machine's own address
+   * @param times that each host meets each fault
+   */
+  HostOutages(
+      HostGroup hosts, Database database, List<String> addresses, int times, Random random) {
+    this.hosts = hosts;
+    this.database = database;
+    this.addresses = addresses;
+    this.random = random;
+    for (String host : HostGroup.NAMES) {
+      for (HostFault fault : List.of(HostFault.POWER, HostFault.FREEZE, HostFault.CUT)) {
+        plan.addAll(Collections.nCopies(times, Map.entry(host, fault)));
+      }
+    }
+    // In a fixed order, each fault would hit the primary, or each the spare.
+    Collections.shuffle(plan, random);
+  }
+
+  boolean has(int round) {
+    return round <= plan.size();
+  }
+
+  @Override
+  public void work() throws IOException, InterruptedException {
+    hosts.awaitProtection();
+    for (String address : addresses) {
+      if (!clients.containsKey(address)) {
+        clients.put(
+            address,
+            database.load(new HostAndPort(address, Database.PORT), CLIENTS / addresses.size()));
+      }
+    }
+    TimeUnit.MILLISECONDS.sleep(random.nextInt(500));
+  }
+
+  @Override
+  public String strike(int round) throws IOException, InterruptedException {
+    String host = plan.get(round - 1).getKey();
+    HostFault fault = plan.get(round - 1).getValue();
+    Checkup before = hosts.awaitProtection();
+    Pgbench through = clients.remove(host);
+    String role = HostGroup.roleOf(host, before.machine());
+    strikes.add(
+        new Strike(
+            host, fault, role, System.currentTimeMillis() * 1_000, List.copyOf(clients.values())));
+    fault.strike(hosts, host, before, random);
+    if (role.equals("spare")) {
+      TimeUnit.MILLISECONDS.sleep(SPARE_OUTAGE_MILLIS);
+    } else {
+      hosts.awaitHolder(
+          Database.NAME,
+          "no new backup joined the machine",
+          it -> it.term() > before.machine().term() && it.state() != ReplicaState.UNPROTECTED);
+    }
+    for (Pgbench others : clients.values()) {
+      others.awaitCommits(); // while the host is still gone
+    }
+    fault.repair(hosts, host);
+    TimeUnit.SECONDS.sleep(BETWEEN_FAULTS_SECONDS);
+    if (through != null) {
+      through.stop();
+    }
+    return "%s (%s) %s".formatted(host, role, fault.text);
+  }
+
+  private String broken() {
+    return clients.values().stream().flatMap(it -> it.broken().stream()).findFirst().orElse("");
+  }
+
+  @Override
+  public List<Check> check() {
+    String broken = broken();
+    return List.of(
+        new Check(
+            broken.isEmpty(),
+            addresses.size() == 1
+                ? "no connection broke"
+                : "no connection through another host broke",
+            broken.isEmpty() ? strikes.size() + " faults" : broken));
+  }
+
+  @Override
+  public List<Check> audit() throws IOException, InterruptedException {
+    hosts.awaitProtection();
+    List<Check> books = database.audit();
+    return Stream.concat(check().stream(), books.stream()).toList();
+  }
+
+  /** Ends the clients first, because pgbench writes its log in large blocks. */
+  Totals totals() throws IOException, InterruptedException {
+    database.stop();
+    List<Round> rounds = new ArrayList<>();
+    for (Strike strike : strikes) {
+      int next = rounds.size() + 1;
+      double pause = 0;
+      double wait = 0;
+      for (Pgbench other : strike.others) {
+        ClientThreads.Delays delays =
+            other.delays(
+                strike.micros, next < strikes.size() ? strikes.get(next).micros : Long.MAX_VALUE);
+        pause = Math.max(pause, delays.pauseMillis());
+        wait = Math.max(wait, delays.waitMillis());
+      }
+      rounds.add(
+          new Round(
+              strike.host, strike.fault.name().toLowerCase(Locale.ROOT), strike.role, pause, wait));
+    }
+    return new Totals(rounds, broken());
+  }
+}
