@@ -137,11 +137,6 @@ public final class VmftProcess extends ChildProcess {
     return frozen;
   }
 
-  /** Whether the process has ended in another way than with its machine. */
-  public boolean hasFailed() {
-    return exitCode().orElse(0) != 0;
-  }
-
   /** Sends SIGSTOP. */
   public void freeze() throws IOException, InterruptedException {
     signal("STOP");

@@ -121,10 +121,6 @@ public final class BankWorkload implements AutoCloseable {
     }
   }
 
-  public ClientThreads threads() {
-    return threads;
-  }
-
   public TransferHistory history() {
     return history;
   }
