@@ -1,6 +1,5 @@
 package vmft.cli;
 
-import java.io.File;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
@@ -11,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -23,6 +21,7 @@ import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
+import vmft.core.Folders;
 import vmft.core.FreePorts;
 import vmft.net.netty.AttachedHost;
 import vmft.net.netty.SwitchServer;
@@ -95,7 +94,7 @@ final class WarmUpCommand implements Callable<Integer> {
         arbiter.forEach(ArbiterServer::close);
       }
     } finally {
-      delete(folder);
+      Folders.delete(folder);
     }
   }
 
@@ -191,11 +190,5 @@ final class WarmUpCommand implements Callable<Integer> {
 
   static String freeAddress() {
     return "127.0.0.1:" + FreePorts.next();
-  }
-
-  private static void delete(Path folder) throws IOException {
-    try (Stream<Path> files = Files.walk(folder)) {
-      files.map(Path::toFile).sorted(Comparator.reverseOrder()).forEach(File::delete);
-    }
   }
 }

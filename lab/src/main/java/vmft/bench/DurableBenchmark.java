@@ -13,6 +13,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.SynchronizedHistogram;
 import vmft.bench.Section.Figure;
@@ -38,7 +39,7 @@ final class DurableBenchmark {
 
   /** The machines. Redis syncs each write if it has a volume. */
   private enum Way {
-    PROTECTED("protected", "--no-durable"),
+    PROTECTED("protected", ""),
     DURABLE("durable", "--durable"),
     APPEND_FILE("appendfsync always", "--volume=/data:1G");
 
@@ -118,7 +119,13 @@ final class DurableBenchmark {
     try (HostGroup hosts = bench.hosts(HostGroup.Site.LOOPBACK)) {
       HostAndPort published = Cluster.freePort();
       String network = "--switch=" + hosts.startSwitch("--publish=" + published + ":6379");
-      hosts.startAll().up("a", List.of(guest.toString(), "--name=redis", network, way.option));
+      hosts
+          .startAll()
+          .up(
+              "a",
+              Stream.of(guest.toString(), "--name=redis", network, way.option)
+                  .filter(it -> !it.isEmpty())
+                  .toList());
       long replica = hosts.awaitProtection().holder().orElseThrow().process();
       InetSocketAddress redis = published.toSocketAddress();
       RedisClient.awaitServer(redis, PATIENCE);

@@ -16,6 +16,7 @@ import vmft.cluster.ClusterException;
 /** A service that one contender runs on a port of this computer, and the client that loads it. */
 final class Server implements AutoCloseable {
   private static final Pattern PASSWORD = Pattern.compile("password of the user \\w+ is (\\w+)");
+  private static final String PROTECTED = "vmft: PROTECTED";
   private static final Pattern UNPROTECTED = Pattern.compile("(NOT PROTECTED: .*)");
 
   /** A guest reports that it is ready after a minute, even if its database still initializes. */
@@ -56,7 +57,7 @@ final class Server implements AutoCloseable {
   void prepare() throws IOException, InterruptedException {
     session.await("vmft: ready");
     if (contender.kind() == Kind.PROTECTED) {
-      session.await("vmft: PROTECTED");
+      session.await(PROTECTED);
     }
     long deadline = System.nanoTime() + ANSWER_TIMEOUT.toNanos();
     while (!answers()) {
@@ -91,9 +92,9 @@ final class Server implements AutoCloseable {
     return lastRates.get(load);
   }
 
-  /** Without its backup, a machine would look faster. */
+  /** Without its backup, a machine would look faster. It has none while it starts. */
   private void requireBackup() {
-    Optional<String> loss = session.transcript().find(UNPROTECTED);
+    Optional<String> loss = session.transcript().from(PROTECTED).find(UNPROTECTED);
     if (loss.isPresent()) {
       throw new ClusterException(contender.name() + " has lost its backup: " + loss.get());
     }

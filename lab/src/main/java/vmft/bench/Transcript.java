@@ -31,6 +31,12 @@ record Transcript(String contender, List<Line> lines) {
     return lines.stream().filter(line -> line.text().contains(text)).findFirst();
   }
 
+  /** The lines from the first one that contains a text. */
+  Transcript from(String text) {
+    return new Transcript(
+        contender, lines.stream().dropWhile(line -> !line.text().contains(text)).toList());
+  }
+
   /** The cost between the first lines that contain the texts of a phase. */
   Lap lap(Guest.Phase phase) {
     Lap start = reading(phase.from());

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import vmft.bench.Guest.Phase;
 import vmft.bench.Transcript.Line;
@@ -32,6 +33,14 @@ class TranscriptTest {
   @Test
   void bootCountsFromTheStartOfTheProcess() {
     assertThat(console.lap(Phase.BOOT).cpuNanos()).isEqualTo(200);
+  }
+
+  @Test
+  void searchesOnlyFromALineOn() {
+    Pattern begin = Pattern.compile("begin (\\w+)");
+    assertThat(console.find(begin)).hasValue("gzip");
+    assertThat(console.from("end gzip").find(begin)).hasValue("awk");
+    assertThat(console.from("never").find(begin)).isEmpty();
   }
 
   @Test
