@@ -35,6 +35,7 @@ class LinuxGuestTest {
   }
 
   @Test
+  @Tag("campaign")
   void rewrittenCodeIsNeverStaleAndReplaysWithTheSameCounters() throws Exception {
     Path trace = folder.resolve("linux.trace");
     String arguments = argumentsToRun("jit 60; counters 200; jit 60");
@@ -58,6 +59,7 @@ class LinuxGuestTest {
   }
 
   @Test
+  @Tag("campaign")
   void stockDriversUseAllDevicesAndLeaveTheDiskImageUnchanged() throws Exception {
     byte[] content = new byte[1 << 20];
     new Random(7).nextBytes(content);
@@ -91,6 +93,7 @@ class LinuxGuestTest {
   }
 
   @Test
+  @Tag("campaign")
   void eachOfSeveralDisksHasItsOwnMode() throws Exception {
     byte[] content = new byte[1 << 20];
     new Random(7).nextBytes(content);
@@ -119,6 +122,7 @@ class LinuxGuestTest {
   }
 
   @Test
+  @Tag("campaign")
   void redisKeepsItsDataOnAVolumeThatIsCreatedAndGrown() throws Exception {
     Path disk = folder.resolve("volume.img");
     String network = " vmft.address=192.168.1.50/24 vmft.gateway=192.168.1.1 vmft.dns=192.168.1.2";
@@ -141,6 +145,7 @@ class LinuxGuestTest {
   }
 
   @Test
+  @Tag("campaign")
   void volumeWithForeignContentStaysAsItIsAndNoServiceStarts() throws Exception {
     byte[] content = new byte[16 << 20];
     content[(1 << 20) - 1] = 1;

@@ -28,7 +28,7 @@ import vmft.replica.Milestone;
 
 /** Each replica has its own disk (paper §4.1), and the survivor's has every byte. */
 @TestMethodOrder(OrderAnnotation.class)
-@Tag("end-to-end")
+@Tag("campaign")
 class SeparateDisksTest {
   /** Knows the transfers of earlier tests, which stay on the disks. */
   private static final Audit AUDIT = new Audit();
