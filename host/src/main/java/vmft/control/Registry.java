@@ -49,6 +49,14 @@ public final class Registry implements AutoCloseable {
     this.tls = tls;
     this.records = new Records(hosts);
     this.arbiter = new RaftTestAndSet(ArbiterGroup.of(hosts), tls);
+    arbiter.keepTerms(false);
+  }
+
+  /**
+   * Says whether a replica runs that writes its records here; see {@link RaftTestAndSet#keepTerms}.
+   */
+  public void keepTerms(boolean keeps) {
+    arbiter.keepTerms(keeps);
   }
 
   /** The list of hosts as of the last read. */

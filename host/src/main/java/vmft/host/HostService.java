@@ -5,7 +5,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import vmft.channel.HostAndPort;
@@ -20,6 +19,7 @@ import vmft.fleet.Fleet;
 import vmft.nbd.server.netty.ServerSettings;
 import vmft.tas.raft.ArbiterGroup;
 import vmft.tas.raft.ArbiterServer;
+import vmft.tas.raft.HostArbiter;
 import vmft.tls.Hosts;
 import vmft.tls.TlsSettings;
 import vmft.up.FolderLock;
@@ -123,8 +123,8 @@ public record HostService(
   private void serve(Hosts hosts, TlsSettings settings, EventSink sink) throws Exception {
     ArbiterGroup cluster = ArbiterGroup.of(hosts);
     try (Registry registry = new Registry(hosts, settings);
-        ArbiterServer arbiter =
-            ArbiterServer.join(
+        HostArbiter arbiter =
+            new HostArbiter(
                 cluster,
                 settings,
                 hosts.self(),
@@ -133,18 +133,15 @@ public record HostService(
                 sink::note,
                 members -> save(members, settings, sink));
         AutoCloseable watch = alarms.start(settings, Optional.of(registry), sink);
-        HostLoop loop = new HostLoop(registry, settings, this, () -> votes(arbiter), sink::note);
+        HostLoop loop = new HostLoop(registry, settings, this, arbiter::votes, sink::note);
         AutoCloseable server = disks.isEmpty() ? () -> {} : serveDisks(hosts, settings, sink)) {
-      boolean ready = false;
-      while (!ready && !arbiter.stopped().toCompletableFuture().isDone()) {
-        ready = arbiter.awaitReady(Duration.ofSeconds(1));
+      while (!arbiter.awaitReady(Duration.ofSeconds(1))) {
+        // The arbiter says why it waits.
       }
-      if (ready) {
-        int port = arbiter.port();
-        sink.ready("%s is ready on port %d".formatted(hosts.self(), port), port);
-        if (ArbiterGroup.of(ThisHost.hosts(settings)).members().size() == 2) {
-          sink.note("WARNING: with two hosts, machines stop when either dies. Add a third one.");
-        }
+      int port = arbiter.port();
+      sink.ready("%s is ready on port %d".formatted(hosts.self(), port), port);
+      if (ArbiterGroup.of(ThisHost.hosts(settings)).members().size() == 2) {
+        sink.note("WARNING: with two hosts, machines stop when either dies. Add a third one.");
       }
       awaitEnd(arbiter, hosts.self(), sink);
     }
@@ -162,35 +159,15 @@ public record HostService(
   }
 
   /** What else this host does goes on without its part of the arbiter. */
-  private void awaitEnd(ArbiterServer arbiter, String self, EventSink sink)
-      throws InterruptedException {
-    CompletableFuture<String> stopped = arbiter.stopped().toCompletableFuture();
-    CompletableFuture<Void> removed = arbiter.removed().toCompletableFuture();
-    try {
-      CompletableFuture.anyOf(stopped, removed).get();
-    } catch (ExecutionException e) {
-      throw new IllegalStateException(e);
-    }
-    String end =
-        removed.isDone()
-            ? self + " was removed from the hosts. To add it again, restart this command."
-            : "the arbiter on " + self + " has stopped: " + stopped.join();
-    boolean hasReplicas = !witness && !removed.isDone();
-    if (hasReplicas || offersNetworks || !disks.isEmpty() || alarms.any()) {
+  private void awaitEnd(HostArbiter arbiter, String self, EventSink sink)
+      throws InterruptedException, ExecutionException {
+    arbiter.removed().toCompletableFuture().get();
+    String end = self + " was removed from the hosts. To add it again, restart this command.";
+    if (offersNetworks || !disks.isEmpty() || alarms.any()) {
       sink.note("WARNING: " + end + " Replicas, ports, disks and alarms continue.");
       Thread.currentThread().join();
     }
-    if (removed.isDone()) {
-      sink.note(end);
-      return;
-    }
-    throw new VmftException(Failure.FAILED, end);
-  }
-
-  private static boolean votes(ArbiterServer arbiter) {
-    return arbiter.isReady()
-        && !arbiter.stopped().toCompletableFuture().isDone()
-        && !arbiter.removed().toCompletableFuture().isDone();
+    sink.note(end);
   }
 
   private AutoCloseable serveDisks(Hosts hosts, TlsSettings tls, EventSink sink)

@@ -102,9 +102,11 @@ public final class Agent implements MachineController.Runner {
   private synchronized ReplicaEnd runReplica(ReplicaLifecycle lifecycle)
       throws IOException, InterruptedException {
     Assignment own = assignment.withDisk(separateDisk(lifecycle.seen().blueprint()));
+    registry.keepTerms(true);
     ReplicaEnd end =
         new ManagedReplica(loop, registry.hosts(), folder, lifecycle, own, early, rehearsed)
             .runWith(run.forReplica(replicas + 1));
+    registry.keepTerms(false);
     replicas++;
     rehearsed = true;
     return end;

@@ -3,7 +3,6 @@ package vmft.watch;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -76,9 +75,8 @@ public final class MachineWatch implements AutoCloseable {
   private final TlsSettings tls;
 
   /** Read once, because a renewed certificate has no effect until a restart. */
-  private final Optional<Instant> certificateEnd;
-
   private final Optional<Registry> arbiter;
+
   private final Consumer<String> notes;
 
   private final ThreadFactory threads = Daemon.threads("machine-watch");
@@ -166,7 +164,6 @@ public final class MachineWatch implements AutoCloseable {
    */
   public MachineWatch(TlsSettings tls, Optional<Registry> arbiter, Consumer<String> notes) {
     this.tls = tls;
-    this.certificateEnd = tls.certificateEnd();
     this.arbiter = arbiter;
     this.notes = notes;
   }
@@ -389,7 +386,7 @@ public final class MachineWatch implements AutoCloseable {
         Stream.concat(listedMachines.values().stream(), machines.values().stream())
             .map(it -> it.history)
             .toList();
-    return WatchPages.at(path, all, votes, certificateEnd);
+    return WatchPages.at(path, all, votes, tls.certificateEnd());
   }
 
   @Override

@@ -2,7 +2,6 @@ package vmft.tls;
 
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
-import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -15,8 +14,8 @@ import java.security.cert.PKIXParameters;
 import java.security.cert.TrustAnchor;
 import java.security.cert.X509Certificate;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.X509TrustManager;
 
@@ -29,18 +28,13 @@ final class Observers implements X509TrustManager {
   /** The purpose, made from a random UUID as ITU-T X.667 describes. */
   static final String PURPOSE = "2.25.26432948208244645345709194024261876561";
 
-  private final Set<TrustAnchor> authorities;
+  private final X509TrustManager hosts;
 
   /**
-   * @param authorities a PEM file
+   * @param hosts knows the authorities
    */
-  Observers(File authorities) throws IOException, CertificateException {
-    try (InputStream in = Files.newInputStream(authorities.toPath())) {
-      this.authorities =
-          CertificateFactory.getInstance("X.509").generateCertificates(in).stream()
-              .map(certificate -> new TrustAnchor((X509Certificate) certificate, null))
-              .collect(Collectors.toSet());
-    }
+  Observers(X509TrustManager hosts) {
+    this.hosts = hosts;
   }
 
   /** Whether the other end of an authenticated connection is an observer. */
@@ -72,7 +66,11 @@ final class Observers implements X509TrustManager {
   public void checkClientTrusted(X509Certificate[] chain, String keyType)
       throws CertificateException {
     try {
-      PKIXParameters parameters = new PKIXParameters(authorities);
+      PKIXParameters parameters =
+          new PKIXParameters(
+              Stream.of(getAcceptedIssuers())
+                  .map(authority -> new TrustAnchor(authority, null))
+                  .collect(Collectors.toSet()));
       parameters.setRevocationEnabled(false);
       var unused =
           CertPathValidator.getInstance("PKIX")
@@ -94,6 +92,6 @@ final class Observers implements X509TrustManager {
 
   @Override
   public X509Certificate[] getAcceptedIssuers() {
-    return authorities.stream().map(TrustAnchor::getTrustedCert).toArray(X509Certificate[]::new);
+    return hosts.getAcceptedIssuers();
   }
 }

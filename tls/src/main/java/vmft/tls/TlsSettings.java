@@ -6,17 +6,13 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import java.io.File;
-import java.io.FileInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Path;
-import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
-import java.security.cert.X509Certificate;
+import java.security.GeneralSecurityException;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -27,6 +23,8 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.X509TrustManager;
 
 /**
  * This host's certificate, and which connections use it. Connections of a host to itself are plain.
@@ -99,6 +97,7 @@ public final class TlsSettings {
   /** Null if the list of hosts is beside the certificate. */
   private final Path hostsFolder;
 
+  private Credentials credentials;
   private SslContext server;
   private SslContext client;
 
@@ -121,7 +120,7 @@ public final class TlsSettings {
 
   /**
    * Uses the certificate in a folder for connections to other hosts. Reads the files when the first
-   * connection needs them.
+   * connection needs them, and follows their renewal.
    */
   public static TlsSettings betweenHosts(Path folder) {
     return new TlsSettings(Files.in(folder), Use.BETWEEN_HOSTS, false);
@@ -190,18 +189,15 @@ public final class TlsSettings {
   }
 
   /**
-   * Reads when this host's certificate expires, or an intermediate authority if that is earlier.
-   * Empty without a readable certificate; the first connection that needs one says why.
+   * When the certificate that this process shows expires, or an intermediate authority if that is
+   * earlier. Empty without a usable certificate; the first connection that needs one says why.
    */
   public Optional<Instant> certificateEnd() {
-    if (files == null || files.certificate() == null) {
-      return Optional.empty();
-    }
-    try (InputStream pem = new FileInputStream(certificate())) {
-      return CertificateFactory.getInstance("X.509").generateCertificates(pem).stream()
-          .map(it -> ((X509Certificate) it).getNotAfter().toInstant())
+    try {
+      return credentials().chain().stream()
+          .map(it -> it.getNotAfter().toInstant())
           .min(Comparator.naturalOrder());
-    } catch (IOException | CertificateException e) {
+    } catch (TlsException e) {
       return Optional.empty();
     }
   }
@@ -306,7 +302,7 @@ public final class TlsSettings {
       server =
           build(
               () ->
-                  SslContextBuilder.forServer(certificate(), key())
+                  SslContextBuilder.forServer(keys())
                       .clientAuth(
                           files.authorities() == null ? ClientAuth.NONE : ClientAuth.REQUIRE),
               observers);
@@ -322,9 +318,7 @@ public final class TlsSettings {
               () -> {
                 SslContextBuilder context =
                     SslContextBuilder.forClient().endpointIdentificationAlgorithm("HTTPS");
-                return files.certificate() == null
-                    ? context
-                    : context.keyManager(certificate(), key());
+                return files.certificate() == null ? context : context.keyManager(keys());
               },
               false);
     }
@@ -332,37 +326,49 @@ public final class TlsSettings {
   }
 
   private SslContext build(Supplier<SslContextBuilder> builder, boolean anyPurpose) {
+    X509TrustManager trust = trust();
+    try {
+      SslContextBuilder context = builder.get();
+      if (files.authorities() != null) {
+        context.trustManager(anyPurpose ? new Observers(trust) : trust);
+      }
+      return context.sslProvider(SslProvider.JDK).protocols("TLSv1.3").build();
+    } catch (IOException | IllegalArgumentException e) {
+      throw unusable(e);
+    }
+  }
+
+  /** Shows this host's present certificate. */
+  public KeyManager keys() {
+    return credentials().new Keys();
+  }
+
+  /** Accepts certificates of the present authorities. */
+  public X509TrustManager trust() {
+    return credentials().new Trust();
+  }
+
+  private synchronized Credentials credentials() {
     if (files == null) {
       throw new TlsException(
           "TLS needs certificates" + inFolders() + "; create them with ./vmft certs", null);
     }
     try {
-      SslContextBuilder context = builder.get();
-      if (files.authorities() != null) {
-        context.trustManager(authorities());
+      if (credentials == null) {
+        credentials = new Credentials(files.authorities(), files.certificate(), files.key());
       }
-      if (anyPurpose) {
-        context.trustManager(new Observers(authorities()));
-      }
-      return context.sslProvider(SslProvider.JDK).protocols("TLSv1.3").build();
-    } catch (IOException | CertificateException | IllegalArgumentException e) {
-      throw new TlsException(
-          "cannot use the certificates %s: %s".formatted(files.text(), e.getMessage()), e);
+      return credentials;
+    } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
+      throw unusable(e);
     }
   }
 
-  /** Certificates of the authorities to trust. This and the next two are PEM files. */
-  public File authorities() {
-    return files.authorities().toFile();
-  }
-
-  /** This host's certificate, followed by those of intermediate authorities. */
-  public File certificate() {
-    return files.certificate().toFile();
-  }
-
-  /** This host's private key. */
-  public File key() {
-    return files.key().toFile();
+  private TlsException unusable(Exception cause) {
+    String why =
+        cause instanceof FileSystemException file
+            ? "cannot read " + file.getFile()
+            : cause.getMessage();
+    return new TlsException(
+        "cannot use the certificates %s: %s".formatted(files.text(), why), cause);
   }
 }

@@ -1,6 +1,7 @@
 package vmft.tls;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.ByteBuf;
@@ -9,8 +10,11 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.Certificate;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
@@ -66,6 +70,38 @@ final class TlsHandshakeHandlerTest {
   void clientWithoutTlsIsAFault() {
     server.channel.writeInbound(Unpooled.copiedBuffer("GET / HTTP/1.0\r\n\r\n", US_ASCII));
     assertThat(server.faults).containsOnly("it does not use TLS; start it with certificates");
+  }
+
+  /** Returns the certificate that the server shows; null if the handshake fails. */
+  private static Certificate shakeHands(SslContext clientContext, SslContext serverContext) {
+    End client = new End(clientContext);
+    End server = new End(serverContext);
+    for (int flight = 0; flight < 3; flight++) {
+      client.deliverTo(server);
+      server.deliverTo(client);
+    }
+    SslHandler handler = server.channel.pipeline().get(SslHandler.class);
+    return handler != null && handler.handshakeFuture().isSuccess()
+        ? handler.engine().getSession().getLocalCertificates()[0]
+        : null;
+  }
+
+  @Test
+  void runningServerFollowsARenewalAndIgnoresHalfOfOne(@TempDir Path folder) throws IOException {
+    Path old = CertificateAuthority.in(folder.resolve("old")).certify(List.of("a"));
+    Path renewed = authority.resolve("a");
+    SslContext running = TlsSettings.everywhere(old).serverContext();
+    SslContext oldClient = TlsSettings.everywhere(old).clientContext();
+    assertThat(shakeHands(tls.clientContext(), running)).isNull();
+
+    Files.copy(renewed.resolve("cert.pem"), old.resolve("cert.pem"), REPLACE_EXISTING);
+    Certificate before = shakeHands(oldClient, running);
+    assertThat(before).isNotNull();
+
+    for (String file : TlsSettings.FILES) {
+      Files.copy(renewed.resolve(file), old.resolve(file), REPLACE_EXISTING);
+    }
+    assertThat(shakeHands(tls.clientContext(), running)).isNotNull().isNotEqualTo(before);
   }
 
   private static final class End extends ChannelInboundHandlerAdapter {

@@ -2,8 +2,6 @@ package vmft.tas.raft;
 
 import java.io.IOException;
 import java.net.ServerSocket;
-import java.nio.file.AccessDeniedException;
-import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -34,6 +32,12 @@ public final class ArbiterServer implements AutoCloseable {
   private final StorageDirectory storage;
   private final ArrivalLimit arrivals;
   private final RaftServer server;
+
+  /** Null in a fixed group. */
+  private final Membership membership;
+
+  /** Of the group that the replica of a cluster has joined last; null before the first. */
+  private volatile TermStateMachine newest;
 
   private final CompletableFuture<Void> ready = new CompletableFuture<>();
   private final CompletableFuture<String> stopped = new CompletableFuture<>();
@@ -69,16 +73,8 @@ public final class ArbiterServer implements AutoCloseable {
         group, tls, id, directory, limits, RaftSettings.LEADER_SILENCE, line -> {}, members -> {});
   }
 
-  /**
-   * Starts the replica of this host in a cluster, whose members can change. It joins the running
-   * group, or starts one together with all other hosts if there is none.
-   *
-   * @param cluster the hosts to ask, including this one
-   * @param silence after which the hosts replace a leader; 0.6 s if it is less
-   * @param notes receives a line for the user when the replica has to wait
-   * @param changes receives the members whenever they have changed
-   */
-  public static ArbiterServer join(
+  /** Starts the replica of this host in a cluster; see {@link HostArbiter}. */
+  static ArbiterServer join(
       ArbiterGroup cluster,
       TlsSettings tls,
       String id,
@@ -124,6 +120,7 @@ public final class ArbiterServer implements AutoCloseable {
     requireFreePort(member);
     storage = openStorage(directory, member, group);
     arrivals = new ArrivalLimit();
+    Rivals rivals = new Rivals(group, member, tls, storage);
     GrpcConfigKeys.Server.setServicesCustomizer(
         parameters,
         (builder, services) -> {
@@ -152,21 +149,29 @@ public final class ArbiterServer implements AutoCloseable {
       if (group.cluster().isEmpty()) {
         builder
             .setGroup(RaftSettings.group(group))
-            .setStateMachine(new TermStateMachine(() -> ready.complete(null), stopped::complete));
+            .setStateMachine(
+                new TermStateMachine(
+                    () -> ready.complete(null), stopped::complete, (question, has) -> new byte[0]));
       } else {
-        builder.setStateMachineRegistry(added -> new TermStateMachine(() -> {}, this::onLeft));
+        builder.setStateMachineRegistry(
+            added -> newest = new TermStateMachine(() -> {}, this::onLeft, rivals::answer));
       }
       server = start(builder);
     } catch (IOException | RuntimeException e) {
       arrivals.close();
       storage.close();
       throw new StartException(
-          "cannot load the terms in %s: %s; if its files are damaged and all other replicas are ready, delete it and start again"
+          "cannot load the terms in %s: %s; if its files are damaged and all other replicas are ready, rename it and start again"
               .formatted(directory, RaftSettings.describe(e)));
     }
     repeat(new OpenConnections(server)::check);
-    if (group.cluster().isPresent()) {
-      repeat(new Membership(group, member, tls, server, notes, changes, ready, removed)::check);
+    membership =
+        group.cluster().isEmpty()
+            ? null
+            : new Membership(
+                group, member, tls, server, storage, rivals, notes, changes, ready, removed);
+    if (membership != null) {
+      repeat(membership::check);
     }
   }
 
@@ -216,14 +221,9 @@ public final class ArbiterServer implements AutoCloseable {
     } catch (StartException e) {
       throw e;
     } catch (IOException e) {
-      String reason =
-          e instanceof AccessDeniedException
-              ? "permission denied"
-              : e instanceof FileSystemException failure && failure.getReason() != null
-                  ? failure.getReason()
-                  : e.toString();
       throw new StartException(
-          "cannot write to " + directory + " (" + reason + "); choose another directory");
+          "cannot write to %s (%s); choose another directory"
+              .formatted(directory, StorageDirectory.reason(e)));
     }
   }
 
@@ -254,9 +254,15 @@ public final class ArbiterServer implements AutoCloseable {
     }
   }
 
-  /** Whether {@link #awaitReady} would return true at once. */
-  public boolean isReady() {
-    return ready.isDone();
+  /** Whether the group of its cluster counts on this replica. */
+  boolean isMember() {
+    return membership.hasJoined();
+  }
+
+  /** Of the last log entry that this replica of a cluster has applied; -1 without a group. */
+  long appliedIndex() {
+    TermStateMachine machine = newest;
+    return machine == null ? -1 : machine.getLastAppliedTermIndex().getIndex();
   }
 
   public int port() {
@@ -272,7 +278,7 @@ public final class ArbiterServer implements AutoCloseable {
   }
 
   /** Completes when another host has removed this one from the running group of its cluster. */
-  public CompletionStage<Void> removed() {
+  CompletionStage<Void> removed() {
     return removed.minimalCompletionStage();
   }
 

@@ -4,9 +4,11 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 import org.apache.ratis.client.RaftClientRpc;
@@ -25,12 +27,15 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.protocol.SetConfigurationRequest.Mode;
+import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.protocol.exceptions.GroupMismatchException;
 import org.apache.ratis.protocol.exceptions.RaftException;
 import org.apache.ratis.rpc.CallId;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
+import org.apache.ratis.util.function.CheckedSupplier;
+import vmft.core.Daemon;
 import vmft.tas.raft.ArbiterGroup.Member;
 import vmft.tls.TlsSettings;
 
@@ -56,13 +61,15 @@ final class GroupClient implements AutoCloseable {
    * @param group null if it has none yet
    * @param peers the members; empty if it has not heard of any yet
    * @param changing whether it is replacing others by these
+   * @param committed the index of the last log entry that it knows to be committed
    */
   record View(
       RaftPeerId replica,
       RaftGroupId group,
       Collection<RaftPeer> peers,
       boolean changing,
-      boolean leads) {
+      boolean leads,
+      long committed) {
     boolean hasGroup() {
       return !peers.isEmpty();
     }
@@ -94,23 +101,61 @@ final class GroupClient implements AutoCloseable {
    * @throws RaftException if the replica answered that it cannot serve the request
    * @throws IOException if the replica did not answer; a later call may open a new connection
    */
-  ByteBuffer execute(Member member, byte[] command) throws IOException {
+  ByteBuffer execute(Member member, RaftGroupId raftGroup, byte[] command) throws IOException {
+    return send(member, raftGroup, command, RaftClientRequest.writeRequestType());
+  }
+
+  /** The Raft group of a replica, as last heard. Throws as {@link #execute} does. */
+  RaftGroupId raftGroupOf(Member member) throws IOException {
     RaftPeerId replica = RaftPeerId.valueOf(member.id());
+    RaftGroupId known =
+        group.cluster().isEmpty() ? RaftSettings.groupId(group) : raftGroups.get(replica);
+    return known != null ? known : call(replica, () -> learnRaftGroup(replica));
+  }
+
+  /**
+   * Asks a replica of a cluster about its Raft group.
+   *
+   * @return empty if it runs an earlier release
+   * @throws IOException if it does not answer, or is not in that group
+   */
+  Optional<Standing> standing(
+      Member member, RaftGroupId raftGroup, Optional<Standing.Caller> caller) throws IOException {
+    byte[] question = Standing.question(caller);
+    ByteBuffer answer =
+        send(member, raftGroup, question, RaftClientRequest.staleReadRequestType(-1));
+    try {
+      return answer.hasRemaining() ? Optional.of(Standing.decode(answer)) : Optional.empty();
+    } catch (Command.MalformedCommandException e) {
+      throw new RaftException(e.getMessage(), e);
+    }
+  }
+
+  private ByteBuffer send(
+      Member member, RaftGroupId raftGroup, byte[] content, RaftClientRequest.Type type)
+      throws IOException {
+    RaftPeerId replica = RaftPeerId.valueOf(member.id());
+    RaftClientRequest request =
+        RaftClientRequest.newBuilder()
+            .setClientId(clientId)
+            .setGroupId(raftGroup)
+            .setLeaderId(replica)
+            .setCallId(CallId.getAndIncrement())
+            .setMessage(Message.valueOf(ByteString.copyFrom(content)))
+            .setType(type)
+            .build();
+    Message answer = call(replica, () -> succeeded(rpc.sendRequest(request))).getMessage();
+    return (answer == null ? Message.EMPTY : answer).getContent().asReadOnlyByteBuffer();
+  }
+
+  /** Replaces the connection if the call shows that it is broken. */
+  private <T> T call(RaftPeerId replica, CheckedSupplier<T, IOException> call) throws IOException {
     Connection connection = connections.computeIfAbsent(replica, it -> new Connection(timeout));
     long began = System.nanoTime();
     try {
-      RaftClientReply reply =
-          rpc.sendRequest(
-              RaftClientRequest.newBuilder()
-                  .setClientId(clientId)
-                  .setGroupId(raftGroup(replica))
-                  .setLeaderId(replica)
-                  .setCallId(CallId.getAndIncrement())
-                  .setMessage(Message.valueOf(ByteString.copyFrom(command)))
-                  .setType(RaftClientRequest.writeRequestType())
-                  .build());
+      T answer = call.get();
       connection.onAnswer();
-      return succeeded(reply).getMessage().getContent().asReadOnlyByteBuffer();
+      return answer;
     } catch (GroupMismatchException e) {
       raftGroups.remove(replica);
       throw e;
@@ -139,14 +184,7 @@ final class GroupClient implements AutoCloseable {
   }
 
   /** A cluster has another Raft group after each first start, so its replicas have to tell it. */
-  private RaftGroupId raftGroup(RaftPeerId replica) throws IOException {
-    if (group.cluster().isEmpty()) {
-      return RaftSettings.groupId(group);
-    }
-    RaftGroupId known = raftGroups.get(replica);
-    if (known != null) {
-      return known;
-    }
+  private RaftGroupId learnRaftGroup(RaftPeerId replica) throws IOException {
     RaftGroupId told = askForGroup(replica);
     if (told == null) {
       throw new RaftException("it has not joined the other hosts yet");
@@ -171,13 +209,27 @@ final class GroupClient implements AutoCloseable {
     }
   }
 
+  /** Asks all replicas at once. Returns the answers by their ids. */
+  Map<String, View> askAll() {
+    Map<String, CompletableFuture<Optional<View>>> answers = new LinkedHashMap<>();
+    for (Member member : group.members()) {
+      answers.put(
+          member.id(),
+          CompletableFuture.supplyAsync(
+              () -> ask(member), task -> Daemon.start("test-and-set-question", task)));
+    }
+    Map<String, View> views = new LinkedHashMap<>();
+    answers.forEach((id, answer) -> answer.join().ifPresent(view -> views.put(id, view)));
+    return views;
+  }
+
   /** Returns empty if the replica does not answer. Blocks for some seconds at most. */
   Optional<View> ask(Member member) {
     RaftPeerId replica = RaftPeerId.valueOf(member.id());
     try {
       RaftGroupId raftGroup = askForGroup(replica);
       if (raftGroup == null) {
-        return Optional.of(new View(replica, null, List.of(), false, false));
+        return Optional.of(new View(replica, null, List.of(), false, false, -1));
       }
       GroupInfoReply info =
           (GroupInfoReply)
@@ -189,7 +241,8 @@ final class GroupClient implements AutoCloseable {
               raftGroup,
               info.getGroup().getPeers(),
               info.getConf().filter(conf -> conf.getOldPeersCount() > 0).isPresent(),
-              info.getRoleInfoProto().getRole() == RaftPeerRole.LEADER));
+              info.getRoleInfoProto().getRole() == RaftPeerRole.LEADER,
+              info.getLogInfoProto().getCommitted().getIndex()));
     } catch (IOException | RuntimeException e) {
       return Optional.empty();
     }
@@ -213,6 +266,19 @@ final class GroupClient implements AutoCloseable {
                     .setServersInCurrentConf(List.copyOf(leader.peers()))
                     .setServersInNewConf(List.copyOf(members))
                     .build())));
+  }
+
+  /** Causes an election. */
+  void stepDown(View leader) throws IOException {
+    succeeded(
+        rpc.sendRequest(
+            new TransferLeadershipRequest(
+                clientId,
+                leader.replica(),
+                leader.group(),
+                CallId.getAndIncrement(),
+                null,
+                timeout.toMillis())));
   }
 
   @Override

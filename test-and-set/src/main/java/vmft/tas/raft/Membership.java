@@ -5,11 +5,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
@@ -22,7 +22,6 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.rpc.CallId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServer.Division;
-import vmft.core.Daemon;
 import vmft.tas.Majority;
 import vmft.tas.raft.ArbiterGroup.Member;
 import vmft.tas.raft.GroupClient.View;
@@ -39,7 +38,8 @@ import vmft.tls.TlsSettings;
  * member that has lost its data is removed first.
  *
  * <p>Each start of a group has its own Raft id. So a replica that returns with data from before
- * such a start cannot mix them with the new ones.
+ * such a start cannot mix them with the new ones. If two groups meet, {@link Founding} decides
+ * which one continues. The hosts of the other set their data aside; no data is ever deleted.
  */
 final class Membership {
   /** A new replica first receives the claims, so the leader answers late. */
@@ -57,12 +57,20 @@ final class Membership {
   /** How long a removal is tried, because the group may be electing a leader. */
   private static final Duration REMOVAL = Duration.ofSeconds(15);
 
+  /** Between two searches for another group. Each opens connections to the silent members. */
+  private static final Duration LOOK = Duration.ofSeconds(2);
+
+  /** A replica that cannot catch up for another reason must not keep the group electing. */
+  private static final Duration NEXT_ELECTION = Duration.ofSeconds(30);
+
   private static final long RETRY_NANOS = 300_000_000;
 
   private final ArbiterGroup listed;
   private final Member self;
   private final TlsSettings tls;
   private final RaftServer server;
+  private final StorageDirectory storage;
+  private final Rivals rivals;
   private final Consumer<String> notes;
   private final Consumer<ArbiterGroup> changes;
   private final CompletableFuture<Void> ready;
@@ -75,12 +83,18 @@ final class Membership {
 
   private String lastNote = "";
   private String waiting = "";
-  private boolean joined;
+  private volatile boolean joined;
 
   /** How many leaders in a row did not know this member. */
   private int unknown;
 
+  /** The end of this replica's log while it catches up, and when it counts as stuck there. */
+  private long nextIndex = -1;
+
+  private long stalledAt;
+
   private long leaderless = System.nanoTime() - PATIENCE.toNanos();
+  private long looked = System.nanoTime() - LOOK.toNanos();
   private long added = System.nanoTime() - FIRST_START.toNanos();
 
   /**
@@ -95,6 +109,8 @@ final class Membership {
       Member self,
       TlsSettings tls,
       RaftServer server,
+      StorageDirectory storage,
+      Rivals rivals,
       Consumer<String> notes,
       Consumer<ArbiterGroup> changes,
       CompletableFuture<Void> ready,
@@ -104,6 +120,8 @@ final class Membership {
     this.self = self;
     this.tls = tls;
     this.server = server;
+    this.storage = storage;
+    this.rivals = rivals;
     this.notes = notes;
     this.changes = changes;
     this.ready = ready;
@@ -116,6 +134,10 @@ final class Membership {
       return server.getDivision(group);
     }
     return null;
+  }
+
+  boolean hasJoined() {
+    return joined;
   }
 
   /** Blocks for some seconds if other hosts do not answer. */
@@ -135,6 +157,7 @@ final class Membership {
     if (led && (joined || isConfirmed(own))) {
       unknown = 0;
       announce(own);
+      lookForRivals(own);
     } else if (led || !member || System.nanoTime() - leaderless > PATIENCE.toNanos()) {
       lookForGroup(own);
     }
@@ -144,18 +167,42 @@ final class Membership {
    * Whether the leader counts on this replica. A new one reads old members from the log, which may
    * include itself before it was removed.
    */
-  private boolean isConfirmed(Division own) {
+  private boolean isConfirmed(Division own) throws IOException {
     if (own.getInfo().isLeader()) {
       return true;
     }
     ArbiterGroup group = RaftSettings.cluster(own.getRaftConf().getAllPeers(), listed);
     try (GroupClient client = new GroupClient(group, tls, ANSWER_TIMEOUT)) {
-      return group
-          .member(String.valueOf(own.getInfo().getLeaderId()))
-          .flatMap(client::ask)
-          .filter(leader -> leader.leads() && !leader.changing() && isIn(leader.peers()))
-          .isPresent();
+      Optional<View> counting =
+          group
+              .member(String.valueOf(own.getInfo().getLeaderId()))
+              .flatMap(client::ask)
+              .filter(leader -> leader.leads() && !leader.changing() && isIn(leader.peers()));
+      return counting.isPresent() && hasCaughtUp(own, counting.get(), client);
     }
+  }
+
+  /**
+   * A leader never sends entries again that a member has confirmed. So a member whose folder is
+   * restored from a backup gets them only from the next leader.
+   */
+  private boolean hasCaughtUp(Division own, View leader, GroupClient client) throws IOException {
+    long next = own.getRaftLog().getNextIndex();
+    long now = System.nanoTime();
+    if (next > leader.committed()) {
+      return true;
+    }
+    if (next != nextIndex) {
+      nextIndex = next;
+      stalledAt = now + PATIENCE.toNanos();
+    } else if (now - stalledAt > 0) {
+      stalledAt = now + NEXT_ELECTION.toNanos();
+      notes.accept(
+          "%s lacks claims that %s does not send, as after a restore from a backup. It asks for an election."
+              .formatted(self.id(), leader.replica()));
+      client.stepDown(leader);
+    }
+    return false;
   }
 
   /** Whether these members include this replica, under its present address. */
@@ -193,44 +240,62 @@ final class Membership {
     }
   }
 
-  private void lookForGroup(Division own) throws IOException {
-    Map<String, Member> others = new LinkedHashMap<>();
-    Stream<Member> known = joined ? present.members().stream() : Stream.empty();
-    Stream.concat(listed().members().stream(), known)
-        .filter(other -> !other.id().equals(self.id()))
-        .forEach(other -> others.put(other.id(), other));
-    ArbiterGroup asked = new ArbiterGroup(List.copyOf(others.values()), listed.cluster());
-    try (GroupClient client = new GroupClient(asked, tls, ANSWER_TIMEOUT)) {
-      Map<String, View> views = ask(asked, client);
-      Optional<View> leader = views.values().stream().filter(View::leads).findFirst();
-      if (leader.isPresent()) {
-        join(own, leader.get(), client);
-        return;
+  /** A leader asks the members that it does not hear: they may belong to another group. */
+  private void lookForRivals(Division own) throws IOException {
+    if (System.nanoTime() - looked < LOOK.toNanos()) {
+      return;
+    }
+    Stream<Member> silent =
+        own.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
+            .filter(follower -> follower.getLastRpcElapsedTimeMs() > LOOK.toMillis())
+            .flatMap(follower -> present.member(follower.getId().getId().toStringUtf8()).stream());
+    try (Rivals.Survey survey = rivals.survey(silent, own)) {
+      if (survey.winner().isPresent()) {
+        yieldTo(survey.winner().get(), own, survey.client());
+      } else {
+        rivals.forget(survey);
       }
+    } finally {
+      looked = System.nanoTime();
+    }
+  }
+
+  private void lookForGroup(Division own) throws IOException {
+    Stream<Member> known = joined ? present.members().stream() : Stream.empty();
+    List<Member> others =
+        Stream.concat(listed().members().stream(), known)
+            .filter(other -> !other.id().equals(self.id()))
+            .toList();
+    try (Rivals.Survey survey = rivals.survey(others.stream(), own)) {
+      Map<String, View> views = survey.views();
       List<String> silent =
-          others.keySet().stream().filter(other -> !views.containsKey(other)).toList();
+          others.stream().map(Member::id).distinct().filter(it -> !views.containsKey(it)).toList();
       boolean hasGroup = own != null && !own.getRaftConf().getCurrentPeers().isEmpty();
-      if (hasGroup || views.values().stream().anyMatch(View::hasGroup)) {
+      if (survey.winner().isPresent()) {
+        yieldTo(survey.winner().get(), own, survey.client());
+      } else if (survey.ownLeader().isPresent()) {
+        join(own, survey.ownLeader().get(), survey.client());
+      } else if (views.values().stream().anyMatch(View::leads)) {
+        note(
+            "%s is up; other hosts run an arbiter that is older than its own or has no machines. It waits for them to restart with their data",
+            silent);
+      } else if (hasGroup || views.values().stream().anyMatch(View::hasGroup)) {
         note("%s is up; waiting for a majority of the hosts", silent);
       } else if (!silent.isEmpty()) {
         note("%s is up; the first start needs all hosts", silent);
-      } else if (others.keySet().stream().allMatch(other -> self.id().compareTo(other) < 0)) {
+      } else if (others.stream().allMatch(other -> self.id().compareTo(other.id()) < 0)) {
         start(own);
       }
     }
   }
 
-  private static Map<String, View> ask(ArbiterGroup asked, GroupClient client) {
-    Map<String, CompletableFuture<Optional<View>>> answers = new LinkedHashMap<>();
-    for (Member other : asked.members()) {
-      answers.put(
-          other.id(),
-          CompletableFuture.supplyAsync(
-              () -> client.ask(other), task -> Daemon.start("test-and-set-question", task)));
+  private void yieldTo(View leader, Division own, GroupClient client) throws IOException {
+    joined = false;
+    seen.clear();
+    if (own != null) {
+      leave(own);
     }
-    Map<String, View> views = new LinkedHashMap<>();
-    answers.forEach((id, answer) -> answer.join().ifPresent(view -> views.put(id, view)));
-    return views;
+    join(null, leader, client);
   }
 
   /** Tells the user why this replica waits, unless that ends within a second. */
@@ -249,24 +314,34 @@ final class Membership {
   /** Starts a group with this replica as its only member. */
   private void start(Division own) throws IOException {
     if (own != null) {
-      leave(own, true); // it was added to a group that has never started
+      leave(own); // it was added to a group that has never started
     }
-    add(RaftGroup.valueOf(RaftGroupId.randomId(), RaftSettings.peer(self)));
+    notes.accept(
+        "No host has data of an arbiter, so %s starts one without machines.".formatted(self.id()));
+    UUID id = Founding.newId(System.currentTimeMillis(), UUID.randomUUID());
+    storage
+        .setAsideAllBut(id)
+        .ifPresent(aside -> notes.accept("Unfinished data was moved to " + aside + "."));
+    add(RaftGroup.valueOf(RaftGroupId.valueOf(id), RaftSettings.peer(self)));
   }
 
+  /**
+   * @param own null, or of the leader's group
+   */
   private void join(Division own, View leader, GroupClient client) throws IOException {
+    setAsideAllBut(leader.group());
     boolean known = leader.peer(server.getId()).isPresent();
-    boolean hasData = own != null && own.getMemberId().getGroupId().equals(leader.group());
+    boolean hasData = own != null;
     if (joined && hasData && !known) {
       if (++unknown == UNKNOWN) {
-        leave(own, false);
+        leave(own);
         removed.complete(null);
       }
       return;
     }
     if (hasData && isIn(leader.peers())) {
       if (!own.getInfo().isAlive()) {
-        leave(own, false);
+        leave(own);
         add(RaftGroup.valueOf(leader.group()));
       } else if (own.getInfo().getLeaderId() == null) {
         note(
@@ -288,8 +363,8 @@ final class Membership {
     if (own == null) {
       notes.accept(self.id() + " asks the other hosts to be added.");
     }
-    if (own != null && (!hasData || !own.getInfo().isAlive())) {
-      leave(own, !hasData);
+    if (own != null && !own.getInfo().isAlive()) {
+      leave(own);
       own = null;
     }
     if (own == null) {
@@ -304,7 +379,7 @@ final class Membership {
     long end = System.nanoTime() + REMOVAL.toNanos();
     while (true) {
       try (GroupClient client = new GroupClient(cluster, tls, ANSWER_TIMEOUT)) {
-        Map<String, View> answers = ask(cluster, client);
+        Map<String, View> answers = client.askAll();
         Collection<View> views = answers.values();
         if (!views.isEmpty() && views.stream().noneMatch(View::hasGroup)) {
           return false;
@@ -350,6 +425,16 @@ final class Membership {
     }
   }
 
+  private void setAsideAllBut(RaftGroupId group) throws IOException {
+    storage
+        .setAsideAllBut(group.getUuid())
+        .ifPresent(
+            aside ->
+                notes.accept(
+                    "WARNING: the other hosts have another arbiter, which is newer or has machines. %s joins it, and has moved its own data to %s."
+                        .formatted(self.id(), aside)));
+  }
+
   private void add(RaftGroup group) throws IOException {
     added = System.nanoTime();
     leaderless = added;
@@ -358,11 +443,11 @@ final class Membership {
             ClientId.randomId(), server.getId(), CallId.getAndIncrement(), group, false));
   }
 
-  private void leave(Division own, boolean delete) throws IOException {
+  private void leave(Division own) throws IOException {
     RaftGroupId group = own.getMemberId().getGroupId();
     manage(
         GroupManagementRequest.newRemove(
-            ClientId.randomId(), server.getId(), CallId.getAndIncrement(), group, delete, false));
+            ClientId.randomId(), server.getId(), CallId.getAndIncrement(), group, false, false));
   }
 
   private void manage(GroupManagementRequest request) throws IOException {

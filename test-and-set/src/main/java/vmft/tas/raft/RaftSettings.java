@@ -21,8 +21,6 @@ import org.apache.ratis.metrics.MetricRegistries;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
-import org.apache.ratis.security.TlsConf.CertificatesConf;
-import org.apache.ratis.security.TlsConf.PrivateKeyConf;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.OpenSsl;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
@@ -138,9 +136,8 @@ final class RaftSettings {
       GrpcConfigKeys.TLS.setConf(
           parameters,
           GrpcTlsConfig.newBuilder()
-              .setPrivateKey(new PrivateKeyConf(tls.key()))
-              .setKeyCertificates(new CertificatesConf(tls.certificate()))
-              .setTrustCertificates(new CertificatesConf(tls.authorities()))
+              .setKeyManager(tls.keys())
+              .setTrustManager(tls.trust())
               .setMutualTls(true)
               // The BoringSSL of Ratis is fast in a cold JVM, but needs a folder to run from.
               .setSslProvider(OpenSsl.isAvailable() ? SslProvider.OPENSSL : SslProvider.JDK)

@@ -20,6 +20,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.exceptions.RaftException;
 import org.apache.ratis.protocol.exceptions.StateMachineException;
 import org.slf4j.Logger;
@@ -60,6 +61,7 @@ public final class RaftTestAndSet implements TestAndSet {
   private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final TlsSettings tls;
+  private final HomeGroup home;
   private final ThreadPoolExecutor threads;
   private final Set<Request> pending = ConcurrentHashMap.newKeySet();
   private final AtomicLong probesAnswered = new AtomicLong();
@@ -80,6 +82,7 @@ public final class RaftTestAndSet implements TestAndSet {
    */
   public RaftTestAndSet(ArbiterGroup group, TlsSettings tls) {
     this.tls = tls;
+    home = new HomeGroup(tls);
     replicas = new GroupClient(group.resolve(tls), tls, REQUEST_TIMEOUT);
     threads =
         new ThreadPoolExecutor(
@@ -89,6 +92,14 @@ public final class RaftTestAndSet implements TestAndSet {
             TimeUnit.SECONDS,
             new SynchronousQueue<>(),
             Daemon.threads("test-and-set-client"));
+  }
+
+  /**
+   * Says whether the caller holds terms from now on, as a running replica does; at first it does.
+   * All its claims are lost once its host has set the arbiter aside that granted those terms.
+   */
+  public void keepTerms(boolean keeps) {
+    home.keepTerms(keeps);
   }
 
   /** Follows changes of the list of hosts, which {@code vmft host} keeps up to date. */
@@ -273,7 +284,7 @@ public final class RaftTestAndSet implements TestAndSet {
   private boolean answers(Member member, long endNanos) {
     for (int failures = 0; failures < 2 && System.nanoTime() < endNanos; ) {
       try {
-        var unused = replicas.execute(member, probe.encodeRequest());
+        var unused = replicas.execute(member, replicas.raftGroupOf(member), probe.encodeRequest());
         return true;
       } catch (RaftException e) {
         return true;
@@ -355,6 +366,7 @@ public final class RaftTestAndSet implements TestAndSet {
     private final byte[] command;
     private final List<Condition> conditions;
     private final boolean toAll;
+    private final boolean claims;
 
     /**
      * Clients may wait for a claim or a probe. A read waits for a slow leader instead: on busy
@@ -374,6 +386,7 @@ public final class RaftTestAndSet implements TestAndSet {
       this.command = command.encodeRequest();
       this.urgent = !(command instanceof Command.Read);
       this.toAll = toAll;
+      this.claims = command instanceof Command.Set;
     }
 
     void giveUp() {
@@ -402,7 +415,7 @@ public final class RaftTestAndSet implements TestAndSet {
       for (boolean first = true; !reply.isDone() || (first && toAll); first = false) {
         refresh();
         try {
-          Answer answer = decode(execute(member));
+          Answer answer = ask(member);
           leader = member;
           reply.complete(Optional.of(answer));
         } catch (RaftException e) {
@@ -419,15 +432,27 @@ public final class RaftTestAndSet implements TestAndSet {
       return urgent && leader != null && System.nanoTime() - began < ELECTION_NANOS;
     }
 
-    private ByteBuffer execute(Member member) throws IOException {
+    private Answer ask(Member member) throws IOException {
+      RaftGroupId group = replicas.raftGroupOf(member);
+      home.admit(group, replicas);
+      if (claims && home.termsAreVoid()) {
+        return new Answer(Reply.LOST, List.of());
+      }
+      Answer answer = decode(execute(member, group));
+      home.onAnswer(group);
+      return answer;
+    }
+
+    private ByteBuffer execute(Member member, RaftGroupId group) throws IOException {
       if (!conditions.isEmpty()) {
         try {
-          return replicas.execute(member, new ConditionalClaim(conditions, command).encode());
+          return replicas.execute(
+              member, group, new ConditionalClaim(conditions, command).encode());
         } catch (StateMachineException e) {
           LOG.info("{} cannot check conditions: {}", member, e.getMessage());
         }
       }
-      return replicas.execute(member, command);
+      return replicas.execute(member, group, command);
     }
 
     /** Returns early when another replica answers. */

@@ -2,16 +2,22 @@ package vmft.tas.raft;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.FileOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.stream.Stream;
 import org.apache.ratis.statemachine.impl.SimpleStateMachineStorage;
@@ -25,12 +31,17 @@ import vmft.core.DurableFile;
  * lock          locked by the running process
  * raft/         log, votes and snapshots, managed by Ratis
  * damaged-TIME/ a former raft/
+ * set-aside-TIME/ a former raft/, of a group that the host has left for another one
+ * probe         exists for a moment while the disk is tested
  * </pre>
  *
  * A replica that used another replica's log could vote twice or forget a winner, so the owner is
  * checked first.
  */
 final class StorageDirectory implements AutoCloseable {
+  private static final String SET_ASIDE = "set-aside-";
+  private static final String GROUP = "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}";
+
   private final Path directory;
   private final FileChannel lock;
 
@@ -87,6 +98,73 @@ final class StorageDirectory implements AutoCloseable {
       DurableFile.createFolders(raft());
       return Optional.of(aside);
     }
+  }
+
+  /**
+   * Makes room for a Raft group: a replica has the data of only one. Ratis must have closed the
+   * others.
+   *
+   * @return where they are now; empty if there were none
+   */
+  Optional<Path> setAsideAllBut(UUID group) throws IOException {
+    List<UUID> others = groupsIn(raft()).stream().filter(it -> !it.equals(group)).toList();
+    if (others.isEmpty()) {
+      return Optional.empty();
+    }
+    Path aside =
+        DurableFile.createFolders(directory.resolve(SET_ASIDE + System.currentTimeMillis()));
+    for (UUID other : others) {
+      Path data = raft().resolve(other.toString());
+      DurableFile.rename(data, aside.resolve(other.toString()));
+      DurableFile.syncName(data);
+    }
+    return Optional.of(aside);
+  }
+
+  /** The groups that {@link #setAsideAllBut} has moved, unless an operator has deleted them. */
+  List<UUID> setAside() throws IOException {
+    List<UUID> groups = new ArrayList<>();
+    try (DirectoryStream<Path> folders = Files.newDirectoryStream(directory, SET_ASIDE + "*")) {
+      for (Path folder : folders) {
+        if (Files.isDirectory(folder)) {
+          groups.addAll(groupsIn(folder));
+        }
+      }
+    }
+    return groups;
+  }
+
+  private static List<UUID> groupsIn(Path folder) throws IOException {
+    try (Stream<Path> files = Files.list(folder)) {
+      return files
+          .map(file -> file.getFileName().toString())
+          .filter(name -> name.matches(GROUP))
+          .map(UUID::fromString)
+          .toList();
+    }
+  }
+
+  /** Writes and syncs so many bytes, to find out whether the disk takes them. */
+  static void probe(Path directory, int bytes) throws IOException {
+    Path file = directory.resolve("probe");
+    try (FileOutputStream out = new FileOutputStream(file.toFile())) {
+      try {
+        out.write(new byte[bytes]);
+        out.getChannel().force(true);
+      } finally {
+        Files.deleteIfExists(file);
+      }
+    }
+  }
+
+  /** Why a file cannot be written, in a few words. */
+  static String reason(Throwable failure) {
+    if (failure instanceof AccessDeniedException) {
+      return "permission denied";
+    }
+    return failure instanceof FileSystemException file && file.getReason() != null
+        ? file.getReason()
+        : RaftSettings.describe(failure);
   }
 
   /** Of the last entry in a snapshot; -1 for other files. */

@@ -1,6 +1,7 @@
 package vmft.tas.raft;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -14,6 +15,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.exceptions.StateMachineException;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.FileInfo;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.SnapshotInfo;
@@ -40,11 +42,18 @@ final class TermStateMachine extends BaseStateMachine {
   private final SimpleStateMachineStorage storage = new SimpleStateMachineStorage();
   private final Runnable onReady;
   private final Consumer<String> onStopped;
+  private final Questions questions;
   private volatile TermTable table = new TermTable();
   private volatile boolean leaderKnown;
 
   /** Null if there is none. The storage would list its folder for each entry to find that out. */
   private volatile SnapshotInfo latest;
+
+  /** Answers the question for a {@link Standing}. */
+  interface Questions {
+    byte[] answer(ByteBuffer question, boolean hasMachines)
+        throws IOException, MalformedCommandException;
+  }
 
   /**
    * @param onReady runs when this replica knows a leader and has at least one log entry, and
@@ -52,7 +61,8 @@ final class TermStateMachine extends BaseStateMachine {
    *     not count.
    * @param onStopped receives the reason when this replica has stopped serving
    */
-  TermStateMachine(Runnable onReady, Consumer<String> onStopped) {
+  TermStateMachine(Runnable onReady, Consumer<String> onStopped, Questions questions) {
+    this.questions = questions;
     this.onReady = onReady;
     this.onStopped = onStopped;
   }
@@ -131,6 +141,42 @@ final class TermStateMachine extends BaseStateMachine {
       return Reply.ALIVE.bytes();
     } catch (MalformedCommandException e) {
       return Reply.REFUSED.bytes();
+    }
+  }
+
+  @Override
+  public CompletableFuture<Message> queryStale(Message question, long minIndex) {
+    try {
+      byte[] answer = questions.answer(question.getContent().asReadOnlyByteBuffer(), hasMachines());
+      return CompletableFuture.completedFuture(Message.valueOf(ByteString.copyFrom(answer)));
+    } catch (IOException | MalformedCommandException e) {
+      return CompletableFuture.failedFuture(new StateMachineException(e.getMessage()));
+    }
+  }
+
+  /** Also searches the log, which a replica without a leader has not applied. */
+  boolean hasMachines() throws IOException {
+    long next = getLastAppliedTermIndex().getIndex() + 1;
+    if (table.hasMachines()) {
+      return true;
+    }
+    RaftLog log = getServer().join().getDivision(getGroupId()).getRaftLog();
+    for (; next < log.getNextIndex(); next++) {
+      LogEntryProto entry = log.get(next);
+      if (entry != null && entry.hasStateMachineLogEntry() && claimsMachine(entry)) {
+        return true;
+      }
+    }
+    return table.hasMachines(); // a snapshot may have replaced entries meanwhile
+  }
+
+  private static boolean claimsMachine(LogEntryProto entry) {
+    try {
+      return Command.decode(entry.getStateMachineLogEntry().getLogData().toByteArray())
+              instanceof Command.Set set
+          && TermTable.isMachine(set.claim().term().machine().name());
+    } catch (MalformedCommandException e) {
+      return false;
     }
   }
 

@@ -113,6 +113,15 @@ public final class TermTable {
         .toList();
   }
 
+  /** The records of hosts and texts begin with a tilde, which no name of a machine does. */
+  static boolean isMachine(String name) {
+    return !name.startsWith("~");
+  }
+
+  synchronized boolean hasMachines() {
+    return winners.keySet().stream().anyMatch(TermTable::isMachine);
+  }
+
   synchronized List<Claim> wonClaims() {
     return List.copyOf(winners.values());
   }

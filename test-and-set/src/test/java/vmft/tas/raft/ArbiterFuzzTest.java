@@ -12,6 +12,8 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import vmft.core.Checksum;
 import vmft.core.Term;
@@ -56,6 +58,14 @@ final class ArbiterFuzzTest implements FuzzTarget {
     byte[] entry = withChecksum(new byte[] {3, 1, 2, 3, 0, 0, 0, 0});
     return List.of(
         claims.build(),
+        new Seed()
+            .pick(5)
+            .bytes(
+                Standing.question(
+                    Optional.of(
+                        new Standing.Caller(
+                            new UUID(1, 2), new ArbiterGroup.Member("a", "a", 7300)))))
+            .build(),
         new Seed().pick(2, 1).bytes(table.encode()).build(),
         new Seed().pick(3).bytes(Arrays.copyOfRange(answer, 1, answer.length)).build(),
         new Seed()
@@ -75,7 +85,7 @@ final class ArbiterFuzzTest implements FuzzTarget {
     TermTable table = new TermTable(() -> 0);
     Map<Term, String> winners = new HashMap<>();
     while (steps.next()) {
-      switch (steps.pick(5)) {
+      switch (steps.pick(6)) {
         case 0 -> request(table, winners, steps.bytes());
         case 1 -> {
           TermTable loaded = TermTable.decode(ByteBuffer.wrap(table.encode()));
@@ -92,6 +102,13 @@ final class ArbiterFuzzTest implements FuzzTarget {
             accepts(
                 MalformedCommandException.class,
                 () -> TermTable.decodeAnswer(ByteBuffer.wrap(steps.bytes())));
+        case 5 -> {
+          byte[] bytes = steps.bytes();
+          accepts(MalformedCommandException.class, () -> Standing.decode(ByteBuffer.wrap(bytes)));
+          accepts(
+              MalformedCommandException.class,
+              () -> Standing.decodeQuestion(ByteBuffer.wrap(bytes)));
+        }
         default -> cutTornEntry(steps.bytes(), steps.upTo(4096));
       }
     }

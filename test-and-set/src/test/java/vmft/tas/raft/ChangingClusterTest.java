@@ -2,6 +2,7 @@ package vmft.tas.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static vmft.tas.TestAndSet.Verdict.LOST;
+import static vmft.tas.TestAndSet.Verdict.UNKNOWN;
 import static vmft.tas.TestAndSet.Verdict.WON;
 import static vmft.tas.raft.Claims.claim;
 
@@ -16,6 +17,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -39,13 +41,14 @@ class ChangingClusterTest {
 
   @TempDir private Path folder;
   private final Map<String, Host> hosts = new HashMap<>();
-  private final Map<String, ArbiterServer> running = new LinkedHashMap<>();
+  private final Map<String, HostArbiter> running = new LinkedHashMap<>();
   private final List<Claim> won = new ArrayList<>();
+  private final List<String> notes = new CopyOnWriteArrayList<>();
   private RaftTestAndSet client;
 
   @AfterEach
   void stop() {
-    running.values().forEach(ArbiterServer::close);
+    running.values().forEach(HostArbiter::close);
     if (client != null) {
       client.close();
     }
@@ -78,13 +81,13 @@ class ChangingClusterTest {
       TlsSettings tls = TlsSettings.betweenHosts(certs);
       running.put(
           name,
-          ArbiterServer.join(
+          new HostArbiter(
               cluster(name),
               tls,
               name,
               folder.resolve("data-" + name),
               Duration.ZERO,
-              line -> {},
+              notes::add,
               members -> save(members, tls)));
     }
   }
@@ -99,7 +102,7 @@ class ChangingClusterTest {
 
   private void awaitReady(String... names) throws InterruptedException {
     for (String name : names) {
-      assertThat(running.get(name).awaitReady(LONG)).as(name).isTrue();
+      assertThat(running.get(name).awaitReady(LONG)).as("%s; notes: %s", name, notes).isTrue();
     }
   }
 
@@ -119,10 +122,10 @@ class ChangingClusterTest {
     }
   }
 
-  private static void await(BooleanSupplier condition) {
+  private void await(BooleanSupplier condition) {
     long end = System.nanoTime() + LONG.toNanos();
     while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).isLessThan(end);
+      assertThat(System.nanoTime()).as("notes: %s", notes).isLessThan(end);
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
     }
   }
@@ -277,6 +280,177 @@ class ChangingClusterTest {
     assertThat(ArbiterServer.remove(cluster("a"), tls, "c")).isFalse();
     cluster("a").without("c").save(tls);
     awaitReady("a", "b");
+  }
+
+  private void startWithAClaim() throws Exception {
+    certify(null, "a", "b", "c");
+    start("a", "b", "c");
+    awaitReady("a", "b", "c");
+    client = clientOn("a");
+    checkClaims();
+  }
+
+  private RaftTestAndSet clientOn(String host) {
+    return new RaftTestAndSet(cluster(host), TlsSettings.betweenHosts(certs(host)));
+  }
+
+  private Path data(String host) {
+    return folder.resolve("data-" + host);
+  }
+
+  private boolean hasSetAside(String host) {
+    return notes.stream().anyMatch(line -> line.contains("to " + data(host) + "/set-aside-"));
+  }
+
+  @Test
+  void machinesReturnAfterAllHostsHaveStartedWithoutTheirDisks() throws Exception {
+    startWithAClaim();
+    List<String> all = List.of("a", "b", "c");
+    for (String name : all) {
+      kill(name);
+      Files.move(data(name), folder.resolve("disk-" + name));
+    }
+    start("a", "b", "c");
+    awaitReady("a", "b", "c");
+
+    for (String name : all) {
+      kill(name);
+      Files.move(data(name), folder.resolve("under-mount-" + name));
+      Files.move(folder.resolve("disk-" + name), data(name));
+      start(name);
+      if (name.equals("a")) {
+        await(() -> notes.stream().anyMatch(line -> line.contains("It waits for them to restart")));
+      } else if (name.equals("b")) {
+        await(() -> hasSetAside("c") && running.get("c").votes());
+      }
+    }
+
+    awaitReady("a", "b", "c");
+    kill("a");
+    client.close();
+    client = clientOn("b");
+    checkClaims();
+    assertThat(all).filteredOn(this::hasSetAside).containsExactly("c");
+  }
+
+  @Test
+  void givenUpHostsJoinTheNewerArbiterAndTheirReplicasLose() throws Exception {
+    startWithAClaim();
+    Term old = new Term("m", 5);
+    Term current = new Term("m", 1);
+    try (RaftTestAndSet replicaOnB = clientOn("b")) {
+      assertThat(claim(replicaOnB, old, "given up")).isEqualTo(WON);
+      List.of("a", "b", "c").forEach(this::kill);
+      Files.move(data("a"), folder.resolve("deleted"));
+      cluster("a").without("b").without("c").save(TlsSettings.betweenHosts(certs("a")));
+      start("a");
+      assertThat(claim(client, current, "survivor")).isEqualTo(WON);
+      assertThat(claim(replicaOnB, old, "given up", Duration.ofSeconds(1))).isEqualTo(UNKNOWN);
+
+      kill("a"); // the others do not reach it at first
+      start("b", "c");
+      awaitReady("b", "c");
+      assertThat(claim(replicaOnB, old, "given up")).isEqualTo(WON);
+      start("a");
+
+      await(() -> hasSetAside("b") && hasSetAside("c"));
+      assertThat(claim(replicaOnB, old, "given up", LONG)).isEqualTo(LOST);
+      await(() -> running.values().stream().allMatch(HostArbiter::votes));
+      awaitMembers("a", "b", "c");
+      kill("a");
+      assertThat(replicaOnB.winners("", LONG).toCompletableFuture().join().orElseThrow())
+          .extracting(Winner::claim)
+          .containsExactly(new Claim(current, "survivor"));
+      replicaOnB.keepTerms(false);
+      assertThat(claim(replicaOnB, new Term("m", 2), "new replica")).isEqualTo(WON);
+    }
+    try (Stream<Path> files = Files.walk(data("b"))) {
+      assertThat(files).anyMatch(file -> file.toString().matches(".*/set-aside-.*/log_.*"));
+    }
+  }
+
+  /** The new group does not list the hosts of the old one, so they have to call it. */
+  @Test
+  void newArbiterWithoutMachinesYieldsToHostsThatReturn() throws Exception {
+    startWithAClaim();
+    List.of("a", "b", "c").forEach(this::kill);
+    Files.move(data("a"), folder.resolve("deleted"));
+    cluster("a").without("b").without("c").save(TlsSettings.betweenHosts(certs("a")));
+    start("a");
+    awaitReady("a");
+
+    start("b", "c");
+
+    await(() -> hasSetAside("a") && running.get("a").votes());
+    awaitMembers("a", "b", "c");
+    kill("b");
+    checkClaims();
+  }
+
+  @Test
+  void hostThatIsRestoredFromABackupCatchesUp() throws Exception {
+    startWithAClaim();
+    kill("c");
+    try (Stream<Path> files = Files.walk(data("c"))) {
+      for (Path file : files.toList()) {
+        Files.copy(file, folder.resolve("backup").resolve(data("c").relativize(file)));
+      }
+    }
+    start("c");
+    awaitReady("c");
+    kill("b"); // so the leader knows that c has the next claims
+    for (int claims = 0; claims < 5; claims++) {
+      checkClaims();
+    }
+    start("b");
+    awaitReady("b");
+    checkClaims();
+
+    kill("c");
+    Files.move(data("c"), folder.resolve("lost"));
+    Files.move(folder.resolve("backup"), data("c"));
+    start("c");
+    awaitReady("c");
+
+    kill("b");
+    checkClaims();
+  }
+
+  @Test
+  void hostVotesAgainWhenItsDiskHasRecovered() throws Exception {
+    startWithAClaim();
+    HostArbiter sick = running.get("a");
+    Path probe = data("a").resolve("probe");
+
+    await(() -> probe.toFile().mkdir());
+    await(() -> sick.fault().isPresent());
+    assertThat(sick.fault().orElseThrow()).contains("the disk of " + data("a") + " fails");
+    assertThat(sick.votes()).isFalse();
+    checkClaims();
+    Files.delete(probe);
+    await(sick::votes);
+
+    // Opening a pipe for writing hangs until it has a reader.
+    Path pipe = folder.resolve("pipe");
+    assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();
+    await(() -> links(probe, pipe));
+    await(() -> sick.fault().filter(it -> it.contains("no answer within")).isPresent());
+    checkClaims();
+    assertThat(Files.readAllBytes(probe)).isNotEmpty();
+    await(sick::votes);
+
+    kill("b");
+    checkClaims();
+  }
+
+  /** Fails while the host is using the name. */
+  private static boolean links(Path name, Path file) {
+    try {
+      Files.createLink(name, file);
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
   }
 
   private ArbiterGroup cluster(String host) {

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -106,6 +108,27 @@ final class EncryptedGroupTest {
         assertThat(ask(cluster, tls)).isEmpty();
       }
       assertThat(ask(cluster, replicaHost)).map(GroupClient.View::leads).contains(true);
+    }
+  }
+
+  @Test
+  void runningArbiterFollowsARenewal() throws Exception {
+    TlsSettings renewing = certificate("renewing");
+    Host host = new Host("a", "127.0.0.2:" + FreePorts.next());
+    ArbiterGroup cluster = ArbiterGroup.of(Hosts.create("a", List.of(host)));
+    Path data = folder.resolve("renewed");
+    try (ArbiterServer alone =
+        ArbiterServer.join(cluster, renewing, "a", data, Duration.ZERO, it -> {}, it -> {})) {
+      assertThat(alone.awaitReady(LONG)).isTrue();
+      assertThat(ask(cluster, own)).isEmpty();
+      for (String file : TlsSettings.FILES) {
+        Files.copy(
+            own.folder().orElseThrow().resolve(file),
+            renewing.folder().orElseThrow().resolve(file),
+            StandardCopyOption.REPLACE_EXISTING);
+      }
+      assertThat(ask(cluster, own)).isPresent();
+      assertThat(ask(cluster, renewing)).isPresent();
     }
   }
 

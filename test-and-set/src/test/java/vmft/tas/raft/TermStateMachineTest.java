@@ -21,7 +21,8 @@ class TermStateMachineTest {
   private static final byte[] CLAIM_BY_A = claimBy("a");
   private static final byte[] NONSENSE = {1, 99, 3};
 
-  private final TermStateMachine machine = new TermStateMachine(() -> {}, stopped -> {});
+  private final TermStateMachine machine =
+      new TermStateMachine(() -> {}, stopped -> {}, (question, has) -> new byte[0]);
 
   @Test
   void answersCommandsFromTable() {

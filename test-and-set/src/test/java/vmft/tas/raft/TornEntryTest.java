@@ -103,7 +103,7 @@ class TornEntryTest {
     damaged[lastEntry()]++;
     Files.write(log, damaged);
     assertThatThrownBy(() -> ArbiterServer.start(GROUP, TlsSettings.LOCAL_ONLY, "t1", folder))
-        .hasMessageContaining("all other replicas are ready, delete it and start again");
+        .hasMessageContaining("all other replicas are ready, rename it and start again");
     assertThat(log).hasBinaryContent(damaged);
   }
 }

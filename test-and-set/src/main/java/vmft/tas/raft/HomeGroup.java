@@ -1,0 +1,73 @@
+package vmft.tas.raft;
+
+import java.io.IOException;
+import java.util.Optional;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.exceptions.RaftException;
+import vmft.tas.raft.ArbiterGroup.Member;
+import vmft.tls.Hosts;
+import vmft.tls.TlsSettings;
+
+/**
+ * Keeps a client with one {@link Founding} of its cluster. Each founding counts terms by itself, so
+ * a replica of one could win against the live replica of the other with a higher number.
+ *
+ * <p>The client changes to another Raft group only after its own host has. If the host has set the
+ * former group aside for that, the terms from there are void. If an operator has deleted it, they
+ * are claimed again. Thread-safe.
+ */
+final class HomeGroup {
+  private final TlsSettings tls;
+
+  /** Null until a leader has answered. */
+  private volatile RaftGroupId home;
+
+  private volatile boolean keepsTerms = true;
+  private volatile boolean termsAreVoid;
+
+  HomeGroup(TlsSettings tls) {
+    this.tls = tls;
+  }
+
+  /** See {@link RaftTestAndSet#keepTerms}. */
+  synchronized void keepTerms(boolean keeps) {
+    keepsTerms = keeps;
+    termsAreVoid = false;
+  }
+
+  boolean termsAreVoid() {
+    return termsAreVoid;
+  }
+
+  /**
+   * Call this before a request goes to a group.
+   *
+   * @throws IOException if the client must not ask that group now
+   */
+  void admit(RaftGroupId group, GroupClient client) throws IOException {
+    RaftGroupId former = home;
+    if (former == null || former.equals(group)) {
+      return;
+    }
+    Optional<Member> self =
+        tls.hostsFolder().flatMap(Hosts::read).map(Hosts::self).flatMap(client.group()::member);
+    if (self.isEmpty()) {
+      return;
+    }
+    Optional<Standing> own;
+    try {
+      own = client.standing(self.get(), group, Optional.empty());
+    } catch (IOException e) {
+      throw new RaftException("it belongs to another arbiter than this host", e);
+    }
+    if (own.filter(it -> it.setAside().contains(former.getUuid())).isPresent()) {
+      synchronized (this) {
+        termsAreVoid = keepsTerms;
+      }
+    }
+  }
+
+  void onAnswer(RaftGroupId group) {
+    home = group;
+  }
+}
