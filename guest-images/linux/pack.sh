@@ -4,17 +4,30 @@
 
 # pack_image WORK: turns WORK/tree and WORK/Image into the guest folder WORK/guest.
 pack_image() {
-  local work=$1 guest=$1/guest log
-  log=$(image_cache)/pack.log
+  local work=$1 guest=$1/guest
   mkdir -p "$guest"
   say "packing"
   mv "$work/Image" "$guest/Image"
-  run_logged "$log" pack_initramfs "$work/tree" "$guest/initramfs.cpio" || fail_for_step "pack the initramfs" "$log"
-  choose_memory "$guest/initramfs.cpio" "$(find "$work/tree" | wc -l)"
+  pack_tree "$work/tree" "$guest/initramfs.cpio"
+  if ((LEAST_MEMORY > ${IMAGE_MEMORY:-4096})); then
+    say "to fit the memory, all packages come without manuals, translations and headers"
+    slim_tree "$work/tree"
+    pack_tree "$work/tree" "$guest/initramfs.cpio"
+  fi
+  choose_memory
   [[ $IMAGE_KIND != debian ]] || make_disk "$work"
   write_properties >"$guest/guest.properties"
   (cd "$guest" && sha256sum Image initramfs.cpio guest.properties >SHA256SUMS)
   chmod -R u=rwX,go=rX "$guest"
+}
+
+# pack_tree TREE INITRAMFS: sets FILES_MIB and LEAST_MEMORY. While the guest boots, memory holds the initramfs and its unpacked copy.
+pack_tree() {
+  local log
+  log=$(image_cache)/pack.log
+  run_logged "$log" pack_initramfs "$1" "$2" || fail_for_step "pack the initramfs" "$log"
+  FILES_MIB=$(($(stat -c %s "$2") >> 20))
+  LEAST_MEMORY=$((FILES_MIB * 33 / 16 + $(find "$1" | wc -l) * 3 / 1024 + 82)) # a file wastes half a page; the kernel needs the rest
 }
 
 pack_initramfs() (
@@ -24,17 +37,19 @@ pack_initramfs() (
     cpio --null --create --format=newc --reproducible --owner=+0:+0 --quiet --file="$2"
 )
 
-# choose_memory INITRAMFS FILES: while the guest boots, memory holds the initramfs and its unpacked copy. In a tmpfs, that copy may fill only
-# half of what the kernel leaves, and further files would be missing. So a guest with less memory gets a ramfs, which has no limit.
+# In a tmpfs, the unpacked files may fill only half of what the kernel leaves, and further files would be missing. So a guest with
+# less memory gets a ramfs, which has no limit.
 choose_memory() {
-  local size=$(($(stat -c %s "$1") >> 20)) least ample
-  least=$((size * 33 / 16 + $2 * 3 / 1024 + 82)) # a file wastes half a page, and the kernel needs the rest
-  ample=$((size * 3 + 96 > least ? size * 3 + 96 : least))
+  local least=$LEAST_MEMORY ample
+  ample=$((FILES_MIB * 3 + 96 > least ? FILES_MIB * 3 + 96 : least))
   ((least <= 4096)) || fail 2 "these packages need $least MiB of memory, and a guest has at most 4096; use fewer, or ./vmft image debian"
   if [[ -z $IMAGE_MEMORY ]]; then
     IMAGE_MEMORY=$((ample <= 256 ? 256 : ample >= 4096 ? 4096 : (ample + 63) / 64 * 64))
   elif ((IMAGE_MEMORY < least)); then
-    fail 2 "$IMAGE_MEMORY MiB are too little for these packages; use --memory $least or more"
+    # Release de3c8ab0 accepted this much, and its images were up to 3 MiB smaller.
+    ((IMAGE_MEMORY >= (FILES_MIB - 3) * 3 + 64)) || fail 2 "$IMAGE_MEMORY MiB are too little for these packages; use --memory $least or more"
+    say "WARNING: Linux cannot unpack these packages in $IMAGE_MEMORY MiB, so the guest gets $least"
+    IMAGE_MEMORY=$least
   fi
   ROOT_TYPE=''
   ((IMAGE_MEMORY >= ample)) || ROOT_TYPE=' rootfstype=ramfs'

@@ -70,6 +70,13 @@ unpack() {
   dpkg-deb --fsys-tarfile "$deb" | tar -x --no-same-owner --same-permissions "$@"
 }
 
+# slim_tree TREE: for a guest with little memory.
+slim_tree() (
+  cd "$1" || exit
+  # shellcheck disable=SC2068  # expand the patterns
+  rm -rf ${LEFT_OUT[@]} usr/include usr/share/gcc
+)
+
 # is_unused PACKAGE: whether the service lists it in its file 'without'. Another named package might need it.
 is_unused() {
   local pattern list=$LINUX/services/$IMAGE_SERVICE/without

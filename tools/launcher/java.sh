@@ -85,7 +85,10 @@ java_options() {
 
 # Java does not say which limit keeps it from starting.
 name_tight_limits() {
-  local limit kib
+  local limit kib files
+  files=$(ulimit -Hn) # Java raises the soft limit
+  [[ $files == unlimited ]] || ((files >= 256)) ||
+    echo "vmft: WARNING: 'ulimit -n' allows $files open files, and Java may fail with fewer than 256; raise that limit" >&2
   [[ $JAVA_OPTIONS == *CompressedClassSpaceSize=128m* ]] || return 0
   for limit in v:3072 d:512; do
     kib=$(ulimit "-${limit%:*}")

@@ -23,6 +23,7 @@ enum {
   SYS_mmap = 222,
   SYS_fadvise64 = 223,
   SYS_mprotect = 226,
+  SYS_madvise = 233,
   SYS_riscv_flush_icache = 259,
   SYS_wait4 = 260,
   SYS_renameat2 = 276,

@@ -7,7 +7,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 import vmft.engine.EngineUnavailableException;
-import vmft.engine.jit.JitEngine;
+import vmft.engine.jit.WindowRules;
 import vmft.image.GuestImage;
 import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
@@ -33,9 +33,9 @@ final class DoctorCommand implements Callable<Integer> {
   private boolean engine() {
     try (Machine machine = Engine.DEFAULT.machine(MachineConfig.DEFAULT, GuestImage.EMPTY, null)) {
       String slow =
-          JitEngine.obstacleToWindows()
+          WindowRules.obstacle()
               .filter(it -> Engine.DEFAULT == Engine.JIT)
-              .map(it -> "; Linux guests run slower: no windows because of " + it)
+              .map(it -> "; " + WindowRules.warning(it))
               .orElse("");
       return report(true, "engine", machine.engineIdentity() + slow);
     } catch (EngineUnavailableException e) {

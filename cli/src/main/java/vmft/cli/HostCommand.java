@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -88,7 +89,7 @@ final class HostCommand implements Callable<Integer> {
             watching.alarms(),
             witness,
             silenceLimit,
-            ReplicaOfHostCommand.launcher(replicaOptions(spec)))
+            ReplicaOfHostCommand.launcher(replicaOptions(spec), Optional.empty()))
         .run(tls.settings(), events.sink());
     return ExitStatus.OK.code();
   }

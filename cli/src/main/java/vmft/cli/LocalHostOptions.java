@@ -63,9 +63,9 @@ final class LocalHostOptions {
     EmbeddedHosts.Launcher launcher =
         (host, log, number) -> {
           List<String> options = new ArrayList<>(typed);
-          options.add("--local-host=" + host);
           options.addAll(more.apply(number));
-          return ReplicaOfHostCommand.launcher(options).start(machine.name(), log);
+          return ReplicaOfHostCommand.launcher(options, Optional.of(host))
+              .start(machine.name(), log);
         };
     return new EmbeddedHosts(
         machine,

@@ -39,14 +39,16 @@ final class ReplicaOfHostCommand extends AgentCommand {
    * Starts replicas in sessions of their own, so that Ctrl-C ends only the service.
    *
    * @param options for each replica
+   * @param localHost the folder of their host, if that is one of a single computer
    */
-  static HostService.Launcher launcher(List<String> options) {
+  static HostService.Launcher launcher(List<String> options, Optional<Path> localHost) {
     return (machine, log) -> {
       List<String> arguments =
           new ArrayList<>(List.of("replica", "--machine=" + machine, "--console=/dev/null"));
+      localHost.ifPresent(it -> arguments.add("--local-host=" + it));
       arguments.addAll(options);
       Process process = JavaCommand.inBackground(JavaCommand.REPLICA, arguments, log).start();
-      CrashWatch.watch(process, log.getParent());
+      new CrashWatch(log.getParent(), localHost).watch(process);
       return process;
     };
   }

@@ -296,6 +296,7 @@ final class StatusCommand implements Callable<Integer> {
     }
     for (ReplicaReport replica : machine.replicas()) {
       out.println("  " + describe(replica, partnerOf(replica, machine)));
+      replica.warnings().forEach(line -> out.println("    WARNING: " + line));
     }
     if (first.status().isProtected()) {
       Long rate = logRates.get(first.process());

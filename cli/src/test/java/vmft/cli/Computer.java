@@ -3,6 +3,7 @@ package vmft.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import vmft.json.Json;
 
 /**
  * A user's folders on one computer, and the commands that the user types there. The commands are
@@ -80,6 +82,21 @@ final class Computer implements AutoCloseable {
     return start(words, more).endInput().awaitExit(exitCode);
   }
 
+  /** Returns the process of the replica with this role. */
+  ProcessHandle awaitProtected(String name, String role) throws IOException, InterruptedException {
+    long deadline = System.nanoTime() + TIMEOUT.toNanos();
+    while (true) {
+      String status = run(0, "status --json " + name);
+      for (JsonNode replica : Json.read(status, JsonNode.class).orElseThrow()) {
+        if (replica.at("/health/level").asText().equals("PROTECTED")
+            && replica.at("/status/state").asText().equals(role)) {
+          return ProcessHandle.of(replica.get("process").asLong()).orElseThrow();
+        }
+      }
+      assertThat(System.nanoTime()).as(status).isLessThan(deadline);
+    }
+  }
+
   /** Kills the commands that still run, and the processes that they have started. */
   static void powerOff(List<Computer> computers) {
     List<ProcessHandle> all =
@@ -100,6 +117,12 @@ final class Computer implements AutoCloseable {
   record Command(String words, Process process, Path out, Path err) {
     Command type(String line) throws IOException {
       process.getOutputStream().write((line + "\n").getBytes(UTF_8));
+      process.getOutputStream().flush();
+      return this;
+    }
+
+    Command press(char key) throws IOException {
+      process.getOutputStream().write(key);
       process.getOutputStream().flush();
       return this;
     }

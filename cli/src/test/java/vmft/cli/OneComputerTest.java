@@ -3,7 +3,6 @@ package vmft.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -12,7 +11,6 @@ import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -21,12 +19,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.core.FreePorts;
-import vmft.json.Json;
 
 /** The commands of an operator on a computer without a list of hosts. */
 class OneComputerTest {
-  private static final Duration PATIENCE = Duration.ofMinutes(3);
-
   @TempDir private Path folder;
   private Computer computer;
 
@@ -65,7 +60,7 @@ class OneComputerTest {
                 "echo $TOKEN >/data/log; echo 0; until [ -e /tmp/go ]; do sleep 0.1; done; seq 30000; exit 7")
             .endInput()
             .awaitOutput("0");
-    kill(List.of(awaitProtected("web", "PRIMARY")));
+    kill(List.of(computer.awaitProtected("web", "PRIMARY")));
     assertThat(exec("touch /tmp/go; echo primary >>/data/log; cat /data/log").lines())
         .containsExactly("hush-hush", "primary");
     assertThat(waiting.awaitExit(7).lines())
@@ -73,11 +68,11 @@ class OneComputerTest {
             IntStream.rangeClosed(0, 30_000).mapToObj(Integer::toString).toList());
     assertThat(get(port)).isEqualTo("hello");
 
-    kill(List.of(awaitProtected("web", "BACKUP")));
+    kill(List.of(computer.awaitProtected("web", "BACKUP")));
     assertThat(exec("echo backup >>/data/log; cat /data/log").lines())
         .containsExactly("hush-hush", "primary", "backup");
     assertThat(get(port)).isEqualTo("hello");
-    awaitProtected("web", "PRIMARY");
+    computer.awaitProtected("web", "PRIMARY");
     String shown =
         computer.run(0, "status web")
             + computer.run(0, "status --json")
@@ -143,21 +138,6 @@ class OneComputerTest {
 
   private String exec(String script) throws Exception {
     return computer.run(0, "exec web -- sh -c", script);
-  }
-
-  /** Returns the process of the replica with this role. */
-  private ProcessHandle awaitProtected(String name, String role) throws Exception {
-    long deadline = System.nanoTime() + PATIENCE.toNanos();
-    while (true) {
-      String status = computer.run(0, "status --json " + name);
-      for (JsonNode replica : Json.read(status, JsonNode.class).orElseThrow()) {
-        if (replica.at("/health/level").asText().equals("PROTECTED")
-            && replica.at("/status/state").asText().equals(role)) {
-          return ProcessHandle.of(replica.get("process").asLong()).orElseThrow();
-        }
-      }
-      assertThat(System.nanoTime()).as(status).isLessThan(deadline);
-    }
   }
 
   /** The JVMs in the background, which run in the folder of their machine. */

@@ -237,6 +237,7 @@ class StatusCommandTest {
         status,
         null,
         null,
+        null,
         null);
   }
 

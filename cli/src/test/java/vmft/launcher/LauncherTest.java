@@ -73,6 +73,8 @@ class LauncherTest {
     assertThat(machine.callsOf("java")).last().asString().doesNotContain("-XX:-DisplayVMOutput");
     assertThat(machine.bash("ulimit -d 204800; ./vmft run hello").err())
         .contains("'ulimit -d' allows 200 MiB");
+    assertThat(machine.bash("ulimit -n 40; ./vmft run hello").err())
+        .contains("'ulimit -n' allows 40 open files");
     assertThat(machine.bash("ulimit -v 2000000; ./vmft doctor").out())
         .contains("'ulimit -v' allows 2000000 KiB");
   }

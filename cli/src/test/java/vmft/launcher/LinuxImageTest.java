@@ -72,7 +72,7 @@ class LinuxImageTest {
       """
       for word in "$@"; do case $word in --file=*) file=${word#*=} ;; esac; done
       tr '\\0' '\\n' > "$file"
-      [ -z "${INITRAMFS_MIB-}" ] || head -c "${INITRAMFS_MIB}M" /dev/zero > "$file"
+      [ -z "${INITRAMFS_MIB-}" ] || head -c "${INITRAMFS_MIB}M" /dev/zero >> "$file"
       """;
 
   private static final String MAKE =
@@ -167,6 +167,22 @@ class LinuxImageTest {
     assertThat(properties("linux").getProperty("append")).doesNotContain("ramfs");
     assertThat(machine.vmftWith(large, "image", "linux", "--memory=244").err())
         .contains("244 MiB are too little for these packages; use --memory 257 or more");
+  }
+
+  /** de3c8ab0 accepted three times the size of fewer files, and 64 MiB. */
+  @Test
+  void leastMemoryOfEarlierReleaseStillGivesAGuest() throws Exception {
+    Map<String, String> small = new HashMap<>(environment());
+    small.put("INITRAMFS_MIB", "13");
+
+    Result result =
+        machine.vmftWith(small, "image", "linux", "--memory=96", "--package=redis-server");
+
+    assertThat(result.err()).contains("without manuals, translations and headers", "gets 108");
+    assertThat(properties("linux-redis-server")).containsEntry("memory-mib", "108");
+    assertThat(Files.readAllLines(guest("linux-redis-server").resolve("initramfs.cpio")))
+        .contains("./usr/bin/busybox")
+        .doesNotContain("./usr/share/doc/redis-server", "./usr/include");
   }
 
   @Test

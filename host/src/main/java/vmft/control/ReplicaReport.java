@@ -1,6 +1,7 @@
 package vmft.control;
 
 import java.util.List;
+import java.util.Objects;
 import java.util.regex.Pattern;
 import vmft.event.Event;
 import vmft.fleet.Reach;
@@ -25,6 +26,7 @@ import vmft.replica.ReplicaStatus;
  * @param reach null if its release does not say
  * @param console where {@code vmft console} attaches; null if it does not listen
  * @param services null if the guest has not reported any to this replica
+ * @param warnings what slows or endangers the replica on its host, one line each
  */
 public record ReplicaReport(
     String obstacle,
@@ -40,11 +42,17 @@ public record ReplicaReport(
     ReplicaStatus status,
     Reach reach,
     String console,
-    ServicesReport services) {
+    ServicesReport services,
+    List<String> warnings) {
   /** The process that means a replica of another host. */
   private static final long ELSEWHERE = 0;
 
   private static final Pattern LOOPBACK = Pattern.compile("127\\.|localhost:|\\[::1]");
+
+  public ReplicaReport {
+    // Older releases send none.
+    warnings = warnings == null ? List.of() : warnings.stream().filter(Objects::nonNull).toList();
+  }
 
   /** The same replica, as another host sees it. */
   public ReplicaReport elsewhere() {
@@ -62,7 +70,8 @@ public record ReplicaReport(
         status,
         reach,
         console,
-        services);
+        services,
+        warnings);
   }
 
   public boolean isHere() {

@@ -41,7 +41,7 @@ import vmft.up.MachineFolder;
  * volume.img   see LocalVolume
  * logs/
  * hosts/a/     list, arbiter and machine folder of one host; also b and c
- * hosts/options, hosts/state
+ * hosts/options, hosts/state, and the files of CrashWatch
  * </pre>
  */
 public record LocalMachine(String name, Path path) {

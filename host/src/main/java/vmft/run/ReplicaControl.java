@@ -23,12 +23,15 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import vmft.channel.HostAndPort;
 import vmft.channel.netty.Responder;
 import vmft.control.ControlSocket;
 import vmft.control.ControlSocket.Request;
 import vmft.control.ReplicaReport;
 import vmft.core.MachineId;
+import vmft.engine.jit.HostLimits;
+import vmft.engine.jit.WindowRules;
 import vmft.fleet.Reach;
 import vmft.image.GuestFiles;
 import vmft.json.Json;
@@ -41,6 +44,7 @@ import vmft.replica.LiveReplica;
 import vmft.replica.ReplicaStatus;
 import vmft.replica.runtime.RunningReplica;
 import vmft.run.MachineOffer.Services;
+import vmft.setup.Engine;
 import vmft.snapshot.Checkpoint;
 import vmft.store.ImageIdentity;
 import vmft.store.SnapshotFile;
@@ -352,7 +356,16 @@ public final class ReplicaControl implements Responder, AutoCloseable {
         status,
         reach.get().with(replica.storeReport()),
         console,
-        mail.services().orElse(null));
+        mail.services().orElse(null),
+        warnings());
+  }
+
+  private List<String> warnings() {
+    boolean generatesCode = Engine.of(machine.engine()).here() == Engine.JIT;
+    Optional<String> ban = generatesCode ? WindowRules.ban() : Optional.empty();
+    return Stream.of(ban.map(WindowRules::warning), HostLimits.HERE.cgroupWarning())
+        .flatMap(Optional::stream)
+        .toList();
   }
 
   /** The pair may not have agreed on a name yet. */

@@ -129,7 +129,9 @@ public final class Agent implements MachineController.Runner {
 
   @Override
   public synchronized void preload() {
-    CrashWatch.begin(folder.path()).ifPresent(run.setup().events()::note);
+    new CrashWatch(folder.path(), registry.hosts().localFolder())
+        .begin(folder.host())
+        .ifPresent(run.setup().events()::note);
     early.start(folder, tls);
   }
 

@@ -35,7 +35,7 @@ import vmft.tls.Hosts;
  * lock                    held by the process that runs the replica, or is about to
  * blueprint.json          for the case that the arbiter loses its folders
  * replica.log             of the processes that vmft host starts
- * crash-report            where the JVM of the last process reports a crash
+ * crash-report-HOST       where the JVM of the last process reports a crash
  * no-windows              since windows may have crashed a process
  * LIFE/guest/SHA256       the guest's files
  * LIFE/copy-ID/disk.img   the volume; for a separate disk, the file "server" has its address

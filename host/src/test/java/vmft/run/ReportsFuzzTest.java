@@ -89,8 +89,21 @@ final class ReportsFuzzTest implements FuzzTarget {
             .toList();
     return Json.line(
             new ReplicaReport(
-                null, atMicros, "m", 1, address, "c:1", null, false, 0, takeover, status, null,
-                null, null))
+                null,
+                atMicros,
+                "m",
+                1,
+                address,
+                "c:1",
+                null,
+                false,
+                0,
+                takeover,
+                status,
+                null,
+                null,
+                null,
+                List.of("a warning")))
         .replaceAll("\\d{16}", "1000"); // events carry the present time
   }
 

@@ -7,12 +7,13 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import vmft.engine.jit.JitEngine;
+import vmft.engine.jit.WindowRules;
 
 /** Real JVMs lock a machine's folder one after the other, and end by signals. */
 @Timeout(300)
@@ -23,14 +24,14 @@ class CrashWatchTest {
 
   @BeforeEach
   void needsWindows() {
-    assumeThat(JitEngine.obstacleToWindows()).isEmpty();
+    assumeThat(WindowRules.obstacle()).isEmpty();
   }
 
   /** Says whether it has windows, and waits for its end. */
   static final class Replica {
     public static void main(String[] arguments) throws IOException {
-      String note = CrashWatch.begin(Path.of("")).orElse("");
-      System.out.println(JitEngine.obstacleToWindows().orElse(WITH_WINDOWS) + note);
+      String note = new CrashWatch(Path.of(""), Optional.empty()).begin("a").orElse("");
+      System.out.println(WindowRules.obstacle().orElse(WITH_WINDOWS) + note);
       var unused = System.in.read();
     }
   }
@@ -59,8 +60,8 @@ class CrashWatchTest {
     assertThat(replicaThatEndsBy("SEGV", "on")).isEqualTo(WITH_WINDOWS);
     for (int successor = 0; successor < 2; successor++) {
       assertThat(replicaThatEndsBy("KILL", "on"))
-          .startsWith("an earlier crash")
-          .contains("WARNING: windows are off", "hs_err_pid", "delete no-windows");
+          .startsWith("the crash of an earlier replica")
+          .contains("WARNING: Linux guests run slower", "hs_err_pid", "delete no-windows");
     }
     Files.delete(folder.resolve("no-windows"));
     assertThat(replicaThatEndsBy("KILL", "on")).isEqualTo(WITH_WINDOWS);
@@ -68,10 +69,11 @@ class CrashWatchTest {
 
   @Test
   void parentNoticesCrashWithoutReport() throws Exception {
-    CrashWatch.watch(new ProcessBuilder("sh", "-c", "ulimit -c 0; kill -SEGV $$").start(), folder);
+    new CrashWatch(folder, Optional.empty())
+        .watch(new ProcessBuilder("sh", "-c", "ulimit -c 0; kill -SEGV $$").start());
     while (folder.resolve("no-windows").toFile().length() == 0 && !Thread.interrupted()) {
       LockSupport.parkNanos(1_000_000);
     }
-    assertThat(replicaThatEndsBy("KILL", "on")).contains("has crashed (SIGSEGV)");
+    assertThat(replicaThatEndsBy("KILL", "on")).contains("replica (SIGSEGV)");
   }
 }

@@ -29,7 +29,7 @@ final class Reports {
             null,
             ReplicaStatus.Tolerance.NONE);
     return new ReplicaReport(
-        null, 0, "kv-1", 1, address, null, null, false, 0, null, status, null, null, null);
+        null, 0, "kv-1", 1, address, null, null, false, 0, null, status, null, null, null, null);
   }
 
   static MachineReport machine(ReplicaReport... replicas) {

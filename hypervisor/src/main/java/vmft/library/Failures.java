@@ -36,21 +36,20 @@ public final class Failures {
     } catch (OtherRelease e) {
       String advice = "; replay it with that release, or with 'vmft replay'";
       throw new MachineException(Reason.UNAVAILABLE, e.getMessage() + advice, e);
-    } catch (ExceptionInInitializerError | NoClassDefFoundError e) {
-      throw new MachineException(
-          Reason.UNAVAILABLE,
-          "cannot load a library: expected all jars, on the module path with --add-modules"
-              + " ALL-MODULE-PATH, and a folder %s that allows native code: %s"
-                  .formatted(System.getProperty("java.io.tmpdir"), e),
-          e);
     } catch (EngineUnavailableException e) {
       throw new MachineException(Reason.UNAVAILABLE, e.getMessage(), e);
-    } catch (UnsatisfiedLinkError e) {
+    } catch (ExceptionInInitializerError | NoClassDefFoundError | UnsatisfiedLinkError e) {
+      Throwable first = e; // a later try to load a class has the first failure as its cause
+      while (first.getCause() != null) {
+        first = first.getCause();
+      }
+      String needs =
+          first instanceof ClassNotFoundException
+              ? "all jars, on the module path with --add-modules ALL-MODULE-PATH"
+              : "Linux, and a java.io.tmpdir that has room and allows native code";
       throw new MachineException(
           Reason.UNAVAILABLE,
-          "cannot run machines here; the library needs Linux, and a java.io.tmpdir that"
-              + " allows native code: "
-              + e.getMessage(),
+          "cannot run machines here; the library needs %s: %s".formatted(needs, first),
           e);
     }
   }

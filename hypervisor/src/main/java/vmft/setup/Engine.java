@@ -3,6 +3,7 @@ package vmft.setup;
 import vmft.device.disk.DiskImage;
 import vmft.engine.CpuEngine;
 import vmft.engine.jit.JitEngine;
+import vmft.engine.jit.WindowRules;
 import vmft.engine.unicorn.UnicornEngine;
 import vmft.image.GuestImage;
 import vmft.machine.Machine;
@@ -38,7 +39,7 @@ public enum Engine {
 
   /** Whether this host denies it what makes Linux guests fast. */
   public boolean lacksWindows() {
-    return this == JIT && JitEngine.obstacleToWindows().isPresent();
+    return this == JIT && WindowRules.obstacle().isPresent();
   }
 
   /** The engine with this {@link CpuEngine#identity}, in any version. */

@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.WritableByteChannel;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayDeque;
@@ -76,10 +77,16 @@ public final class TraceWriter implements AutoCloseable {
   public static TraceWriter create(Path path, TraceHeader header, Consumer<String> onFailure)
       throws TraceException {
     try {
-      return create(
-          DurableFile.start(path, DurableFile.PRIVATE),
-          header,
-          failure -> onFailure.accept("trace " + path + ": " + failure));
+      WritableByteChannel file = DurableFile.start(path, DurableFile.PRIVATE);
+      try {
+        return create(file, header, failure -> onFailure.accept("trace " + path + ": " + failure));
+      } catch (IOException e) {
+        if (Files.isRegularFile(
+            path, LinkOption.NOFOLLOW_LINKS)) { // it is no trace without its header
+          Files.delete(path);
+        }
+        throw e;
+      }
     } catch (IOException e) {
       throw new TraceException(path, "cannot be written: " + TraceException.reason(e));
     }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import vmft.engine.jit.JitEngine;
+import vmft.engine.jit.WindowRules;
 import vmft.setup.TestGuests;
 
 /** A machine with windows shares its JVM with other native code. Each test has a JVM of its own. */
@@ -37,7 +37,7 @@ class EmbeddingTest {
 
   @BeforeEach
   void needsWindows() {
-    assumeThat(JitEngine.obstacleToWindows()).isEmpty();
+    assumeThat(WindowRules.obstacle()).isEmpty();
   }
 
   @ParameterizedTest
@@ -66,6 +66,13 @@ class EmbeddingTest {
         .containsExactly("TLB", "no handler");
     assertThat(program(Map.of("VMFT_WINDOWS", "no"), "run"))
         .containsExactly("BAD_INPUT: VMFT_WINDOWS: expected on or off, found 'no'");
+  }
+
+  @Test
+  void everyStartNamesTheFolderThatTakesNoNativeCode() throws Exception {
+    assertThat(program(Map.of("JAVA_TOOL_OPTIONS", "-Djna.tmpdir=o.c/full"), "run run"))
+        .hasSize(2)
+        .allSatisfy(it -> assertThat(it).startsWith("UNAVAILABLE").contains("o.c/full"));
   }
 
   @Test
@@ -121,12 +128,12 @@ class EmbeddingTest {
 
     public static void main(String[] steps) throws IOException {
       guest = Path.of(steps[0]);
-      try {
-        for (int i = 1; i < steps.length; i++) {
+      for (int i = 1; i < steps.length; i++) {
+        try {
           take(steps[i]);
+        } catch (MachineException e) {
+          System.out.println(e.reason() + ": " + e.getMessage());
         }
-      } catch (MachineException e) {
-        System.out.println(e.reason() + ": " + e.getMessage());
       }
     }
 
@@ -140,7 +147,7 @@ class EmbeddingTest {
           System.out.println(finish());
         }
         case "handler" ->
-            System.out.println(mappings(JitEngine.MARK_OF_WINDOWS) > 0 ? "handler" : "no handler");
+            System.out.println(mappings(WindowRules.MARK) > 0 ? "handler" : "no handler");
         case "hog" -> other(step, allowedMappings() - mappings("") - 3000);
         case "leaks" -> printLeaks();
         default -> other(step);

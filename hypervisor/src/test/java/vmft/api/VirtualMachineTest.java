@@ -111,6 +111,16 @@ class VirtualMachineTest {
     }
   }
 
+  @Test
+  void interruptedRecordLeavesNoFile(@TempDir Path empty) {
+    try (VirtualMachine vm = guest("echo").start()) {
+      Thread.currentThread().interrupt();
+      assertFails(Reason.INTERRUPTED, () -> vm.record(empty.resolve("trace")));
+      assertThat(Thread.interrupted()).isTrue();
+      assertThat(empty).isEmptyDirectory();
+    }
+  }
+
   private static CpuEngine interruptedInRun(CpuEngine engine, AtomicBoolean armed) {
     InvocationHandler handler =
         (proxy, method, arguments) -> {

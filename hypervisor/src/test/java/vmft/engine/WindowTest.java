@@ -29,6 +29,7 @@ import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 import vmft.engine.jit.JitEngine;
+import vmft.engine.jit.WindowRules;
 
 /**
  * Code that reaches memory through the host's MMU does what the interpreter does, which has no
@@ -198,7 +199,7 @@ class WindowTest {
       most = Math.max(most, mappings());
     }
     assertThat(x(TRAPS)).isGreaterThan(100);
-    assumeThat(JitEngine.obstacleToWindows()).isEmpty();
+    assumeThat(WindowRules.obstacle()).isEmpty();
     assertThat(most).as("mappings of RAM").isGreaterThan(before + 8);
   }
 

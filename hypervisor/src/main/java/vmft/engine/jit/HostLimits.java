@@ -31,8 +31,14 @@ public final class HostLimits {
   private final long addresses;
   private final long data;
   private final boolean strict;
-  private final long cgroup;
-  private boolean warned;
+  private final Cgroup cgroup;
+  private final long earlierKills;
+  private Optional<String> warned = Optional.empty();
+
+  /**
+   * @param events the file that counts the processes which Linux has killed at the limit
+   */
+  private record Cgroup(long limit, String events) {}
 
   /**
    * @param root has the folders proc and sys
@@ -43,26 +49,38 @@ public final class HostLimits {
     addresses = number(limits, "Max address space");
     data = number(limits, "Max data size");
     strict = number(lines("proc/sys/vm/overcommit_memory"), "") == 2;
-    cgroup = cgroupLimit();
+    cgroup = tightestCgroup();
+    earlierKills = kills();
   }
 
-  /** The smallest limit of the process's group and those above it, in cgroup v1 or v2. */
-  private long cgroupLimit() {
-    long least = NONE;
+  /** Among the process's group and those above it, in cgroup v1 or v2. */
+  private Cgroup tightestCgroup() {
+    Cgroup tightest = new Cgroup(NONE, null);
     for (String line : lines("proc/self/cgroup")) {
       String[] fields = line.split(":", 3);
       boolean unified = fields[1].isEmpty();
       if (unified || fields[1].equals("memory")) {
-        String file = unified ? "/memory.max" : "/memory.limit_in_bytes";
+        String mount = "sys/fs/cgroup/" + fields[1];
         for (String group = fields[2]; ; group = group.substring(0, group.lastIndexOf('/'))) {
-          least = Math.min(least, number(lines("sys/fs/cgroup/" + fields[1] + group + file), ""));
+          String file = mount + group + (unified ? "/memory.max" : "/memory.limit_in_bytes");
+          long limit = number(lines(file), "");
+          if (limit < Math.min(tightest.limit, 1L << 62)) { // v1 has no word for "unlimited"
+            // v1 counts a kill only in the group of the killed process.
+            String events = unified ? group + "/memory.events" : fields[2] + "/memory.oom_control";
+            tightest = new Cgroup(limit, mount + events);
+          }
           if (!group.contains("/")) {
             break;
           }
         }
       }
     }
-    return least < 1L << 62 ? least : NONE; // v1 has no word for it
+    return tightest;
+  }
+
+  private long kills() {
+    long kills = cgroup.limit == NONE ? NONE : number(lines(cgroup.events), "oom_kill ");
+    return kills == NONE ? 0 : kills;
   }
 
   /** Of the whole process. */
@@ -106,22 +124,27 @@ public final class HostLimits {
     }
   }
 
-  /** Logs the {@link #warning}, once for the process. */
+  /**
+   * Logs a warning, once for the process, if the machine may outgrow the cgroup. A cgroup refuses
+   * nothing: Linux kills the process later. Most guests leave RAM unused.
+   */
   synchronized void warnAbout(long ramBytes) {
-    Optional<String> warning = warned ? Optional.empty() : warning(ramBytes);
-    if (warning.isPresent()) {
-      warned = true;
-      System.getLogger(HostLimits.class.getName()).log(System.Logger.Level.WARNING, warning.get());
+    if (warned.isEmpty() && ramBytes + OVERHEAD > cgroup.limit) {
+      warned =
+          Optional.of(
+              "the cgroup's memory limit is %d MiB, and this machine may need %d MiB. Linux kills vmft at the limit; raise it, or give the machine less memory"
+                  .formatted(cgroup.limit >> 20, (ramBytes + OVERHEAD) >> 20));
+      System.getLogger(HostLimits.class.getName()).log(System.Logger.Level.WARNING, warned.get());
     }
   }
 
-  /** A cgroup refuses nothing: Linux kills the process later. Most guests leave RAM unused. */
-  Optional<String> warning(long ramBytes) {
-    return ramBytes + OVERHEAD <= cgroup
-        ? Optional.empty()
+  /** Whether the cgroup has killed other processes since this one began, or may kill this one. */
+  public synchronized Optional<String> cgroupWarning() {
+    return kills() <= earlierKills
+        ? warned
         : Optional.of(
-            "the cgroup's memory limit is %d MiB, and this machine may need %d MiB. Linux kills vmft at the limit; raise it, or give the machine less memory"
-                .formatted(cgroup >> 20, (ramBytes + OVERHEAD) >> 20));
+            "Linux has killed a process at the cgroup's memory limit of %d MiB; raise it, or give the machine less memory"
+                .formatted(cgroup.limit >> 20));
   }
 
   /** One line for memory or a thread that was refused, with the limits that are set. */
@@ -133,8 +156,8 @@ public final class HostLimits {
     if (data != NONE) {
       set.add("'ulimit -d' (%d MiB)".formatted(data >> 20));
     }
-    if (cgroup != NONE) {
-      set.add("the cgroup's memory limit (%d MiB)".formatted(cgroup >> 20));
+    if (cgroup.limit != NONE) {
+      set.add("the cgroup's memory limit (%d MiB)".formatted(cgroup.limit >> 20));
     }
     if (strict) {
       set.add("the limit of " + STRICT);

@@ -8,9 +8,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Deque;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
-import vmft.core.VmftException;
 import vmft.engine.AddressRange;
 import vmft.engine.AnswerQueue;
 import vmft.engine.Answers;
@@ -60,11 +58,6 @@ public final class JitEngine implements CpuEngine {
   private static final int MAX_ANSWERS = 1 << 16;
 
   private static final int DRIVEN_LINES = MSIP | MTIP | SEIP | MEIP;
-
-  /** In the map of a process that has used windows. */
-  public static final String MARK_OF_WINDOWS = FaultHandler.NAME;
-
-  private static volatile boolean windowsTurnedOff;
 
   /** What each hart has of its own. Memory and generated code belong to all of them. */
   private record Core(Hart hart, AddressSpaces spaces, Csrs csrs, Traps traps, Executor executor) {}
@@ -197,40 +190,6 @@ public final class JitEngine implements CpuEngine {
     return processor.equals("amd64") || processor.equals("x86_64");
   }
 
-  /** Why generated code cannot reach memory through a {@link Window} here; empty if it can. */
-  public static Optional<String> obstacleToWindows() {
-    if (ruleAgainstWindows().isPresent()) {
-      return ruleAgainstWindows();
-    }
-    Ram probe = new Ram(0, NativeMemory.HUGE_PAGE, true);
-    probe.free();
-    return probe.isFile() && HostMmu.handlesFaults()
-        ? Optional.empty()
-        : Optional.of("the host's kernel, which has to be Linux 6.1 or later");
-  }
-
-  private static Optional<String> ruleAgainstWindows() {
-    String wish = System.getenv().getOrDefault("VMFT_WINDOWS", "");
-    if (!List.of("", "on", "off").contains(wish)) {
-      throw VmftException.badInput("VMFT_WINDOWS: expected on or off, found '%s'", wish);
-    }
-    if (windowsTurnedOff || wish.equals("off")) {
-      return Optional.of(windowsTurnedOff ? "an earlier crash" : "VMFT_WINDOWS=off");
-    }
-    return isSupported() && NativeMemory.hasSegmentBase()
-        ? HostLimits.HERE.againstWindows()
-        : Optional.of("the host's processor or kernel");
-  }
-
-  private static HostMmu mmuOfProcess() {
-    return ruleAgainstWindows().isEmpty() ? HostMmu.OF_PROCESS : null;
-  }
-
-  /** After a crash: engines that this process creates from now on have no windows. */
-  public static void turnWindowsOff() {
-    windowsTurnedOff = true;
-  }
-
   /**
    * The {@link CpuEngine.Factory}.
    *
@@ -252,7 +211,7 @@ public final class JitEngine implements CpuEngine {
 
   /** Creates an engine that soon translates loops as a whole, even those of short programs. */
   public static JitEngine eager(long ramBase, long ramBytes, Bus bus) {
-    return eager(ramBase, ramBytes, bus, mmuOfProcess());
+    return eager(ramBase, ramBytes, bus, WindowRules.mmu());
   }
 
   static JitEngine eager(long ramBase, long ramBytes, Bus bus, HostMmu mmu) {
@@ -263,7 +222,7 @@ public final class JitEngine implements CpuEngine {
    * @param codeBytes size of the code cache
    */
   static JitEngine create(long ramBase, long ramBytes, Bus bus, int codeBytes) {
-    return create(ramBase, ramBytes, bus, new Tuning(codeBytes, true, SLICE, mmuOfProcess()));
+    return create(ramBase, ramBytes, bus, new Tuning(codeBytes, true, SLICE, WindowRules.mmu()));
   }
 
   private static JitEngine create(long ramBase, long ramBytes, Bus bus, Tuning tuning) {
@@ -293,7 +252,8 @@ public final class JitEngine implements CpuEngine {
     try {
       return Files.readString(Path.of("/proc/cpuinfo"));
     } catch (IOException e) {
-      return "";
+      throw new EngineUnavailableException(
+          "engine jit: cannot read the processor's features: " + e.getMessage());
     }
   }
 

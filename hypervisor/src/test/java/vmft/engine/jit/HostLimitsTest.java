@@ -49,20 +49,28 @@ class HostLimitsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "0::/a/b, a/memory.max, a/b/memory.max, max",
-    "0::/, memory.max, other, max",
-    "4:memory:/a/b, memory/a/b/memory.limit_in_bytes, memory/memory.limit_in_bytes, 9223372036854771712"
+    "0::/a/b, a/memory.max, a/b/memory.max, max, a/memory.events",
+    "0::/, memory.max, other, max, memory.events",
+    "4:memory:/a/b, memory/a/memory.limit_in_bytes, memory/memory.limit_in_bytes, 9223372036854771712, memory/a/b/memory.oom_control"
   })
-  void smallCgroupGetsWarning(String group, String limited, String unlimited, String none)
+  void smallCgroupGetsWarningAndItsKillsAreNamed(
+      String group, String limited, String unlimited, String none, String events)
       throws IOException {
     write("proc/self/cgroup", "1:cpu:/\n" + group);
     write("sys/fs/cgroup/" + unlimited, none);
-    assertThat(new HostLimits(root).warning(4096 * MIB)).isEmpty();
+    HostLimits free = new HostLimits(root);
+    free.warnAbout(4096 * MIB);
+    assertThat(free.cgroupWarning()).isEmpty();
 
     write("sys/fs/cgroup/" + limited, "" + 512 * MIB);
+    write("sys/fs/cgroup/" + events, "oom_kill_disable 0\noom_kill 3");
     HostLimits limits = new HostLimits(root);
-    assertThat(limits.warning(256 * MIB)).isEmpty();
-    assertThat(limits.warning(512 * MIB).orElseThrow()).contains("memory limit is 512 MiB");
+    limits.warnAbout(256 * MIB);
+    assertThat(limits.cgroupWarning()).isEmpty();
+    limits.warnAbout(512 * MIB);
+    assertThat(limits.cgroupWarning().orElseThrow()).contains("memory limit is 512 MiB");
+    write("sys/fs/cgroup/" + events, "oom_kill_disable 0\noom_kill 4");
+    assertThat(limits.cgroupWarning().orElseThrow()).contains("has killed", "512 MiB");
     assertThat(limits.explain("Java heap space")).contains("cgroup's memory limit (512 MiB)");
   }
 }

@@ -35,7 +35,7 @@ class HostMmuTest {
 
   @BeforeEach
   void needsWindows() {
-    assumeThat(JitEngine.obstacleToWindows()).isEmpty();
+    assumeThat(WindowRules.obstacle()).isEmpty();
   }
 
   private static VirtualMachine start(CpuEngine.Factory engines, String jobs) {

@@ -255,7 +255,7 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
     String machine = process.records().key(truth.name).name();
     Reach reach = new Reach(true, List.of(), null, storeReport());
     return new ReplicaReport(
-        null, 0, machine, 0, null, null, null, false, 0, null, status(), reach, null, null);
+        null, 0, machine, 0, null, null, null, false, 0, null, status(), reach, null, null, null);
   }
 
   final boolean obeys(String machine, Kind order) {
