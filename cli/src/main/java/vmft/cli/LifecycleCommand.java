@@ -1,5 +1,6 @@
 package vmft.cli;
 
+import vmft.fleet.Adoption;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -32,7 +33,7 @@ import vmft.up.ServiceOperator;
 
 /** Changes what operators want of a machine. Works on any host of the list. */
 abstract class LifecycleCommand implements Callable<Integer> {
-  @Parameters(paramLabel = "NAME", description = "Name of the machine.")
+  @Parameters(index = "0", paramLabel = "NAME", description = "Name of the machine.")
   private String name;
 
   @Mixin private TlsOptions tls;
@@ -190,6 +191,42 @@ abstract class LifecycleCommand implements Callable<Integer> {
             "%s has only its volume; repeat the command that has started it", machine.name());
       }
       return changeAtHostsOf(machine);
+    }
+  }
+
+  @Command(
+      name = "recover",
+      description = {
+        "Continue a machine from files on this host that the arbiter does not count on.",
+        "",
+        "Use it after the loss of the majority, or after a restore. It deletes nothing: all other copies are set aside."
+      },
+      mixinStandardHelpOptions = true)
+  static final class Recover extends LifecycleCommand {
+    @Parameters(
+        index = "1",
+        arity = "0..1",
+        paramLabel = "COPY",
+        description = "Use this copy from ./vmft copies (default: the machine's usual files).")
+    private String copy;
+
+    @Option(names = "--discard-memory", description = "Boot the machine, and use only the volume.")
+    private boolean discardsMemory;
+
+    @Override
+    String change(Registry registry, TlsSettings tls, String machine, Consumer<String> notes)
+        throws InterruptedException {
+      new Operator(registry, tls, machine, notes)
+          .recover(new Adoption.Request(Optional.ofNullable(copy), discardsMemory));
+      return "%s continues from the files on %s; see ./vmft status %1$s"
+          .formatted(machine, registry.hosts().self());
+    }
+
+    @Override
+    String onThisComputer(LocalMachine machine) {
+      throw VmftException.badInput(
+          "recover needs a list of hosts. To restore %s on one computer, restore all of %s",
+          machine.name(), machine.path());
     }
   }
 

@@ -40,6 +40,8 @@ public final class Main implements Callable<Integer> {
           entry("stop", LifecycleCommand.Stop.class),
           entry("start", LifecycleCommand.Start.class),
           entry("remove", LifecycleCommand.Remove.class),
+          entry("recover", LifecycleCommand.Recover.class),
+          entry("copies", CopiesCommand.class),
           entry("replica", ReplicaOfHostCommand.class),
           entry("local-hosts", LocalHostsCommand.class),
           entry("qemu", QemuCommand.class),

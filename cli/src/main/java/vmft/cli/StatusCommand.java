@@ -1,5 +1,9 @@
 package vmft.cli;
 
+import vmft.trace.TraceException;
+import vmft.up.SetAsideCopy;
+import vmft.fleet.HostRecord;
+import vmft.fleet.Fleet;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -126,7 +130,27 @@ final class StatusCommand implements Callable<Integer> {
         print(machine, logRates, out);
       }
     }
+    if (listed.fleet().isPresent()) {
+      printSetAside(listed.hosts().orElseThrow(), listed.fleet().get(), out);
+    }
     return ExitStatus.OK.code();
+  }
+
+  private static void printSetAside(Hosts hosts, Fleet fleet, PrintWriter out) {
+    for (HostRecord host : fleet.hosts()) {
+      if (!host.name().equals(hosts.self())
+          && host.facts().filter(it -> it.setAside() > 0).isPresent()) {
+        out.printf("%s has set copies of machines aside; type there: ./vmft copies%n", host.name());
+      }
+    }
+    try {
+      List<SetAsideCopy> copies = SetAsideCopy.all(hosts, fleet);
+      if (!copies.isEmpty()) {
+        CopiesCommand.print(copies, out);
+      }
+    } catch (IOException e) {
+      out.println("Whether this host has set copies aside is UNKNOWN: " + TraceException.reason(e));
+    }
   }
 
   /** The machines of this computer that the name selects. */

@@ -1,5 +1,8 @@
 package vmft.controller;
 
+import vmft.fleet.Progress;
+import vmft.fleet.Copies;
+import java.util.Optional;
 import vmft.control.ReplicaReport;
 import vmft.fleet.Change;
 import vmft.fleet.Duty;
@@ -22,6 +25,12 @@ public interface Decisions {
 
   default Change up(Up up) {
     return up.change();
+  }
+
+  /** See {@link Copies#reasonToKeep}. */
+  default Optional<String> reasonToKeep(
+      Copies copies, String host, long recordedTerm, Progress left) {
+    return copies.reasonToKeep(host, recordedTerm, left);
   }
 
   default Duty duty(Fleet fleet, MachineRecord machine, Duty.Replica replica) {

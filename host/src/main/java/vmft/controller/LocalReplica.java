@@ -17,6 +17,9 @@ public interface LocalReplica {
   /** Whether the machine could boot from this replica's copy of the disk. */
   boolean hasCurrentDisk();
 
+  /** Notes in the volume's {@link vmft.fleet.Progress} that it is current in a term. Blocks. */
+  void markDisk(long term) throws IOException;
+
   /** Connects the network card to the gateways of these hosts. Blocks. */
   void useGateways(Fleet fleet);
 

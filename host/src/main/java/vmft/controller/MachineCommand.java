@@ -1,5 +1,9 @@
 package vmft.controller;
 
+import vmft.fleet.KeptCopy;
+import vmft.fleet.Adoption;
+import vmft.controller.MachineFiles.Item;
+import java.util.Map;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -61,6 +65,9 @@ public final class MachineCommand {
   private final Inputs inputs;
   private final Observer observer;
   private final Notes notes;
+
+  /** The life that {@link #recover} has given the files. */
+  private Optional<String> adopted = Optional.empty();
 
   // Only for up
   private long firstTerm = -1;
@@ -141,8 +148,11 @@ public final class MachineCommand {
         known.isPresent()
             ? files.inventory(known.get(), inputs.ownDisk())
             : Inventory.empty(files.host());
+    boolean hasMemory =
+        known.isPresent()
+            && (local.savedBy().isPresent() || !files.list(known.get(), Item.STORE).isEmpty());
     return new Up(
-        seen.fleet(), machine, seen.watched(), seen.holder().isPresent(), inherited, local, wish);
+        seen.fleet(), machine, seen.watched(), seen.holder().isPresent(), inherited, local, hasMemory, wish);
   }
 
   private static Optional<Blueprint> known(MachineRecord machine, Optional<Blueprint> inherited) {
@@ -192,6 +202,66 @@ public final class MachineCommand {
                       Change change = decision.apply(seen.machine(), seen.holder().isPresent());
                       return make(change, seen.machine(), Inventory.empty(files.host()));
                     }));
+  }
+
+  /** Continues the machine from files on this host. Fails if the request is refused. */
+  public Promise<Change> recover(Adoption.Request request) {
+    return Promise.repeat(
+        () ->
+            observer
+                .observe(true, ClusterClient.PATIENCE)
+                .then(seen -> loop.call(files::keptCopies).then(it -> tryRecover(seen, it, request))));
+  }
+
+  private Promise<Optional<Change>> tryRecover(
+      Observation seen, List<KeptCopy> here, Adoption.Request typed) {
+    MachineRecord machine = seen.machine();
+    Adoption.Request request = adopted.map(it -> new Adoption.Request(Optional.of(it), typed.discardsMemory())).orElse(typed);
+    Change change =
+        new Adoption(
+                seen.fleet(), machine, seen.watched(), seen.holder().isPresent(), files.host(), here)
+            .change(request, cluster.newId());
+    if (!(change instanceof Change.Adopt adopt)) {
+      return make(change, machine, Inventory.empty(files.host()));
+    }
+    return loop.<Optional<? extends MachineFiles.Lock>>call(files::lock)
+        .then(
+            lock ->
+                lock.isEmpty()
+                    ? pause("another process uses the files of %s on this host; if that is ./vmft up, end it".formatted(name))
+                    : adopt(adopt, machine)
+                        .handle(
+                            won -> loop.run(lock.get()::close).map(done -> Optional.of(change).filter(it -> won)),
+                            e -> loop.run(lock.get()::close).then(done -> Promise.failed(e))));
+  }
+
+  /** If the command is cut short, the files are set aside, and it can be repeated. */
+  private Promise<Boolean> adopt(Change.Adopt adopt, MachineRecord machine) {
+    Description next = adopt.next();
+    KeptCopy copy = adopt.copy();
+    Map<Item, List<String>> moved =
+        Map.of(
+            Item.COPY, copy.disk().stream().toList(),
+            Item.STORE, copy.store().stream().toList(),
+            Item.SAVED, copy.savedBy().stream().toList());
+    // Disks remember the terms that the arbiter has forgotten, and no machine has had this many.
+    long term = machine.term() == 0 ? inputs.epochSeconds() : machine.term() + 1;
+    String holder = copy.holder(files.host(), cluster.newId(), next.version()).text();
+    adopted = Optional.of(next.blueprint().life());
+    return loop.run(
+            () -> {
+              files.move(copy.blueprint(), next.blueprint(), moved);
+              if (files.keptCopies().stream().noneMatch(it -> it.id().equals(copy.id()))) {
+                files.deleteLife(copy.id()); // only the guest is left
+              }
+            })
+        .then(done -> cluster.store(next.blueprint()))
+        .then(done -> persist(describe(machine, next, adopt.reliance())))
+        .then(
+            won ->
+                won
+                    ? persist(cluster.records().claim(machine, term, holder, Reliance.NOTHING))
+                    : Promise.of(false));
   }
 
   private VmftException unknown(Fleet fleet) {
@@ -288,7 +358,7 @@ public final class MachineCommand {
             loop.run(
                 () -> {
                   if (deletes) {
-                    files.delete(blueprint, MachineFiles.Item.COPY, seed.orElseThrow().id());
+                    files.delete(blueprint, Item.COPY, seed.orElseThrow().id());
                   }
                   if (machine.described().isEmpty() && files.remembered().isEmpty()) {
                     files.deleteLife(blueprint.life());

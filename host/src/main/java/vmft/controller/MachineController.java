@@ -164,7 +164,7 @@ public final class MachineController {
   private Inventory inventory(Observation seen) throws IOException {
     return seen.machine().description().isEmpty()
         ? Inventory.empty(files.host())
-        : files.inventory(seen.blueprint(), runner.ownDisk(seen.blueprint()));
+        : files.inventory(seen, runner.ownDisk(seen.blueprint()));
   }
 
   private Promise<Optional<Exit>> decide(Observation seen, Inventory local) {
@@ -177,7 +177,7 @@ public final class MachineController {
     replaced = false;
     NextStep step = context.decisions().nextStep(seen, local, invited, shuttingDown);
     boolean mayRecover =
-        step instanceof NextStep.Recover || (seen.holder().isEmpty() && step.isPending());
+        step instanceof NextStep.Recover || step instanceof NextStep.Report || (seen.holder().isEmpty() && step.isPending());
     return (mayRecover ? Promise.done() : loop.run(runner::dropPreloaded))
         .then(done -> step.runsReplica() ? runReplica(seen, step) : idle(seen, local, step));
   }
@@ -206,6 +206,7 @@ public final class MachineController {
                 return Promise.of(IDLE);
               }
               if (!(step instanceof Wait wait)) {
+                poll = FIRST_POLL; // the other copy's host is about to report, too
                 return Promise.of(AGAIN);
               }
               return wait.reason() == Reason.NO_GUEST
@@ -222,10 +223,14 @@ public final class MachineController {
       return Promise.done();
     }
     Promise<Void> tidy = context.loop().run(() -> files.deleteRemoved(machine.description().get()));
+    ClusterClient cluster = context.cluster();
+    if (step instanceof NextStep.Report report) {
+      Write progress = cluster.records().progress(machine.name(), report.record());
+      return tidy.then(done -> cluster.write(progress)).map(won -> null);
+    }
     if (!(step instanceof NextStep.RecordSaved)) {
       return tidy;
     }
-    ClusterClient cluster = context.cluster();
     Write saved =
         cluster.records().claim(machine, machine.holder().saved().text(), Reliance.NOTHING);
     return tidy.then(done -> cluster.write(saved)).map(won -> null);

@@ -1,5 +1,11 @@
 package vmft.controller;
 
+import vmft.fleet.Progress;
+import vmft.fleet.KeptCopy;
+import vmft.fleet.Holder;
+import vmft.fleet.Copies;
+import java.util.Map;
+import java.util.ArrayList;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -51,6 +57,25 @@ public interface MachineFiles {
   /** Returns ids, the newest first. */
   List<String> list(Blueprint blueprint, Item item) throws IOException;
 
+  /** Makes durable what it returns. {@link Progress#NONE} if the item is missing or unreadable. */
+  Progress progress(Blueprint blueprint, Item item, String id) throws IOException;
+
+  /** The last term that the arbiter is known to have heard of from this host; 0 for none. */
+  long recordedTerm(Blueprint blueprint) throws IOException;
+
+  void setRecordedTerm(Blueprint blueprint, long term) throws IOException;
+
+  /** The blueprint of each life that has a folder here. */
+  List<Blueprint> lives() throws IOException;
+
+  /**
+   * Gives files to another life, durably. That life gets the guest, too.
+   *
+   * @param to a new life
+   * @param moved their ids, by kind
+   */
+  void move(Blueprint from, Blueprint to, Map<Item, List<String>> moved) throws IOException;
+
   /** The blueprint of the last replica, in case the arbiter loses its data. */
   Optional<Blueprint> remembered() throws IOException;
 
@@ -74,6 +99,42 @@ public interface MachineFiles {
 
   /** Deletes everything of one {@link Blueprint#life}, and forgets its blueprint. */
   void deleteLife(String life) throws IOException;
+
+  /** Adds how far this host's current copy has come, if a start may depend on that. */
+  default Inventory inventory(Observation seen, Optional<String> ownDisk) throws IOException {
+    Inventory local = inventory(seen.blueprint(), ownDisk);
+    Copies copies = seen.machine().copies();
+    Optional<Copy> own = copies.on(host());
+    boolean rests =
+        seen.description().wanted() != Description.Wanted.RUNNING
+            || seen.machine().phase() == Holder.Phase.OFF;
+    if (own.isEmpty()
+        || seen.holder().isPresent()
+        || (rests && copies.report(own.get()).isPresent())) {
+      return local;
+    }
+    Item item = copies.areStores() ? Item.STORE : Item.COPY;
+    return local.with(progress(seen.blueprint(), item, own.get().id()));
+  }
+
+  /** What this host has of each life, if that is more than the guest. */
+  default List<KeptCopy> keptCopies() throws IOException {
+    List<KeptCopy> kept = new ArrayList<>();
+    for (Blueprint life : lives()) {
+      Optional<String> disk = list(life, Item.COPY).stream().findFirst();
+      boolean torn = disk.isPresent() && isIncomplete(life, new Copy(host(), disk.get()));
+      KeptCopy copy =
+          new KeptCopy(
+              life,
+              disk.filter(it -> !torn),
+              list(life, Item.STORE).stream().findFirst(),
+              list(life, Item.SAVED).stream().findFirst());
+      if (torn || !copy.isEmpty()) {
+        kept.add(copy);
+      }
+    }
+    return kept;
+  }
 
   /**
    * @param kept empty to delete all

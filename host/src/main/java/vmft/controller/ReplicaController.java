@@ -1,5 +1,8 @@
 package vmft.controller;
 
+import vmft.fleet.ProgressRecord;
+import vmft.fleet.Copies;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -42,6 +45,9 @@ final class ReplicaController {
   /** A host that departs depends on what the others do. */
   private static final Duration DEPARTING_READ = Duration.ofSeconds(1);
 
+  /** Files that go back by less than this are noticed only beside the other copy. */
+  private static final Duration REPORT = Duration.ofMinutes(1);
+
   private static final Duration TICK = Duration.ofMillis(100);
   private static final Duration RETRY = Duration.ofSeconds(1);
 
@@ -75,6 +81,8 @@ final class ReplicaController {
   private long readAt;
   private long renewedAt;
   private long copyRecordedIn;
+  private long reportedIn;
+  private long reportedAt;
   private boolean tidy;
   private ReplicaState state;
   private long stateSince;
@@ -174,11 +182,15 @@ final class ReplicaController {
     boolean renews = couldTakeOver && loop.since(renewedAt).compareTo(RENEWAL) >= 0;
     Duration period = departure() == Departure.NONE ? READ : DEPARTING_READ;
     boolean reads = hasNews || loop.since(readAt).compareTo(period) >= 0;
-    return when(newCopy, () -> changeFiles(() -> files.markComplete(blueprint, copy.orElseThrow())))
+    boolean reports =
+        (couldTakeOver || status.state().isLive())
+            && (status.term() > reportedIn || loop.since(reportedAt).compareTo(REPORT) >= 0);
+    return when(newCopy, () -> changeFiles(() -> markCurrent(status.term())))
         .then(done -> when(renews, () -> recordBackup(status.term())))
         .then(done -> when(newCopy, () -> recordCopy(status.term())))
         .then(done -> when(reads, this::read))
         .then(done -> when(!tidy && (follows || status.state().isLive()), this::deleteOutdated))
+        .then(done -> when(reports, () -> reportProgress(status.term())))
         .recover(
             failure -> {
               hasNews = true; // the replica itself warns of a missing majority
@@ -194,6 +206,48 @@ final class ReplicaController {
     Invariants.check(!stopped, "an ended replica changes no files: id=%s", self.replica());
     changingFiles = loop.run(change);
     return changingFiles;
+  }
+
+  private void markCurrent(long term) throws IOException {
+    replica.markDisk(term);
+    files.markComplete(blueprint, copy.orElseThrow());
+  }
+
+  /** Lets the arbiter tell later whether the files have gone back to an earlier state. */
+  private Promise<Void> reportProgress(long term) {
+    return cluster
+        .read(name)
+        .map(latest -> latest.machine(name))
+        .then(
+            machine -> {
+              Copies copies = machine.copies();
+              Optional<Copy> own = copies.on(files.host());
+              boolean counts =
+                  own.isPresent()
+                      && machine.term() == term
+                      && machine.described().filter(it -> it.blueprint().life().equals(blueprint.life())).isPresent();
+              reportedAt = loop.now();
+              if (!counts) {
+                reportedIn = term;
+                return Promise.done();
+              }
+              Item item = copies.areStores() ? Item.STORE : Item.COPY;
+              return loop.call(() -> files.progress(blueprint, item, own.get().id()))
+                  .then(has -> when(true, () -> report(copies.next(own.get(), has, false), term)));
+            });
+  }
+
+  private Promise<Void> report(Optional<ProgressRecord> news, long term) {
+    return news.map(it -> cluster.write(cluster.records().progress(name, it)))
+        .orElseGet(() -> Promise.of(true))
+        .then(
+            won ->
+                when(
+                    won && term > reportedIn,
+                    () -> {
+                      reportedIn = term;
+                      return changeFiles(() -> files.setRecordedTerm(blueprint, term));
+                    }));
   }
 
   private Promise<Void> recordBackup(long term) {

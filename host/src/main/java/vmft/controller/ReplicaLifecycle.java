@@ -1,5 +1,8 @@
 package vmft.controller;
 
+import vmft.fleet.Fork;
+import java.util.HashSet;
+import java.util.Set;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -122,7 +125,11 @@ public final class ReplicaLifecycle {
   Promise<ReplicaEnd> runWith(MachineController.Runner runner) {
     return context
         .loop()
-        .run(() -> files.remember(blueprint))
+        .run(
+            () -> {
+              SetAside.unlessOlder(context, files, seen, sources());
+              files.remember(blueprint);
+            })
         .then(done -> runner.run(this))
         .handle(
             end -> stopController().then(done -> finish(end)),
@@ -131,6 +138,21 @@ public final class ReplicaLifecycle {
   }
 
   // ---- starting --------------------------------------------------------------------------------
+
+  /** The ids of the files that the replica starts from. */
+  private Set<String> sources() {
+    Set<String> ids = new HashSet<>();
+    if (step instanceof Start start) {
+      start.copy().ifPresent(it -> ids.add(it.id()));
+      if (start.resumes()) {
+        ids.add(seen.machine().holder().replica());
+      }
+    } else if (step instanceof Recover recover) {
+      recover.copy().ifPresent(it -> ids.add(it.id()));
+      ids.add(recover.store().id());
+    }
+    return ids;
+  }
 
   /** Prepares the folder and the machine. Blocks, so the runner calls it outside the loop. */
   public void load(Loader loader) throws IOException {
@@ -196,10 +218,16 @@ public final class ReplicaLifecycle {
         step);
     Reliance reliance = step instanceof Start start ? start.reliance() : Reliance.DESCRIPTION;
     Write claim = cluster.records().claim(seen.machine(), claimant, reliance);
+    // A fork that loses has been recorded by an earlier attempt.
+    Promise<Boolean> forked = Promise.of(true);
+    for (Fork fork : seen.machine().copies().forks(files.host())) {
+      forked = forked.then(won -> cluster.write(cluster.records().fork(name(), fork)));
+    }
     // The machine starts without a store that has failed, and no recovery may wait for that one.
-    return storeFault
+    return forked
+        .then(won -> storeFault
         .map(it -> StoreController.write(cluster, name(), it))
-        .orElseGet(() -> Promise.of(true))
+        .orElseGet(() -> Promise.of(true)))
         .then(
             recorded ->
                 recorded

@@ -204,14 +204,14 @@ public final class Supervisor {
       boolean hasStore = machine.stores().stream().anyMatch(it -> it.host().equals(files.host()));
       return description.wanted() == Description.Wanted.REMOVED
           ? hasFolder
-          : (hasStore || !hasBackup) && (description.detached() || hasFolder);
+          : (hasStore || !hasBackup) && (description.detached() || hasFolder || machine.copies().on(files.host()).isPresent());
     }
 
     private Promise<Void> decide(Observation seen) {
       // In a job, so that a strange record of one machine cannot end the loop for all.
       return loop.call(
               () -> {
-                Inventory local = files.inventory(seen.blueprint(), Optional.empty());
+                Inventory local = files.inventory(seen, Optional.empty());
                 return Map.entry(context.decisions().nextStep(seen, local, false, false), local);
               })
           .then(decided -> act(decided.getKey(), seen, decided.getValue()));
@@ -231,7 +231,7 @@ public final class Supervisor {
         return Promise.done();
       }
       return loop.<Optional<? extends MachineFiles.Lock>>call(
-              () -> files.exists() ? files.lock() : Optional.empty())
+              () -> files.exists() || step instanceof NextStep.Report ? files.lock() : Optional.empty())
           .then(lock -> lock.isEmpty() ? Promise.done() : takeIdleStep(lock.get(), seen, step));
     }
 

@@ -32,6 +32,8 @@ public final class Advice {
       case STORED_ELSEWHERE -> storedOn(name, machine.currentStores());
       case LOST -> lost(machine);
       case NO_CURRENT_COPY -> noCurrentCopy(machine);
+      case UNREPORTED_COPY -> unreported(machine, machine.copies().unreported());
+      case OLDER_COPY -> olderCopy(machine);
       case NO_GUEST ->
           "this host lacks the guest of %s, and waits for one that has it".formatted(name);
     };
@@ -127,10 +129,42 @@ public final class Advice {
         .formatted(hosts.get(0), machine.name(), String.join(",", all));
   }
 
+  static String unreported(MachineRecord machine, List<Copy> silent) {
+    return ("the copy of %s on %s may have come further, so the start waits up to %d s for that host."
+            + " If it is further and returns later, it is set aside")
+        .formatted(machine.name(), hosts(silent, " or "), Copies.PATIENCE.toSeconds());
+  }
+
+  /** For a machine with a current copy that must not start. */
+  static String olderCopy(MachineRecord machine) {
+    List<Copy> furthest = machine.copies().furthest();
+    if (furthest.isEmpty() || machine.copies().needOperator()) {
+      return ("the files of %s on %s are missing or older than they were, as after a restore. Bring"
+              + " the newer ones back. To continue from the older ones instead, type on their host:"
+              + " ./vmft recover %1$s")
+          .formatted(machine.name(), hosts(machine.copies().current(), " and "));
+    }
+    return ("the copy of %s on %s has come furthest, so it starts there. If that host is lost for"
+            + " good, type on the host of the other copy: ./vmft recover %1$s")
+        .formatted(machine.name(), hosts(furthest, " and "));
+  }
+
+  /** For a host that is about to leave. */
+  public static String keptOnlyOn(String host, String name) {
+    return ("%s does not run, and only %s has its data. Before that host goes for good, end its drain,"
+            + " type ./vmft start %1$s, and drain it again")
+        .formatted(name, host);
+  }
+
   static String forgotten(String name) {
     return ("this host has files of %s, which the arbiter does not know. If no replica of it runs,"
-            + " type this on the host that ran it last; the disks of other hosts are then"
-            + " overwritten: ./vmft up %1$s --new")
+            + " type this on the host that ran it last: ./vmft recover %1$s")
+        .formatted(name);
+  }
+
+  static String forgottenMemory(String name) {
+    return ("--new would discard the memory of %s that this host has. To continue it: ./vmft recover"
+            + " %1$s. To boot it instead, add --discard-memory")
         .formatted(name);
   }
 

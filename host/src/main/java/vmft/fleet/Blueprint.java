@@ -16,7 +16,8 @@ import vmft.net.Publication;
 /**
  * What a machine is made of.
  *
- * @param life distinguishes the machine from removed ones of the same name
+ * @param life distinguishes the machine from removed ones of the same name, and from its copies
+ *     that are set aside
  * @param formerLives of the last removed ones, whose files a host may still have
  * @param files names of the guest's files; see {@link vmft.image.GuestFiles#text}
  * @param settings each in the syntax of its option; a missing one has no value
@@ -83,6 +84,10 @@ public record Blueprint(
     Map<Setting, String> changed = new TreeMap<>(settings);
     changed.compute(setting, (key, old) -> value);
     return new Blueprint(life, formerLives, files, changed, chosen);
+  }
+
+  public Blueprint withLife(String other) {
+    return new Blueprint(other, formerLives, files, settings, chosen);
   }
 
   public Storage storage() {

@@ -26,6 +26,12 @@ public sealed interface Change {
   record Boot(Description next, List<Copy> copies, Seed seed, Reliance reliance)
       implements Change {}
 
+  /**
+   * Continue the machine from files on this host: write the next description, then claim a term.
+   * The files get the new life of that description, so the copies on other hosts are set aside.
+   */
+  record Adopt(Description next, KeptCopy copy, Reliance reliance) implements Change {}
+
   /** Nothing can be decided yet; {@code why} is one line for the operator. */
   record Wait(String why) implements Change {}
 

@@ -60,6 +60,18 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
         .toList();
   }
 
+  /** The machines that do not run, and whose memory or current volume only this host has. */
+  public List<String> keptOnlyOn(String host) {
+    return machines.values().stream()
+        .filter(it -> it.described().isPresent() && it.phase() != Holder.Phase.RUNNING)
+        .filter(
+            it ->
+                (it.phase() == Holder.Phase.SAVED && it.holder().host().equals(host))
+                    || it.copies().current().stream().map(Copy::host).toList().equals(List.of(host)))
+        .map(MachineRecord::name)
+        .toList();
+  }
+
   /** The gateways of all hosts that have ever had one; a dead host's may return. */
   public Map<String, HostAndPort> gateways() {
     Map<String, HostAndPort> gateways = new TreeMap<>();

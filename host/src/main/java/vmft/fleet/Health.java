@@ -1,5 +1,6 @@
 package vmft.fleet;
 
+import java.util.function.Predicate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -144,6 +145,10 @@ public record Health(Level level, List<Gap> gaps) {
     if (machine.phase() == Phase.OFF) {
       return new Gap(Kind.POWER, Advice.off(machine));
     }
+    Optional<String> choice = choice(machine, seen.fleet());
+    if (choice.isPresent()) {
+      return new Gap(Kind.REPLICA, choice.get());
+    }
     Optional<Storage> storage = machine.described().map(it -> it.blueprint().storage());
     if (!machine.currentStores().isEmpty() && machine.described().isPresent()) {
       return new Gap(Kind.REPLICA, recovery(machine, seen.fleet()));
@@ -175,6 +180,23 @@ public record Health(Level level, List<Gap> gaps) {
                 .formatted(MachineRecord.LOST.toSeconds(), machine.hostsOfCopies(" or "))
             : "";
     return new Gap(Kind.REPLICA, "it ran on " + machine.holder().host() + next);
+  }
+
+  /** Why the hosts that are up do not start a machine, although they have a current copy. */
+  private static Optional<String> choice(MachineRecord machine, Fleet fleet) {
+    Copies copies = machine.copies();
+    Predicate<Copy> isUp = it -> fleet.host(it.host()).flatMap(HostRecord::present).isPresent();
+    if (copies.current().stream().noneMatch(isUp)) {
+      return Optional.empty();
+    }
+    List<Copy> able = copies.furthest().stream().filter(isUp).toList();
+    if (able.isEmpty() || copies.needOperator()) {
+      return Optional.of(Advice.olderCopy(machine));
+    }
+    List<Copy> silent = copies.unreported().stream().filter(isUp.negate()).toList();
+    return silent.isEmpty() || machine.silence().compareTo(Copies.PATIENCE) >= 0
+        ? Optional.empty()
+        : Optional.of(Advice.unreported(machine, silent));
   }
 
   /** What a machine waits for that is to continue from a store. */

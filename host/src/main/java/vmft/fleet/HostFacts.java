@@ -12,14 +12,20 @@ import vmft.channel.HostAndPort;
  * @param draining whether it gives its machines to other hosts
  * @param freeMiB memory for further replicas, rounded so that it seldom changes
  * @param gateway where replicas connect to the ports that it publishes
+ * @param setAside how many copies of machines it has set aside
  */
 public record HostFacts(
-    boolean votes, boolean witness, boolean draining, long freeMiB, Optional<HostAndPort> gateway) {
+    boolean votes, boolean witness, boolean draining, long freeMiB, Optional<HostAndPort> gateway, long setAside) {
   /** How often a host repeats its record. */
   public static final Duration PERIOD = Duration.ofSeconds(2);
 
   /** A host that has missed about three repetitions counts as dead. */
   public static final Duration DEAD = Duration.ofSeconds(7);
+
+  public HostFacts(
+      boolean votes, boolean witness, boolean draining, long freeMiB, Optional<HostAndPort> gateway) {
+    this(votes, witness, draining, freeMiB, gateway, 0);
+  }
 
   String text() {
     return Fields.of("host")
@@ -28,6 +34,7 @@ public record HostFacts(
         .put("draining", draining)
         .put("free", freeMiB)
         .put("gateway", gateway.map(HostAndPort::toString).orElse(""))
+        .put("aside", setAside == 0 ? "" : setAside)
         .toString();
   }
 
@@ -38,6 +45,7 @@ public record HostFacts(
         fields.flag("witness"),
         fields.flag("draining"),
         fields.number("free"),
-        Fields.address(fields.get("gateway")));
+        Fields.address(fields.get("gateway")),
+ fields.number("aside"));
   }
 }

@@ -9,9 +9,18 @@ import java.util.Set;
  * @param copies ids of its copies of the disk
  * @param savedBy the replica whose memory is saved here; empty if there is none
  * @param hasGuest whether it has all files of the guest
+ * @param progress of its copy among {@link Copies#current}; empty if that has not been measured
  */
 public record Inventory(
-    String host, Set<String> copies, Optional<String> savedBy, boolean hasGuest) {
+    String host, Set<String> copies, Optional<String> savedBy, boolean hasGuest, Optional<Progress> progress) {
+  public Inventory(String host, Set<String> copies, Optional<String> savedBy, boolean hasGuest) {
+    this(host, copies, savedBy, hasGuest, Optional.empty());
+  }
+
+  public Inventory with(Progress measured) {
+    return new Inventory(host, copies, savedBy, hasGuest, Optional.of(measured));
+  }
+
   public static Inventory empty(String host) {
     return new Inventory(host, Set.of(), Optional.empty(), false);
   }

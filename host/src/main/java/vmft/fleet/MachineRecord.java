@@ -16,7 +16,7 @@ import vmft.fleet.StoreRecord.State;
  * @param backup of that term
  * @param silence since the holder or that backup has last repeated its claim
  * @param knownCopies on the present hosts, the newest first
- * @param storeRecords at most one for each host
+ * @param storeRecords at most one for each host, like the next two
  */
 public record MachineRecord(
     String name,
@@ -26,7 +26,9 @@ public record MachineRecord(
     Optional<Backup> backup,
     Duration silence,
     List<KnownCopy> knownCopies,
-    List<StoreRecord> storeRecords) {
+    List<StoreRecord> storeRecords,
+    List<ProgressRecord> progress,
+    List<Fork> forks) {
   /**
    * Replicas repeat their claims every few seconds. After this time without one, both have lost
    * their hosts or the arbiter.
@@ -41,7 +43,7 @@ public record MachineRecord(
         Holder.NOBODY,
         Optional.empty(),
         Duration.ZERO,
-        List.of(),
+        List.of(), List.of(), List.of(),
         List.of());
   }
 
@@ -53,7 +55,7 @@ public record MachineRecord(
   /** The same machine after a claim of this process has won. */
   public MachineRecord claimed(long won, Holder claim) {
     return new MachineRecord(
-        name, description, won, claim, Optional.empty(), Duration.ZERO, knownCopies, storeRecords);
+        name, description, won, claim, Optional.empty(), Duration.ZERO, knownCopies, storeRecords, progress, forks);
   }
 
   /** 0 without a description. */
@@ -81,6 +83,10 @@ public record MachineRecord(
         .filter(
             it -> currentCopies().stream().noneMatch(copy -> copy.host().equals(it.copy().host())))
         .toList();
+  }
+
+  public Copies copies() {
+    return new Copies(this);
   }
 
   /** The stores of the holder and its backup, in this order. */
@@ -134,7 +140,7 @@ public record MachineRecord(
   public MachineRecord watchedFor(Duration time) {
     return time.compareTo(silence) < 0
         ? new MachineRecord(
-            name, description, term, holder, backup, time, knownCopies, storeRecords)
+            name, description, term, holder, backup, time, knownCopies, storeRecords, progress, forks)
         : this;
   }
 }

@@ -34,6 +34,9 @@ public sealed interface NextStep {
   /** A replica has saved the machine here and could not tell the arbiter: do that now. */
   record RecordSaved() implements NextStep {}
 
+  /** Tell the arbiter how far this host's copy has come. */
+  record Report(ProgressRecord record) implements NextStep {}
+
   /** The machine has been removed: delete its files. */
   record CleanUp() implements NextStep {}
 
@@ -76,6 +79,10 @@ public sealed interface NextStep {
     /** The machine lived in the memory of hosts that are silent. */
     LOST,
     NO_CURRENT_COPY,
+    /** The host of the other current copy has not said yet how far that has come. */
+    UNREPORTED_COPY,
+    /** This host's copy is rolled back, or the other one has come further. */
+    OLDER_COPY,
     NO_GUEST
   }
 
@@ -111,11 +118,17 @@ public sealed interface NextStep {
     if (description.wanted() == Wanted.REMOVED) {
       return new CleanUp();
     }
-    if (machine.phase() == Phase.OFF) {
-      return new Wait(Reason.OFF);
-    }
     if (machine.phase() == Phase.RUNNING && here.hasMemoryOf(machine)) {
       return new RecordSaved();
+    }
+    Copies copies = machine.copies();
+    Optional<ProgressRecord> news =
+        copies.on(here.host()).flatMap(own -> here.progress().flatMap(it -> copies.next(own, it, true)));
+    if (news.isPresent()) {
+      return new Report(news.get());
+    }
+    if (machine.phase() == Phase.OFF) {
+      return new Wait(Reason.OFF);
     }
     if (description.wanted() == Wanted.STOPPED) {
       return new Wait(Reason.STOPPED);
@@ -159,7 +172,7 @@ public sealed interface NextStep {
   /** Whether this host may have to act within seconds. */
   default boolean isPending() {
     return this instanceof Wait wait
-        && (wait.reason() == Reason.NO_ANSWER || wait.reason() == Reason.TURN);
+        && (wait.reason() == Reason.NO_ANSWER || wait.reason() == Reason.TURN || wait.reason() == Reason.UNREPORTED_COPY);
   }
 
   /** The machine runs elsewhere. */
@@ -198,13 +211,29 @@ public sealed interface NextStep {
     if (!here.hasGuest()) {
       return new Wait(Reason.NO_GUEST);
     }
-    // The holder's host comes first, so that usually only one host does the work.
-    Copy first = machine.currentStores().get(0);
+    Optional<NextStep> wait = compare(machine, store.get());
+    if (wait.isPresent()) {
+      return wait.get();
+    }
+    // Of equal stores the holder's comes first, so that usually only one host does the work.
+    Copy first = machine.copies().furthest().get(0);
     boolean hasLead = !first.equals(store.get()) && machine.faultOf(first).isEmpty();
     boolean isUp = fleet.host(first.host()).flatMap(HostRecord::present).isPresent();
     return hasLead && machine.silence().compareTo(isUp ? RECOVERY : TURN) < 0
         ? new Wait(Reason.TURN)
         : new Recover(store.get(), copy);
+  }
+
+  /** Empty if the machine may start from this current copy. */
+  private static Optional<NextStep> compare(MachineRecord machine, Copy own) {
+    Copies copies = machine.copies();
+    if (!copies.furthest().contains(own)) {
+      return Optional.of(new Wait(Reason.OLDER_COPY));
+    }
+    boolean waits =
+        machine.silence().compareTo(Copies.PATIENCE) < 0
+            && copies.unreported().stream().anyMatch(it -> !it.equals(own));
+    return waits ? Optional.of(new Wait(Reason.UNREPORTED_COPY)) : Optional.empty();
   }
 
   /** No replica answers. */
@@ -229,6 +258,10 @@ public sealed interface NextStep {
     }
     if (!here.hasGuest()) {
       return new Wait(Reason.NO_GUEST);
+    }
+    Optional<NextStep> wait = machine.copies().on(here.host()).flatMap(it -> compare(machine, it));
+    if (wait.isPresent()) {
+      return wait.get();
     }
     // The holder's host comes first, because it may have saved the memory.
     if (restart && !machine.holder().host().equals(here.host()) && !machine.isLost(TURN)) {

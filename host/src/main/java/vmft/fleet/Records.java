@@ -1,5 +1,6 @@
 package vmft.fleet;
 
+import java.util.function.BiFunction;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.time.Duration;
@@ -40,6 +41,8 @@ import vmft.tls.Hosts.Host;
  * NAME+backup         term      {@link Backup}
  * NAME+copy/CHECKSUM  term      {@link KnownCopy} of the host with that checksum
  * NAME+store/CHECKSUM version   {@link StoreRecord} of the host with that checksum
+ * NAME+has/CHECKSUM   version   {@link ProgressRecord} of the host with that checksum
+ * NAME+fork/CHECKSUM  term      {@link Fork} that has left that host's copy behind
  * NAME+want           version   {@link Description}, with the digest of its blueprint
  * ~host/HOST          version   {@link HostFacts}
  * ~~text/DIGEST/PART  1         a part of a {@link Blueprint}: JSON in Base64
@@ -56,6 +59,8 @@ public final class Records {
   private static final String BACKUP = "+backup";
   private static final String COPY = "+copy/";
   private static final String STORE = "+store/";
+  private static final String HAS = "+has/";
+  private static final String FORK = "+fork/";
   private static final String WANT = "+want";
   private static final String TEXT = "~~text/";
   private static final int PART_CHARACTERS = 250;
@@ -165,6 +170,16 @@ public final class Records {
     return new Write(version, next.text(), List.of());
   }
 
+  public Write progress(String machine, ProgressRecord next) {
+    Term version = new Term(key(machine + HAS + hostOf(next.copy())), next.version());
+    return new Write(version, next.text(), List.of());
+  }
+
+  public Write fork(String machine, Fork fork) {
+    Term term = new Term(key(machine + FORK + hostOf(fork.left())), fork.term());
+    return new Write(term, fork.text(), List.of());
+  }
+
   private static String hostOf(Copy copy) {
     return Integer.toHexString(Checksum.of(copy.host().getBytes(UTF_8)));
   }
@@ -264,7 +279,7 @@ public final class Records {
           Holder.NOBODY,
           Optional.empty(),
           Duration.ZERO,
-          List.of(),
+          List.of(), List.of(), List.of(),
           List.of());
     }
     Optional<Winner> backup =
@@ -276,14 +291,22 @@ public final class Records {
         Holder.parse(held.claim().claimant(), address -> nameOf(address, members)),
         backup.map(it -> Backup.parse(it.claim().claimant())),
         Collections.min(List.of(held.silence(), backup.orElse(held).silence())),
-        byKey.subMap(name + COPY, name + COPY + "~").values().stream()
-            .flatMap(it -> KnownCopy.parse(it.claim().claimant(), numberOf(it)).stream())
+        parseAll(byKey, name + COPY, KnownCopy::parse).stream()
             .filter(it -> members.stream().anyMatch(host -> host.name().equals(it.copy().host())))
             .sorted(Comparator.comparingLong(KnownCopy::term).reversed())
             .toList(),
-        byKey.subMap(name + STORE, name + STORE + "~").values().stream()
-            .flatMap(it -> StoreRecord.parse(it.claim().claimant(), numberOf(it)).stream())
-            .toList());
+        parseAll(byKey, name + STORE, StoreRecord::parse),
+        parseAll(byKey, name + HAS, ProgressRecord::parse),
+        parseAll(byKey, name + FORK, Fork::parse));
+  }
+
+  private static <T> List<T> parseAll(
+      NavigableMap<String, Winner> byKey,
+      String prefix,
+      BiFunction<String, Long, Optional<T>> parser) {
+    return byKey.subMap(prefix, prefix + "~").values().stream()
+        .flatMap(it -> parser.apply(it.claim().claimant(), numberOf(it)).stream())
+        .toList();
   }
 
   private static Optional<Description> description(

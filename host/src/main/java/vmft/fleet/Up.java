@@ -21,6 +21,7 @@ import vmft.fleet.Records.Reliance;
  *
  * @param machine {@linkplain MachineRecord#watchedFor as long as this command has watched it}
  * @param watched how long that is
+ * @param hasMemory whether this host has a store or saved memory of the machine
  * @param answers whether the holder answers
  * @param inherited what the machine was like before the arbiter had its description: from the
  *     holder if that answers, else from this host's files
@@ -32,6 +33,7 @@ public record Up(
     boolean answers,
     Optional<Blueprint> inherited,
     Inventory here,
+    boolean hasMemory,
     Wish wish) {
   /** A host that has missed more removals than this keeps the files of the oldest ones. */
   private static final int MAX_FORMER_LIVES = 8;
@@ -96,6 +98,9 @@ public record Up(
     }
     if (running && (answers || !machine.isLost(Duration.ZERO))) {
       return new Wait(Advice.noAnswer(machine));
+    }
+    if (wish.anew() && hasMemory && !wish.discardsMemory()) {
+      return new Refuse(Advice.forgottenMemory(name()));
     }
     if (machine.term() == 0 && (!wish.anew() || watched.compareTo(MachineRecord.LOST) < 0)) {
       return new Wait(Advice.forgotten(name()));

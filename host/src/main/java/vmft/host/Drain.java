@@ -1,5 +1,6 @@
 package vmft.host;
 
+import vmft.fleet.Advice;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -68,6 +69,9 @@ public final class Drain {
           "Waiting for %s to leave this host; ./vmft status says more."
               .formatted(String.join(", ", left)));
       if (left.isEmpty() && fleet.host(hosts.self()).filter(it -> !it.isDraining()).isEmpty()) {
+        for (String name : fleet.keptOnlyOn(hosts.self())) {
+          progress.accept("WARNING: " + Advice.keptOnlyOn(hosts.self(), name));
+        }
         return;
       }
       fleet = registry.read();

@@ -1,5 +1,6 @@
 package vmft.host;
 
+import vmft.up.SetAsideCopy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,6 +38,9 @@ final class HostLoop implements HostController.Host, AutoCloseable {
   /** Free memory is reported in steps, so that the record seldom changes. */
   private static final long MEMORY_STEP_MIB = 128;
 
+  /** Between two searches for copies that are set aside. */
+  private static final long COUNT_NANOS = TimeUnit.SECONDS.toNanos(15);
+
   private final Registry registry;
   private final boolean witness;
   private final BooleanSupplier votes;
@@ -46,6 +50,12 @@ final class HostLoop implements HostController.Host, AutoCloseable {
 
   private final ExecutorService threads =
       Executors.newCachedThreadPool(Daemon.threads("host-loop"));
+
+  /** Null before the first read. */
+  private volatile Fleet latest;
+
+  private long setAside;
+  private long countedAt = System.nanoTime() - COUNT_NANOS;
 
   /** The last read that the gateways have not seen. */
   private final BlockingQueue<Fleet> unpublished = new ArrayBlockingQueue<>(1);
@@ -109,11 +119,26 @@ final class HostLoop implements HostController.Host, AutoCloseable {
         witness,
         Drain.isOn(registry.hosts()),
         freeMiB(),
-        gateways.map(Gateways::address));
+        gateways.map(Gateways::address),
+        setAside());
+  }
+
+  private synchronized long setAside() {
+    Fleet fleet = latest;
+    if (fleet != null && System.nanoTime() - countedAt >= COUNT_NANOS) {
+      countedAt = System.nanoTime();
+      try {
+        setAside = SetAsideCopy.all(registry.hosts(), fleet).size();
+      } catch (IOException e) {
+        // the supervisor names a folder that cannot be read
+      }
+    }
+    return setAside;
   }
 
   @Override
   public void publish(Fleet fleet) {
+    latest = fleet;
     unpublished.clear();
     unpublished.add(fleet);
   }

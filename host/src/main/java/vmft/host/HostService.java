@@ -1,5 +1,6 @@
 package vmft.host;
 
+import vmft.fleet.Advice;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -190,6 +191,10 @@ public record HostService(
         throw VmftException.badInput(
             "%s is up, and has %s; type there first: ./vmft host drain",
             name, String.join(", ", machines));
+      }
+      List<String> resting = fleet.keptOnlyOn(name);
+      if (!resting.isEmpty() && registry.voting(fleet).contains(name)) {
+        throw VmftException.badInput(Advice.keptOnlyOn(name, resting.get(0)));
       }
     } catch (IOException e) {
       // the removal itself says what is possible then

@@ -1,5 +1,6 @@
 package vmft.run;
 
+import java.io.IOException;
 import java.util.Optional;
 import vmft.disk.FileDiskLink;
 import vmft.event.EventSink;
@@ -23,6 +24,9 @@ public interface DiskAttachment extends AutoCloseable {
 
   /** Lets the replica claim a shared disk itself, once its backup has accepted the machine. */
   default void beginOncePaired() {}
+
+  /** Lets a volume note that it is current in a term. Blocks. */
+  default void onCurrentIn(long term) throws IOException {}
 
   /** The disk, if it is a volume. */
   default Optional<StoredVolume> forStore() {

@@ -45,6 +45,9 @@ public final class Volume implements DiskAttachment {
   /** Used instead of {@link #link} by a joining backup; otherwise null. */
   private CopyingDiskLink copy;
 
+  /** Null unless a host keeps the volume. */
+  private ProgressFile progress;
+
   private volatile EventSink events = event -> {};
 
   /**
@@ -137,6 +140,20 @@ public final class Volume implements DiskAttachment {
     return new RemoteDisk(RemoteDisk.Use.SEPARATE, bytes, true, NAME);
   }
 
+  /** Notes each flush in a file, and closes that with the volume. */
+  public Volume keep(ProgressFile file) {
+    progress = file;
+    link.afterFlush(file::onFlushed);
+    return this;
+  }
+
+  @Override
+  public void onCurrentIn(long term) throws IOException {
+    if (progress != null) {
+      progress.onTerm(term);
+    }
+  }
+
   /** Describes the disk for the machine's configuration. */
   public RemoteDisk kind() {
     return kind;
@@ -186,8 +203,10 @@ public final class Volume implements DiskAttachment {
       copy.close();
     }
     server.close();
-    try {
+    try (ProgressFile last = progress) {
       link.close();
+    } catch (IOException e) {
+      throw new VmftException(Failure.FAILED, "cannot close the volume: " + e.getMessage(), e);
     } catch (UncheckedIOException e) {
       throw new VmftException(
           Failure.FAILED, "cannot flush the volume: " + e.getCause().getMessage(), e);

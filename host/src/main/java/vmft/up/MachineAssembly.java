@@ -1,5 +1,6 @@
 package vmft.up;
 
+import vmft.run.ProgressFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,6 +38,7 @@ import vmft.trace.TraceHeader;
  * connects it to its disk.
  *
  * @param id with its key
+ * @param term that a start claims
  * @param address of this host
  * @param ownDisk this host's separate disk
  */
@@ -44,6 +46,7 @@ record MachineAssembly(
     MachineFolder folder,
     Blueprint blueprint,
     MachineId id,
+    long term,
     String address,
     Optional<RemoteDiskArgument> ownDisk,
     TlsSettings tls) {
@@ -140,7 +143,7 @@ record MachineAssembly(
       if (Files.size(image) < blueprint.volume().get().bytes()) {
         DurableFile.resize(image, blueprint.volume().get().bytes());
       }
-      Volume volume = Volume.open(image, Ports.forService(address), tls);
+      Volume volume = Volume.open(image, Ports.forService(address), tls).keep(new ProgressFile(folder.progress(blueprint, copy.get().id()), term));
       return new Disk(volume, Optional.of(volume.kind()), volume.uri().toString());
     }
     if (blueprint.hasSeparateDisks()) {
@@ -192,7 +195,7 @@ record MachineAssembly(
             offer.diskFor(offered.live(), "./vmft certs"),
             offer.separateDisk().get(),
             Ports.forService(address),
-            tls);
+            tls).keep(new ProgressFile(folder.progress(blueprint, copy.get().id()), 0));
     return new Disk(volume, offer.separateDisk(), volume.uri().toString());
   }
 

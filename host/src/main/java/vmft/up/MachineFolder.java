@@ -1,5 +1,12 @@
 package vmft.up;
 
+import vmft.store.StoreException;
+import vmft.store.StoreEnd;
+import vmft.run.ProgressFile;
+import vmft.fleet.Records;
+import vmft.fleet.Progress;
+import java.nio.charset.CharacterCodingException;
+import java.util.Map;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
@@ -28,8 +35,8 @@ import vmft.store.StoreFolder;
 import vmft.tls.Hosts;
 
 /**
- * What this host keeps of one machine. Nothing here decides: the arbiter says which copy is current
- * and whose saved memory counts.
+ * What this host keeps of one machine. Nothing here decides. Files of another life than the
+ * machine's present one are set aside.
  *
  * <pre>
  * lock                    held by the process that runs the replica, or is about to
@@ -37,8 +44,11 @@ import vmft.tls.Hosts;
  * replica.log             of the processes that vmft host starts
  * crash-report-HOST       where the JVM of the last process reports a crash
  * no-windows              since windows may have crashed a process
+ * LIFE/blueprint.json     lets an operator continue a life that is set aside
+ * LIFE/term               the last one that the arbiter has heard of from this host
  * LIFE/guest/SHA256       the guest's files
  * LIFE/copy-ID/disk.img   the volume; for a separate disk, the file "server" has its address
+ * LIFE/copy-ID/progress   how far the volume has come
  * LIFE/copy-ID/incomplete while a new backup overwrites the copy
  * LIFE/store-ID/          the store of a durable machine
  * LIFE/saved-REPLICA.vm   the memory of a stopped machine
@@ -52,6 +62,7 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
   private static final String SNAPSHOT = ".vm";
   private static final String SERVER = "server";
   private static final String INCOMPLETE = "incomplete";
+  private static final String BLUEPRINT = "blueprint.json";
   private static final long MAX_LOG_BYTES = 1 << 20;
 
   /** Several hosts may share a user's folder, as on one computer. */
@@ -76,17 +87,26 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
 
   static List<String> withStores(String host, Path folderOfHost) throws IOException {
     List<String> found = new ArrayList<>();
-    try (DirectoryStream<Path> all = Files.newDirectoryStream(folderOfHost, MACHINE + "?*")) {
-      for (Path path : all) {
-        MachineFolder folder = new MachineFolder(host, path);
-        Optional<Blueprint> last =
-            Files.exists(folder.log()) ? folder.remembered() : Optional.empty();
-        if (last.isPresent() && folder.lastStore(last.get()).isPresent()) {
-          found.add(path.getFileName().toString().substring(MACHINE.length()));
-        }
+    for (String name : names(folderOfHost)) {
+      MachineFolder folder = new MachineFolder(host, folderOfHost.resolve(MACHINE + name));
+      Optional<Blueprint> last = Files.exists(folder.log()) ? folder.remembered() : Optional.empty();
+      if (last.isPresent() && folder.lastStore(last.get()).isPresent()) {
+        found.add(name);
       }
     }
     return found;
+  }
+
+  /** Of all machines that have a folder here. */
+  static List<String> names(Hosts hosts) throws IOException {
+    return names(ofHost(hosts));
+  }
+
+  private static List<String> names(Path folderOfHost) throws IOException {
+    return names(folderOfHost, MACHINE, "").stream()
+        .filter(Records.MACHINE_NAME.asMatchPredicate())
+        .sorted()
+        .toList();
   }
 
   /** An id for a life, a copy or a replica. */
@@ -182,9 +202,13 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
     };
   }
 
-  /** What stands between a prefix and a suffix in the names of files, the newest first. */
   private List<String> names(Blueprint blueprint, String prefix, String suffix) throws IOException {
-    try (Stream<Path> files = Files.list(life(blueprint))) {
+    return names(life(blueprint), prefix, suffix);
+  }
+
+  /** What stands between a prefix and a suffix in the names of files, the newest first. */
+  private static List<String> names(Path folder, String prefix, String suffix) throws IOException {
+    try (Stream<Path> files = Files.list(folder)) {
       return files
           .sorted(Comparator.comparingLong((Path it) -> it.toFile().lastModified()).reversed())
           .map(file -> file.getFileName().toString())
@@ -196,7 +220,7 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
     }
   }
 
-  private Path life(Blueprint blueprint) {
+  Path life(Blueprint blueprint) {
     return path.resolve(blueprint.life());
   }
 
@@ -212,6 +236,10 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
 
   public Path volume(Blueprint blueprint, String copy) {
     return copy(blueprint, copy).resolve("disk.img");
+  }
+
+  Path progress(Blueprint blueprint, String copy) {
+    return copy(blueprint, copy).resolve("progress");
   }
 
   Optional<String> server(Blueprint blueprint, String copy) throws IOException {
@@ -247,6 +275,7 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
     Copy copy = new Copy(host, newId());
     DurableFile.rename(copy(blueprint, id), copy(blueprint, copy.id()));
     DurableFile.replace(copy(blueprint, copy.id()).resolve(INCOMPLETE), new byte[0]);
+    Files.deleteIfExists(progress(blueprint, copy.id()));
     return copy;
   }
 
@@ -292,6 +321,68 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
     return names(blueprint, COPY, "").stream().findFirst().map(id -> volume(blueprint, id));
   }
 
+  // ---- how far the files have come -------------------------------------------------------------
+
+  @Override
+  public Progress progress(Blueprint blueprint, Item item, String id) throws IOException {
+    if (item == Item.COPY) {
+      return ProgressFile.read(progress(blueprint, id));
+    }
+    try {
+      return new Progress(0, StoreEnd.count(store(blueprint, id)));
+    } catch (StoreException e) {
+      return Progress.NONE; // a recovery says what is wrong with it
+    }
+  }
+
+  @Override
+  public long recordedTerm(Blueprint blueprint) throws IOException {
+    try {
+      return Long.parseLong(Files.readString(life(blueprint).resolve("term")).strip());
+    } catch (NoSuchFileException e) {
+      return 0;
+    } catch (NumberFormatException | CharacterCodingException e) {
+      return Long.MAX_VALUE; // proves nothing
+    }
+  }
+
+  @Override
+  public void setRecordedTerm(Blueprint blueprint, long term) throws IOException {
+    DurableFile.replace(life(blueprint).resolve("term"), (term + "\n").getBytes(UTF_8));
+  }
+
+  // ---- setting aside ---------------------------------------------------------------------------
+
+  @Override
+  public List<Blueprint> lives() throws IOException {
+    List<Blueprint> lives = new ArrayList<>();
+    Optional<Blueprint> last = remembered();
+    for (String life : names(path, "", "")) {
+      if (Files.isDirectory(path.resolve(life))) {
+        read(path.resolve(life).resolve(BLUEPRINT))
+            .or(() -> last)
+            .filter(it -> it.life().equals(life))
+            .ifPresent(lives::add);
+      }
+    }
+    return lives;
+  }
+
+  @Override
+  public void move(Blueprint from, Blueprint to, Map<Item, List<String>> moved) throws IOException {
+    DurableFile.createFolders(guest(to), DurableFile.PRIVATE_FOLDER);
+    for (String file : names(guest(from), "", "")) {
+      DurableFile.share(guest(from).resolve(file), guest(to).resolve(file));
+    }
+    write(life(to).resolve(BLUEPRINT), to);
+    for (Item item : Item.values()) {
+      for (String id : moved.getOrDefault(item, List.of())) {
+        DurableFile.rename(path(from, item, id), path(to, item, id));
+      }
+    }
+    DurableFile.syncName(guest(from));
+  }
+
   // ---- cleaning up -----------------------------------------------------------------------------
 
   @Override
@@ -310,23 +401,37 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
   // ---- the blueprint ---------------------------------------------------------------------------
 
   private Path blueprintFile() {
-    return path.resolve("blueprint.json");
+    return path.resolve(BLUEPRINT);
   }
 
   @Override
   public Optional<Blueprint> remembered() throws IOException {
+    return read(blueprintFile());
+  }
+
+  @Override
+  public void remember(Blueprint blueprint) throws IOException {
+    // Older releases keep no blueprint in the folder of a life.
+    Optional<Blueprint> former = remembered().filter(it -> Files.isDirectory(life(it)));
+    if (former.isPresent() && !former.get().life().equals(blueprint.life())) {
+      write(life(former.get()).resolve(BLUEPRINT), former.get());
+    }
+    DurableFile.createFolders(life(blueprint), DurableFile.PRIVATE_FOLDER);
+    write(life(blueprint).resolve(BLUEPRINT), blueprint);
+    write(blueprintFile(), blueprint);
+  }
+
+  private static Optional<Blueprint> read(Path file) throws IOException {
     try {
-      return Blueprint.parse(Files.readString(blueprintFile()));
+      return Blueprint.parse(Files.readString(file));
     } catch (NoSuchFileException e) {
       return Optional.empty();
     }
   }
 
-  @Override
-  public void remember(Blueprint blueprint) throws IOException {
-    if (!remembered().equals(Optional.of(blueprint))) {
-      DurableFile.replace(
-          blueprintFile(), Json.pretty(blueprint).getBytes(UTF_8), DurableFile.PRIVATE);
+  private static void write(Path file, Blueprint blueprint) throws IOException {
+    if (!read(file).equals(Optional.of(blueprint))) {
+      DurableFile.replace(file, Json.pretty(blueprint).getBytes(UTF_8), DurableFile.PRIVATE);
     }
   }
 }

@@ -128,9 +128,10 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
   @Override
   public PreparedMachine prepare() {
     MachineId machine = hosts.machine(name());
+    long term = lifecycle.seen().machine().term() + 1;
     assembly =
         new MachineAssembly(
-            folder, blueprint, machine, ThisHost.address(hosts), assignment.ownDisk(), tls);
+            folder, blueprint, machine, term, ThisHost.address(hosts), assignment.ownDisk(), tls);
     try {
       lifecycle.load(this);
     } catch (IOException e) {
@@ -138,7 +139,7 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
     }
     return lifecycle.step() instanceof Join
         ? prepared
-        : prepared.in(new Term(machine, lifecycle.seen().machine().term() + 1));
+        : prepared.in(new Term(machine, term));
   }
 
   @Override

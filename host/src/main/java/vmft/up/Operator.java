@@ -1,5 +1,6 @@
 package vmft.up;
 
+import vmft.fleet.Adoption;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -53,6 +54,11 @@ public record Operator(Registry registry, TlsSettings tls, String name, Consumer
   public void change(BiFunction<MachineRecord, Boolean, Change> decision)
       throws InterruptedException {
     run(new Sources(GuestFiles.NONE, null, Optional.empty()), command -> command.change(decision));
+  }
+
+  /** See {@link MachineCommand#recover}. */
+  public void recover(Adoption.Request request) throws InterruptedException {
+    run(new Sources(GuestFiles.NONE, null, Optional.empty()), command -> command.recover(request));
   }
 
   private void run(Sources sources, Function<MachineCommand, Promise<Change>> verb)

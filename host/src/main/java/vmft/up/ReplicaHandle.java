@@ -77,6 +77,11 @@ final class ReplicaHandle implements LocalReplica {
   }
 
   @Override
+  public void markDisk(long term) throws IOException {
+    with.prepared().disk().onCurrentIn(term);
+  }
+
+  @Override
   public void useGateways(Fleet fleet) {
     cable.ifPresent(it -> connect(it, fleet));
   }

@@ -124,7 +124,7 @@ public record ServiceOperator(
                 seen.watched(),
                 false,
                 Optional.empty(),
-                folder.inventory(old, Optional.empty()),
+                folder.inventory(old, Optional.empty()), false,
                 booting)
             .change();
     if (!(change instanceof Change.Boot boot)) {

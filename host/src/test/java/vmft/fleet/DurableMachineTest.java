@@ -34,6 +34,16 @@ class DurableMachineTest {
     return at.write(at.records.backup(Situation.NAME, at.machine().term(), backup));
   }
 
+  /** Both hosts have said that their stores have come equally far. */
+  private static Situation reported(Situation at) {
+    for (Copy store : List.of(ON_A, ON_B)) {
+      ProgressRecord report =
+          at.machine().copies().next(store, new Progress(0, 9), true).orElseThrow();
+      at.write(at.records.progress(Situation.NAME, report));
+    }
+    return at;
+  }
+
   private static Situation with(Situation at, Copy store, State state) {
     return at.write(
         at.records.store(Situation.NAME, at.machine().nextRecord(store, state, "disk; full")));
@@ -62,7 +72,7 @@ class DurableMachineTest {
 
   @Test
   void holdersHostRecoversAtOnceAndTheBackupsHostAfterItsTurn() {
-    Situation at = durable(Map.of());
+    Situation at = reported(durable(Map.of()));
 
     assertThat(at.step(having(ON_A))).isEqualTo(new Recover(ON_A, Optional.empty()));
     assertThat(at.passes(19).step(having(ON_B))).isEqualTo(new Wait(Reason.TURN));
@@ -80,7 +90,7 @@ class DurableMachineTest {
 
   @Test
   void lapsedStoreIsNotRecoveredUntilItIsKeptAgain() {
-    Situation at = with(durable(Map.of()), ON_A, State.LAPSED);
+    Situation at = with(reported(durable(Map.of())), ON_A, State.LAPSED);
 
     assertThat(at.step(having(ON_A))).isEqualTo(new Wait(Reason.STORED_ELSEWHERE));
     assertThat(at.step(having(ON_B))).isInstanceOf(Recover.class);

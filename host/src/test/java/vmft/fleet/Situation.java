@@ -182,7 +182,7 @@ public final class Situation {
 
   Change up(Inventory here, boolean answers, Wish wish) {
     MachineRecord machine = machine();
-    return new Up(fleet(), machine, machine.silence(), answers, Optional.empty(), here, wish)
+    return new Up(fleet(), machine, machine.silence(), answers, Optional.empty(), here, false, wish)
         .change();
   }
 }

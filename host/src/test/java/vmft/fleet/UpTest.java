@@ -184,6 +184,7 @@ class UpTest {
             false,
             Optional.of(separate),
             Situation.here("a"),
+ false,
             wish)
         .change();
   }

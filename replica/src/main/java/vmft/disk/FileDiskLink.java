@@ -27,6 +27,12 @@ public final class FileDiskLink implements DiskLink, AutoCloseable {
   /** Longer than a flush takes on a busy disk. */
   private static final long HANG_SECONDS = 10;
 
+  /** Runs after a flush, and before its answer. */
+  @FunctionalInterface
+  public interface FlushListener {
+    void onFlushed(long request) throws IOException;
+  }
+
   private final BlockStore store;
   private final ExecutorService worker = Executors.newSingleThreadExecutor(Daemon.threads("disk"));
 
@@ -34,6 +40,7 @@ public final class FileDiskLink implements DiskLink, AutoCloseable {
   private final AtomicInteger passedOn = new AtomicInteger();
 
   private volatile Listener listener;
+  private volatile FlushListener afterFlush = request -> {};
   private volatile boolean machineSaved;
   private final FailedRequests failures = new FailedRequests();
 
@@ -50,6 +57,10 @@ public final class FileDiskLink implements DiskLink, AutoCloseable {
   /** Sets the listener that receives one line for each fault. */
   public void onFault(Consumer<String> to) {
     failures.reportTo(to);
+  }
+
+  public void afterFlush(FlushListener to) {
+    afterFlush = to;
   }
 
   /** Why the disk does not serve the guest now, in one line. */
@@ -118,7 +129,10 @@ public final class FileDiskLink implements DiskLink, AutoCloseable {
     switch (request.operation()) {
       case READ -> store.read(offset, ByteBuffer.wrap(data));
       case WRITE -> store.write(offset, ByteBuffer.wrap(request.data()));
-      case FLUSH -> store.flush();
+      case FLUSH -> {
+ store.flush();
+ afterFlush.onFlushed(request.number());
+ }
       case DISCARD -> store.trim(offset, length);
       case WRITE_ZEROES -> store.writeZeroes(offset, length, false);
       case WRITE_ZEROES_AND_UNMAP -> store.writeZeroes(offset, length, true);

@@ -37,6 +37,9 @@ public final class GuestRun {
   /** How often each client has been told that its counter went up. */
   private final long[] confirmed = new long[CLIENTS];
 
+  /** Whether it has continued from an earlier state, because no further one was known. */
+  private boolean rewound;
+
   /**
    * @param volume null without one
    */
@@ -75,7 +78,7 @@ public final class GuestRun {
     log.count(Figure.OUTPUTS);
     SimGuest.Stamp first = released.putIfAbsent(stamp.index(), stamp);
     Violation.unless(
-        first == null || first.equals(stamp),
+        rewound || first == null || first.equals(stamp),
         "outputs continue the history that clients have seen",
         () -> "%s after %s".formatted(stamp, first));
     if (output.kind() == OutputKind.FRAME) {
@@ -84,6 +87,10 @@ public final class GuestRun {
   }
 
   private void onReply(ReplyFrame reply) {
+    if (rewound) {
+      confirmed[reply.client()]++;
+      return;
+    }
     Violation.unless(
         reply.value() == reply.sequence() + 1, "every confirmed write is there", reply::toString);
     if (reply.sequence() == confirmed[reply.client()]) {
@@ -92,16 +99,18 @@ public final class GuestRun {
     }
   }
 
-  /** A replica has won the right to continue this run from a store or a file. */
-  public void onContinued(String host, StorableMachine machine) {
-    log.count(Figure.RECOVERIES);
-    if (!released.isEmpty()) {
-      SimGuest.Stamp last = released.lastEntry().getValue();
-      List<SimGuest.Stamp> own = machine.stamps;
-      Violation.unless(
-          own.size() > last.index() && own.get((int) last.index()).equals(last),
-          "a recovered machine has produced every output that has left",
-          () -> "%s has %d outputs, without %s".formatted(host, own.size(), last));
+  /** Whether a machine has produced every output that has left. */
+  public boolean isCompleteIn(StorableMachine machine) {
+    if (rewound || released.isEmpty()) {
+      return true;
     }
+    SimGuest.Stamp last = released.lastEntry().getValue();
+    List<SimGuest.Stamp> own = machine.stamps;
+    return own.size() > last.index() && own.get((int) last.index()).equals(last);
+  }
+
+  /** Ends the checks of what clients see. */
+  public void rewind() {
+    rewound = true;
   }
 }

@@ -175,6 +175,25 @@ public final class SimFiles implements StoreFiles {
 
   // ---- faults ----------------------------------------------------------------------------------
 
+  /** What a backup of the folder has. */
+  public SimFiles copy() {
+    SimFiles copy = new SimFiles(random.fork(), onAccess, full, bug);
+    files.forEach(
+        (name, file) -> {
+          File same = new File();
+          same.content = file.content.clone();
+          same.length = file.length;
+          same.synced = file.length;
+          same.size = file.size;
+          same.syncedSize = file.size;
+          same.attested = file.attested;
+          copy.files.put(name, same);
+        });
+    copy.durable = new TreeMap<>(copy.files);
+    copy.damaged = damaged;
+    return copy;
+  }
+
   /** Returns whether a file was torn. */
   public boolean losePower() {
     NavigableMap<String, File> all = new TreeMap<>(durable);

@@ -56,6 +56,14 @@ public final class SimVolume implements StoredVolume {
     }
   }
 
+  /** What a backup of the image has. */
+  public SimVolume copy() {
+    SimVolume copy = new SimVolume(onAccess, bug);
+    copy.copy(this);
+    copy.storage.makeDurable(copy.storage.mark());
+    return copy;
+  }
+
   BlockContent[] blocks() {
     return IntStream.range(0, SimStorage.BLOCKS)
         .mapToObj(storage::read)

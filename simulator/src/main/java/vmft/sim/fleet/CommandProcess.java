@@ -1,5 +1,6 @@
 package vmft.sim.fleet;
 
+import vmft.fleet.Adoption;
 import static vmft.sim.EventQueue.SECOND;
 
 import java.io.IOException;
@@ -26,6 +27,8 @@ final class CommandProcess extends Task implements MachineCommand.Inputs {
 
   /** The first copy of the last boot that it has prepared; null if that keeps the current ones. */
   Disk seed;
+
+  boolean recovers;
 
   private final Folder folder;
   private final MachineCommand command;
@@ -62,6 +65,15 @@ final class CommandProcess extends Task implements MachineCommand.Inputs {
     world.tell(node, "types:", verb, machine, discards ? "--discard" : "");
     Wish consent = new Wish(Map.of(), Optional.empty(), false, false, discards, Set.of(), false);
     new CommandProcess(world, node, machine, consent).run(it -> it.change(decision), () -> {});
+  }
+
+  static void recover(World world, Node node, String machine, boolean discardsMemory) {
+    world.tell(node, "types: recover", machine, discardsMemory ? "--discard-memory" : "");
+    Wish consent = new Wish(Map.of(), Optional.empty(), false, false, true, Set.of(), false);
+    CommandProcess process = new CommandProcess(world, node, machine, consent);
+    process.recovers = true;
+    Adoption.Request request = new Adoption.Request(Optional.empty(), discardsMemory);
+    process.run(it -> it.recover(request), () -> {});
   }
 
   private void run(Function<MachineCommand, Promise<Change>> verb, Runnable then) {

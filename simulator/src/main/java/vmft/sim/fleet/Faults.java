@@ -1,5 +1,6 @@
 package vmft.sim.fleet;
 
+import java.util.TreeMap;
 import static vmft.sim.EventQueue.SECOND;
 
 import java.util.List;
@@ -37,7 +38,7 @@ final class Faults {
 
   void strike() {
     Node node = world.nodes.get(random.below(world.nodes.size()));
-    switch (random.below(16)) {
+    switch (random.below(19)) {
       case 0, 1 -> cutPower(node);
       case 2 -> everyHost(3 * SECOND, this::cutPower);
       case 3 -> shutDown(node);
@@ -50,6 +51,8 @@ final class Faults {
       case 12 -> drain(node);
       case 13 -> reinstall(node);
       case 14 -> remove(node);
+      case 15 -> backUp(node);
+      case 16, 17 -> restoreAfterBlackout(node);
       default -> {
         begin(node, "gets another build of the guest");
         node.guest = "g2";
@@ -61,7 +64,7 @@ final class Faults {
   void strikeDisk() {
     Node node = world.nodes.get(random.below(world.nodes.size()));
     long duration = random.between(SECOND / 2, 15 * SECOND);
-    int kind = random.below(14);
+    int kind = random.below(15);
     switch (kind) {
       case 0 -> blackout();
       case 1 -> world.onNextOutput = this::blackoutThatOutlastsTurns;
@@ -83,6 +86,7 @@ final class Faults {
         node.folders.values().stream().flatMap(Folder::stores).forEach(SimFiles::damage);
       }
       case 12 -> everyHost(1, it -> partition(it, 100));
+      case 13 -> restoreAfterBlackout(node);
       default -> drain(node);
     }
     if (kind >= 6 && random.chance(40)) { // in the middle of the takeover or the lapse
@@ -266,6 +270,32 @@ final class Faults {
     node.folders.clear();
     node.wasWiped = true;
     world.machines.values().forEach(Truth::afterWipe);
+  }
+
+  private void backUp(Node node) {
+    world.tell(node, "is backed up");
+    node.backup = new TreeMap<>();
+    node.folders.forEach((name, folder) -> node.backup.put(name, folder.copy()));
+  }
+
+  private void restoreAfterBlackout(Node node) {
+    if (node.backup == null) {
+      backUp(node);
+    }
+    world.queue.after(
+        aWhile(),
+        () -> {
+          if (!healed && world.nodes.contains(node) && node.backup != null) {
+            blackout();
+            begin(node, "is restored from its backup");
+            node.folders.clear();
+            node.folders.putAll(node.backup);
+            node.backup = null;
+            node.wasWiped = true;
+            node.wasRestored = true;
+            world.machines.values().forEach(Truth::afterWipe);
+          }
+        });
   }
 
   /** {@code vmft host remove}, after which the host is switched off for good. */

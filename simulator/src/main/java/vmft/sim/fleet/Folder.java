@@ -1,5 +1,9 @@
 package vmft.sim.fleet;
 
+import vmft.store.StoreException;
+import vmft.store.StoreEnd;
+import vmft.fleet.Progress;
+import java.util.Objects;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -44,11 +48,24 @@ final class Folder implements MachineFiles {
     /** The number of the last write. */
     long content;
 
+    /** What its files say. */
+    Progress progress = Progress.NONE;
+
     boolean synced = true;
     boolean markedIncomplete;
 
     /** What a durable machine has written; null before one has opened it. */
     SimVolume blocks;
+
+    Disk copy() {
+      Disk copy = new Disk();
+      copy.ledger = ledger;
+      copy.content = synced ? content : TORN;
+      copy.progress = progress;
+      copy.markedIncomplete = markedIncomplete;
+      copy.blocks = blocks == null ? null : blocks.copy();
+      return copy;
+    }
 
     boolean hasAllOf(Ledger writes) {
       return ledger == writes && content >= writes.acknowledged;
@@ -75,6 +92,22 @@ final class Folder implements MachineFiles {
     /** Written, but not committed; null if there is none. */
     Saved unfinished;
 
+    /** Null until a replica or a command has remembered it. */
+    Blueprint blueprint;
+
+    long recordedTerm;
+
+    Life copy() {
+      Life copy = new Life();
+      copies.forEach((id, disk) -> copy.copies.put(id, disk.copy()));
+      stores.forEach((id, it) -> copy.stores.put(id, new Stored(it.files().copy(), it.run())));
+      copy.saved.putAll(saved);
+      copy.guests.addAll(guests);
+      copy.blueprint = blueprint;
+      copy.recordedTerm = recordedTerm;
+      return copy;
+    }
+
     Map<String, ?> of(Item item) {
       return switch (item) {
         case COPY -> copies;
@@ -100,6 +133,16 @@ final class Folder implements MachineFiles {
     this.world = world;
     this.node = node;
     this.truth = truth;
+  }
+
+  /** What a backup of the host has. */
+  Folder copy() {
+    Folder copy = new Folder(world, node, truth);
+    lives.forEach((name, life) -> copy.lives.put(name, life.copy()));
+    copy.exists = exists;
+    copy.hasLog = hasLog;
+    copy.remembered = remembered;
+    return copy;
   }
 
   /** Null if none runs. */
@@ -234,6 +277,48 @@ final class Folder implements MachineFiles {
   @Override
   public void remember(Blueprint blueprint) {
     remembered = Optional.of(blueprint);
+    lives.computeIfAbsent(blueprint.life(), it -> new Life()).blueprint = blueprint;
+  }
+
+  @Override
+  public Progress progress(Blueprint blueprint, Item item, String id) {
+    Life life = life(blueprint);
+    if (!life.of(item).containsKey(id)) {
+      return Progress.NONE;
+    }
+    try {
+      return item == Item.COPY
+          ? life.copies.get(id).progress
+          : new Progress(0, StoreEnd.count(life.stores.get(id).files()));
+    } catch (StoreException e) {
+      return Progress.NONE;
+    }
+  }
+
+  @Override
+  public long recordedTerm(Blueprint blueprint) {
+    return life(blueprint).recordedTerm;
+  }
+
+  @Override
+  public void setRecordedTerm(Blueprint blueprint, long term) {
+    change(blueprint.life()).recordedTerm = term;
+  }
+
+  @Override
+  public List<Blueprint> lives() {
+    return lives.values().stream().map(it -> it.blueprint).filter(Objects::nonNull).toList();
+  }
+
+  @Override
+  public void move(Blueprint from, Blueprint to, Map<Item, List<String>> moved) {
+    Life old = life(from);
+    Life next = change(to.life());
+    next.blueprint = to;
+    next.guests.addAll(old.guests);
+    moved.get(Item.COPY).forEach(id -> next.copies.put(id, old.copies.remove(id)));
+    moved.get(Item.STORE).forEach(id -> next.stores.put(id, old.stores.remove(id)));
+    moved.get(Item.SAVED).forEach(id -> next.saved.put(id, old.saved.remove(id)));
   }
 
   @Override
@@ -244,6 +329,7 @@ final class Folder implements MachineFiles {
             .orElseGet(Disk::new);
     Copy copy = addCopy(blueprint, disk);
     disk.markedIncomplete = true;
+    disk.progress = Progress.NONE;
     return copy;
   }
 

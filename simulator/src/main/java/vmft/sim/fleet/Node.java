@@ -38,6 +38,11 @@ final class Node {
   boolean wasWiped;
   long frozenUntil;
 
+  /** Last night's copy of its folders; null if there is none. */
+  Map<String, Folder> backup;
+
+  boolean wasRestored;
+
   // Its disk
   long fullUntil;
   long slowUntil;

@@ -163,11 +163,12 @@ final class Operators {
   }
 
   private void any(String name) {
-    switch (random.below(10)) {
+    switch (random.below(11)) {
       case 0 -> stop(name);
       case 1, 2 ->
           on(node -> CommandProcess.change(world, node, "start", name, false, Change::start));
       case 3 -> remove(name, random.chance(50));
+      case 6 -> on(node -> CommandProcess.recover(world, node, name, random.chance(30)));
       case 4, 5 -> on(node -> plainUp(node, name));
       default -> anyUp(name, random.chance(80), Map.of());
     }

@@ -1,5 +1,6 @@
 package vmft.sim.fleet;
 
+import vmft.fleet.Progress;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -35,6 +36,7 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
   final Node node;
   final Truth truth;
   final Blueprint blueprint;
+  final long decidedAt;
 
   /** Its copy or the shared disk; null without one. */
   Disk disk;
@@ -64,6 +66,7 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
     this.world = process.world;
     this.node = process.node;
     this.truth = process.truth;
+    this.decidedAt = world.now();
     this.blueprint = lifecycle.seen().blueprint();
   }
 
@@ -193,6 +196,13 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
   }
 
   @Override
+  public final void markDisk(long current) {
+    if (disk.progress.term() < current) {
+      disk.progress = new Progress(current, disk.progress.count());
+    }
+  }
+
+  @Override
   public final void pruneGuests() {
     process.folder.life(blueprint).guests.retainAll(Set.of(Folder.guestOf(blueprint)));
   }
@@ -231,6 +241,9 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
       it.memory = number;
       if (it.disk != null) {
         it.disk.content = number;
+        // The primary's disk may have a write that no client has been told of.
+        long count = 2 * number + (it == this ? world.random.below(2) : 0);
+        it.disk.progress = new Progress(term, count);
       }
     }
     truth.onAcknowledged(this, number, both);

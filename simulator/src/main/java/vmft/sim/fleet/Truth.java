@@ -1,5 +1,10 @@
 package vmft.sim.fleet;
 
+import vmft.sim.Report.Figure;
+import vmft.fleet.MachineRecord;
+import vmft.fleet.Copy;
+import java.util.function.Predicate;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +26,7 @@ import vmft.sim.fleet.Folder.Ledger;
 final class Truth {
   static final String OLD_COPY = "no start from an old copy";
   static final String OVERWRITTEN = "no data is given up unless the operator names it";
+  static final String FURTHER = "no start from an older copy while a further one answers";
   static final String RESTART = "no restart while a replica could continue";
   static final String ORDERLY = "an orderly stop loses no memory";
 
@@ -44,6 +50,9 @@ final class Truth {
   /** Of the volume; null without one. */
   private Ledger ledger;
 
+  /** Of volumes that a start has left behind, because their hosts were silent. */
+  private final List<Ledger> abandoned = new ArrayList<>();
+
   /** The winner of the newest term; null if that is no replica. */
   private SimReplica holder;
 
@@ -54,6 +63,9 @@ final class Truth {
   private Task booter;
 
   private boolean saveRecorded;
+
+  /** Whether an operator has chosen the files that start next. */
+  boolean chosen;
 
   Truth(World world, String name) {
     this.world = world;
@@ -124,12 +136,23 @@ final class Truth {
   }
 
   private void onStart(SimReplica replica, boolean boots) {
-    if (boots) {
+    if (chosen && replica.blueprint.life().equals(life())) {
+      chosen = false;
+      startLedger(replica);
+      if (replica instanceof DurableReplica durable) {
+        durable.run.rewind();
+      }
+    } else if (boots) {
       checkEndOfRun(replica.node, false);
     } else if (replica instanceof DurableReplica durable) {
       boolean sameRun = !(holder instanceof DurableReplica last) || last.run == durable.run;
       require(holder != null && sameRun, OLD_COPY, replica.node, "continues an earlier run");
-      durable.run.onContinued(replica.node.name, durable.machine);
+      world.log.count(Figure.RECOVERIES);
+      if (!durable.run.isCompleteIn(durable.machine)) {
+        require(replica.node.wasRestored, OLD_COPY, replica.node, "lacks outputs that have left");
+        checkNoFurtherCopyAnswers(replica, it -> true);
+        durable.run.rewind();
+      }
     } else {
       require(replica.memory == memory, OLD_COPY, replica.node, "resumes old memory");
     }
@@ -142,6 +165,10 @@ final class Truth {
   private void checkDisk(SimReplica replica) {
     Blueprint wanted = description.blueprint();
     if (wanted.storage() == Storage.COPIES) {
+      if (replica.node.wasRestored && ledger != null && !replica.disk.hasAllOf(ledger)) {
+        checkNoFurtherCopyAnswers(replica, this::hasCurrentCopy);
+        startLedger(replica);
+      }
       require(
           replica.disk != null && ledger != null && replica.disk.hasAllOf(ledger),
           OLD_COPY,
@@ -151,6 +178,50 @@ final class Truth {
       Disk shared = sharedDisk(wanted.sharedDisk().orElseThrow());
       require(replica.disk == shared, OLD_COPY, replica.node, "starts from a former shared disk");
     }
+  }
+
+  /** The machine continues without some writes, which must not be destroyed. */
+  private void startLedger(SimReplica replica) {
+    abandonLedger();
+    if (replica.blueprint.storage() == Storage.COPIES) {
+      require(replica.disk.content != Disk.TORN, OLD_COPY, replica.node, "starts a torn copy");
+      if (abandoned.stream().anyMatch(replica.disk::hasAllOf)) {
+        ledger = replica.ledger;
+        abandoned.remove(ledger);
+        return;
+      }
+      ledger = new Ledger();
+      replica.disk.ledger = ledger;
+      replica.disk.content = 0;
+      replica.ledger = ledger;
+    }
+  }
+
+  private void abandonLedger() {
+    if (hasData()) {
+      abandoned.add(ledger);
+    }
+    ledger = null;
+  }
+
+  /** A restored host can know of a further copy only from that copy's host. */
+  private void checkNoFurtherCopyAnswers(SimReplica replica, Predicate<Node> isFurther) {
+    MachineRecord seen = replica.lifecycle.seen().machine();
+    for (Copy other : seen.copies().current()) {
+      for (Node node : world.nodes) {
+        boolean answers = node.wellSince + TIME_TO_SPEAK <= replica.decidedAt && !node.wasWiped;
+        require(
+            !(node.name.equals(other.host()) && answers && isFurther.test(node)) || isDamaged(node),
+            FURTHER,
+            replica.node,
+            "starts instead of",
+            node);
+      }
+    }
+  }
+
+  private boolean isDamaged(Node node) {
+    return world.folder(node, name).stores().anyMatch(it -> it.damaged);
   }
 
   private void onTakeover(SimReplica replica) {
@@ -244,6 +315,7 @@ final class Truth {
         OVERWRITTEN,
         by,
         "gives up the volume");
+    chosen &= command.recovers;
     ledger = seed == null ? null : new Ledger();
     if (seed != null) {
       seed.ledger = ledger;
@@ -253,6 +325,15 @@ final class Truth {
 
   void onDescribed(CommandProcess command, Description next) {
     Wish typed = command.typed;
+    if (next.wanted() == Description.Wanted.REMOVED || !typed.discardedDisks().isEmpty()) {
+      abandoned.clear();
+    }
+    if (command.recovers) {
+      checkEndOfRun(command.node, true);
+      abandonLedger();
+      chosen = true;
+      mishaps += 2; // it may be cut short
+    }
     if (command == booter) {
       booter = null;
       mishaps = Math.max(0, mishaps - 1);
@@ -274,8 +355,16 @@ final class Truth {
   }
 
   private boolean hasCurrentCopy(Node node) {
+    return hasAllOf(node, ledger);
+  }
+
+  private boolean hasAllOf(Node node, Ledger writes) {
     Folder folder = node.folders.get(name);
-    return folder != null && folder.disks().anyMatch(disk -> disk.hasAllOf(ledger));
+    return folder != null && folder.disks().anyMatch(disk -> disk.hasAllOf(writes));
+  }
+
+  private boolean exists(Ledger writes) {
+    return world.nodes.stream().anyMatch(it -> hasAllOf(it, writes));
   }
 
   /** vmft has deleted or overwritten files. */
@@ -285,11 +374,17 @@ final class Truth {
         OVERWRITTEN,
         folder.node,
         "has destroyed the last current copy");
+    require(
+        abandoned.stream().allMatch(this::exists),
+        OVERWRITTEN,
+        folder.node,
+        "has destroyed the last copy of writes that the machine lacks");
   }
 
   /** A host has lost its files, or has been removed. */
   void afterWipe() {
     mishaps++;
+    abandoned.removeIf(it -> !exists(it));
     if (ledger != null && world.nodes.stream().noneMatch(this::hasCurrentCopy)) {
       ledger.hosts.clear();
     }

@@ -1,5 +1,8 @@
 package vmft.sim.fleet;
 
+import vmft.fleet.Progress;
+import vmft.fleet.Copies;
+import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
@@ -63,11 +66,15 @@ class FleetSimulationTest {
   }
 
   private static void assertFinds(String invariant, Bugs bug) {
+    assertFinds(invariant, Focus.FLEET, bug);
+  }
+
+  private static void assertFinds(String invariant, Focus focus, Bugs bug) {
     assertThat(
             LongStream.rangeClosed(1, 10 * SEEDS)
                 .mapToObj(
                     seed ->
-                        FleetSimulation.run(seed, Focus.FLEET, bug, null).violation().orElse(""))
+                        FleetSimulation.run(seed, focus, bug, null).violation().orElse(""))
                 .anyMatch(found -> found.startsWith(invariant)))
         .as(invariant)
         .isTrue();
@@ -97,6 +104,32 @@ class FleetSimulationTest {
                     .map(copy -> new NextStep.Start(copy, false, Reliance.DESCRIPTION_AND_SILENCE))
                     .findFirst()
                     .orElse(null)));
+  }
+
+  @Test
+  void findsStartFromRestoredCopy() {
+    assertFinds(
+        Truth.FURTHER,
+        insteadOf(
+            Reason.OLDER_COPY,
+            (seen, here) ->
+                seen.blueprint().isDurable() || !seen.machine().isLost(Duration.ZERO)
+                    ? null
+                    : new NextStep.Start(
+                        here.currentCopy(seen.machine()), false, Reliance.DESCRIPTION_AND_SILENCE)));
+  }
+
+  @Test
+  void findsJoinThatOverwritesFurtherCopy() {
+    Bugs neverKeeps =
+        new Bugs() {
+          @Override
+          public Optional<String> reasonToKeep(
+              Copies copies, String host, long recordedTerm, Progress left) {
+            return Optional.empty();
+          }
+        };
+    assertFinds(Truth.OVERWRITTEN, Focus.STORES, neverKeeps);
   }
 
   @Test

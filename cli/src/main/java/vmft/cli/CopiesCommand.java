@@ -1,0 +1,74 @@
+package vmft.cli;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+import vmft.control.Registry;
+import vmft.core.VmftException;
+import vmft.up.FolderLock;
+import vmft.up.SetAsideCopy;
+
+@Command(
+    name = "copies",
+    description = "List or delete the copies of machines that this host has set aside.",
+    mixinStandardHelpOptions = true)
+final class CopiesCommand implements Callable<Integer> {
+  @Option(names = "--delete", paramLabel = "COPY", description = "Delete the copy with this id.")
+  private String deleted;
+
+  @Mixin private TlsOptions tls;
+  @Spec private CommandSpec spec;
+
+  @Override
+  public Integer call() throws InterruptedException {
+    return ListedHosts.with(tls.settings(), this::run);
+  }
+
+  private int run(Registry registry) throws IOException {
+    PrintWriter out = spec.commandLine().getOut();
+    List<SetAsideCopy> copies = SetAsideCopy.all(registry.hosts(), registry.read());
+    if (deleted != null) {
+      out.println("Deleted " + delete(registry, copies));
+    } else if (copies.isEmpty()) {
+      out.println("This host has set no copy aside.");
+    } else {
+      print(copies, out);
+    }
+    return ExitStatus.OK.code();
+  }
+
+  static void print(List<SetAsideCopy> copies, PrintWriter out) throws IOException {
+    out.println("This host has set aside:");
+    for (SetAsideCopy copy : copies) {
+      out.println("  " + copy.describe());
+    }
+    out.println(
+        "To continue a machine from a copy: ./vmft recover NAME COPY. To delete one: ./vmft copies --delete COPY");
+  }
+
+  private String delete(Registry registry, List<SetAsideCopy> copies) throws IOException {
+    SetAsideCopy found =
+        copies.stream()
+            .filter(it -> it.copy().id().equals(deleted))
+            .findFirst()
+            .orElseThrow(
+                () ->
+                    VmftException.badInput(
+                        "this host has set no copy '%s' aside; ./vmft copies lists them", deleted));
+    // The arbiter may have forgotten a machine that still runs.
+    if (FolderLock.isTaken(found.folder().path())
+        && registry.read(found.machine()).machine(found.machine()).description().isEmpty()) {
+      throw VmftException.badInput(
+          "a process on this host uses the files of %s; end it first", found.machine());
+    }
+    String description = found.describe();
+    found.folder().deleteLife(found.copy().id());
+    return description;
+  }
+}
