@@ -1,6 +1,5 @@
 package vmft.cli;
 
-import vmft.fleet.Adoption;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -21,6 +20,7 @@ import vmft.core.MachineId;
 import vmft.core.Spelling;
 import vmft.core.VmftException;
 import vmft.event.EventSink;
+import vmft.fleet.Adoption;
 import vmft.fleet.Change;
 import vmft.local.LocalMachine;
 import vmft.local.LocalMachine.Owner;

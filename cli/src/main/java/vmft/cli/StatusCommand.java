@@ -1,9 +1,5 @@
 package vmft.cli;
 
-import vmft.trace.TraceException;
-import vmft.up.SetAsideCopy;
-import vmft.fleet.HostRecord;
-import vmft.fleet.Fleet;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -32,6 +28,8 @@ import vmft.control.ReplicaReport;
 import vmft.core.Failure;
 import vmft.core.MachineId;
 import vmft.core.VmftException;
+import vmft.fleet.Fleet;
+import vmft.fleet.HostRecord;
 import vmft.fleet.Setting;
 import vmft.host.HostService;
 import vmft.json.Json;
@@ -41,7 +39,9 @@ import vmft.protocol.ReplicaState;
 import vmft.replica.ReplicaStatus;
 import vmft.replica.ReplicaStatus.Tolerance;
 import vmft.tls.Hosts;
+import vmft.trace.TraceException;
 import vmft.up.Checkup;
+import vmft.up.SetAsideCopy;
 
 /**
  * Says whether each machine is protected; if not, why, since when, and what to type. Clients that

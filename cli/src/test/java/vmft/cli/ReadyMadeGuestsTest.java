@@ -72,7 +72,7 @@ class ReadyMadeGuestsTest {
     Process image = new ProcessBuilder(line).redirectErrorStream(true).start();
     String said = new String(image.getInputStream().readAllBytes(), UTF_8);
     assertThat(image.waitFor()).as(said).isZero();
-    Computer.Command run = computer.start("run", Guests.resolve(name).toString());
+    Computer.Command run = computer.start("run", "--interactive", Guests.resolve(name).toString());
     run.awaitOutput(":~# ");
     assertThat(Files.readString(run.out())).doesNotContain("unpacking failed");
     return run;

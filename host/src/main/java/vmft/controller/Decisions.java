@@ -1,15 +1,15 @@
 package vmft.controller;
 
-import vmft.fleet.Progress;
-import vmft.fleet.Copies;
 import java.util.Optional;
 import vmft.control.ReplicaReport;
 import vmft.fleet.Change;
+import vmft.fleet.Copies;
 import vmft.fleet.Duty;
 import vmft.fleet.Fleet;
 import vmft.fleet.Inventory;
 import vmft.fleet.MachineRecord;
 import vmft.fleet.NextStep;
+import vmft.fleet.Progress;
 import vmft.fleet.Up;
 
 /** The decisions that controllers carry out. The simulator's tests override one to plant a bug. */

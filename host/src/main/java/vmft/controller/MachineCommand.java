@@ -1,17 +1,16 @@
 package vmft.controller;
 
-import vmft.fleet.KeptCopy;
-import vmft.fleet.Adoption;
-import vmft.controller.MachineFiles.Item;
-import java.util.Map;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import vmft.control.ReplicaReport;
+import vmft.controller.MachineFiles.Item;
 import vmft.core.Spelling;
 import vmft.core.VmftException;
+import vmft.fleet.Adoption;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Change;
 import vmft.fleet.Copy;
@@ -20,6 +19,7 @@ import vmft.fleet.Fleet;
 import vmft.fleet.Holder;
 import vmft.fleet.Holder.Phase;
 import vmft.fleet.Inventory;
+import vmft.fleet.KeptCopy;
 import vmft.fleet.MachineRecord;
 import vmft.fleet.Records.Reliance;
 import vmft.fleet.Records.Write;
@@ -152,7 +152,14 @@ public final class MachineCommand {
         known.isPresent()
             && (local.savedBy().isPresent() || !files.list(known.get(), Item.STORE).isEmpty());
     return new Up(
-        seen.fleet(), machine, seen.watched(), seen.holder().isPresent(), inherited, local, hasMemory, wish);
+        seen.fleet(),
+        machine,
+        seen.watched(),
+        seen.holder().isPresent(),
+        inherited,
+        local,
+        hasMemory,
+        wish);
   }
 
   private static Optional<Blueprint> known(MachineRecord machine, Optional<Blueprint> inherited) {
@@ -210,16 +217,26 @@ public final class MachineCommand {
         () ->
             observer
                 .observe(true, ClusterClient.PATIENCE)
-                .then(seen -> loop.call(files::keptCopies).then(it -> tryRecover(seen, it, request))));
+                .then(
+                    seen ->
+                        loop.call(files::keptCopies).then(it -> tryRecover(seen, it, request))));
   }
 
   private Promise<Optional<Change>> tryRecover(
       Observation seen, List<KeptCopy> here, Adoption.Request typed) {
     MachineRecord machine = seen.machine();
-    Adoption.Request request = adopted.map(it -> new Adoption.Request(Optional.of(it), typed.discardsMemory())).orElse(typed);
+    Adoption.Request request =
+        adopted
+            .map(it -> new Adoption.Request(Optional.of(it), typed.discardsMemory()))
+            .orElse(typed);
     Change change =
         new Adoption(
-                seen.fleet(), machine, seen.watched(), seen.holder().isPresent(), files.host(), here)
+                seen.fleet(),
+                machine,
+                seen.watched(),
+                seen.holder().isPresent(),
+                files.host(),
+                here)
             .change(request, cluster.newId());
     if (!(change instanceof Change.Adopt adopt)) {
       return make(change, machine, Inventory.empty(files.host()));
@@ -228,10 +245,14 @@ public final class MachineCommand {
         .then(
             lock ->
                 lock.isEmpty()
-                    ? pause("another process uses the files of %s on this host; if that is ./vmft up, end it".formatted(name))
+                    ? pause(
+                        "another process uses the files of %s on this host; if that is ./vmft up, end it"
+                            .formatted(name))
                     : adopt(adopt, machine)
                         .handle(
-                            won -> loop.run(lock.get()::close).map(done -> Optional.of(change).filter(it -> won)),
+                            won ->
+                                loop.run(lock.get()::close)
+                                    .map(done -> Optional.of(change).filter(it -> won)),
                             e -> loop.run(lock.get()::close).then(done -> Promise.failed(e))));
   }
 

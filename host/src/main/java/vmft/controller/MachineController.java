@@ -177,7 +177,9 @@ public final class MachineController {
     replaced = false;
     NextStep step = context.decisions().nextStep(seen, local, invited, shuttingDown);
     boolean mayRecover =
-        step instanceof NextStep.Recover || step instanceof NextStep.Report || (seen.holder().isEmpty() && step.isPending());
+        step instanceof NextStep.Recover
+            || step instanceof NextStep.Report
+            || (seen.holder().isEmpty() && step.isPending());
     return (mayRecover ? Promise.done() : loop.run(runner::dropPreloaded))
         .then(done -> step.runsReplica() ? runReplica(seen, step) : idle(seen, local, step));
   }

@@ -1,19 +1,19 @@
 package vmft.controller;
 
-import vmft.fleet.Progress;
-import vmft.fleet.KeptCopy;
-import vmft.fleet.Holder;
-import vmft.fleet.Copies;
-import java.util.Map;
-import java.util.ArrayList;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import vmft.core.VmftException;
 import vmft.fleet.Blueprint;
+import vmft.fleet.Copies;
 import vmft.fleet.Copy;
 import vmft.fleet.Description;
+import vmft.fleet.Holder;
 import vmft.fleet.Inventory;
+import vmft.fleet.KeptCopy;
+import vmft.fleet.Progress;
 
 /**
  * The files that one host keeps of one machine, and the rules for deleting them. Methods that throw

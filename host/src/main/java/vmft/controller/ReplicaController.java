@@ -1,7 +1,5 @@
 package vmft.controller;
 
-import vmft.fleet.ProgressRecord;
-import vmft.fleet.Copies;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -12,6 +10,7 @@ import vmft.control.ControlSocket.Request.Kind;
 import vmft.controller.MachineFiles.Item;
 import vmft.fleet.Backup;
 import vmft.fleet.Blueprint;
+import vmft.fleet.Copies;
 import vmft.fleet.Copy;
 import vmft.fleet.Description;
 import vmft.fleet.Duty;
@@ -21,6 +20,7 @@ import vmft.fleet.Holder;
 import vmft.fleet.HostRecord;
 import vmft.fleet.KnownCopy;
 import vmft.fleet.MachineRecord;
+import vmft.fleet.ProgressRecord;
 import vmft.fleet.Records.Reliance;
 import vmft.fleet.Records.Write;
 import vmft.log.Invariants;
@@ -225,7 +225,10 @@ final class ReplicaController {
               boolean counts =
                   own.isPresent()
                       && machine.term() == term
-                      && machine.described().filter(it -> it.blueprint().life().equals(blueprint.life())).isPresent();
+                      && machine
+                          .described()
+                          .filter(it -> it.blueprint().life().equals(blueprint.life()))
+                          .isPresent();
               reportedAt = loop.now();
               if (!counts) {
                 reportedIn = term;

@@ -1,11 +1,10 @@
 package vmft.controller;
 
-import vmft.fleet.Fork;
-import java.util.HashSet;
-import java.util.Set;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import vmft.channel.HostAndPort;
 import vmft.control.Registry;
@@ -15,6 +14,7 @@ import vmft.core.VmftException;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Blueprint.Storage;
 import vmft.fleet.Copy;
+import vmft.fleet.Fork;
 import vmft.fleet.Holder;
 import vmft.fleet.MachineRecord;
 import vmft.fleet.NextStep;
@@ -225,9 +225,11 @@ public final class ReplicaLifecycle {
     }
     // The machine starts without a store that has failed, and no recovery may wait for that one.
     return forked
-        .then(won -> storeFault
-        .map(it -> StoreController.write(cluster, name(), it))
-        .orElseGet(() -> Promise.of(true)))
+        .then(
+            won ->
+                storeFault
+                    .map(it -> StoreController.write(cluster, name(), it))
+                    .orElseGet(() -> Promise.of(true)))
         .then(
             recorded ->
                 recorded

@@ -36,7 +36,8 @@ final class SetAside {
     for (Item item : Item.values()) {
       List<String> ids =
           files.list(blueprint, item).stream()
-              .filter(id -> !used.contains(id) && !hasLapsed(seen, item, new Copy(files.host(), id)))
+              .filter(
+                  id -> !used.contains(id) && !hasLapsed(seen, item, new Copy(files.host(), id)))
               .toList();
       others.put(item, ids);
       if (item != Item.SAVED && forked.filter(it -> ids.contains(it.id())).isPresent()) {

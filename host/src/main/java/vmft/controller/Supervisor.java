@@ -204,7 +204,10 @@ public final class Supervisor {
       boolean hasStore = machine.stores().stream().anyMatch(it -> it.host().equals(files.host()));
       return description.wanted() == Description.Wanted.REMOVED
           ? hasFolder
-          : (hasStore || !hasBackup) && (description.detached() || hasFolder || machine.copies().on(files.host()).isPresent());
+          : (hasStore || !hasBackup)
+              && (description.detached()
+                  || hasFolder
+                  || machine.copies().on(files.host()).isPresent());
     }
 
     private Promise<Void> decide(Observation seen) {
@@ -231,7 +234,10 @@ public final class Supervisor {
         return Promise.done();
       }
       return loop.<Optional<? extends MachineFiles.Lock>>call(
-              () -> files.exists() || step instanceof NextStep.Report ? files.lock() : Optional.empty())
+              () ->
+                  files.exists() || step instanceof NextStep.Report
+                      ? files.lock()
+                      : Optional.empty())
           .then(lock -> lock.isEmpty() ? Promise.done() : takeIdleStep(lock.get(), seen, step));
     }
 

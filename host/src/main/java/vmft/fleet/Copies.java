@@ -1,10 +1,10 @@
 package vmft.fleet;
 
-import java.util.stream.Stream;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import vmft.fleet.Blueprint.Storage;
 
 /**

@@ -67,7 +67,10 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
         .filter(
             it ->
                 (it.phase() == Holder.Phase.SAVED && it.holder().host().equals(host))
-                    || it.copies().current().stream().map(Copy::host).toList().equals(List.of(host)))
+                    || it.copies().current().stream()
+                        .map(Copy::host)
+                        .toList()
+                        .equals(List.of(host)))
         .map(MachineRecord::name)
         .toList();
   }

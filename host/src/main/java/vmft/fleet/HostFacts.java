@@ -15,7 +15,12 @@ import vmft.channel.HostAndPort;
  * @param setAside how many copies of machines it has set aside
  */
 public record HostFacts(
-    boolean votes, boolean witness, boolean draining, long freeMiB, Optional<HostAndPort> gateway, long setAside) {
+    boolean votes,
+    boolean witness,
+    boolean draining,
+    long freeMiB,
+    Optional<HostAndPort> gateway,
+    long setAside) {
   /** How often a host repeats its record. */
   public static final Duration PERIOD = Duration.ofSeconds(2);
 
@@ -23,7 +28,11 @@ public record HostFacts(
   public static final Duration DEAD = Duration.ofSeconds(7);
 
   public HostFacts(
-      boolean votes, boolean witness, boolean draining, long freeMiB, Optional<HostAndPort> gateway) {
+      boolean votes,
+      boolean witness,
+      boolean draining,
+      long freeMiB,
+      Optional<HostAndPort> gateway) {
     this(votes, witness, draining, freeMiB, gateway, 0);
   }
 
@@ -46,6 +55,6 @@ public record HostFacts(
         fields.flag("draining"),
         fields.number("free"),
         Fields.address(fields.get("gateway")),
- fields.number("aside"));
+        fields.number("aside"));
   }
 }

@@ -12,7 +12,11 @@ import java.util.Set;
  * @param progress of its copy among {@link Copies#current}; empty if that has not been measured
  */
 public record Inventory(
-    String host, Set<String> copies, Optional<String> savedBy, boolean hasGuest, Optional<Progress> progress) {
+    String host,
+    Set<String> copies,
+    Optional<String> savedBy,
+    boolean hasGuest,
+    Optional<Progress> progress) {
   public Inventory(String host, Set<String> copies, Optional<String> savedBy, boolean hasGuest) {
     this(host, copies, savedBy, hasGuest, Optional.empty());
   }

@@ -43,7 +43,9 @@ public record MachineRecord(
         Holder.NOBODY,
         Optional.empty(),
         Duration.ZERO,
-        List.of(), List.of(), List.of(),
+        List.of(),
+        List.of(),
+        List.of(),
         List.of());
   }
 
@@ -55,7 +57,16 @@ public record MachineRecord(
   /** The same machine after a claim of this process has won. */
   public MachineRecord claimed(long won, Holder claim) {
     return new MachineRecord(
-        name, description, won, claim, Optional.empty(), Duration.ZERO, knownCopies, storeRecords, progress, forks);
+        name,
+        description,
+        won,
+        claim,
+        Optional.empty(),
+        Duration.ZERO,
+        knownCopies,
+        storeRecords,
+        progress,
+        forks);
   }
 
   /** 0 without a description. */
@@ -140,7 +151,16 @@ public record MachineRecord(
   public MachineRecord watchedFor(Duration time) {
     return time.compareTo(silence) < 0
         ? new MachineRecord(
-            name, description, term, holder, backup, time, knownCopies, storeRecords, progress, forks)
+            name,
+            description,
+            term,
+            holder,
+            backup,
+            time,
+            knownCopies,
+            storeRecords,
+            progress,
+            forks)
         : this;
   }
 }

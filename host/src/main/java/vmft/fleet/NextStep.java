@@ -123,7 +123,9 @@ public sealed interface NextStep {
     }
     Copies copies = machine.copies();
     Optional<ProgressRecord> news =
-        copies.on(here.host()).flatMap(own -> here.progress().flatMap(it -> copies.next(own, it, true)));
+        copies
+            .on(here.host())
+            .flatMap(own -> here.progress().flatMap(it -> copies.next(own, it, true)));
     if (news.isPresent()) {
       return new Report(news.get());
     }
@@ -172,7 +174,9 @@ public sealed interface NextStep {
   /** Whether this host may have to act within seconds. */
   default boolean isPending() {
     return this instanceof Wait wait
-        && (wait.reason() == Reason.NO_ANSWER || wait.reason() == Reason.TURN || wait.reason() == Reason.UNREPORTED_COPY);
+        && (wait.reason() == Reason.NO_ANSWER
+            || wait.reason() == Reason.TURN
+            || wait.reason() == Reason.UNREPORTED_COPY);
   }
 
   /** The machine runs elsewhere. */

@@ -1,6 +1,5 @@
 package vmft.fleet;
 
-import java.util.function.BiFunction;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.time.Duration;
@@ -18,6 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiFunction;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -279,7 +279,9 @@ public final class Records {
           Holder.NOBODY,
           Optional.empty(),
           Duration.ZERO,
-          List.of(), List.of(), List.of(),
+          List.of(),
+          List.of(),
+          List.of(),
           List.of());
     }
     Optional<Winner> backup =

@@ -1,6 +1,5 @@
 package vmft.host;
 
-import vmft.fleet.Advice;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,6 +12,7 @@ import vmft.control.Registry;
 import vmft.controller.Notes;
 import vmft.core.Failure;
 import vmft.core.VmftException;
+import vmft.fleet.Advice;
 import vmft.fleet.Fleet;
 import vmft.fleet.Holder;
 import vmft.fleet.MachineRecord;

@@ -1,6 +1,5 @@
 package vmft.host;
 
-import vmft.up.SetAsideCopy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,6 +25,7 @@ import vmft.fleet.Fleet;
 import vmft.fleet.HostFacts;
 import vmft.tls.TlsSettings;
 import vmft.up.RemoteCluster;
+import vmft.up.SetAsideCopy;
 import vmft.up.ThreadLoop;
 
 /** Runs the {@link HostController} of {@code vmft host}, and the gateways that it feeds. */

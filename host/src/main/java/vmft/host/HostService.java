@@ -1,6 +1,5 @@
 package vmft.host;
 
-import vmft.fleet.Advice;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -16,6 +15,7 @@ import vmft.controller.Supervisor;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.event.EventSink;
+import vmft.fleet.Advice;
 import vmft.fleet.Fleet;
 import vmft.nbd.server.netty.ServerSettings;
 import vmft.tas.raft.ArbiterGroup;

@@ -1,6 +1,5 @@
 package vmft.up;
 
-import vmft.run.ProgressFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,6 +24,7 @@ import vmft.run.MachineOffer.Services;
 import vmft.run.OfferedMachine;
 import vmft.run.Ports;
 import vmft.run.PreparedMachine;
+import vmft.run.ProgressFile;
 import vmft.run.RemoteDiskArgument;
 import vmft.run.Volume;
 import vmft.snapshot.Checkpoint;
@@ -143,7 +143,9 @@ record MachineAssembly(
       if (Files.size(image) < blueprint.volume().get().bytes()) {
         DurableFile.resize(image, blueprint.volume().get().bytes());
       }
-      Volume volume = Volume.open(image, Ports.forService(address), tls).keep(new ProgressFile(folder.progress(blueprint, copy.get().id()), term));
+      Volume volume =
+          Volume.open(image, Ports.forService(address), tls)
+              .keep(new ProgressFile(folder.progress(blueprint, copy.get().id()), term));
       return new Disk(volume, Optional.of(volume.kind()), volume.uri().toString());
     }
     if (blueprint.hasSeparateDisks()) {
@@ -191,11 +193,12 @@ record MachineAssembly(
     }
     Volume volume =
         Volume.join(
-            folder.volume(blueprint, copy.get().id()),
-            offer.diskFor(offered.live(), "./vmft certs"),
-            offer.separateDisk().get(),
-            Ports.forService(address),
-            tls).keep(new ProgressFile(folder.progress(blueprint, copy.get().id()), 0));
+                folder.volume(blueprint, copy.get().id()),
+                offer.diskFor(offered.live(), "./vmft certs"),
+                offer.separateDisk().get(),
+                Ports.forService(address),
+                tls)
+            .keep(new ProgressFile(folder.progress(blueprint, copy.get().id()), 0));
     return new Disk(volume, offer.separateDisk(), volume.uri().toString());
   }
 

@@ -1,16 +1,9 @@
 package vmft.up;
 
-import vmft.store.StoreException;
-import vmft.store.StoreEnd;
-import vmft.run.ProgressFile;
-import vmft.fleet.Records;
-import vmft.fleet.Progress;
-import java.nio.charset.CharacterCodingException;
-import java.util.Map;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -19,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -30,7 +24,12 @@ import vmft.core.UserFolders;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Copy;
 import vmft.fleet.Inventory;
+import vmft.fleet.Progress;
+import vmft.fleet.Records;
 import vmft.json.Json;
+import vmft.run.ProgressFile;
+import vmft.store.StoreEnd;
+import vmft.store.StoreException;
 import vmft.store.StoreFolder;
 import vmft.tls.Hosts;
 
@@ -89,7 +88,8 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
     List<String> found = new ArrayList<>();
     for (String name : names(folderOfHost)) {
       MachineFolder folder = new MachineFolder(host, folderOfHost.resolve(MACHINE + name));
-      Optional<Blueprint> last = Files.exists(folder.log()) ? folder.remembered() : Optional.empty();
+      Optional<Blueprint> last =
+          Files.exists(folder.log()) ? folder.remembered() : Optional.empty();
       if (last.isPresent() && folder.lastStore(last.get()).isPresent()) {
         found.add(name);
       }

@@ -137,9 +137,7 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
     } catch (IOException e) {
       throw new VmftException(Failure.UNREACHABLE, e.getMessage(), e);
     }
-    return lifecycle.step() instanceof Join
-        ? prepared
-        : prepared.in(new Term(machine, term));
+    return lifecycle.step() instanceof Join ? prepared : prepared.in(new Term(machine, term));
   }
 
   @Override

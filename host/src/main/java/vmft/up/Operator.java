@@ -1,6 +1,5 @@
 package vmft.up;
 
-import vmft.fleet.Adoption;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -17,6 +16,7 @@ import vmft.controller.Observation;
 import vmft.controller.Promise;
 import vmft.core.Failure;
 import vmft.core.VmftException;
+import vmft.fleet.Adoption;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Change;
 import vmft.fleet.Copy;

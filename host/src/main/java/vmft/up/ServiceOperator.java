@@ -124,7 +124,8 @@ public record ServiceOperator(
                 seen.watched(),
                 false,
                 Optional.empty(),
-                folder.inventory(old, Optional.empty()), false,
+                folder.inventory(old, Optional.empty()),
+                false,
                 booting)
             .change();
     if (!(change instanceof Change.Boot boot)) {

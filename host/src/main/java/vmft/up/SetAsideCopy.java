@@ -51,6 +51,10 @@ public record SetAsideCopy(String machine, MachineFolder folder, KeptCopy copy) 
             : copy.hasMemory() ? "memory" : "incomplete volume";
     return "%s %s: %s, up to %,d MiB, last written %s"
         .formatted(
-            machine, copy.id(), content, (bytes >> 20) + 1, TIME.format(Instant.ofEpochMilli(changed)));
+            machine,
+            copy.id(),
+            content,
+            (bytes >> 20) + 1,
+            TIME.format(Instant.ofEpochMilli(changed)));
   }
 }

@@ -30,7 +30,8 @@ class CopiesTest {
     Copies copies = hosts.machine().copies();
     Copy own = copies.on(host).orElseThrow();
     hosts.write(
-        hosts.records.progress(NAME, copies.next(own, new Progress(1, count), false).orElseThrow()));
+        hosts.records.progress(
+            NAME, copies.next(own, new Progress(1, count), false).orElseThrow()));
   }
 
   private String status() {
@@ -141,7 +142,8 @@ class CopiesTest {
   @Test
   void recoverRefusesWhatItCouldOnlyGuess() {
     KeptCopy other =
-        new KeptCopy(DURABLE.withLife("other"), Optional.empty(), Optional.of("s"), Optional.empty());
+        new KeptCopy(
+            DURABLE.withLife("other"), Optional.empty(), Optional.of("s"), Optional.empty());
     KeptCopy torn =
         new KeptCopy(
             Situation.blueprint(VOLUME), Optional.empty(), Optional.empty(), Optional.empty());

@@ -184,7 +184,7 @@ class UpTest {
             false,
             Optional.of(separate),
             Situation.here("a"),
- false,
+            false,
             wish)
         .change();
   }

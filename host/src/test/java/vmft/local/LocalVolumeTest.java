@@ -121,7 +121,11 @@ class LocalVolumeTest {
         1,
         holder,
         Optional.empty(),
-        Duration.ZERO, List.of(), List.of(), List.of(), List.of());
+        Duration.ZERO,
+        List.of(),
+        List.of(),
+        List.of(),
+        List.of());
   }
 
   private Path fileOf(Copy copy) {

@@ -72,7 +72,11 @@ class ListedMachineTest {
                 1,
                 holder,
                 Optional.empty(),
-                Duration.ZERO, List.of(), List.of(), List.of(), List.of()),
+                Duration.ZERO,
+                List.of(),
+                List.of(),
+                List.of(),
+                List.of()),
             new Health(level, List.of()),
             Optional.of(Reports.replica("a:7200", ReplicaState.PRIMARY, 1))
                 .filter(it -> holder.phase() == Holder.Phase.RUNNING),

@@ -130,9 +130,9 @@ public final class FileDiskLink implements DiskLink, AutoCloseable {
       case READ -> store.read(offset, ByteBuffer.wrap(data));
       case WRITE -> store.write(offset, ByteBuffer.wrap(request.data()));
       case FLUSH -> {
- store.flush();
- afterFlush.onFlushed(request.number());
- }
+        store.flush();
+        afterFlush.onFlushed(request.number());
+      }
       case DISCARD -> store.trim(offset, length);
       case WRITE_ZEROES -> store.writeZeroes(offset, length, false);
       case WRITE_ZEROES_AND_UNMAP -> store.writeZeroes(offset, length, true);

@@ -100,7 +100,9 @@ public record ArbiterLoad(int machines, int hosts, long entries, long claims, lo
             Optional.empty(),
             Duration.ZERO,
             List.of(),
-            List.of(), List.of(), List.of());
+            List.of(),
+            List.of(),
+            List.of());
     Fleet fleet = new Fleet(List.of(), Map.of(name, machine));
     Observation seen =
         new Observation(fleet, machine, Optional.empty(), Duration.ZERO, Duration.ZERO);

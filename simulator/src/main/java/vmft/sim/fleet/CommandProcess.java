@@ -1,6 +1,5 @@
 package vmft.sim.fleet;
 
-import vmft.fleet.Adoption;
 import static vmft.sim.EventQueue.SECOND;
 
 import java.io.IOException;
@@ -12,6 +11,7 @@ import java.util.function.Function;
 import vmft.controller.MachineCommand;
 import vmft.controller.Observation;
 import vmft.controller.Promise;
+import vmft.fleet.Adoption;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Change;
 import vmft.fleet.Copy;

@@ -155,7 +155,9 @@ final class DurableReplica extends SimReplica {
       return files != null && Recovery.fallBack(files);
     }
     Violation.unless(
-        files.damaged || truth.chosen || node.wasRestored, "a store that is not damaged can be recovered", damage::getMessage);
+        files.damaged || truth.chosen || node.wasRestored,
+        "a store that is not damaged can be recovered",
+        damage::getMessage);
     world.log.count(Figure.DAMAGE_FOUND);
     return Recovery.fallBack(files);
   }

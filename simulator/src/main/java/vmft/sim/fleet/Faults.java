@@ -1,9 +1,9 @@
 package vmft.sim.fleet;
 
-import java.util.TreeMap;
 import static vmft.sim.EventQueue.SECOND;
 
 import java.util.List;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import vmft.sim.Report;
 import vmft.sim.SimFiles;

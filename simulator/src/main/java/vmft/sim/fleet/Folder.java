@@ -1,9 +1,5 @@
 package vmft.sim.fleet;
 
-import vmft.store.StoreException;
-import vmft.store.StoreEnd;
-import vmft.fleet.Progress;
-import java.util.Objects;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -11,6 +7,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -20,12 +17,15 @@ import vmft.controller.MachineFiles;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Copy;
 import vmft.fleet.Inventory;
+import vmft.fleet.Progress;
 import vmft.fleet.Setting;
 import vmft.sim.GuestRun;
 import vmft.sim.Report;
 import vmft.sim.SimFiles;
 import vmft.sim.SimVolume;
 import vmft.sim.Violation;
+import vmft.store.StoreEnd;
+import vmft.store.StoreException;
 
 /** The files that a simulated host keeps of one machine. */
 final class Folder implements MachineFiles {

@@ -219,12 +219,15 @@ final class Inspector {
     }
     if (truth.mishaps > 0
         && !machine.copies().current().isEmpty()
-        && (machine.copies().needOperator() || machine.copies().furthest().stream()
-            .noneMatch(copy -> world.nodes.stream().anyMatch(it -> it.name.equals(copy.host()))))) {
+        && (machine.copies().needOperator()
+            || machine.copies().furthest().stream()
+                .noneMatch(
+                    copy -> world.nodes.stream().anyMatch(it -> it.name.equals(copy.host()))))) {
       return true;
     }
     if (!machine.currentStores().isEmpty()) {
-      return (truth.chosen && machine.faultOf(machine.currentStores().get(0)).isPresent()) || world.nodes.stream().noneMatch(node -> canRecover(node, machine, blueprint));
+      return (truth.chosen && machine.faultOf(machine.currentStores().get(0)).isPresent())
+          || world.nodes.stream().noneMatch(node -> canRecover(node, machine, blueprint));
     }
     if (truth.isSaved()) {
       return false;

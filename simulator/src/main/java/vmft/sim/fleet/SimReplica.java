@@ -1,6 +1,5 @@
 package vmft.sim.fleet;
 
-import vmft.fleet.Progress;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -18,6 +17,7 @@ import vmft.fleet.Blueprint.Storage;
 import vmft.fleet.Copy;
 import vmft.fleet.Fleet;
 import vmft.fleet.NextStep;
+import vmft.fleet.Progress;
 import vmft.fleet.Reach;
 import vmft.fleet.Records.Reliance;
 import vmft.fleet.Records.Write;

@@ -1,20 +1,20 @@
 package vmft.sim.fleet;
 
-import vmft.sim.Report.Figure;
-import vmft.fleet.MachineRecord;
-import vmft.fleet.Copy;
-import java.util.function.Predicate;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Blueprint.Storage;
+import vmft.fleet.Copy;
 import vmft.fleet.Description;
 import vmft.fleet.Holder;
+import vmft.fleet.MachineRecord;
 import vmft.fleet.Wish;
+import vmft.sim.Report.Figure;
 import vmft.sim.Violation;
 import vmft.sim.fleet.Folder.Disk;
 import vmft.sim.fleet.Folder.Ledger;

@@ -1,10 +1,8 @@
 package vmft.sim.fleet;
 
-import vmft.fleet.Progress;
-import vmft.fleet.Copies;
-import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import vmft.controller.Observation;
 import vmft.fleet.Blueprint.Storage;
 import vmft.fleet.Change;
+import vmft.fleet.Copies;
 import vmft.fleet.Copy;
 import vmft.fleet.Duty;
 import vmft.fleet.Fleet;
@@ -27,6 +26,7 @@ import vmft.fleet.Inventory;
 import vmft.fleet.MachineRecord;
 import vmft.fleet.NextStep;
 import vmft.fleet.NextStep.Reason;
+import vmft.fleet.Progress;
 import vmft.fleet.Records.Reliance;
 import vmft.fleet.Up;
 import vmft.net.Publication;
@@ -73,8 +73,7 @@ class FleetSimulationTest {
     assertThat(
             LongStream.rangeClosed(1, 10 * SEEDS)
                 .mapToObj(
-                    seed ->
-                        FleetSimulation.run(seed, focus, bug, null).violation().orElse(""))
+                    seed -> FleetSimulation.run(seed, focus, bug, null).violation().orElse(""))
                 .anyMatch(found -> found.startsWith(invariant)))
         .as(invariant)
         .isTrue();
@@ -116,7 +115,9 @@ class FleetSimulationTest {
                 seen.blueprint().isDurable() || !seen.machine().isLost(Duration.ZERO)
                     ? null
                     : new NextStep.Start(
-                        here.currentCopy(seen.machine()), false, Reliance.DESCRIPTION_AND_SILENCE)));
+                        here.currentCopy(seen.machine()),
+                        false,
+                        Reliance.DESCRIPTION_AND_SILENCE)));
   }
 
   @Test
