@@ -114,13 +114,6 @@ public record MachineOffer(
     }
   }
 
-  /** Whether the machine can start again from a disk that shuts out its old replicas. */
-  public boolean survivesPowerCut() {
-    return config().disk().orElse(null) instanceof RemoteDisk disk
-        && disk.writable()
-        && disk.use() != RemoteDisk.Use.SEPARATE;
-  }
-
   /** Describes the disk if each replica has one of its own. */
   public Optional<RemoteDisk> separateDisk() {
     return config().disk().orElse(null) instanceof RemoteDisk disk

@@ -226,8 +226,7 @@ final class Inspector {
       return true;
     }
     if (!machine.currentStores().isEmpty()) {
-      return (truth.chosen && machine.faultOf(machine.currentStores().get(0)).isPresent())
-          || world.nodes.stream().noneMatch(node -> canRecover(node, machine, blueprint));
+      return world.nodes.stream().noneMatch(node -> canRecover(node, machine, blueprint));
     }
     if (truth.isSaved()) {
       return false;
@@ -243,9 +242,12 @@ final class Inspector {
   /** A store that the arbiter counts on can be recovered, unless a fault has hit its files. */
   private boolean canRecover(Node node, MachineRecord machine, Blueprint blueprint) {
     Folder folder = world.folder(node, machine.name());
+    // A backup or an operator may have taken a store that was still being created.
+    boolean mayBePartial = node.wasRestored || world.truth(machine.name()).chosen;
     return folder
         .inventory(blueprint, Optional.empty())
         .currentStore(machine)
+        .filter(it -> !mayBePartial || machine.faultOf(it).isEmpty())
         .map(it -> Optional.ofNullable(folder.life(blueprint).stores.get(it.id())))
         .filter(it -> it.map(store -> !store.files().damaged).orElse(!node.wasWiped))
         .isPresent();
