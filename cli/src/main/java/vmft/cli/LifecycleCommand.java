@@ -197,7 +197,7 @@ abstract class LifecycleCommand implements Callable<Integer> {
   @Command(
       name = "recover",
       description = {
-        "Continue a machine from files on this host that the arbiter does not count on.",
+        "Continue a machine from the files that this host has of it.",
         "",
         "Use it after the loss of the majority, or after a restore. It deletes nothing: all other copies are set aside."
       },

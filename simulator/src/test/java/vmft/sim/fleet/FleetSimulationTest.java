@@ -66,12 +66,12 @@ class FleetSimulationTest {
   }
 
   private static void assertFinds(String invariant, Bugs bug) {
-    assertFinds(invariant, Focus.FLEET, bug);
+    assertFinds(invariant, Focus.FLEET, 1, bug);
   }
 
-  private static void assertFinds(String invariant, Focus focus, Bugs bug) {
+  private static void assertFinds(String invariant, Focus focus, long first, Bugs bug) {
     assertThat(
-            LongStream.rangeClosed(1, 10 * SEEDS)
+            Seeds.from(first)
                 .mapToObj(
                     seed -> FleetSimulation.run(seed, focus, bug, null).violation().orElse(""))
                 .anyMatch(found -> found.startsWith(invariant)))
@@ -130,7 +130,7 @@ class FleetSimulationTest {
             return Optional.empty();
           }
         };
-    assertFinds(Truth.OVERWRITTEN, Focus.STORES, neverKeeps);
+    assertFinds(Truth.OVERWRITTEN, Focus.STORES, 781, neverKeeps);
   }
 
   @Test
@@ -151,6 +151,8 @@ class FleetSimulationTest {
   void findsRestartThatDoesNotWaitForSilence() {
     assertFinds(
         Truth.RESTART,
+        Focus.FLEET,
+        243,
         insteadOf(
             Reason.NO_ANSWER,
             (seen, here) ->

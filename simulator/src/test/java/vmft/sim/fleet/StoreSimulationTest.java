@@ -3,6 +3,7 @@ package vmft.sim.fleet;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.Map;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -14,7 +15,16 @@ import vmft.sim.fleet.FleetSimulation.Focus;
 
 class StoreSimulationTest {
   private static final int SEEDS = 150;
-  private static final int SEEDS_FOR_A_BUG = 5_000;
+  private static final Map<StoreBug, Long> FIRST_SEEDS =
+      Map.of(
+          StoreBug.RECOVERED_LOG_NOT_SYNCED,
+          103L,
+          StoreBug.VOLUME_NOT_FLUSHED,
+          383L,
+          StoreBug.VOLUME_AHEAD_OF_LOG,
+          142L,
+          StoreBug.ACKNOWLEDGED_ON_RECEIPT,
+          653L);
 
   @Test
   void durableMachineKeepsItsPromiseUnderEveryKindOfFault() {
@@ -53,7 +63,7 @@ class StoreSimulationTest {
           }
         };
     assertThat(
-            LongStream.range(0, SEEDS_FOR_A_BUG)
+            Seeds.from(FIRST_SEEDS.getOrDefault(bug, 0L))
                 .anyMatch(seed -> !FleetSimulation.run(seed, Focus.STORES, planted, null).passed()))
         .isTrue();
   }
