@@ -2,6 +2,7 @@ package vmft.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -32,6 +33,7 @@ final class HostCommandTest {
       Records.Write first =
           records.records().claim(MachineRecord.unknown("m"), "first", Records.Reliance.NOTHING);
       TestHosts.await(() -> records.attempt(first, Registry.TIMEOUT) == TestAndSet.Verdict.WON);
+      TestHosts.await(() -> voters(records) == 3);
       String certs = hosts.certs("b").toString();
       assertThat(TestHosts.run(List.of("host", "remove", "nobody", "--certs", certs))).isEqualTo(2);
       TestHosts.await( // a host that has just joined may not know it yet, and then joins again
@@ -43,6 +45,14 @@ final class HostCommandTest {
       TestHosts.await(() -> Hosts.read(hosts.certs("a")).orElseThrow().members().size() == 2);
       assertThat(a).isNotDone();
       assertThat(records.read("m").machine("m").holder().replica()).isEqualTo("first");
+    }
+  }
+
+  private static int voters(Registry records) {
+    try {
+      return records.voting(records.read()).size();
+    } catch (IOException e) {
+      return 0;
     }
   }
 

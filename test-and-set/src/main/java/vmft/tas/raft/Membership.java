@@ -333,9 +333,12 @@ final class Membership {
     boolean known = leader.peer(server.getId()).isPresent();
     boolean hasData = own != null;
     if (joined && hasData && !known) {
-      if (++unknown == UNKNOWN) {
-        leave(own);
-        removed.complete(null);
+      if (++unknown >= UNKNOWN) {
+        try {
+          leave(own);
+        } finally {
+          removed.complete(null); // Ratis may have closed the group by itself
+        }
       }
       return;
     }
