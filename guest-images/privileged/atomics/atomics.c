@@ -217,11 +217,15 @@ static void increments(enum mode mode) {
   run.x[REG_A0] = (uintptr_t)&cells[0];
   run.x[REG_A1] = COUNT;
   CSR_WRITE(mie, 1UL << INTERRUPT_MTI);
+  uint64_t gap = GAP;
   do {
-    clint_set_deadline(rdtime() + GAP);
+    uint64_t left = run.x[REG_A1];
+    clint_set_deadline(rdtime() + gap);
     run_in(&run, mode, 0);
     give_up_reservation();
     run.pc = run.trap.epc;
+    /* On a slow host the deadline passes before the loop begins, again and again. */
+    gap = run.x[REG_A1] == left ? 2 * gap : GAP;
   } while (run.trap.cause >> 63);
   clint_set_deadline(-1UL);
   CSR_WRITE(mie, 0);
