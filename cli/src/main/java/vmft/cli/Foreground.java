@@ -87,7 +87,7 @@ final class Foreground {
       print(
           (hasServices ? "Stopping the services." : "Saving the machine.")
               + " Ctrl-C again is like a power cut.");
-      print(LifecycleCommand.Stop.stop(hosts.registry(), tls, machine.name(), this::print));
+      print(LifecycleCommand.Stop.stop(hosts.registry(), tls, machine.name(), true, this::print));
     }
     awaitHosts();
     return requestedCode;

@@ -101,20 +101,27 @@ abstract class LifecycleCommand implements Callable<Integer> {
     /** For the services of a machine without hosts to end. */
     private static final Duration PATIENCE = Duration.ofMinutes(10);
 
+    @Option(
+        names = "--force",
+        description = "Try it even if the disk may lack room for the memory.")
+    private boolean forces;
+
     @Override
     String change(Registry registry, TlsSettings tls, String machine, Consumer<String> notes)
         throws IOException, InterruptedException {
-      return stop(registry, tls, machine, notes);
+      return stop(registry, tls, machine, forces, notes);
     }
 
-    static String stop(Registry registry, TlsSettings tls, String machine, Consumer<String> notes)
+    static String stop(
+        Registry registry, TlsSettings tls, String machine, boolean forced, Consumer<String> notes)
         throws IOException, InterruptedException {
       if (!new ServiceOperator(registry, tls, machine, notes).powerOff()) {
         notes.accept(
             "WARNING: the services of %s have not ended. If it runs, it is saved with its memory"
                 .formatted(machine));
       }
-      new Operator(registry, tls, machine, notes).change((record, answers) -> Change.stop(record));
+      new Operator(registry, tls, machine, notes)
+          .change(seen -> Change.stop(seen.fleet(), seen.machine(), forced));
       return new Outcome(registry, tls, machine, notes).stop();
     }
 
@@ -174,9 +181,9 @@ abstract class LifecycleCommand implements Callable<Integer> {
         throws IOException, InterruptedException {
       new Operator(registry, tls, machine, notes)
           .change(
-              (record, answers) -> {
-                detached = record.described().orElseThrow().detached();
-                return Change.start(record, answers);
+              seen -> {
+                detached = seen.description().detached();
+                return Change.start(seen.machine(), seen.holder().isPresent());
               });
       return detached
           ? UpCommand.awaitProtection(registry, tls, machine, notes)
@@ -242,7 +249,7 @@ abstract class LifecycleCommand implements Callable<Integer> {
     String change(Registry registry, TlsSettings tls, String machine, Consumer<String> notes)
         throws InterruptedException {
       new Operator(registry, tls, machine, notes)
-          .change((record, answers) -> Change.remove(record, answers, discards));
+          .change(seen -> Change.remove(seen.machine(), seen.holder().isPresent(), discards));
       return machine + " was removed.";
     }
 

@@ -28,7 +28,10 @@ import vmft.control.ReplicaReport;
 import vmft.core.Failure;
 import vmft.core.MachineId;
 import vmft.core.VmftException;
+import vmft.fleet.Advice;
 import vmft.fleet.Fleet;
+import vmft.fleet.Health;
+import vmft.fleet.HostDisk;
 import vmft.fleet.HostRecord;
 import vmft.fleet.Setting;
 import vmft.host.HostService;
@@ -41,6 +44,7 @@ import vmft.replica.ReplicaStatus.Tolerance;
 import vmft.tls.Hosts;
 import vmft.trace.TraceException;
 import vmft.up.Checkup;
+import vmft.up.MachineFolder;
 import vmft.up.SetAsideCopy;
 
 /**
@@ -131,13 +135,16 @@ final class StatusCommand implements Callable<Integer> {
       }
     }
     if (listed.fleet().isPresent()) {
-      printSetAside(listed.hosts().orElseThrow(), listed.fleet().get(), out);
+      printHosts(listed.hosts().orElseThrow(), listed.fleet().get(), out);
     }
     return ExitStatus.OK.code();
   }
 
-  private static void printSetAside(Hosts hosts, Fleet fleet, PrintWriter out) {
+  private static void printHosts(Hosts hosts, Fleet fleet, PrintWriter out) {
     for (HostRecord host : fleet.hosts()) {
+      host.disk()
+          .filter(HostDisk::isSick)
+          .ifPresent(it -> out.printf("WARNING: %s.%n", Advice.sickDisk(host.name(), it)));
       if (!host.name().equals(hosts.self())
           && host.facts().filter(it -> it.setAside() > 0).isPresent()) {
         out.printf("%s has set copies of machines aside; type there: ./vmft copies%n", host.name());
@@ -186,6 +193,11 @@ final class StatusCommand implements Callable<Integer> {
       out.println(checkup.sentence());
       if (checkup.holder().isPresent()) {
         out.println("  " + listed.places(checkup));
+      } else if (checkup.health().level() == Health.Level.SILENT) {
+        listed
+            .hosts()
+            .flatMap(it -> MachineFolder.lastError(it, checkup.machine().name()))
+            .ifPresent(it -> out.println("  its last replica here failed: " + it));
       }
       if (listed.hosts().flatMap(Hosts::localFolder).isPresent()) {
         out.println("  " + LocalUp.LIMIT);
@@ -230,6 +242,12 @@ final class StatusCommand implements Callable<Integer> {
     List<ReplicaReport> found =
         exact.isEmpty() ? all.stream().filter(it -> it.machine().startsWith(name)).toList() : exact;
     if (found.isEmpty() && !name.isEmpty()) {
+      for (LocalMachine machine : LocalMachine.all()) {
+        if (machine.name().equals(name) && machine.keepsHosts() && !machine.isLocked()) {
+          throw VmftException.badInput(
+              describe(machine, false) + ". Logs are in " + machine.logs());
+        }
+      }
       throw VmftException.badInput(
           "no machine named '%s' answers on this host. Running: %s", name, names(all));
     }

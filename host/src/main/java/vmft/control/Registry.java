@@ -109,7 +109,7 @@ public final class Registry implements AutoCloseable {
 
   private List<Winner> read(Records.Range keys, int expected, Duration timeout) throws IOException {
     return await(arbiter.winners(keys.from(), keys.end(), expected, timeout))
-        .orElseThrow(Registry::noMajority);
+        .orElseThrow(this::unanswered);
   }
 
   private Fleet fleet(List<Winner> found) throws IOException {
@@ -156,7 +156,7 @@ public final class Registry implements AutoCloseable {
   public boolean write(Write write) throws IOException {
     Verdict verdict = attempt(write, TIMEOUT);
     if (verdict == Verdict.UNKNOWN) {
-      throw noMajority();
+      throw unanswered();
     }
     return verdict == Verdict.WON;
   }
@@ -180,6 +180,18 @@ public final class Registry implements AutoCloseable {
     } catch (ExecutionException e) {
       throw new IllegalStateException(e);
     }
+  }
+
+  /** The hosts of one computer run, or a command would not ask them. They share their disk. */
+  private IOException unanswered() {
+    return hosts
+        .localFolder()
+        .map(
+            it ->
+                new IOException(
+                    "the hosts on this computer do not answer. Their disk has %d MiB left; if that is little, make room for %s"
+                        .formatted(it.toFile().getUsableSpace() >> 20, it.getParent())))
+        .orElseGet(Registry::noMajority);
   }
 
   public static IOException noMajority() {

@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.BiFunction;
+import java.util.function.Function;
 import vmft.control.ReplicaReport;
 import vmft.controller.MachineFiles.Item;
 import vmft.core.Spelling;
@@ -193,10 +193,8 @@ public final class MachineCommand {
   /**
    * Changes a machine that has a description. Fails if there is no such machine or no majority, or
    * if the change is refused.
-   *
-   * @param decision also learns whether the holder answers
    */
-  public Promise<Change> change(BiFunction<MachineRecord, Boolean, Change> decision) {
+  public Promise<Change> change(Function<Observation, Change> decision) {
     return Promise.repeat(
         () ->
             observer
@@ -206,7 +204,7 @@ public final class MachineCommand {
                       if (seen.machine().described().isEmpty()) {
                         throw unknown(seen.fleet());
                       }
-                      Change change = decision.apply(seen.machine(), seen.holder().isPresent());
+                      Change change = decision.apply(seen);
                       return make(change, seen.machine(), Inventory.empty(files.host()));
                     }));
   }

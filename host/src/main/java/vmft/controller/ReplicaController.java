@@ -322,8 +322,12 @@ final class ReplicaController {
     if (shuttingDown.getAsBoolean()) {
       return Departure.SHUTTING_DOWN;
     }
-    return fleet.host(files.host()).filter(HostRecord::isDraining).isPresent()
-        ? Departure.DRAINING
+    Optional<HostRecord> host = fleet.host(files.host());
+    if (host.filter(HostRecord::isDraining).isPresent()) {
+      return Departure.DRAINING;
+    }
+    return blueprint.needsHostDisk() && host.filter(HostRecord::hasSickDisk).isPresent()
+        ? Departure.SICK_DISK
         : Departure.NONE;
   }
 

@@ -30,6 +30,9 @@ public final class Supervisor {
   /** A machine that cannot start must not keep the host busy. */
   private static final long MAX_BACKOFF = TimeUnit.SECONDS.toNanos(32);
 
+  /** Java adds this to the number of a signal that has ended a process. */
+  private static final int SIGNALS = 128;
+
   /** The folders and processes of this host. */
   public interface Host {
     int processors();
@@ -52,7 +55,7 @@ public final class Supervisor {
   }
 
   /** What a replica has to know at once. */
-  private record News(long version, Map<String, HostAndPort> gateways, List<String> draining) {}
+  private record News(long version, Map<String, HostAndPort> gateways, List<String> departing) {}
 
   private final Context context;
   private final EventLoop loop;
@@ -87,13 +90,16 @@ public final class Supervisor {
   /** Acts on a read that was made between two monotonic times. */
   void onRead(Fleet fleet, long began, long ended) {
     Map<String, HostAndPort> gateways = fleet.gateways();
-    List<String> draining =
-        fleet.hosts().stream().filter(HostRecord::isDraining).map(HostRecord::name).toList();
+    List<String> departing =
+        fleet.hosts().stream()
+            .filter(it -> it.isDraining() || it.hasSickDisk())
+            .map(HostRecord::name)
+            .toList();
     for (MachineRecord machine : fleet.machines().values()) {
       if (machine.description().isPresent()) {
         machines
             .computeIfAbsent(machine.name(), Supervised::new)
-            .reconcile(fleet, new News(machine.version(), gateways, draining), began, ended);
+            .reconcile(fleet, new News(machine.version(), gateways, departing), began, ended);
       }
     }
   }
@@ -164,12 +170,19 @@ public final class Supervisor {
       Child exited = child;
       child = null;
       boolean failed = code.getAsInt() != 0;
+      String how =
+          code.getAsInt() > SIGNALS
+              ? "signal " + (code.getAsInt() - SIGNALS)
+              : "exit code " + code.getAsInt();
       boolean lasted = loop.now() - changedAt > MAX_BACKOFF;
       backoff = failed && !lasted ? Math.min(Math.max(FIRST_BACKOFF, 2 * backoff), MAX_BACKOFF) : 0;
       changedAt = loop.now();
       return failed
           ? loop.run(
-              () -> context.note("The replica of %s has ended; see %s", name, exited.lastOutput()))
+              () ->
+                  context.note(
+                      "The replica of %s has ended with %s; see %s",
+                      name, how, exited.lastOutput()))
           : Promise.done();
     }
 

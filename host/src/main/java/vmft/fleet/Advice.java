@@ -21,6 +21,7 @@ public final class Advice {
       case OFF -> off(machine);
       case STOPPED -> "%s is stopped. To continue it: ./vmft start %1$s".formatted(name);
       case NOT_THIS_HOST -> "this host takes no replica of " + name + " now";
+      case SICK_DISK -> "the disk of this host is full, fails or hangs; see ./vmft status";
       case SPARE ->
           "SPARE: the machine runs at %s and has a backup. This host becomes the next one"
               .formatted(host);
@@ -147,6 +148,18 @@ public final class Advice {
     return ("the copy of %s on %s has come furthest, so it starts there. If that host is lost for"
             + " good, type on the host of the other copy: ./vmft recover %1$s")
         .formatted(machine.name(), hosts(furthest, " and "));
+  }
+
+  static String cannotSave(MachineRecord machine, String obstacle) {
+    return ("%s runs on, because its %d MiB of memory may not be saved: %s. Mend that, or move the"
+            + " machine with ./vmft failover %1$s. To try it all the same, add --force")
+        .formatted(
+            machine.name(), machine.described().orElseThrow().blueprint().memoryMiB(), obstacle);
+  }
+
+  /** For a host that is up. */
+  public static String sickDisk(String host, HostDisk disk) {
+    return disk.describe(host) + ". That host takes replicas again once its disk works";
   }
 
   /** For a host that is about to leave. */

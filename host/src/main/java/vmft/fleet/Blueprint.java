@@ -104,6 +104,11 @@ public record Blueprint(
     return Setting.YES.equals(settings.get(Setting.DURABLE));
   }
 
+  /** Whether its replicas write to their hosts' disks while it runs. */
+  public boolean needsHostDisk() {
+    return isDurable() || settings.containsKey(Setting.VOLUME);
+  }
+
   /** How far back its stores reach. */
   public Duration keep() {
     return TimeSpan.parse(get(Setting.KEEP).orElse(DEFAULT_KEEP)).duration();

@@ -3,6 +3,7 @@ package vmft.fleet;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import vmft.fleet.Blueprint.Storage;
 import vmft.fleet.Description.Wanted;
 import vmft.fleet.Holder.Phase;
@@ -69,11 +70,19 @@ public sealed interface Change {
     return now.wanted() == Wanted.RUNNING ? new None() : new Describe(next, Reliance.DESCRIPTION);
   }
 
-  /** {@code vmft stop}: the live replica saves the machine. */
-  static Change stop(MachineRecord machine) {
+  /**
+   * {@code vmft stop}: the live replica saves the machine.
+   *
+   * @param forced whether to try that without room for all of its memory
+   */
+  static Change stop(Fleet fleet, MachineRecord machine, boolean forced) {
     Description now = machine.described().orElseThrow();
-    return now.wanted() == Wanted.STOPPED
-        ? new None()
+    if (now.wanted() == Wanted.STOPPED) {
+      return new None();
+    }
+    Optional<String> obstacle = fleet.obstacleToSaving(machine).filter(it -> !forced);
+    return obstacle.isPresent()
+        ? new Refuse(Advice.cannotSave(machine, obstacle.get()))
         : new Describe(now.changed(Wanted.STOPPED), Reliance.NOTHING);
   }
 

@@ -102,7 +102,13 @@ public record Copies(MachineRecord machine) {
   /** Whether only an operator can choose a copy, because the usable ones are rolled back. */
   public boolean needOperator() {
     return current().stream().anyMatch(this::isRolledBack)
-        && furthest().stream().allMatch(it -> machine.faultOf(it).isPresent());
+        && furthest().stream().allMatch(it -> machine.faultOf(it).isPresent() || isMissing(it));
+  }
+
+  private boolean isMissing(Copy copy) {
+    return report(copy)
+        .filter(it -> it.has().equals(Progress.NONE) && it.has().isBehind(it.reached()))
+        .isPresent();
   }
 
   /** What a host records before it starts the machine from its copy. */

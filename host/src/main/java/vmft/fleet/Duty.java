@@ -1,6 +1,7 @@
 package vmft.fleet;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import vmft.fleet.Description.Wanted;
@@ -23,6 +24,8 @@ public enum Duty {
   /** Why a host gives up its replicas. */
   public enum Departure {
     NONE,
+    /** Its disk is sick, and the machine needs one. */
+    SICK_DISK,
     /** An operator empties it, and waits as long as that takes. */
     DRAINING,
     /** It shuts down, and kills what has not ended within two minutes. */
@@ -75,13 +78,38 @@ public enum Duty {
         default -> {}
       }
     }
-    return replica.departure() == Departure.NONE ? CONTINUE : departing(fleet, machine, replica);
+    return switch (replica.departure()) {
+      case NONE -> CONTINUE;
+      case SICK_DISK -> leavingDisk(fleet, machine, replica.state());
+      case DRAINING, SHUTTING_DOWN -> departing(fleet, machine, replica);
+    };
   }
 
   private static boolean isRemoved(Description description, String life) {
     Blueprint blueprint = description.blueprint();
     return blueprint.formerLives().contains(life)
         || (description.wanted() == Wanted.REMOVED && blueprint.life().equals(life));
+  }
+
+  /** Without a spare host the replica stays, because it still protects the machine's memory. */
+  private static Duty leavingDisk(Fleet fleet, MachineRecord machine, ReplicaState state) {
+    List<String> able = fleet.candidates(machine);
+    String backup = machine.backup().map(Backup::host).orElse("");
+    if (able.stream().allMatch(backup::equals)) {
+      return CONTINUE;
+    }
+    return switch (state) {
+      case PRIMARY -> {
+        if (backup.isEmpty()) {
+          yield CONTINUE; // it has not said yet that it could take over
+        }
+        yield fleet.host(backup).filter(it -> it.hasSickDisk() || it.isDraining()).isPresent()
+            ? DROP_BACKUP
+            : HAND_OVER;
+      }
+      case BACKUP -> ASK_TO_BE_DROPPED;
+      default -> CONTINUE;
+    };
   }
 
   private static Duty departing(Fleet fleet, MachineRecord machine, Replica replica) {

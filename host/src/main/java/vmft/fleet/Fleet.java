@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import vmft.channel.HostAndPort;
 import vmft.core.Checksum;
@@ -51,11 +52,7 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
   /** The machines that have a replica on a host, as far as the arbiter knows. */
   public List<String> machinesOn(String host) {
     return machines.values().stream()
-        .filter(it -> it.phase() == Holder.Phase.RUNNING && !it.isLost(Duration.ZERO))
-        .filter(
-            it ->
-                it.holder().host().equals(host)
-                    || it.backup().map(Backup::host).equals(Optional.of(host)))
+        .filter(it -> it.hasReplicaOn(host) && !it.isLost(Duration.ZERO))
         .map(MachineRecord::name)
         .toList();
   }
@@ -86,17 +83,37 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
 
   /** The hosts that could get a machine's next backup, the best one first. */
   public List<String> candidates(MachineRecord machine) {
-    int needed = machine.description().map(it -> it.blueprint().memoryMiB()).orElse(0);
+    Optional<Blueprint> blueprint = machine.description().map(Description::blueprint);
+    int needed = blueprint.map(Blueprint::memoryMiB).orElse(0);
+    Function<HostRecord, Boolean> lacksRoom =
+        host -> host.disk().flatMap(disk -> blueprint.filter(disk::isAlmostFullFor)).isPresent();
     ToLongFunction<HostRecord> free = host -> host.facts().orElseThrow().freeMiB();
     return hosts.stream()
         .filter(host -> host.takesReplicas() && !host.name().equals(machine.holder().host()))
         .filter(host -> free.applyAsLong(host) >= needed)
         .sorted(
-            Comparator.comparingLong(free)
-                .reversed()
+            Comparator.comparing(lacksRoom)
+                .thenComparing(Comparator.comparingLong(free).reversed())
                 .thenComparingInt(host -> spread(machine.name(), host.name())))
         .map(HostRecord::name)
         .toList();
+  }
+
+  /** What keeps the host of a running machine from saving it, in a few words. */
+  public Optional<String> obstacleToSaving(MachineRecord machine) {
+    // The last checkpoint of a durable machine has only the latest changes.
+    int needed =
+        machine
+            .described()
+            .map(Description::blueprint)
+            .filter(it -> !it.isDurable())
+            .map(Blueprint::memoryMiB)
+            .orElse(0);
+    return host(machine.holder().host())
+        .flatMap(HostRecord::disk)
+        .filter(it -> machine.phase() == Holder.Phase.RUNNING)
+        .filter(it -> it.isSick() || it.roomMiB() < needed)
+        .map(it -> it.describe(machine.holder().host()));
   }
 
   /** Orders equal hosts differently for each machine. */

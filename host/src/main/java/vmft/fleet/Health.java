@@ -53,7 +53,8 @@ public record Health(Level level, List<Gap> gaps) {
     SPARE_VOTE(Level.NOT_PROTECTED),
     SPARE_NETWORK(Level.NOT_PROTECTED),
     SPARE_DISK(Level.NOT_PROTECTED),
-    STORE(Level.NOT_PROTECTED);
+    STORE(Level.NOT_PROTECTED),
+    HOST_DISK(Level.NOT_PROTECTED);
 
     private final Level level;
 
@@ -136,9 +137,31 @@ public record Health(Level level, List<Gap> gaps) {
     } else {
       gaps.add(absence(machine, seen));
     }
+    gaps.addAll(hostDisks(machine, seen.fleet(), !gaps.isEmpty()));
     gaps.sort(Comparator.comparing(Gap::kind));
     return new Health(
         gaps.isEmpty() ? Level.PROTECTED : gaps.get(0).kind().level, List.copyOf(gaps));
+  }
+
+  /**
+   * @param lacksMore whether the machine has other gaps, which any sick disk may be the cause of
+   */
+  private static List<Gap> hostDisks(MachineRecord machine, Fleet fleet, boolean lacksMore) {
+    List<Gap> gaps = new ArrayList<>();
+    for (HostRecord host : fleet.hosts()) {
+      HostDisk disk = host.disk().orElse(null);
+      Optional<Blueprint> user =
+          machine
+              .described()
+              .map(Description::blueprint)
+              .filter(it -> it.needsHostDisk() && machine.hasReplicaOn(host.name()));
+      if (disk != null && disk.isSick() && (lacksMore || user.isPresent())) {
+        gaps.add(new Gap(Kind.HOST_DISK, Advice.sickDisk(host.name(), disk)));
+      } else if (disk != null && user.filter(disk::isAlmostFullFor).isPresent()) {
+        gaps.add(new Gap(Kind.HOST_DISK, disk.describe(host.name()) + "; make room there"));
+      }
+    }
+    return fleet.isOneComputer() && !gaps.isEmpty() ? gaps.subList(0, 1) : gaps;
   }
 
   private static Gap absence(MachineRecord machine, Evidence seen) {

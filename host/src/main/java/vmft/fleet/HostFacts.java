@@ -13,6 +13,8 @@ import vmft.channel.HostAndPort;
  * @param freeMiB memory for further replicas, rounded so that it seldom changes
  * @param gateway where replicas connect to the ports that it publishes
  * @param setAside how many copies of machines it has set aside
+ * @param disk empty if its release does not say
+ * @param arbiterDiskSick whether that is why it does not vote
  */
 public record HostFacts(
     boolean votes,
@@ -20,7 +22,9 @@ public record HostFacts(
     boolean draining,
     long freeMiB,
     Optional<HostAndPort> gateway,
-    long setAside) {
+    long setAside,
+    Optional<HostDisk> disk,
+    boolean arbiterDiskSick) {
   /** How often a host repeats its record. */
   public static final Duration PERIOD = Duration.ofSeconds(2);
 
@@ -33,18 +37,21 @@ public record HostFacts(
       boolean draining,
       long freeMiB,
       Optional<HostAndPort> gateway) {
-    this(votes, witness, draining, freeMiB, gateway, 0);
+    this(votes, witness, draining, freeMiB, gateway, 0, Optional.empty(), false);
   }
 
   String text() {
-    return Fields.of("host")
-        .put("votes", votes)
-        .put("witness", witness)
-        .put("draining", draining)
-        .put("free", freeMiB)
-        .put("gateway", gateway.map(HostAndPort::toString).orElse(""))
-        .put("aside", setAside == 0 ? "" : setAside)
-        .toString();
+    Fields fields =
+        Fields.of("host")
+            .put("votes", votes)
+            .put("witness", witness)
+            .put("draining", draining)
+            .put("free", freeMiB)
+            .put("gateway", gateway.map(HostAndPort::toString).orElse(""))
+            .put("aside", setAside == 0 ? "" : setAside)
+            .put("arbiter", arbiterDiskSick ? "sick" : "");
+    disk.ifPresent(it -> it.addTo(fields));
+    return fields.toString();
   }
 
   static HostFacts parse(String text) {
@@ -55,6 +62,8 @@ public record HostFacts(
         fields.flag("draining"),
         fields.number("free"),
         Fields.address(fields.get("gateway")),
-        fields.number("aside"));
+        fields.number("aside"),
+        HostDisk.parse(fields),
+        !fields.get("arbiter").isEmpty());
   }
 }

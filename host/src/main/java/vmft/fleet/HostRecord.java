@@ -26,8 +26,17 @@ public record HostRecord(
     return facts.filter(HostFacts::draining).isPresent();
   }
 
+  /** Empty if the host is dead, or does not say. */
+  public Optional<HostDisk> disk() {
+    return present().flatMap(HostFacts::disk);
+  }
+
+  public boolean hasSickDisk() {
+    return disk().filter(HostDisk::isSick).isPresent();
+  }
+
   /** Whether it would run a new replica. */
   public boolean takesReplicas() {
-    return present().filter(it -> !it.witness() && !it.draining()).isPresent();
+    return present().filter(it -> !it.witness() && !it.draining()).isPresent() && !hasSickDisk();
   }
 }

@@ -122,7 +122,8 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
             host ->
                 "To get a backup on %s, type there: ./vmft host drain --cancel"
                     .formatted(host.name()))
-        .orElse("No other host is up, takes machines and has the memory; start ./vmft host on one");
+        .orElse(
+            "No other host is up, takes machines, and has the memory and a working disk; start ./vmft host on one");
   }
 
   /** A replica that loses its partner's host needs a majority without that host. */
@@ -133,7 +134,16 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
       return;
     }
     List<String> silent = members.stream().filter(it -> !seen.voting().contains(it)).toList();
-    if (silent.isEmpty()) {
+    Optional<HostRecord> sick =
+        seen.fleet().hosts().stream()
+            .filter(host -> host.present().filter(HostFacts::arbiterDiskSick).isPresent())
+            .findFirst();
+    if (sick.isPresent()) {
+      add(
+          Kind.SPARE_VOTE,
+          "%s does not vote until the disk of its arbiter has room and works, so no further host may fail",
+          sick.get().name());
+    } else if (silent.isEmpty()) {
       add(Kind.SPARE_VOTE, "a takeover needs the votes of three hosts; add one with ./vmft certs");
     } else {
       add(

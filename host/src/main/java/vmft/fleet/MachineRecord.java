@@ -81,6 +81,12 @@ public record MachineRecord(
         : holder.phase();
   }
 
+  /** Whether the holder or its backup is on a host, if they are alive. */
+  boolean hasReplicaOn(String host) {
+    return phase() == Holder.Phase.RUNNING
+        && (holder.host().equals(host) || backup.map(Backup::host).equals(Optional.of(host)));
+  }
+
   /** The copies of the disk that have everything that clients were told. */
   public List<Copy> currentCopies() {
     return Stream.concat(holder.copies().stream(), backup.flatMap(Backup::copy).stream()).toList();

@@ -66,6 +66,8 @@ public sealed interface NextStep {
     STOPPED,
     /** This host is a witness, drains or shuts down. */
     NOT_THIS_HOST,
+    /** This host's disk is full, fails or hangs. */
+    SICK_DISK,
     /** The machine has a backup, or is getting one. */
     SPARE,
     PROTECTION_OFF,
@@ -149,6 +151,9 @@ public sealed interface NextStep {
             .isPresent();
     if (part.leaving() || excluded || !(part.invited() || description.detached())) {
       return new Wait(Reason.NOT_THIS_HOST);
+    }
+    if (fleet.host(here.host()).filter(HostRecord::hasSickDisk).isPresent()) {
+      return new Wait(Reason.SICK_DISK);
     }
     if (machine.phase() == Phase.RUNNING && holder.isPresent()) {
       return beside(fleet, machine, here, part, holder.get());

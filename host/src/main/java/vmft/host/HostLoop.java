@@ -10,7 +10,6 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -23,7 +22,9 @@ import vmft.controller.Supervisor;
 import vmft.core.Daemon;
 import vmft.fleet.Fleet;
 import vmft.fleet.HostFacts;
+import vmft.tas.raft.HostArbiter;
 import vmft.tls.TlsSettings;
+import vmft.up.MachineFolder;
 import vmft.up.RemoteCluster;
 import vmft.up.SetAsideCopy;
 import vmft.up.ThreadLoop;
@@ -43,7 +44,8 @@ final class HostLoop implements HostController.Host, AutoCloseable {
 
   private final Registry registry;
   private final boolean witness;
-  private final BooleanSupplier votes;
+  private final HostArbiter arbiter;
+  private final DiskWatch disk;
 
   /** Empty on a host that publishes no ports. */
   private final Optional<Gateways> gateways;
@@ -61,19 +63,19 @@ final class HostLoop implements HostController.Host, AutoCloseable {
   private final BlockingQueue<Fleet> unpublished = new ArrayBlockingQueue<>(1);
 
   /**
-   * @param votes whether this host's part of the arbiter runs
    * @throws IOException with one line if the gateways cannot listen
    */
   HostLoop(
       Registry registry,
       TlsSettings tls,
       HostService service,
-      BooleanSupplier votes,
+      HostArbiter arbiter,
       Consumer<String> notes)
       throws IOException {
     this.registry = registry;
     this.witness = service.witness();
-    this.votes = votes;
+    this.arbiter = arbiter;
+    this.disk = new DiskWatch(MachineFolder.ofHost(registry.hosts()), threads, System::nanoTime);
     this.gateways =
         service.publishes(registry.hosts())
             ? Optional.of(new Gateways(registry.hosts(), tls, notes))
@@ -115,12 +117,14 @@ final class HostLoop implements HostController.Host, AutoCloseable {
   @Override
   public HostFacts facts() throws IOException {
     return new HostFacts(
-        votes.getAsBoolean(),
+        arbiter.votes(),
         witness,
         Drain.isOn(registry.hosts()),
         freeMiB(),
         gateways.map(Gateways::address),
-        setAside());
+        setAside(),
+        Optional.of(disk.disk()),
+        arbiter.fault().isPresent());
   }
 
   private synchronized long setAside() {

@@ -101,9 +101,9 @@ public final class EmbeddedHosts implements AutoCloseable {
     if (machine.state().isEmpty()) {
       machine.deleteHosts(); // their creation was cut short
       machine.createHosts();
+      machine.setState(state);
     }
     machine.setOptions(settings.options());
-    machine.setState(state);
     log =
         new PrintStream(
             new FileOutputStream(startLog(settings.logs()).toFile(), true), true, UTF_8);
@@ -124,6 +124,7 @@ public final class EmbeddedHosts implements AutoCloseable {
           "the hosts of %s have not started; see %s".formatted(machine.name(), settings.logs()),
           e);
     }
+    machine.setState(state); // a stopped machine whose hosts cannot start is still stopped
     machine.volume().requireNoConflict(hasReplicas() ? read() : powerOffIfLost());
   }
 

@@ -60,6 +60,11 @@ public final class ProgressFile implements AutoCloseable {
     write(true);
   }
 
+  /** A new copy has what the guest has flushed with requests below this number. */
+  synchronized void onCopied(long requests) {
+    count = Math.max(count, requests);
+  }
+
   /** The image has flushed for the guest's request with this number. */
   synchronized void onFlushed(long request) throws IOException {
     if (request >= count) {

@@ -120,8 +120,15 @@ public final class Volume implements DiskAttachment {
             volume.export.localWriter(),
             () -> openLive(live, expected, client),
             line -> volume.events.note(line));
-    volume.copy.whenCurrent(volume.export::release);
+    volume.copy.whenCurrent(volume::onCopied);
     return volume;
+  }
+
+  private void onCopied(long requests) {
+    export.release();
+    if (progress != null) {
+      progress.onCopied(requests);
+    }
   }
 
   private static BlockStore openLive(NbdUri live, RemoteDisk expected, ClientSettings settings)

@@ -62,6 +62,7 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
   private static final String SERVER = "server";
   private static final String INCOMPLETE = "incomplete";
   private static final String BLUEPRINT = "blueprint.json";
+  private static final String ERROR = "vmft: ";
   private static final long MAX_LOG_BYTES = 1 << 20;
 
   /** Several hosts may share a user's folder, as on one computer. */
@@ -152,14 +153,30 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
     return log();
   }
 
-  /** The last line of the log; empty if there is none. */
+  /** The last line of the log that has a word; empty if there is none. */
   public String lastWords() {
     try {
-      List<String> lines = new String(Files.readAllBytes(log()), UTF_8).lines().toList();
-      return lines.isEmpty() ? "" : lines.get(lines.size() - 1);
+      return new String(Files.readAllBytes(log()), UTF_8)
+          .lines()
+          .filter(line -> line.chars().anyMatch(Character::isLetter))
+          .reduce("", (earlier, later) -> later);
     } catch (IOException e) {
       return "";
     }
+  }
+
+  /** The error with which the last replica of a machine has ended on this computer, if any has. */
+  public static Optional<String> lastError(Hosts hosts, String machine) {
+    Stream<Path> folders =
+        hosts.localFolder().isEmpty()
+            ? Stream.of(ofHost(hosts))
+            : hosts.members().stream().map(it -> ofHost(hosts).resolveSibling(it.name()));
+    return folders
+        .map(it -> new MachineFolder(hosts.self(), it.resolve(MACHINE + machine)))
+        .max(Comparator.comparingLong(it -> it.log().toFile().lastModified()))
+        .map(MachineFolder::lastWords)
+        .filter(line -> line.startsWith(ERROR))
+        .map(line -> line.substring(ERROR.length()));
   }
 
   @Override

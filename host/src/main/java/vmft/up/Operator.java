@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Optional;
-import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import vmft.control.Registry;
@@ -21,7 +20,6 @@ import vmft.fleet.Blueprint;
 import vmft.fleet.Change;
 import vmft.fleet.Copy;
 import vmft.fleet.Inventory;
-import vmft.fleet.MachineRecord;
 import vmft.fleet.Wish;
 import vmft.image.GuestFiles;
 import vmft.run.MachineOffer;
@@ -51,8 +49,7 @@ public record Operator(Registry registry, TlsSettings tls, String name, Consumer
   }
 
   /** See {@link MachineCommand#change}. */
-  public void change(BiFunction<MachineRecord, Boolean, Change> decision)
-      throws InterruptedException {
+  public void change(Function<Observation, Change> decision) throws InterruptedException {
     run(new Sources(GuestFiles.NONE, null, Optional.empty()), command -> command.change(decision));
   }
 

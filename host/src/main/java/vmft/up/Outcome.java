@@ -2,6 +2,7 @@ package vmft.up;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import vmft.control.Registry;
@@ -33,6 +34,7 @@ public record Outcome(Registry registry, TlsSettings tls, String name, Consumer<
   public String protection() throws IOException, InterruptedException {
     Notes notes = new Notes(System::nanoTime, progress);
     Health.Kind before = null;
+    Optional<String> reported = MachineFolder.lastError(registry.hosts(), name); // an old one
     long since = System.nanoTime();
     while (true) {
       Fleet fleet = read(notes);
@@ -52,7 +54,22 @@ public record Outcome(Registry registry, TlsSettings tls, String name, Consumer<
       if (System.nanoTime() - since >= patience(gap, now, fleet).toNanos()) {
         throw new VmftException(Failure.FAILED, failure(now, gap));
       }
-      notes.onceItLasts("WAITING for %s: %s".formatted(name, gap.text()));
+      Health.Gap cause =
+          health.gaps().stream()
+              .filter(it -> it.kind() == Health.Kind.HOST_DISK)
+              .findFirst()
+              .orElse(gap);
+      notes.onceItLasts("WAITING for %s: %s".formatted(name, cause.text()));
+      Optional<String> error = lastError(gap);
+      if (error.isPresent() && !error.equals(reported)) {
+        reported = error;
+        String limits =
+            registry.hosts().localFolder().isEmpty()
+                ? ""
+                : ". To try with other limits or variables, first: ./vmft stop " + name;
+        progress.accept(
+            "WARNING: a replica of %s has failed: %s%s".formatted(name, error.get(), limits));
+      }
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
     }
   }
@@ -84,13 +101,15 @@ public record Outcome(Registry registry, TlsSettings tls, String name, Consumer<
   }
 
   private String failure(Checkup now, Health.Gap gap) {
-    String lastWords =
-        gap.kind() == Health.Kind.REPLICA
-            ? MachineFolder.of(registry.hosts(), name).lastWords()
-            : "";
     return now.sentence()
         + (gap.kind() == Health.Kind.POWER ? "" : ". The hosts keep trying.")
-        + (lastWords.isEmpty() ? "" : " Its last replica here said: " + lastWords);
+        + lastError(gap).map(it -> " Its last replica here failed: " + it).orElse("");
+  }
+
+  private Optional<String> lastError(Health.Gap gap) {
+    return gap.kind() == Health.Kind.REPLICA
+        ? MachineFolder.lastError(registry.hosts(), name)
+        : Optional.empty();
   }
 
   /**
@@ -100,7 +119,8 @@ public record Outcome(Registry registry, TlsSettings tls, String name, Consumer<
   public String stop() throws IOException, InterruptedException {
     Notes notes = new Notes(System::nanoTime, progress);
     while (true) {
-      MachineRecord machine = read(notes).machine(name);
+      Fleet fleet = read(notes);
+      MachineRecord machine = fleet.machine(name);
       if (machine.phase() == Holder.Phase.SAVED) {
         return "%s is stopped, and saved on %s. To continue it: ./vmft start %1$s"
             .formatted(name, machine.holder().host());
@@ -119,7 +139,13 @@ public record Outcome(Registry registry, TlsSettings tls, String name, Consumer<
         return "%s is stopped, but not saved: it ran on %s, which is silent."
             .formatted(name, machine.holder().host());
       }
-      notes.onceItLasts("WAITING: %s saves %s".formatted(machine.holder().host(), name));
+      String obstacle =
+          fleet
+              .obstacleToSaving(machine)
+              .map(it -> ", but %s. To let it run on: ./vmft start %s".formatted(it, name))
+              .orElse("");
+      notes.onceItLasts(
+          "WAITING: %s saves %s%s".formatted(machine.holder().host(), name, obstacle));
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
     }
   }

@@ -24,6 +24,7 @@ import vmft.core.VmftException;
 import vmft.device.disk.DiskAnswer;
 import vmft.device.disk.DiskRequest;
 import vmft.device.disk.DiskRequest.Operation;
+import vmft.fleet.Progress;
 import vmft.nbd.Holder;
 import vmft.nbd.client.ClientSettings;
 import vmft.nbd.client.netty.NbdClient;
@@ -130,7 +131,7 @@ class VolumeTest {
       ClientSettings impatient = client.withOpenTimeout(Duration.ofMillis(500));
       assertThatThrownBy(() -> RemoteStore.openFrozen(backup.uri(), impatient))
           .isInstanceOf(IOException.class);
-      linkOf(backup).onCurrent();
+      linkOf(backup).onCurrent(42);
       RemoteStore.openComplete(backup.uri(), client).close();
     }
     assertThat(Files.mismatch(image, old)).isEqualTo(-1);
@@ -138,6 +139,20 @@ class VolumeTest {
         FileStore copy = FileStore.open(old, true)) {
       assertThat(copy.extents(0, BYTES)).isEqualTo(original.extents(0, BYTES));
     }
+  }
+
+  @Test
+  void newCopyHasComeAsFarAsTheGuestBeforeItsNextFlush() throws Exception {
+    Path file = folder.resolve("progress");
+    try (Volume live = Volume.open(image, ANY_PORT, LOCAL_ONLY);
+        Volume backup =
+            Volume.join(folder.resolve("new.img"), live.uri(), live.kind(), ANY_PORT, LOCAL_ONLY)
+                .keep(new ProgressFile(file, 0))) {
+      assertThat(ask(backup, FIRST)).isEqualTo(true);
+      linkOf(backup).onCurrent(500);
+      backup.onCurrentIn(3);
+    }
+    assertThat(ProgressFile.read(file)).isEqualTo(new Progress(3, 500));
   }
 
   @Test

@@ -10,6 +10,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import vmft.core.Daemon;
 import vmft.core.Term;
 import vmft.device.disk.DiskRequest;
@@ -49,7 +50,7 @@ public final class CopyingDiskLink implements DiskLink, AutoCloseable {
   private final CopyOrder order;
 
   private volatile Listener listener;
-  private volatile Runnable whenCurrent = () -> {};
+  private volatile LongConsumer whenCurrent = requests -> {};
 
   /** Null before the first request, like the next one. */
   private volatile CompletableFuture<BlockStore> opening;
@@ -77,13 +78,13 @@ public final class CopyingDiskLink implements DiskLink, AutoCloseable {
    * Sets what happens once the disk is one that the machine could start from. Before that, the
    * replay may overwrite copied blocks with older data.
    */
-  public void whenCurrent(Runnable action) {
+  public void whenCurrent(LongConsumer action) {
     whenCurrent = action;
   }
 
   @Override
-  public void onCurrent() {
-    whenCurrent.run();
+  public void onCurrent(long requests) {
+    whenCurrent.accept(requests);
   }
 
   @Override
@@ -166,6 +167,11 @@ public final class CopyingDiskLink implements DiskLink, AutoCloseable {
       close();
       listener.onLost("cannot copy the live replica's disk: " + why);
     }
+  }
+
+  @Override
+  public boolean isSick() {
+    return link.isSick();
   }
 
   @Override

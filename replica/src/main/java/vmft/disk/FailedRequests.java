@@ -14,10 +14,18 @@ final class FailedRequests {
   private final Map<DiskRequest.Operation, String> faults =
       new EnumMap<>(DiskRequest.Operation.class);
 
+  private final String consequence;
   private volatile Consumer<String> operator = line -> {};
 
   /** The last fault that the operator was told. Each one may concern many requests. */
   private String reported = "";
+
+  /**
+   * @param consequence of a fault, for the operator
+   */
+  FailedRequests(String consequence) {
+    this.consequence = consequence;
+  }
 
   /** Sets the listener that receives one line for each fault. */
   void reportTo(Consumer<String> to) {
@@ -36,7 +44,7 @@ final class FailedRequests {
   synchronized void report(String why) {
     if (!why.equals(reported)) {
       reported = why;
-      operator.accept("disk: " + why + "; the guest gets I/O errors");
+      operator.accept("disk: " + why + "; " + consequence);
     }
   }
 

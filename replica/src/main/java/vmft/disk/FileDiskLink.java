@@ -42,10 +42,14 @@ public final class FileDiskLink implements DiskLink, AutoCloseable {
   private volatile Listener listener;
   private volatile FlushListener afterFlush = request -> {};
   private volatile boolean machineSaved;
-  private final FailedRequests failures = new FailedRequests();
+  private final FailedRequests failures =
+      new FailedRequests("unless a backup takes over, the guest gets I/O errors");
 
   /** When the worker began its present request, in monotonic nanoseconds; null while it is idle. */
   private volatile Long busySince;
+
+  /** When the last request has failed; null if none has. */
+  private volatile Long failedAt;
 
   /**
    * @param store is closed by the link
@@ -65,11 +69,21 @@ public final class FileDiskLink implements DiskLink, AutoCloseable {
 
   /** Why the disk does not serve the guest now, in one line. */
   public Optional<String> fault() {
-    Long since = busySince;
-    long seconds = since == null ? 0 : TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - since);
+    long seconds = secondsSince(busySince, 0);
     return seconds >= HANG_SECONDS
         ? Optional.of("the storage has not answered for %d s".formatted(seconds))
         : failures.current();
+  }
+
+  /** A full disk still takes some requests, so one failure counts for a while. */
+  @Override
+  public boolean isSick() {
+    return secondsSince(busySince, 0) >= HANG_SECONDS
+        || secondsSince(failedAt, Long.MAX_VALUE) < HANG_SECONDS;
+  }
+
+  private static long secondsSince(Long nanos, long never) {
+    return nanos == null ? never : TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - nanos);
   }
 
   @Override
@@ -118,6 +132,7 @@ public final class FileDiskLink implements DiskLink, AutoCloseable {
       failures.onSuccess(request);
       listener.onAnswer(new DiskAnswer(request.number(), true, data));
     } catch (IOException e) {
+      failedAt = System.nanoTime();
       failures.onFailure(request, String.valueOf(e.getMessage()));
       listener.onAnswer(DiskAnswer.failed(request.number()));
     }

@@ -22,7 +22,7 @@ import vmft.replica.runtime.DiskLink;
 public final class NbdDiskLink implements DiskLink {
   private final BlockClient client;
   private volatile Listener listener;
-  private final FailedRequests failures = new FailedRequests();
+  private final FailedRequests failures = new FailedRequests("the guest gets I/O errors");
   private volatile boolean machineSaved;
 
   /** Checks the disk of a machine that is starting; null once it is open. */

@@ -50,6 +50,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
   long sentLogBytes;
 
   boolean completedWritesStay = true;
+  boolean diskSick;
 
   long nextOwnPlanAt = Long.MIN_VALUE;
 
@@ -324,6 +325,16 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
   /** Whether the guest is paused for a handover to the backup. */
   public boolean guestRests() {
     return current.beforeEnd().guestRests();
+  }
+
+  /** Whether this host's own disk fails or hangs, so that the backup should continue at once. */
+  public void onDiskSick(boolean sick) {
+    diskSick = sick;
+  }
+
+  /** Whether the backup is about to continue the machine, because of this host's disk. */
+  public boolean isLeavingDisk() {
+    return current instanceof Primary primary ? primary.isLeavingDisk() : !state().isLive();
   }
 
   /** Whether the machine moves without a last flush of its disk, because that is impossible. */

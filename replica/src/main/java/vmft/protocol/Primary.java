@@ -16,7 +16,7 @@ final class Primary extends WithBackup {
   /** Whether the guest is paused, so that the backup can replay the rest and continue it. */
   private boolean guestRests;
 
-  /** Whether only the backup has reached the disk for a while. */
+  /** Whether only the backup has reached the disk for a while, or has one that works. */
   boolean diskLost;
 
   Primary(LiveProtocol live, BackupLink backup) {
@@ -62,7 +62,9 @@ final class Primary extends WithBackup {
    */
   private void planOwnChange(long now) {
     boolean clientsLost = backup.aloneReachesClients(live.networkConnected(), now);
-    diskLost = backup.aloneReachesDisk(live.diskReachable(), now);
+    diskLost =
+        backup.aloneReachesDisk(live.diskReachable(), now)
+            || (live.diskSick && backup.obstacle() == Obstacle.NONE);
     if (change != null || live.offReason != null || now < live.nextOwnPlanAt) {
       return;
     }
@@ -72,6 +74,10 @@ final class Primary extends WithBackup {
     } else if (backup.isStuck()) {
       plan(PlannedChange.Kind.DROP_BACKUP, "it has replayed nothing for 10 s", false);
     }
+  }
+
+  boolean isLeavingDisk() {
+    return diskLost && change != null;
   }
 
   private void pursueChange(long now) {

@@ -1,6 +1,7 @@
 package vmft.replica;
 
 import java.lang.invoke.MethodHandles;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -8,6 +9,7 @@ import vmft.channel.Message;
 import vmft.console.ConsoleState;
 import vmft.console.ConsoleState.Phase;
 import vmft.device.disk.DiskAnswer;
+import vmft.device.disk.DiskRequest;
 import vmft.device.disk.RemoteDisk;
 import vmft.engine.GuestClock;
 import vmft.log.LogEntry;
@@ -161,6 +163,8 @@ public final class FollowerReplica extends Replica {
     boolean hasPrimary = state() == ReplicaState.JOINING || state() == ReplicaState.BACKUP;
     if (!answer.ok() && hasPrimary && disk.isFlush(answer.request())) {
       onDiskLost("its disk has failed a flush and may have lost writes; check the storage", turnAt);
+    } else if (!answer.ok() && hasPrimary && ports.diskSick()) {
+      onDiskLost("its disk has failed a request; check the storage", turnAt);
     } else {
       disk.onAnswer(answer, turnAt);
     }
@@ -251,7 +255,9 @@ public final class FollowerReplica extends Replica {
         && durability.isSound()
         && (machine.count() > protectsFrom || log.isReplayed(machine))) {
       diskCurrent = true;
-      ports.onDiskCurrent();
+      List<DiskRequest> outstanding = machine.diskRequests();
+      ports.onDiskCurrent(
+          outstanding.isEmpty() ? machine.diskRequestsMade() : outstanding.get(0).number());
     }
   }
 

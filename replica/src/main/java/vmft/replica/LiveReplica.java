@@ -1,5 +1,6 @@
 package vmft.replica;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -81,6 +82,10 @@ public final class LiveReplica extends Replica {
   private boolean diskOpening;
 
   private final HandOverFlush handOverFlush = new HandOverFlush();
+
+  /** Failures of a sick disk. The guest never sees them if the backup takes over. */
+  private final List<DiskAnswer> withheld = new ArrayList<>();
+
   private final GuestClock clock;
 
   /** When a debugger began to hold the guest, in monotonic nanoseconds. */
@@ -412,6 +417,14 @@ public final class LiveReplica extends Replica {
     if (handOverFlush.takes(answer)) {
       return;
     }
+    if (!answer.ok() && ports.diskSick()) {
+      withheld.add(answer);
+    } else {
+      accept(answer);
+    }
+  }
+
+  private void accept(DiskAnswer answer) {
     disk.onAnswer(answer.request());
     machine
         .diskRequest(answer.request())
@@ -452,7 +465,12 @@ public final class LiveReplica extends Replica {
       hasTurned = true;
       advanceStore(now); // or the outputs of this turn would leave without waiting for the store
     }
+    protocol.onDiskSick(ports.diskSick() || !withheld.isEmpty());
     protocol.onTick(now);
+    if (!withheld.isEmpty() && !protocol.isLeavingDisk()) {
+      withheld.forEach(this::accept);
+      withheld.clear();
+    }
     if (diskOpening && protocol.hasLostDisk()) {
       // The guest has not started, so the backup can start it where the disk is.
       protocol.onDiskLost("only the backup reaches the disk");

@@ -87,11 +87,18 @@ public interface ReplicaPorts {
     return true;
   }
 
+  /** Whether the machine's volume on this host hangs, or has just failed a request. */
+  default boolean diskSick() {
+    return false;
+  }
+
   /**
    * From now on, this backup's separate disk durably has every flushed write that precedes a
    * released output. Called once, also for machines without such a disk.
+   *
+   * @param requests the guest has seen all disk requests with a lower number complete
    */
-  default void onDiskCurrent() {}
+  default void onDiskCurrent(long requests) {}
 
   /** Shows the switch that this replica speaks for the machine; earlier terms are fenced off. */
   void showTerm(Term term);

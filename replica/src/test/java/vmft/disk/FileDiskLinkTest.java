@@ -64,16 +64,19 @@ class FileDiskLinkTest {
   void failureOfTheFileReachesGuestAndOperator(@TempDir Path folder) throws Exception {
     Path file = Files.write(folder.resolve("disk.img"), new byte[4 * SECTOR]);
     List<String> faults = new CopyOnWriteArrayList<>();
-    try (FileDiskLink link = new FileDiskLink(FileStore.open(file, false))) {
+    FileDiskLink link = new FileDiskLink(FileStore.open(file, false));
+    try (link) {
       link.listen(listener);
       link.onFault(faults::add);
+      assertThat(link.isSick()).isFalse();
       Files.write(file, new byte[SECTOR]); // truncated while in use
       link.submit(new DiskRequest(0, Operation.READ, 2 * SECTOR, SECTOR));
       link.submit(new DiskRequest(1, Operation.READ, 2 * SECTOR, SECTOR));
     }
     assertThat(answers).extracting(DiskAnswer::ok).containsExactly(false, false);
     assertThat(faults).hasSize(1);
-    assertThat(faults.get(0)).startsWith("disk: image").endsWith("; the guest gets I/O errors");
+    assertThat(link.isSick()).isTrue();
+    assertThat(faults.get(0)).startsWith("disk: image").endsWith("the guest gets I/O errors");
   }
 
   @Test

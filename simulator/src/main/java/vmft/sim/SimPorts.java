@@ -137,7 +137,7 @@ class SimPorts implements ReplicaPorts {
   }
 
   @Override
-  public void onDiskCurrent() {
+  public void onDiskCurrent(long requests) {
     if (world.hasDisk()) {
       host.act(() -> world.checkers.disk().becameCurrent(role));
     }

@@ -242,7 +242,7 @@ final class SeparateDiskBugs {
           public void milestone(Milestone milestone) {
             super.milestone(milestone);
             if (milestone.facts() != null && milestone.facts().to() == ReplicaState.BACKUP) {
-              onDiskCurrent();
+              onDiskCurrent(0);
             }
           }
         };

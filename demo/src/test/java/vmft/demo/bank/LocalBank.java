@@ -202,6 +202,7 @@ final class LocalBank implements AutoCloseable {
     private final List<DiskRequest> held = new ArrayList<>();
     private Predicate<DiskRequest> slow = request -> false;
     private Listener listener;
+    private volatile boolean sick;
 
     private SlowDisk(DiskLink link) {
       this.link = link;
@@ -231,6 +232,16 @@ final class LocalBank implements AutoCloseable {
       held.clear();
     }
 
+    /** From now on it is a volume whose storage fails or hangs. */
+    void fallSick() {
+      sick = true;
+    }
+
+    @Override
+    public boolean isSick() {
+      return sick;
+    }
+
     @Override
     public synchronized void submit(DiskRequest request) {
       if (slow.test(request)) {
@@ -252,8 +263,8 @@ final class LocalBank implements AutoCloseable {
     }
 
     @Override
-    public void onCurrent() {
-      link.onCurrent();
+    public void onCurrent(long requests) {
+      link.onCurrent(requests);
     }
 
     @Override

@@ -14,6 +14,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import vmft.core.Term;
 import vmft.demo.TestCluster;
 import vmft.demo.bank.LocalBank.Replica;
@@ -97,13 +99,7 @@ class VolumePairTest {
     Replica second = joining("second", imageB).join(first);
     bank.transfer(1);
     second.disk.hold(request -> request.operation() == Operation.FLUSH);
-    FutureTask<Void> transfer =
-        new FutureTask<>(
-            () -> {
-              bank.transfer(1);
-              return null;
-            });
-    new Thread(transfer, "client").start();
+    FutureTask<Void> transfer = transferInBackground(1);
     TestCluster.await(
         "the status says why",
         () -> String.valueOf(first.running.status().clientsWait()).contains("flushed its disk"));
@@ -123,6 +119,40 @@ class VolumePairTest {
     assertThat(second.running.hasCurrentDisk()).isFalse();
     bank.transfer(1);
     assertThat(bank.arbiter.winners.get(new Term("bank", 2))).startsWith("first ");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"first, true", "first, false", "second, true"})
+  void replicaLeavesItsSickDiskAndTheGuestSeesNoError(String sick, boolean fails) throws Exception {
+    Replica first = open(imageA, 1).boot();
+    Replica second = joining("second", imageB).join(first);
+    bank.transfer(1);
+    Replica leaving = sick.equals("first") ? first : second;
+    FutureTask<Void> transfers = transferInBackground(200);
+    leaving.disk.hold(request -> request.operation() == Operation.WRITE);
+    leaving.disk.fallSick();
+    if (fails) {
+      leaving.disk.fail();
+    }
+
+    transfers.get();
+
+    assertThat(leaving.running.awaitEnd().state()).isEqualTo(ReplicaState.HALTED);
+    assertThat(bank.arbiter.winners.get(new Term("bank", 2))).doesNotStartWith(sick);
+    assertThat(bank.history.acknowledgements().count()).isEqualTo(201);
+    (leaving == first ? second : first).close();
+    bank.audit(leaving == first ? imageB : imageA);
+  }
+
+  private FutureTask<Void> transferInBackground(int count) {
+    FutureTask<Void> transfers =
+        new FutureTask<>(
+            () -> {
+              bank.transfer(count);
+              return null;
+            });
+    new Thread(transfers, "client").start();
+    return transfers;
   }
 
   @Test

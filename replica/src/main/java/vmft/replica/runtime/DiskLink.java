@@ -28,11 +28,22 @@ public interface DiskLink {
 
   void submit(DiskRequest request);
 
-  /** A backup's separate disk has become current; see {@link RunningReplica#hasCurrentDisk}. */
-  default void onCurrent() {}
+  /**
+   * A backup's separate disk has become current; see {@link
+   * vmft.replica.ReplicaPorts#onDiskCurrent}.
+   */
+  default void onCurrent(long requests) {}
 
   /** The replica ends with a snapshot, which relies on every write that has been answered. */
   default void onMachineSaved() {}
+
+  /**
+   * Whether the disk is this host's own, and hangs or has just failed a request. Unlike a server,
+   * it is not waited for if the other replica can continue. True before the failed answer.
+   */
+  default boolean isSick() {
+    return false;
+  }
 
   /** Whether this host could use the disk now; a backup tells its primary. */
   default boolean isReachable() {

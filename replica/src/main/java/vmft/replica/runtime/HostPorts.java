@@ -172,12 +172,17 @@ final class HostPorts implements ReplicaPorts, AutoCloseable {
 
   @Override
   public boolean diskReachable() {
-    return world.disk().map(DiskLink::isReachable).orElse(true);
+    return world.disk().map(DiskLink::isReachable).orElse(true) && !diskSick();
   }
 
   @Override
-  public void onDiskCurrent() {
-    world.disk().ifPresent(DiskLink::onCurrent);
+  public boolean diskSick() {
+    return world.disk().isPresent() && world.disk().get().isSick();
+  }
+
+  @Override
+  public void onDiskCurrent(long requests) {
+    world.disk().ifPresent(disk -> disk.onCurrent(requests));
     diskCurrent = true;
   }
 

@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import vmft.controller.MachineCommand;
 import vmft.controller.Observation;
@@ -16,7 +15,6 @@ import vmft.fleet.Blueprint;
 import vmft.fleet.Change;
 import vmft.fleet.Copy;
 import vmft.fleet.Inventory;
-import vmft.fleet.MachineRecord;
 import vmft.fleet.Wish;
 import vmft.sim.fleet.Folder.Disk;
 
@@ -61,7 +59,7 @@ final class CommandProcess extends Task implements MachineCommand.Inputs {
       String verb,
       String machine,
       boolean discards,
-      BiFunction<MachineRecord, Boolean, Change> decision) {
+      Function<Observation, Change> decision) {
     world.tell(node, "types:", verb, machine, discards ? "--discard" : "");
     Wish consent = new Wish(Map.of(), Optional.empty(), false, false, discards, Set.of(), false);
     new CommandProcess(world, node, machine, consent).run(it -> it.change(decision), () -> {});

@@ -199,7 +199,7 @@ final class DurablePorts implements ReplicaPorts {
   }
 
   @Override
-  public void onDiskCurrent() {
+  public void onDiskCurrent(long requests) {
     diskCurrent = true;
   }
 

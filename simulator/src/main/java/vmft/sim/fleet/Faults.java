@@ -75,7 +75,7 @@ final class Faults {
       case 8 -> cutPower(node);
       case 9 -> {
         begin(node, "has a full disk");
-        node.fullUntil = world.now() + duration;
+        node.fullUntil = world.now() + 3 * duration;
       }
       case 10 -> {
         begin(node, "has a slow disk");

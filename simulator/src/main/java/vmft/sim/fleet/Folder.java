@@ -311,8 +311,11 @@ final class Folder implements MachineFiles {
   }
 
   @Override
-  public void move(Blueprint from, Blueprint to, Map<Item, List<String>> moved) {
+  public void move(Blueprint from, Blueprint to, Map<Item, List<String>> moved) throws IOException {
     Life old = life(from);
+    if (Stream.of(Item.values()).anyMatch(it -> !old.of(it).keySet().containsAll(moved.get(it)))) {
+      throw new IOException("another command has moved the files");
+    }
     Life next = change(to.life());
     next.blueprint = to;
     next.guests.addAll(old.guests);

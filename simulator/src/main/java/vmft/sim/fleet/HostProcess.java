@@ -8,6 +8,7 @@ import vmft.channel.HostAndPort;
 import vmft.controller.HostController;
 import vmft.controller.Supervisor;
 import vmft.fleet.Fleet;
+import vmft.fleet.HostDisk;
 import vmft.fleet.HostFacts;
 
 /** {@code vmft host}: runs a {@link HostController} and a {@link Supervisor}. */
@@ -37,7 +38,12 @@ final class HostProcess extends Task implements HostController.Host, Supervisor.
   public HostFacts facts() {
     Optional<HostAndPort> gateway =
         Optional.of(new HostAndPort(node.name, 7100)).filter(it -> !node.witness);
-    return new HostFacts(true, node.witness, node.draining, freeMiB, gateway);
+    HostDisk disk =
+        world.now() < node.fullUntil
+            ? new HostDisk("/", HostDisk.State.FULL, 0)
+            : new HostDisk("/", HostDisk.State.WORKS, 8192);
+    return new HostFacts(
+        true, node.witness, node.draining, freeMiB, gateway, 0, Optional.of(disk), false);
   }
 
   @Override

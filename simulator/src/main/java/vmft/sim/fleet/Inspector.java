@@ -157,6 +157,10 @@ final class Inspector {
     if (pair.size() < 2 || !pair.get(0).node.reaches(pair.get(1).node)) {
       return Optional.of("it has no two replicas");
     }
+    if (pair.stream()
+        .anyMatch(it -> it.blueprint.needsHostDisk() && world.now() < it.node.fullUntil)) {
+      return Optional.of("a replica has a full disk");
+    }
     List<String> members = world.nodes.stream().map(it -> it.name).toList();
     List<String> voters = world.nodes.stream().filter(Node::votes).map(it -> it.name).toList();
     Majority majority = Majority.of(members, voters);

@@ -128,7 +128,12 @@ final class Operators {
     on(
         node ->
             CommandProcess.change(
-                world, node, "stop", name, false, (it, answers) -> Change.stop(it)));
+                world,
+                node,
+                "stop",
+                name,
+                false,
+                it -> Change.stop(it.fleet(), it.machine(), false)));
   }
 
   private void remove(String name, boolean discards) {
@@ -140,7 +145,7 @@ final class Operators {
                 "remove",
                 name,
                 discards,
-                (it, answers) -> Change.remove(it, answers, discards)));
+                it -> Change.remove(it.machine(), it.holder().isPresent(), discards)));
   }
 
   private void later(Runnable command) {
@@ -166,7 +171,15 @@ final class Operators {
     switch (random.below(11)) {
       case 0 -> stop(name);
       case 1, 2 ->
-          on(node -> CommandProcess.change(world, node, "start", name, false, Change::start));
+          on(
+              node ->
+                  CommandProcess.change(
+                      world,
+                      node,
+                      "start",
+                      name,
+                      false,
+                      it -> Change.start(it.machine(), it.holder().isPresent())));
       case 3 -> remove(name, random.chance(50));
       case 6 -> on(node -> CommandProcess.recover(world, node, name, random.chance(30)));
       case 4, 5 -> on(node -> plainUp(node, name));

@@ -228,6 +228,7 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
     if (blueprint.storage() == Storage.COPIES) {
       disk.ledger = partner.disk.ledger;
       disk.content = partner.disk.content;
+      disk.progress = new Progress(0, partner.disk.progress.count());
       disk.synced = true;
     }
     truth.onProtected(this);

@@ -167,6 +167,13 @@ final class Truth {
     if (wanted.storage() == Storage.COPIES) {
       if (replica.node.wasRestored && ledger != null && !replica.disk.hasAllOf(ledger)) {
         checkNoFurtherCopyAnswers(replica, this::hasCurrentCopy);
+        // Only copies that count as current are compared; see "Why a restart is safe".
+        List<Copy> compared = replica.lifecycle.seen().machine().currentCopies();
+        if (world.nodes.stream()
+            .filter(this::hasCurrentCopy)
+            .noneMatch(node -> compared.stream().anyMatch(it -> it.host().equals(node.name)))) {
+          ledger = null;
+        }
         startLedger(replica);
       }
       require(

@@ -160,6 +160,7 @@ public final class ArbiterServer implements AutoCloseable {
     } catch (IOException | RuntimeException e) {
       arrivals.close();
       storage.close();
+      requireWorkingDisk(directory);
       throw new StartException(
           "cannot load the terms in %s: %s; if its files are damaged and all other replicas are ready, rename it and start again"
               .formatted(directory, RaftSettings.describe(e)));
@@ -172,6 +173,17 @@ public final class ArbiterServer implements AutoCloseable {
                 group, member, tls, server, storage, rivals, notes, changes, ready, removed);
     if (membership != null) {
       repeat(membership::check);
+    }
+  }
+
+  /** Intact data on a full disk must not be taken for damaged. */
+  private static void requireWorkingDisk(Path directory) throws StartException {
+    try {
+      StorageDirectory.probe(directory, HostArbiter.ROOM_BYTES);
+    } catch (IOException e) {
+      throw new StartException(
+          "cannot write to %s: %s; make room on that disk or mend it, and start again"
+              .formatted(directory, StorageDirectory.reason(e)));
     }
   }
 

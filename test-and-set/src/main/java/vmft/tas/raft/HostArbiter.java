@@ -29,7 +29,7 @@ public final class HostArbiter implements AutoCloseable {
   private static final Duration HANG = Duration.ofSeconds(5);
 
   /** Two files of the log. With less room, the replica would soon stop again. */
-  private static final int ROOM_BYTES = 2 << 20;
+  static final int ROOM_BYTES = 2 << 20;
 
   private static final int BLOCK_BYTES = 4096;
 

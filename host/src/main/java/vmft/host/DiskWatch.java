@@ -1,0 +1,87 @@
+package vmft.host;
+
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.DSYNC;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
+import vmft.fleet.HostDisk;
+import vmft.fleet.HostDisk.State;
+
+/** Finds out whether the disk under a folder works. Its callers never wait for that disk. */
+final class DiskWatch {
+  static final Duration PERIOD = Duration.ofSeconds(3);
+
+  /** Longer than a sync takes on a busy disk. */
+  static final Duration HANG = Duration.ofSeconds(10);
+
+  /** With less room, a replica would fail again at once. */
+  private static final long FULL_MIB = 4;
+
+  /** Changes above this concern no machine. */
+  private static final long MAX_ROOM_MIB = 8192;
+
+  private final Path folder;
+  private final String name;
+  private final Executor threads;
+  private final LongSupplier nanos;
+  private CompletableFuture<HostDisk> check;
+  private long checkBegan;
+  private HostDisk last;
+
+  /** Checks the disk once. */
+  DiskWatch(Path folder, Executor threads, LongSupplier nanos) throws IOException {
+    this.folder = folder;
+    this.name = mountPoint(folder.toRealPath()).toString();
+    this.threads = threads;
+    this.nanos = nanos;
+    this.last = measure();
+    this.check = CompletableFuture.completedFuture(last);
+    this.checkBegan = nanos.getAsLong();
+  }
+
+  private static Path mountPoint(Path path) throws IOException {
+    Path parent = path.getParent();
+    return parent != null && device(parent).equals(device(path)) ? mountPoint(parent) : path;
+  }
+
+  private static Object device(Path path) throws IOException {
+    return Files.getAttribute(path, "unix:dev");
+  }
+
+  /** What the last check has found. Begins the next one if that is due. */
+  synchronized HostDisk disk() {
+    long age = nanos.getAsLong() - checkBegan;
+    if (!check.isDone()) {
+      return age < HANG.toNanos() ? last : new HostDisk(name, State.HANGS, last.roomMiB());
+    }
+    last = check.join();
+    if (age >= PERIOD.toNanos()) {
+      checkBegan = nanos.getAsLong();
+      check = CompletableFuture.supplyAsync(this::measure, threads);
+    }
+    return last;
+  }
+
+  private HostDisk measure() {
+    long room = rounded(folder.toFile().getUsableSpace() >> 20);
+    try {
+      Files.write(folder.resolve("probe"), new byte[] {'\n'}, CREATE, WRITE, DSYNC);
+      return new HostDisk(name, room < FULL_MIB ? State.FULL : State.WORKS, room);
+    } catch (IOException e) {
+      boolean full = room < FULL_MIB && Files.isWritable(folder);
+      return new HostDisk(name, full ? State.FULL : State.FAILS, room);
+    }
+  }
+
+  private static long rounded(long mebibytes) {
+    long step = Math.max(1, Long.highestOneBit(mebibytes) / 8);
+    return Math.min(MAX_ROOM_MIB, mebibytes / step * step);
+  }
+}
