@@ -72,6 +72,10 @@ final class LocalHostsCommand implements Callable<Integer> {
       hosts.admit(Integer.MAX_VALUE);
       while (!hosts.closeIfIdle()) {
         hosts.pause(IDLE_CHECK);
+        if (machine.state().isEmpty()) { // no command could find it, and its writes would be lost
+          hosts.killReplicas();
+          return;
+        }
       }
     }
   }

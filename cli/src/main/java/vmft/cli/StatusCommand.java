@@ -1,5 +1,6 @@
 package vmft.cli;
 
+import java.time.Instant;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -196,8 +197,8 @@ final class StatusCommand implements Callable<Integer> {
       } else if (checkup.health().level() == Health.Level.SILENT) {
         listed
             .hosts()
-            .flatMap(it -> MachineFolder.lastError(it, checkup.machine().name()))
-            .ifPresent(it -> out.println("  its last replica here failed: " + it));
+            .flatMap(it -> MachineFolder.lastError(it, checkup.machine().name(), Instant.EPOCH))
+            .ifPresent(it -> out.println("  its last replica here said: " + it));
       }
       if (listed.hosts().flatMap(Hosts::localFolder).isPresent()) {
         out.println("  " + LocalUp.LIMIT);

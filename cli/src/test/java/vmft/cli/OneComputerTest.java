@@ -1,5 +1,6 @@
 package vmft.cli;
 
+import java.util.concurrent.TimeUnit;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -22,11 +23,12 @@ import vmft.core.FreePorts;
 
 /** The commands of an operator on a computer without a list of hosts. */
 class OneComputerTest {
-  @TempDir private Path folder;
+  private Path folder;
   private Computer computer;
 
   @BeforeEach
-  void createComputer() throws IOException {
+  void createComputer(@TempDir Path temporary) throws IOException {
+    folder = temporary.resolve("my files, a=b:100%");
     computer = new Computer(folder);
   }
 
@@ -102,6 +104,12 @@ class OneComputerTest {
     computer.run(0, "start web");
     assertThat(exec("cat /data/log").lines())
         .containsExactly("hush-hush", "primary", "backup", "alone");
+
+    List<ProcessHandle> running = processes();
+    Files.move(folder.resolve("data/vmft"), folder.resolve("data/moved"));
+    for (ProcessHandle process : running) {
+      process.onExit().get(1, TimeUnit.MINUTES);
+    }
   }
 
   @Test

@@ -36,7 +36,8 @@ public final class Advice {
       case UNREPORTED_COPY -> unreported(machine, machine.copies().unreported());
       case OLDER_COPY -> olderCopy(machine);
       case NO_GUEST ->
-          "this host lacks the guest of %s, and waits for one that has it".formatted(name);
+          ("this host lacks the guest of %s, and waits for one that has it. If that lasts, type"
+ + " ./vmft recover %1$s on such a host, which sets the copy here aside").formatted(name);
     };
   }
 

@@ -183,15 +183,17 @@ public record Up(
       return new Refuse(Advice.replacedDisk(machine));
     }
     boolean newGuest = !next.get(Setting.GUEST).equals(old.get(Setting.GUEST));
+    List<Copy> furthest = kept.stream().filter(machine.copies().furthest()::contains).toList();
+    List<Copy> able = furthest.isEmpty() ? kept : furthest;
     if (newGuest
-        && !kept.isEmpty()
-        && kept.stream().map(Copy::host).noneMatch(wish.stocked()::contains)
-        && here.currentCopy(machine).filter(kept::contains).isEmpty()) {
+        && !able.isEmpty()
+        && able.stream().map(Copy::host).noneMatch(wish.stocked()::contains)
+        && here.currentCopy(machine).filter(able::contains).isEmpty()) {
       return new Refuse(
-          "this host has another guest than %s, and not its disk; type this command on %s%s"
+          "this host has another guest than %s, and not its newest disk; type this command on %s%s"
               .formatted(
                   name(),
-                  kept.stream().map(Copy::host).collect(Collectors.joining(" or ")),
+                  able.stream().map(Copy::host).collect(Collectors.joining(" or ")),
                   old.hasServices() && detached ? ", or here after ./vmft start " + name() : ""));
     }
     Seed seed = Seed.NONE;

@@ -240,6 +240,12 @@ public final class EmbeddedHosts implements AutoCloseable {
     var unused = exits.tryAcquire(time.toNanos(), TimeUnit.NANOSECONDS);
   }
 
+  /** For a machine whose folder has been deleted. */
+  public void killReplicas() {
+    admit(0);
+    replicas.forEach(it -> it.process().destroyForcibly());
+  }
+
   /** Ends replicas that watch their input, like a power cut. */
   public void endReplicas() throws IOException, InterruptedException {
     admit(0);

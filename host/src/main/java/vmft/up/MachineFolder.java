@@ -1,5 +1,6 @@
 package vmft.up;
 
+import java.time.Instant;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
@@ -165,8 +166,12 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
     }
   }
 
-  /** The error with which the last replica of a machine has ended on this computer, if any has. */
-  public static Optional<String> lastError(Hosts hosts, String machine) {
+  /**
+   * The error or warning with which the last replica of a machine has ended on this computer.
+   *
+   * @param since older ones do not count
+   */
+  public static Optional<String> lastError(Hosts hosts, String machine, Instant since) {
     Stream<Path> folders =
         hosts.localFolder().isEmpty()
             ? Stream.of(ofHost(hosts))
@@ -174,9 +179,10 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
     return folders
         .map(it -> new MachineFolder(hosts.self(), it.resolve(MACHINE + machine)))
         .max(Comparator.comparingLong(it -> it.log().toFile().lastModified()))
+        .filter(it -> it.log().toFile().lastModified() >= since.toEpochMilli())
         .map(MachineFolder::lastWords)
         .filter(line -> line.startsWith(ERROR))
-        .map(line -> line.substring(ERROR.length()));
+        .map(line -> line.substring(ERROR.length()).replaceFirst("^WARNING: ", ""));
   }
 
   @Override

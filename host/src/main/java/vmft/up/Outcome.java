@@ -1,5 +1,6 @@
 package vmft.up;
 
+import java.time.Instant;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -34,7 +35,8 @@ public record Outcome(Registry registry, TlsSettings tls, String name, Consumer<
   public String protection() throws IOException, InterruptedException {
     Notes notes = new Notes(System::nanoTime, progress);
     Health.Kind before = null;
-    Optional<String> reported = MachineFolder.lastError(registry.hosts(), name); // an old one
+    Optional<String> reported = Optional.empty();
+    Instant began = Instant.now();
     long since = System.nanoTime();
     while (true) {
       Fleet fleet = read(notes);
@@ -52,7 +54,7 @@ public record Outcome(Registry registry, TlsSettings tls, String name, Consumer<
       since = gap.kind() == before && !copies ? since : System.nanoTime();
       before = gap.kind();
       if (System.nanoTime() - since >= patience(gap, now, fleet).toNanos()) {
-        throw new VmftException(Failure.FAILED, failure(now, gap));
+        throw new VmftException(Failure.FAILED, failure(now, gap, began));
       }
       Health.Gap cause =
           health.gaps().stream()
@@ -60,7 +62,7 @@ public record Outcome(Registry registry, TlsSettings tls, String name, Consumer<
               .findFirst()
               .orElse(gap);
       notes.onceItLasts("WAITING for %s: %s".formatted(name, cause.text()));
-      Optional<String> error = lastError(gap);
+      Optional<String> error = lastError(gap, began);
       if (error.isPresent() && !error.equals(reported)) {
         reported = error;
         String limits =
@@ -68,7 +70,7 @@ public record Outcome(Registry registry, TlsSettings tls, String name, Consumer<
                 ? ""
                 : ". To try with other limits or variables, first: ./vmft stop " + name;
         progress.accept(
-            "WARNING: a replica of %s has failed: %s%s".formatted(name, error.get(), limits));
+            "WARNING: the replica of %s says: %s%s".formatted(name, error.get(), limits));
       }
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
     }
@@ -100,15 +102,15 @@ public record Outcome(Registry registry, TlsSettings tls, String name, Consumer<
     };
   }
 
-  private String failure(Checkup now, Health.Gap gap) {
+  private String failure(Checkup now, Health.Gap gap, Instant began) {
     return now.sentence()
         + (gap.kind() == Health.Kind.POWER ? "" : ". The hosts keep trying.")
-        + lastError(gap).map(it -> " Its last replica here failed: " + it).orElse("");
+        + lastError(gap, began).map(it -> " Its last replica here said: " + it).orElse("");
   }
 
-  private Optional<String> lastError(Health.Gap gap) {
+  private Optional<String> lastError(Health.Gap gap, Instant since) {
     return gap.kind() == Health.Kind.REPLICA
-        ? MachineFolder.lastError(registry.hosts(), name)
+        ? MachineFolder.lastError(registry.hosts(), name, since)
         : Optional.empty();
   }
 

@@ -1,5 +1,6 @@
 package vmft.sim.fleet;
 
+import vmft.fleet.Copy;
 import static vmft.sim.EventQueue.SECOND;
 
 import java.util.ArrayList;
@@ -232,7 +233,14 @@ final class Inspector {
     if (!machine.currentStores().isEmpty()) {
       return world.nodes.stream().noneMatch(node -> canRecover(node, machine, blueprint));
     }
-    if (truth.isSaved()) {
+    List<Copy> furthest = machine.copies().furthest();
+    if (furthest.size() < machine.copies().current().size()
+        && world.nodes.stream()
+            .filter(node -> furthest.stream().anyMatch(it -> it.host().equals(node.name)))
+            .noneMatch(node -> canBoot(node, machine, blueprint))) {
+      return true; // a new guest is only beside the older copy
+    }
+    if (truth.isSaved() && !truth.chosen) {
       return false;
     }
     boolean needsMemory =

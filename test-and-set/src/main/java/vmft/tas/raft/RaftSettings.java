@@ -1,5 +1,6 @@
 package vmft.tas.raft;
 
+import java.io.File;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -108,8 +109,16 @@ final class RaftSettings {
    */
   static RaftProperties forServer(
       ArbiterGroup.Member member, Path storage, LogLimits limits, Duration silence) {
-    RaftProperties properties = new RaftProperties();
-    RaftServerConfigKeys.setStorageDir(properties, List.of(storage.toFile()));
+    // As text, the folder's name would be split at commas, and searched for variables.
+    RaftProperties properties =
+        new RaftProperties() {
+          @Override
+          public List<File> getFiles(String name, List<File> otherwise) {
+            return name.equals(RaftServerConfigKeys.STORAGE_DIR_KEY)
+                ? List.of(storage.toFile())
+                : super.getFiles(name, otherwise);
+          }
+        };
     InetAddress listen = TlsSettings.listenAddress(member.host(), member.port()).getAddress();
     GrpcConfigKeys.Server.setHost(properties, listen.getHostAddress());
     GrpcConfigKeys.Server.setPort(properties, member.port());
