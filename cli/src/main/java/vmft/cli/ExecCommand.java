@@ -119,6 +119,7 @@ final class ExecCommand implements Callable<Integer> {
                 .findFirst()
                 .orElseThrow(
                     () -> {
+                      StatusCommand.refuseIfStopped(plain);
                       listed.refuseUnknown(name);
                       return VmftException.badInput(
                           "no machine named '%s' runs on this computer; see ./vmft status", name);

@@ -243,16 +243,20 @@ final class StatusCommand implements Callable<Integer> {
     List<ReplicaReport> found =
         exact.isEmpty() ? all.stream().filter(it -> it.machine().startsWith(name)).toList() : exact;
     if (found.isEmpty() && !name.isEmpty()) {
-      for (LocalMachine machine : LocalMachine.all()) {
-        if (machine.name().equals(name) && machine.keepsHosts() && !machine.isLocked()) {
-          throw VmftException.badInput(
-              describe(machine, false) + ". Logs are in " + machine.logs());
-        }
-      }
+      refuseIfStopped(name);
       throw VmftException.badInput(
           "no machine named '%s' answers on this host. Running: %s", name, names(all));
     }
     return found;
+  }
+
+  /** For a command that has found no replica of a machine. */
+  static void refuseIfStopped(String name) {
+    for (LocalMachine machine : LocalMachine.all()) {
+      if (machine.name().equals(name) && machine.keepsHosts() && !machine.isLocked()) {
+        throw VmftException.badInput(describe(machine, false));
+      }
+    }
   }
 
   /** Finds the replicas of the one machine that a command is to change. */

@@ -124,6 +124,7 @@ class OneComputerTest {
         .awaitExit(2);
     computer.run(0, "stop talk");
     first.awaitExit(0);
+    computer.start("logs talk").awaitMessage("talk is STOPPED").awaitExit(2);
     computer.run(2, "remove talk");
     computer.run(0, "start talk");
 
