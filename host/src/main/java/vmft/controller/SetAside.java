@@ -19,6 +19,8 @@ import vmft.fleet.StoreRecord;
  * those that may have data of their own leave that life first.
  */
 final class SetAside {
+  private static final Progress UNKNOWN = new Progress(Long.MAX_VALUE, 0);
+
   private SetAside() {}
 
   /**
@@ -42,6 +44,8 @@ final class SetAside {
       others.put(item, ids);
       if (item != Item.SAVED && forked.filter(it -> ids.contains(it.id())).isPresent()) {
         left = files.progress(blueprint, item, forked.get().id());
+        // A store that cannot be read proves nothing about the volume beside it.
+        left = item == Item.STORE && left.equals(Progress.NONE) ? UNKNOWN : left;
       }
     }
     Optional<String> reason =
