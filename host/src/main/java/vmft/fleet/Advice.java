@@ -37,7 +37,8 @@ public final class Advice {
       case OLDER_COPY -> olderCopy(machine);
       case NO_GUEST ->
           ("this host lacks the guest of %s, and waits for one that has it. If that lasts, type"
- + " ./vmft recover %1$s on such a host, which sets the copy here aside").formatted(name);
+                  + " ./vmft recover %1$s on such a host, which sets the copy here aside")
+              .formatted(name);
     };
   }
 

@@ -1,8 +1,8 @@
 package vmft.up;
 
-import java.time.Instant;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;

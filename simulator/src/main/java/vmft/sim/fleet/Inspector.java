@@ -1,6 +1,5 @@
 package vmft.sim.fleet;
 
-import vmft.fleet.Copy;
 import static vmft.sim.EventQueue.SECOND;
 
 import java.util.ArrayList;
@@ -15,6 +14,7 @@ import vmft.channel.HostAndPort;
 import vmft.fleet.Backup;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Blueprint.Storage;
+import vmft.fleet.Copy;
 import vmft.fleet.Description;
 import vmft.fleet.Fleet;
 import vmft.fleet.Health;

@@ -24,7 +24,7 @@ class StoreSimulationTest {
           StoreBug.VOLUME_AHEAD_OF_LOG,
           142L,
           StoreBug.ACKNOWLEDGED_ON_RECEIPT,
-          653L);
+          669L);
 
   @Test
   void durableMachineKeepsItsPromiseUnderEveryKindOfFault() {
