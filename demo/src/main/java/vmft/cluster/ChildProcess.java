@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,21 +25,20 @@ import vmft.core.Daemon;
 public class ChildProcess implements AutoCloseable {
   private final String name;
   private final Path log;
+
   private final Process process;
+
   private boolean ended;
 
   /**
    * Starts a process. Call {@link #read} next: a process whose output is not read stands still.
    *
-   * @param log receives stderr
+   * @param log receives stderr, unless the command merges that into stdout
    */
-  public ChildProcess(String name, List<String> command, Path log) throws IOException {
+  protected ChildProcess(String name, ProcessBuilder command, Path log) throws IOException {
     this.name = name;
     this.log = log;
-    this.process =
-        new ProcessBuilder(command)
-            .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()))
-            .start();
+    this.process = command.redirectError(ProcessBuilder.Redirect.appendTo(log.toFile())).start();
   }
 
   /**
@@ -46,7 +46,7 @@ public class ChildProcess implements AutoCloseable {
    *
    * @param atEnd runs after the last line
    */
-  public final void read(Consumer<String> receiver, Runnable atEnd) {
+  protected final void read(Consumer<String> receiver, Runnable atEnd) {
     Daemon.start(name + "-output", () -> readLines(receiver, atEnd));
   }
 
@@ -101,8 +101,9 @@ public class ChildProcess implements AutoCloseable {
     return log;
   }
 
-  protected final Process process() {
-    return process;
+  /** The process's stdin. */
+  protected final OutputStream input() {
+    return process.getOutputStream();
   }
 
   /** One line about a process that has exited: its exit code and its last message. */
@@ -138,6 +139,11 @@ public class ChildProcess implements AutoCloseable {
   /** Sends SIGTERM and returns at once. */
   public final void terminate() {
     process.toHandle().destroy();
+  }
+
+  /** Sends a signal with the shell's built-in kill, because not every system has the program. */
+  public final void signal(String signal) throws IOException, InterruptedException {
+    Programs.run("sh", "-c", "kill -" + signal + " " + pid());
   }
 
   /** This process, if it runs, and all that it has started. */

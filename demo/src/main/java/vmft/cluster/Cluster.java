@@ -8,7 +8,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import vmft.channel.HostAndPort;
@@ -48,7 +47,7 @@ public final class Cluster implements AutoCloseable {
       IntStream.range(0, ARBITER_REPLICAS).mapToObj(replica -> freePort()).toList();
   private final HostAndPort switchAddress = freePort();
   private final List<VmftProcess> arbiter = new ArrayList<>();
-  private final List<String> publications = new ArrayList<>();
+  private final List<String> switchOptions = new ArrayList<>();
   private VmftProcess networkSwitch;
 
   /** Prepares a cluster without starting anything. */
@@ -102,7 +101,7 @@ public final class Cluster implements AutoCloseable {
 
   /** The same for a port that the user has chosen, as {@code vmft switch --publish} takes it. */
   public void publish(String publication) {
-    publications.add(publication);
+    switchOptions.add("--publish=" + publication);
   }
 
   /**
@@ -117,16 +116,14 @@ public final class Cluster implements AutoCloseable {
 
   /** The same for the switch alone. */
   public void startSwitch(boolean capture) throws IOException {
-    List<String> arguments = new ArrayList<>(List.of("switch", "--listen"));
-    arguments.add(switchAddress.toString());
     if (capture) {
-      arguments.addAll(List.of("--capture", captures().toString()));
+      switchOptions.add("--capture=" + captures());
     }
-    publications.forEach(port -> arguments.addAll(List.of("--publish", port)));
-    networkSwitch = start("switch", folder, SMALL_JVM, arguments);
+    List<String> command = List.of("switch", "--listen=" + switchAddress);
+    networkSwitch = start("switch", SMALL_JVM, Programs.concat(command, switchOptions));
   }
 
-  /** Starts only the arbiter and returns at once; see {@link #awaitArbiter}. */
+  /** The same for the arbiter alone. */
   public void startArbiter() throws IOException {
     for (int replica = 0; replica < ARBITER_REPLICAS; replica++) {
       arbiter.add(startArbiter(replica));
@@ -138,7 +135,6 @@ public final class Cluster implements AutoCloseable {
     Path claims = folder.resolve("tas-" + id);
     return start(
         "tas-" + id,
-        folder,
         SMALL_JVM,
         List.of("tas", "--id", id, "--group", arbiterGroup(), "--dir", claims.toString()));
   }
@@ -147,21 +143,13 @@ public final class Cluster implements AutoCloseable {
     return "t" + (replica + 1);
   }
 
-  /**
-   * Waits until the arbiter and the switch are ready.
-   *
-   * @param progress receives one line for each
-   */
-  public void awaitServices(Consumer<String> progress) throws InterruptedException {
-    networkSwitch.awaitReady(START_TIMEOUT);
-    progress.accept("switch ready");
-    awaitArbiter();
-    progress.accept("arbiter ready (3 replicas)");
-  }
-
-  public void awaitArbiter() throws InterruptedException {
+  /** Waits until the arbiter and the switch are ready, as far as they have been started. */
+  public void awaitServices() throws InterruptedException {
     for (VmftProcess replica : arbiter) {
       replica.awaitReady(START_TIMEOUT);
+    }
+    if (networkSwitch != null) {
+      networkSwitch.awaitReady(START_TIMEOUT);
     }
   }
 
@@ -171,63 +159,43 @@ public final class Cluster implements AutoCloseable {
     arbiter.set(replica, startArbiter(replica));
   }
 
-  /** Starts the server of a disk and returns at once. The image file name must not have a comma. */
-  public DiskServer startDiskServer(String name, Path image) throws IOException {
+  /** Starts the server of a disk, and waits for it. The image's name must not have a comma. */
+  public DiskServer startDiskServer(String name, Path image)
+      throws IOException, InterruptedException {
     return new DiskServer(this, name, image);
   }
 
-  /**
-   * Starts the backup of a new pair and returns at once; see {@link Pair#protect()}.
-   *
-   * @param pairFolder for everything the pair writes
-   */
-  public Pair startPair(Path pairFolder, Pair.Settings settings) throws IOException {
-    return new Pair(this, DurableFile.createFolders(pairFolder), settings);
-  }
-
-  /** Starts a process. */
-  @FunctionalInterface
-  public interface Starter<T extends ChildProcess> {
-    T start() throws IOException;
-  }
-
-  /** Starts any other program, which then ends with the cluster. */
-  public synchronized <T extends ChildProcess> T startChild(String name, Starter<T> starter)
-      throws IOException {
-    requireOpen(name);
-    T child = starter.start();
+  /** Lets something end with the cluster. */
+  synchronized <T extends AutoCloseable> T adopt(T child) {
     children.push(child);
+    if (closed) {
+      stopChildren();
+      throw new ClusterException("the cluster is shutting down");
+    }
     return child;
   }
 
-  /** Starts a vmft process that writes {@code NAME.log} and {@code NAME.events} into a folder. */
-  public VmftProcess start(
-      String name, Path processFolder, List<String> jvmOptions, List<String> arguments)
-      throws IOException {
-    return startOn(Lab.WITNESS, name, processFolder, jvmOptions, arguments);
+  /** Starts a program through which one can type in a machine, such as ssh. */
+  public ConsoleProcess startTerminal(List<String> command, Path log) throws IOException {
+    return adopt(new ConsoleProcess(new ProcessBuilder(command), log));
   }
 
-  /** The same on another host, see {@link #freePort(String)}. */
-  synchronized VmftProcess startOn(
-      String host, String name, Path processFolder, List<String> jvmOptions, List<String> arguments)
+  /** Starts a vmft process that writes {@code NAME.log} and {@code NAME.events}. */
+  public VmftProcess start(String name, List<String> jvmOptions, List<String> arguments)
       throws IOException {
-    requireOpen(name);
-    List<String> all = new ArrayList<>(arguments);
+    return startOn(Lab.WITNESS, name, folder, jvmOptions, arguments);
+  }
 
-    all.addAll(List.of("--json", "--stop-with-stdin"));
-    List<String> line = JavaCommand.of(jvmOptions, all);
+  /** The same on another host, see {@link #freePort(String)}, and with another folder. */
+  VmftProcess startOn(
+      String host, String name, Path logs, List<String> jvmOptions, List<String> arguments)
+      throws IOException {
+    List<String> line = JavaCommand.of(jvmOptions, arguments);
+    line.addAll(List.of("--json", "--stop-with-stdin"));
     if (Lab.isPresent()) {
       line.addAll(0, Lab.on(host));
     }
-    VmftProcess process = VmftProcess.start(name, line, processFolder);
-    children.push(process);
-    return process;
-  }
-
-  private void requireOpen(String name) {
-    if (closed) {
-      throw new ClusterException("cannot start " + name + ": the cluster is shutting down");
-    }
+    return adopt(VmftProcess.start(name, new ProcessBuilder(line), logs));
   }
 
   public Path folder() {

@@ -14,7 +14,7 @@ public final class DiskServer {
   private final HostAndPort address = Cluster.freePort();
   private VmftProcess process;
 
-  DiskServer(Cluster cluster, String name, Path image) throws IOException {
+  DiskServer(Cluster cluster, String name, Path image) throws IOException, InterruptedException {
     this.cluster = cluster;
     this.name = name;
     this.image = image;
@@ -27,22 +27,16 @@ public final class DiskServer {
     return file;
   }
 
-  private void start() throws IOException {
-    String export = name + "=" + image.toAbsolutePath();
+  private void start() throws IOException, InterruptedException {
+    String export = "--export=" + name + "=" + image.toAbsolutePath();
     process =
         cluster.start(
-            name,
-            cluster.folder(),
-            List.of("-Xmx256m"),
-            List.of("disk", "serve", "--listen", address.toString(), "--export", export));
-  }
-
-  public void awaitReady() throws InterruptedException {
+            name, List.of("-Xmx256m"), List.of("disk", "serve", "--listen=" + address, export));
     process.awaitReady(Cluster.START_TIMEOUT);
   }
 
-  /** Kills the server if it runs, starts it again, and returns at once. */
-  public void restart() throws IOException {
+  /** Kills the server if it runs, and starts it again. */
+  public void restart() throws IOException, InterruptedException {
     process.close();
     start();
   }

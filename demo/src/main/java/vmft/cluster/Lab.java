@@ -3,7 +3,6 @@ package vmft.cluster;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
-import java.util.stream.Stream;
 import vmft.core.VmftException;
 
 /**
@@ -16,6 +15,10 @@ public final class Lab {
 
   /** Free in the lab's network. */
   public static final String GUEST_ADDRESS = "10.77.0.50";
+
+  /** The options of {@code up} that give a machine this address. */
+  public static final List<String> ON_BRIDGE =
+      List.of("--bridge=" + BRIDGE, "--address=" + GUEST_ADDRESS + "/24");
 
   private static final String SCRIPT = System.getenv("VMFT_LAB");
 
@@ -43,14 +46,14 @@ public final class Lab {
 
   /** Runs a command of the script, such as {@code cut a}. */
   public static void run(String... command) throws IOException, InterruptedException {
-    Programs.run(Stream.concat(Stream.of(SCRIPT), Stream.of(command)).toList());
+    Programs.output(new ProcessBuilder(Programs.concat(List.of(SCRIPT), List.of(command))));
   }
 
   /** Freezes hosts at the same moment, as far as their processes can tell. */
   public static void freeze(Collection<String> hosts) throws IOException, InterruptedException {
     String all =
         "for host in %s; do \"$0\" freeze $host & done; wait".formatted(String.join(" ", hosts));
-    Programs.run(List.of("sh", "-c", all, SCRIPT));
+    Programs.run("sh", "-c", all, SCRIPT);
   }
 
   /**

@@ -8,10 +8,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import vmft.channel.HostAndPort;
 import vmft.cli.JavaCommand;
-import vmft.control.ControlSocket;
-import vmft.control.ControlSocket.Request;
-import vmft.control.ControlSocket.Request.Kind;
-import vmft.control.ReplicaReport;
+import vmft.core.DurableFile;
 import vmft.protocol.ReplicaState;
 import vmft.replica.ReplicaStatus;
 
@@ -29,71 +26,43 @@ public final class Pair implements AutoCloseable {
   private final HostAndPort primaryConsole = Cluster.freePort("a");
   private final HostAndPort backupConsole = Cluster.freePort("b");
 
-  /** Between the replicas; null without {@link Settings#links}, like {@link #cable}. */
-  private Link relay;
+  /** Between the replicas; null unless {@link Settings#cuttable}, like {@link #cable}. */
+  private Relay relay;
 
   /** Between the primary and the switch. */
-  private final Link cable;
+  private Relay cable;
 
   private VmftProcess backup;
   private VmftProcess primary;
   private int replacements;
 
-  /** A way to a server that a demo or test can cut. */
-  public interface Link extends AutoCloseable {
-    /** Where clients connect. */
-    HostAndPort address();
-
-    void cut();
-
-    @Override
-    void close();
-  }
-
-  /** Opens links. */
-  @FunctionalInterface
-  public interface Links {
-    Link to(HostAndPort server) throws IOException;
-  }
-
   /**
    * What to run.
    *
-   * @param guest image or guest name; null if the options name the guest's files
-   * @param links carry the logging channel and the primary's connection to the switch; null for
-   *     direct connections
+   * @param guest image or guest name
+   * @param cuttable whether relays carry the logging channel and the primary's link to the switch
    * @param traced whether both replicas write their log to a trace file
    * @param options further options for both replicas
    */
-  public record Settings(String guest, Links links, boolean traced, List<String> options) {
-    public Settings {
-      options = List.copyOf(options);
-    }
-
-    /** Begins the command line of a replica. */
-    private List<String> command(String name, String... arguments) {
-      List<String> command = new ArrayList<>(guest == null ? List.of(name) : List.of(name, guest));
-      command.addAll(List.of(arguments));
-      return command;
-    }
-
+  public record Settings(String guest, boolean cuttable, boolean traced, List<String> options) {
     public Settings(String guest, String... options) {
-      this(guest, null, false, List.of(options));
+      this(guest, false, false, List.of(options));
     }
   }
 
-  /** Starts the backup, which waits for its primary. */
-  Pair(Cluster cluster, Path folder, Settings settings) throws IOException {
+  /**
+   * Starts the backup, and returns when it and the cluster's services wait for a primary. That one
+   * starts last, when the processors are idle: a starved replica looks dead.
+   *
+   * @param folder for everything the pair writes
+   */
+  public Pair(Cluster cluster, Path folder, Settings settings)
+      throws IOException, InterruptedException {
     this.cluster = cluster;
-    this.folder = folder;
+    this.folder = DurableFile.createFolders(folder);
     this.settings = settings;
-    this.cable = settings.links() == null ? null : settings.links().to(cluster.switchAddress());
-    List<String> command = settings.command("backup", "--listen", backupAddress.toString());
-    backup = start("backup", command, cluster.switchAddress(), backupConsole, settings.options());
-  }
-
-  /** Waits until the backup accepts a primary. */
-  public void awaitFirst() throws InterruptedException {
+    backup = start("backup", List.of("backup"), cluster.switchAddress(), settings.options());
+    cluster.awaitServices();
     backup.awaitReady(Cluster.START_TIMEOUT);
   }
 
@@ -102,19 +71,21 @@ public final class Pair implements AutoCloseable {
    *
    * @throws ClusterException if a replica fails or cannot pair
    */
-  public void protect() throws IOException, InterruptedException {
-    protect(settings.options());
+  public Pair protect() throws IOException, InterruptedException {
+    return protect(settings.options());
   }
 
   /** The same with other options for the primary. */
-  public void protect(List<String> options) throws IOException, InterruptedException {
-    awaitFirst();
-    relay = settings.links() == null ? null : settings.links().to(backupAddress);
-    String peer = (relay == null ? backupAddress : relay.address()).toString();
-    List<String> command =
-        settings.command("primary", "--backup", peer, "--listen", primaryAddress.toString());
-    HostAndPort network = cable == null ? cluster.switchAddress() : cable.address();
-    primary = start("primary", command, network, primaryConsole, options);
+  public Pair protect(List<String> options) throws IOException, InterruptedException {
+    HostAndPort peer = backupAddress;
+    HostAndPort network = cluster.switchAddress();
+    if (settings.cuttable()) {
+      relay = cluster.adopt(new Relay(Cluster.freePort(), peer));
+      cable = cluster.adopt(new Relay(Cluster.freePort(), network));
+      peer = relay.address();
+      network = cable.address();
+    }
+    primary = start("primary", List.of("primary", "--backup=" + peer), network, options);
     primary.awaitReady(Cluster.START_TIMEOUT);
     if (primary
         .await(event -> event.facts().to() == ReplicaState.PRIMARY, Cluster.START_TIMEOUT)
@@ -123,6 +94,7 @@ public final class Pair implements AutoCloseable {
           "primary: could not pair with the backup: "
               + primary.lastErrorLine().orElse("no message; see " + folder));
     }
+    return this;
   }
 
   /**
@@ -130,18 +102,9 @@ public final class Pair implements AutoCloseable {
    */
   public void replace(VmftProcess dead) throws IOException, InterruptedException {
     boolean first = dead == primary;
-    HostAndPort live = first ? backupAddress : primaryAddress;
-    HostAndPort own = first ? primaryAddress : backupAddress;
-    List<String> command =
-        settings.command("backup", "--join", live.toString(), "--listen", own.toString());
-    replacements++;
-    VmftProcess replacement =
-        start(
-            (first ? "primary-" : "backup-") + replacements,
-            command,
-            cluster.switchAddress(),
-            first ? primaryConsole : backupConsole,
-            settings.options());
+    String name = (first ? "primary-" : "backup-") + ++replacements;
+    List<String> join = List.of("backup", "--join=" + (first ? backupAddress : primaryAddress));
+    VmftProcess replacement = start(name, join, cluster.switchAddress(), settings.options());
     if (first) {
       primary = replacement;
     } else {
@@ -150,26 +113,36 @@ public final class Pair implements AutoCloseable {
     replacement.awaitReady(Cluster.START_TIMEOUT);
   }
 
+  /** A replica's name says whose place it has. */
   private VmftProcess start(
-      String name,
-      List<String> command,
-      HostAndPort network,
-      HostAndPort console,
-      List<String> options)
+      String name, List<String> command, HostAndPort network, List<String> options)
       throws IOException {
+    boolean first = name.startsWith("primary");
     List<String> arguments = new ArrayList<>(command);
-    arguments.addAll(List.of("--tas", cluster.arbiterGroup()));
+    arguments.add(settings.guest());
+    arguments.add("--listen=" + (first ? primaryAddress : backupAddress));
+    arguments.add("--tas=" + cluster.arbiterGroup());
+    arguments.add("--console=" + console(name));
+    arguments.add("--console-listen=" + (first ? primaryConsole : backupConsole));
     if (!options.contains("--bridge")) {
-      arguments.addAll(List.of("--switch", network.toString()));
+      arguments.add("--switch=" + network);
     }
-    arguments.addAll(List.of("--console", console(name).toString()));
-    arguments.addAll(List.of("--console-listen", console.toString()));
     if (settings.traced() && replacements == 0) {
-      arguments.addAll(List.of("--trace", trace(name).toString()));
+      arguments.add("--trace=" + trace(name));
     }
     arguments.addAll(options);
-    return cluster.startOn(
-        console.equals(primaryConsole) ? "a" : "b", name, folder, JavaCommand.REPLICA, arguments);
+    return cluster.startOn(first ? "a" : "b", name, folder, JavaCommand.REPLICA, arguments);
+  }
+
+  /** Starts {@code vmft console}, which follows the machine through failovers. */
+  public ConsoleProcess attachConsole() throws IOException {
+    List<String> arguments = List.of("console", primaryConsole + "," + backupConsole, "--linger=1");
+    return cluster.startTerminal(
+        JavaCommand.of(Cluster.SMALL_JVM, arguments), folder.resolve("console.log"));
+  }
+
+  public Cluster cluster() {
+    return cluster;
   }
 
   public VmftProcess primary() {
@@ -229,24 +202,12 @@ public final class Pair implements AutoCloseable {
 
   /** Cuts the logging channel in both directions, TCP and UDP. */
   public void partition() {
-    if (relay == null) {
-      throw new IllegalStateException("the pair was started without a relay");
-    }
     relay.cut();
   }
 
   /** Cuts the primary off from the switch, but not from the backup. */
   public void cutPrimaryFromClients() {
     cable.cut();
-  }
-
-  /** Lets the backup take over, as {@code vmft failover} does. */
-  public void handOver() throws IOException {
-    ReplicaReport report =
-        ControlSocket.ask(primary.pid(), new Request(Kind.FAILOVER, null), Cluster.START_TIMEOUT);
-    if (report.obstacle() != null) {
-      throw new ClusterException("the primary cannot hand over: " + report.obstacle());
-    }
   }
 
   /** Whether either replica could fail now without losing the machine. */
@@ -258,11 +219,6 @@ public final class Pair implements AutoCloseable {
   @Override
   public void close() {
     Stream.of(primary, backup).filter(Objects::nonNull).forEach(VmftProcess::close);
-    if (relay != null) {
-      relay.close();
-    }
-    if (cable != null) {
-      cable.close();
-    }
+    Stream.of(relay, cable).filter(Objects::nonNull).forEach(Relay::close);
   }
 }

@@ -4,27 +4,75 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 
 /** Runs other programs to their end. */
 public final class Programs {
-  private Programs() {}
+  private static final int NOT_FOUND = 127;
 
-  /** The same as {@link #output} for a program whose output does not matter. */
-  public static void run(List<String> command) throws IOException, InterruptedException {
-    var unused = output(new ProcessBuilder(command));
+  /** Debian's package for each program that a computer may lack. */
+  private static final Map<String, String> PACKAGES =
+      Map.of(
+          "cpio",
+          "cpio",
+          "ssh-keygen",
+          "openssh-client",
+          "mke2fs",
+          "e2fsprogs",
+          "e2fsck",
+          "e2fsprogs",
+          "debugfs",
+          "e2fsprogs");
+
+  /** A program's exit code, and what it has printed on stdout and stderr. */
+  public record Outcome(int exitCode, String text) {
+    public String lastLine() {
+      return text.substring(text.lastIndexOf('\n') + 1);
+    }
+
+    private String ofSuccess() throws IOException {
+      if (exitCode != 0) {
+        throw new IOException(lastLine());
+      }
+      return text;
+    }
   }
 
-  /**
-   * @return what the program has printed
-   * @throws IOException with its last line if it fails
-   */
-  public static String output(ProcessBuilder program) throws IOException, InterruptedException {
+  private Programs() {}
+
+  /** Runs a program that may fail. Its messages are in English. */
+  public static Outcome attempt(String... command) throws IOException, InterruptedException {
+    // Some tools are in /usr/sbin, which is not in every user's PATH.
+    String path = System.getenv().getOrDefault("PATH", "/usr/bin:/bin") + ":/usr/sbin:/sbin";
+    List<String> env = List.of("env", "PATH=" + path, "LC_ALL=C");
+    Outcome outcome = attempt(new ProcessBuilder(concat(env, List.of(command))));
+    if (outcome.exitCode == NOT_FOUND && PACKAGES.containsKey(command[0])) {
+      throw new IOException(
+          command[0] + " is not installed; install the package " + PACKAGES.get(command[0]));
+    }
+    return outcome;
+  }
+
+  private static Outcome attempt(ProcessBuilder program) throws IOException, InterruptedException {
     Process process = program.redirectErrorStream(true).start();
     process.getOutputStream().close();
-    String output = new String(process.getInputStream().readAllBytes(), UTF_8).strip();
-    if (process.waitFor() != 0) {
-      throw new IOException(output.substring(output.lastIndexOf('\n') + 1));
-    }
-    return output;
+    String text = new String(process.getInputStream().readAllBytes(), UTF_8).strip();
+    return new Outcome(process.waitFor(), text);
+  }
+
+  /** Returns what a program has printed, or throws its last line if it fails. */
+  public static String run(String... command) throws IOException, InterruptedException {
+    return attempt(command).ofSuccess();
+  }
+
+  /** The same for a program with an environment or a folder of its own. */
+  public static String output(ProcessBuilder program) throws IOException, InterruptedException {
+    return attempt(program).ofSuccess();
+  }
+
+  /** Joins two parts of a command line. */
+  public static List<String> concat(List<String> first, List<String> second) {
+    return Stream.concat(first.stream(), second.stream()).toList();
   }
 }

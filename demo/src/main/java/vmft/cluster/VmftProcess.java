@@ -13,6 +13,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import vmft.control.ControlSocket;
+import vmft.control.ReplicaReport;
 import vmft.event.Event;
 import vmft.replica.Milestone;
 import vmft.replica.ReplicaStatus;
@@ -30,28 +32,18 @@ public final class VmftProcess extends ChildProcess {
 
   private Event lastSample;
 
-  private VmftProcess(String name, List<String> command, Path log) throws IOException {
+  private VmftProcess(String name, ProcessBuilder command, Path log) throws IOException {
     super(name, command, log);
   }
 
   /** Starts a process that writes {@code NAME.log} and {@code NAME.events} into a folder. */
-  public static VmftProcess start(String name, List<String> command, Path folder)
+  public static VmftProcess start(String name, ProcessBuilder command, Path folder)
       throws IOException {
-    return start(name, command, folder.resolve(name + ".log"), folder.resolve(name + ".events"));
-  }
-
-  /**
-   * Starts a process and returns at once.
-   *
-   * @param log receives stderr
-   * @param eventFile receives a copy of every event
-   */
-  public static VmftProcess start(String name, List<String> command, Path log, Path eventFile)
-      throws IOException {
+    Path eventFile = folder.resolve(name + ".events");
     // Others read the file while the process runs, so each line is written at once.
     PrintWriter copy =
         new PrintWriter(Files.newBufferedWriter(eventFile, UTF_8, CREATE, APPEND), true);
-    VmftProcess started = new VmftProcess(name, command, log);
+    VmftProcess started = new VmftProcess(name, command, folder.resolve(name + ".log"));
     started.read(
         line -> {
           Event.parse(line).ifPresent(started::add);
@@ -112,6 +104,20 @@ public final class VmftProcess extends ChildProcess {
     return awaitOutput(() -> first(wanted), timeout);
   }
 
+  /**
+   * Waits for an event that must come.
+   *
+   * @throws ClusterException after the timeout, or if the process exits
+   */
+  public void require(Milestone.Kind kind, Duration timeout) throws InterruptedException {
+    if (await(kind, timeout).isEmpty()) {
+      String reason = status().map(ReplicaStatus::reason).orElse("no status");
+      throw new ClusterException(
+          "%s did not report %s within %d s: %s"
+              .formatted(name(), kind, timeout.toSeconds(), reason));
+    }
+  }
+
   private static Predicate<Event> named(String name) {
     return event -> event.name().equals(name);
   }
@@ -133,6 +139,17 @@ public final class VmftProcess extends ChildProcess {
     throw new ClusterException(exitReason());
   }
 
+  /** Lets a primary hand over, as {@code vmft failover} does. Fails while it is too busy. */
+  public ReplicaReport handOver(Duration timeout) throws IOException {
+    ReplicaReport report =
+        ControlSocket.ask(
+            pid(), new ControlSocket.Request(ControlSocket.Request.Kind.FAILOVER, null), timeout);
+    if (report.obstacle() != null) {
+      throw new IOException("the primary cannot hand over: " + report.obstacle());
+    }
+    return report;
+  }
+
   public boolean isFrozen() {
     return frozen;
   }
@@ -147,13 +164,5 @@ public final class VmftProcess extends ChildProcess {
   public void thaw() throws IOException, InterruptedException {
     signal("CONT");
     frozen = false;
-  }
-
-  /** Uses the shell's built-in kill, because not every system has the program. */
-  private void signal(String signal) throws IOException, InterruptedException {
-    Process shell = new ProcessBuilder("sh", "-c", "kill -" + signal + " " + pid()).start();
-    if (shell.waitFor() != 0) {
-      throw new IOException("cannot send SIG" + signal + " to " + name() + ", process " + pid());
-    }
   }
 }

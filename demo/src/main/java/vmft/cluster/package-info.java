@@ -1,10 +1,11 @@
 /**
- * The single parts as real processes: the arbiter's three replicas, the virtual switch, disk
- * servers, and pairs of primary and backup. They serve experiments that cut one link or freeze one
- * process, and proofs that read each replica's trace. Whole hosts fail in a {@code
- * vmft.demo.harness.HostGroup}.
+ * The real processes that demos, soaks, benchmarks and tests run.
  *
- * <p>{@link vmft.cluster.Cluster} starts everything and stops it. Each {@link
- * vmft.cluster.VmftProcess} has one thread that collects its events.
+ * <ul>
+ *   <li>A {@link vmft.cluster.HostGroup} has three hosts as operators run them. Whole hosts fail.
+ *   <li>A {@link vmft.cluster.Cluster} has single parts: arbiter, switch, disk servers and a {@link
+ *       vmft.cluster.Pair}. It serves experiments that cut one link or freeze one process, and
+ *       proofs that read each replica's trace.
+ * </ul>
  */
 package vmft.cluster;

@@ -67,7 +67,6 @@ final class DiskServerTest {
     Path image = image("disk.img", (long) BLOCK * BLOCKS);
     try (Cluster cluster = new Cluster(folder.resolve("run"))) {
       DiskServer server = cluster.startDiskServer("disk", image);
-      server.awaitReady();
       assertThatThrownBy(() -> FileStore.open(image, false))
           .hasMessageContaining("locked by another program");
       try (BlockClient client = open(server.uri())) {
@@ -78,7 +77,6 @@ final class DiskServerTest {
           assertNothingLost(image);
           server.restart();
         }
-        server.awaitReady();
         awaitFurtherFlush();
         stop.set(true);
         assertVersions(image, load.get(60, TimeUnit.SECONDS));
@@ -168,10 +166,8 @@ final class DiskServerTest {
                 address.toString(),
                 "--export",
                 "d=" + mount.resolve("d.img")));
-    List<String> line =
-        inNamespace(prepare + " && exec '" + String.join("' '", serve) + "'").command();
-    try (VmftProcess server =
-        VmftProcess.start("disk", line, folder.resolve("log"), folder.resolve("events"))) {
+    ProcessBuilder line = inNamespace(prepare + " && exec '" + String.join("' '", serve) + "'");
+    try (VmftProcess server = VmftProcess.start("disk", line, folder)) {
       server.awaitReady(Duration.ofMinutes(1));
       try (BlockClient client = open("nbd://" + address + "/d")) {
         fillUp(client);

@@ -13,7 +13,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.check.HistoryChecker;
 import vmft.cluster.Pair;
-import vmft.demo.harness.Relay;
 import vmft.demo.kv.KvWorkload;
 import vmft.demo.scenario.Fault;
 import vmft.demo.scenario.RepeatedFailover;
@@ -62,7 +61,7 @@ class FailoverTest {
     try (Pair pair = cluster.startPair("kv");
         KvWorkload clients = cluster.attachClients(4, SEED)) {
       RepeatedFailover.Result result =
-          RepeatedFailover.run(2, Duration.ZERO, pair, clients, Screen.none());
+          new RepeatedFailover(pair, clients, Duration.ZERO).run(2, Screen.none());
       assertThat(result.checks()).allMatch(Check::passed);
     }
   }
@@ -81,8 +80,7 @@ class FailoverTest {
 
   @Test
   void machineMovesWhenItsPrimaryLosesTheClients() throws Exception {
-    try (Pair pair =
-        cluster.startFirst(new Pair.Settings("kv", Relay.linksIf(true), false, List.of()))) {
+    try (Pair pair = cluster.startFirst(new Pair.Settings("kv", true, false, List.of()))) {
       pair.protect();
       try (KvWorkload clients = cluster.attachClients(4, SEED)) {
         awaitAnswers(pair, clients);

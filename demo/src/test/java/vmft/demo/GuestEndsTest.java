@@ -12,9 +12,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.cluster.ConsoleProcess;
 import vmft.cluster.Pair;
 import vmft.cluster.VmftProcess;
-import vmft.demo.harness.ConsoleProcess;
 import vmft.event.Event;
 import vmft.replica.Milestone;
 
@@ -107,7 +107,7 @@ class GuestEndsTest {
   }
 
   private static ConsoleProcess open(Pair pair) throws Exception {
-    ConsoleProcess console = ConsoleProcess.attach(cluster.cluster(), pair);
+    ConsoleProcess console = pair.attachConsole();
     expect(console, 0, "monitor: up");
     return console;
   }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import vmft.channel.HostAndPort;
 import vmft.cli.JavaCommand;
 import vmft.cluster.Cluster;
-import vmft.demo.harness.ConsoleProcess;
+import vmft.cluster.ConsoleProcess;
 import vmft.setup.Guests;
 
 /** New backups that know only what the live replica prints, and lack the files of its guest. */
@@ -115,8 +115,9 @@ class OfferedMachineTest {
   private ConsoleProcess console(TestCluster services) throws IOException {
     String addresses = String.join(",", consoles.stream().map(HostAndPort::toString).toList());
     List<String> arguments = List.of("console", addresses, "--linger", "1");
-    return ConsoleProcess.start(
-        services.cluster(), JavaCommand.of(List.of(), arguments), folder.resolve("console.log"));
+    return services
+        .cluster()
+        .startTerminal(JavaCommand.of(List.of(), arguments), folder.resolve("console.log"));
   }
 
   private static void ask(ConsoleProcess console, String line, String answer)

@@ -58,7 +58,6 @@ class StrangersTest {
     Cluster cluster = test.cluster();
     DiskServer disk =
         cluster.startDiskServer("disk", DiskServer.createImage(folder.resolve("disk.img"), 1));
-    disk.awaitReady();
     try (Pair pair = test.startPair("kv", "--disk", disk.uri());
         KvWorkload clients = test.attachClients(4, 4);
         SwitchClient cable =

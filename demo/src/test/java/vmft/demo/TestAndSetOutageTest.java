@@ -43,7 +43,7 @@ class TestAndSetOutageTest {
         cluster.restartArbiter(replica);
       }
     }
-    cluster.awaitArbiter();
+    cluster.awaitServices();
   }
 
   @Test
@@ -84,7 +84,7 @@ class TestAndSetOutageTest {
       for (int replica = 0; replica < cluster.arbiter().size(); replica++) {
         cluster.restartArbiter(replica);
       }
-      cluster.awaitServices(progress -> {});
+      cluster.awaitServices();
       pair.primary().thaw();
 
       assertThat(pair.primary().awaitExit(TIMEOUT)).hasValue(4);

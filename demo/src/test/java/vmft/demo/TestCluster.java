@@ -8,10 +8,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import vmft.cluster.Await;
 import vmft.cluster.Cluster;
 import vmft.cluster.Pair;
-import vmft.demo.harness.Await;
-import vmft.demo.harness.Relay;
 import vmft.demo.kv.KvWorkload;
 import vmft.demo.scenario.Fault;
 import vmft.demo.scenario.Scenario;
@@ -54,7 +53,7 @@ public final class TestCluster implements AutoCloseable {
   static TestCluster withArbiterProcesses(Path folder) throws IOException, InterruptedException {
     Cluster cluster = new Cluster(folder.resolve("services"));
     cluster.startServices(true);
-    cluster.awaitServices(progress -> {});
+    cluster.awaitServices();
     return new TestCluster(cluster);
   }
 
@@ -64,9 +63,8 @@ public final class TestCluster implements AutoCloseable {
 
   /** Starts a pair and waits until it is protected. */
   Pair startPair(String guest, String... options) throws IOException, InterruptedException {
-    Pair pair = startFirst(new Pair.Settings(guest, null, false, List.of(options)));
-    pair.protect();
-    return pair;
+    Pair pair = startFirst(new Pair.Settings(guest, false, false, List.of(options)));
+    return pair.protect();
   }
 
   /** Starts a pair on different engines and waits until it is protected. */
@@ -83,31 +81,24 @@ public final class TestCluster implements AutoCloseable {
     List<String> options = new ArrayList<>(PATIENT);
     options.addAll(settings.options());
     Path own = cluster.folder().resolveSibling("pair-" + ++pairs);
-    Pair pair =
-        cluster.startPair(
-            own, new Pair.Settings(settings.guest(), settings.links(), settings.traced(), options));
-    pair.awaitFirst();
-    return pair;
+    return new Pair(
+        cluster,
+        own,
+        new Pair.Settings(settings.guest(), settings.cuttable(), settings.traced(), options));
   }
 
   KvWorkload attachClients(int count, long seed) throws IOException, InterruptedException {
-    cluster.networkSwitch().awaitReady(Duration.ofMinutes(1));
-    KvWorkload clients =
-        KvWorkload.attach(
-            cluster.switchAddress().toSocketAddress(), TlsSettings.LOCAL_ONLY, count, seed);
-    clients.awaitGuest();
-    return clients;
+    return KvWorkload.attach(cluster.switchAddress(), TlsSettings.LOCAL_ONLY, count, seed);
   }
 
   /** Runs a scenario with the key-value guest on a fresh pair. */
   Scenario.Result run(Fault fault, Scenario.Timing timing, long seed)
       throws IOException, InterruptedException {
     boolean partitionable = fault == Fault.PARTITION;
-    try (Pair pair =
-        startFirst(new Pair.Settings("kv", Relay.linksIf(partitionable), true, List.of()))) {
+    try (Pair pair = startFirst(new Pair.Settings("kv", partitionable, true, List.of()))) {
       pair.protect();
       try (KvWorkload clients = attachClients(4, seed)) {
-        return Scenario.run(fault, cluster, pair, clients, timing, Screen.none());
+        return Scenario.run(fault, pair, clients, timing, Screen.none());
       }
     }
   }

@@ -1,6 +1,9 @@
 package vmft.bench;
 
+import static vmft.demo.scenario.Demo.text;
+
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -164,10 +167,11 @@ public final class BenchCommand implements Callable<Integer> {
       linux = GuestFolder.read(LinuxBoot.guest("linux", guest));
     }
     List<Section> sections = new ArrayList<>();
-    try (Workbench bench = new Workbench(this::report)) {
+    try (Workbench bench = new Workbench(repetitions, quick, this::report)) {
       for (Topic topic : chosen) {
-        List<Section> measured =
-            measure(topic, bench).stream().map(it -> it.withNotes(conditions())).toList();
+        List<String> notes = conditions();
+        measure(topic, bench);
+        List<Section> measured = bench.takeSections(notes);
         sections.addAll(measured);
         measured.forEach(this::show);
       }
@@ -180,9 +184,10 @@ public final class BenchCommand implements Callable<Integer> {
     return ExitStatus.OK.code();
   }
 
-  /** What makes the figures differ from those in the manual. */
+  /** What makes the figures differ from those in the manual. Call it before the first run. */
   private List<String> conditions() {
-    List<String> notes = new ArrayList<>();
+    double load = ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage();
+    List<String> notes = new ArrayList<>(List.of(text("load average at the start: %.1f", load)));
     if (quick) {
       notes.add("--quick: short runs, before the JVMs have warmed up");
     }
@@ -192,42 +197,47 @@ public final class BenchCommand implements Callable<Integer> {
     return notes;
   }
 
-  private List<Section> measure(Topic topic, Workbench bench)
-      throws IOException, InterruptedException {
-    return switch (topic) {
-      case SPIN -> bare(bench, Guest.spin(images, quick));
-      case MEMORY -> bare(bench, Guest.memory(images, quick));
-      case CORNERS -> bare(bench, Guest.corners(images, quick));
-      case PROGRAMS -> programs(bench);
-      case SERVICES -> services(bench);
-      case DURABLE ->
-          List.of(
-              latency(bench, 200).measureDurable(),
-              new DurableBenchmark(
-                      bench,
-                      LinuxBoot.guest("linux --package redis-server", "linux-redis-server"),
-                      quick)
-                  .measure(repetitions));
+  private void measure(Topic topic, Workbench bench) throws IOException, InterruptedException {
+    report(topic.name());
+    Lineup lineup = new Lineup(bench, Optional.ofNullable(beside), qemuRuns);
+    switch (topic) {
+      case SPIN -> new SpeedBenchmark(bench, Guest.bare(images, "spin", quick)).measure();
+      case MEMORY -> new SpeedBenchmark(bench, Guest.bare(images, "memory", quick)).measure();
+      case CORNERS -> new SpeedBenchmark(bench, Guest.corners(images, quick)).measure();
+      case LINUX -> SpeedBenchmark.linux(bench, linux).measure();
       case IDLE ->
-          List.of(
-              new IdleBenchmark(bench, images.resolve("idle.elf"))
-                  .measure(Duration.ofSeconds(quick ? 3 : 10)));
-      case LATENCY -> List.of(latency(bench, 2000).measure());
-      case TAKEOVER ->
-          List.of(
-              new TakeoverBenchmark(bench, images.resolve("kv.elf"))
-                  .measure(repetitions, Duration.ofSeconds(quick ? 0 : 8)));
-      case LINUX ->
-          new SpeedBenchmark(bench, Guest.linux(linux, quick ? 1 : 8), Optional.empty())
-              .measure(repetitions, !quick);
-      case DISK -> new DiskBenchmark(bench, linux, quick ? 1 : 4).measure(repetitions);
+          new IdleBenchmark(bench, images.resolve("idle.elf"))
+              .measure(Duration.ofSeconds(quick ? 3 : 10));
+      case LATENCY -> latency(bench, 2000).measure();
+      case TAKEOVER -> new TakeoverBenchmark(bench, images.resolve("kv.elf")).measure();
+      case DISK -> new DiskBenchmark(bench, linux, quick ? 1 : 4).measure();
+      case NBD -> new NbdBenchmark(bench).measure();
       case STREAM -> {
-        try (StreamBenchmark stream = new StreamBenchmark(bench, linux, quick ? 16 : 512)) {
-          yield stream.measure(repetitions);
+        try (StreamBenchmark stream = new StreamBenchmark(bench)) {
+          stream.measure(linux);
         }
       }
-      case NBD -> List.of(new NbdBenchmark(bench, quick).measure(repetitions));
-    };
+      case DURABLE -> {
+        Path redis = LinuxBoot.guest("linux --package redis-server", "linux-redis-server");
+        latency(bench, 200).measureDurable();
+        new DurableBenchmark(bench, redis).measure();
+      }
+      case PROGRAMS -> {
+        List<String> names = new ArrayList<>(selected(ProgramsBenchmark.ALL));
+        if (quick && only.isEmpty()) {
+          names.removeAll(LONGEST_PROGRAMS);
+        }
+        NativePackages packages = NativePackages.of(Guests.resolve("linux-bench"), "PROGRAMS");
+        new ProgramsBenchmark(lineup, names).measure(packages, Guest.linuxBoot(linux));
+      }
+      case SERVICES -> {
+        for (String name : selected(Service.NAMES)) {
+          Path folder = Guests.resolve("linux-bench-" + name);
+          new ServiceBenchmark(lineup, Service.named(name), NativePackages.of(folder, "SERVICES"))
+              .measure();
+        }
+      }
+    }
   }
 
   private LatencyBenchmark latency(Workbench bench, int quickPings) {
@@ -236,11 +246,6 @@ public final class BenchCommand implements Callable<Integer> {
         images.resolve("kv.elf"),
         quick ? quickPings : PINGS_UNTIL_COMPILED,
         quick ? quickPings : 5000);
-  }
-
-  private List<Section> bare(Workbench bench, Guest bare) throws IOException, InterruptedException {
-    return new SpeedBenchmark(bench, bare, Rivals.compiled(bench, bare))
-        .measure(repetitions, false);
   }
 
   private void checkComparison(Set<Topic> chosen) {
@@ -265,7 +270,7 @@ public final class BenchCommand implements Callable<Integer> {
 
   private void checkSelection(Set<Topic> chosen) {
     Map<Topic, List<String>> names =
-        new EnumMap<>(Map.of(Topic.PROGRAMS, ProgramResults.ALL, Topic.SERVICES, Service.NAMES));
+        new EnumMap<>(Map.of(Topic.PROGRAMS, ProgramsBenchmark.ALL, Topic.SERVICES, Service.NAMES));
     names.keySet().retainAll(chosen);
     List<String> known = names.values().stream().flatMap(List::stream).toList();
     for (String name : only.isEmpty() ? List.of("") : only) {
@@ -286,30 +291,6 @@ public final class BenchCommand implements Callable<Integer> {
 
   private List<String> selected(List<String> names) {
     return names.stream().filter(name -> only.isEmpty() || only.contains(name)).toList();
-  }
-
-  private Lineup lineup() {
-    return new Lineup(repetitions, Optional.ofNullable(beside), qemuRuns);
-  }
-
-  private List<Section> programs(Workbench bench) throws IOException, InterruptedException {
-    List<String> names = new ArrayList<>(selected(ProgramResults.ALL));
-    if (quick && only.isEmpty()) {
-      names.removeAll(LONGEST_PROGRAMS);
-    }
-    NativePackages packages = NativePackages.of(Guests.resolve("linux-bench"), "PROGRAMS");
-    return new ProgramsBenchmark(bench, lineup(), packages, linux).measure(names);
-  }
-
-  private List<Section> services(Workbench bench) throws IOException, InterruptedException {
-    List<Section> sections = new ArrayList<>();
-    for (String name : selected(Service.NAMES)) {
-      NativePackages packages =
-          NativePackages.of(Guests.resolve("linux-bench-" + name), "SERVICES");
-      sections.addAll(
-          new ServiceBenchmark(bench, lineup(), Service.named(name), packages).measure(quick));
-    }
-    return sections;
   }
 
   private static Path images() {

@@ -6,21 +6,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.SynchronizedHistogram;
-import vmft.bench.Section.Figure;
 import vmft.channel.HostAndPort;
 import vmft.cluster.Cluster;
-import vmft.cluster.ClusterException;
-import vmft.demo.harness.HostGroup;
+import vmft.cluster.HostGroup;
+import vmft.cluster.Programs;
 import vmft.demo.linux.RedisClient;
 import vmft.demo.scenario.ClientThreads;
 
@@ -36,6 +32,7 @@ final class DurableBenchmark {
 
   private static final double SECONDS_PER_HOUR = 3600;
   private static final double GOAL_PAUSE_MILLIS = 20;
+  private static final String PAUSE = "slowest answer in each checkpoint: durable";
 
   /** The machines. Redis syncs each write if it has a volume. */
   private enum Way {
@@ -52,80 +49,47 @@ final class DurableBenchmark {
     }
   }
 
-  /** What is measured on each. */
-  private enum Measure {
-    LATENCY("latency, 1 connection", "µs"),
-    SLOWEST("slowest answer, 1 connection", "ms"),
-    PAUSE("slowest answer in each checkpoint", "ms"),
-    BEFORE("slowest answer in the same time before it", "ms"),
-    RATE("50 connections", "1/s"),
-    BUSY("written by one host, busy", "MB/h"),
-    IDLE("written by one host, idle", "MB/h");
-
-    final String text;
-    final String unit;
-
-    Measure(String text, String unit) {
-      this.text = text;
-      this.unit = unit;
-    }
-  }
-
   private final Workbench bench;
   private final Path guest;
   private final Duration load;
   private final Duration rest;
-  private final Map<String, List<Double>> values = new HashMap<>();
+  private final Sheet sheet;
 
-  DurableBenchmark(Workbench bench, Path guest, boolean quick) {
+  DurableBenchmark(Workbench bench, Path guest) {
     this.bench = bench;
     this.guest = guest;
-    load = Duration.ofSeconds(quick ? 1 : 8);
-    rest = Duration.ofSeconds(quick ? 1 : 65); // an idle machine has a checkpoint a minute
+    load = Duration.ofSeconds(bench.quick() ? 1 : 8);
+    // An idle machine has a checkpoint a minute.
+    rest = Duration.ofSeconds(bench.quick() ? 1 : 65);
+    sheet =
+        bench.sheet(
+            "Durable: SET of Redis",
+            "in memory with and without --durable, and with a sync of its own on a volume");
+    sheet.note("all hosts share this machine's cores and its disk");
   }
 
-  Section measure(int repetitions) throws IOException, InterruptedException {
-    for (int run = 0; run < repetitions; run++) {
+  void measure() throws IOException, InterruptedException {
+    for (int run = 1; run <= bench.repetitions(); run++) {
       for (Way way : Way.values()) {
-        bench.progress("durable, %d of %d: %s".formatted(run + 1, repetitions, way.text));
-        measure(way, run == 0);
+        bench.progress("durable, %d of %d: %s".formatted(run, bench.repetitions(), way.text));
+        measure(way, run == 1);
       }
     }
-    List<Figure> figures = new ArrayList<>();
-    for (Measure measure : Measure.values()) {
-      for (Way way : Way.values()) {
-        double[] all = values(way, measure).stream().mapToDouble(it -> it).toArray();
-        if (all.length > 0) {
-          figures.add(Figure.of(measure.text + ": " + way.text, measure.unit, all));
-        }
-      }
+    if (sheet.has(PAUSE)) {
+      sheet
+          .add("slowest answer in any checkpoint", "ms", sheet.figure(PAUSE).high())
+          .atMost(GOAL_PAUSE_MILLIS);
     }
-    values(Way.DURABLE, Measure.PAUSE).stream()
-        .max(Double::compare)
-        .map(it -> Figure.of("slowest answer in any checkpoint", "ms", it))
-        .ifPresent(it -> figures.add(it.atMost(GOAL_PAUSE_MILLIS)));
-    return new Section(
-        "Durable: SET of Redis",
-        "in memory with and without --durable, and with a sync of its own on a volume",
-        figures,
-        List.of("all hosts share this machine's cores and its disk"));
-  }
-
-  private List<Double> values(Way way, Measure measure) {
-    return values.computeIfAbsent(way + " " + measure, key -> new ArrayList<>());
   }
 
   private void measure(Way way, boolean alsoIdle) throws IOException, InterruptedException {
     try (HostGroup hosts = bench.hosts(HostGroup.Site.LOOPBACK)) {
       HostAndPort published = Cluster.freePort();
       String network = "--switch=" + hosts.startSwitch("--publish=" + published + ":6379");
+      List<String> up = List.of(guest.toString(), "--name=redis", network);
       hosts
           .startAll()
-          .up(
-              "a",
-              Stream.of(guest.toString(), "--name=redis", network, way.option)
-                  .filter(it -> !it.isEmpty())
-                  .toList());
+          .up("a", way.option.isEmpty() ? up : Programs.concat(up, List.of(way.option)));
       long replica = hosts.awaitProtection().holder().orElseThrow().process();
       InetSocketAddress redis = published.toSocketAddress();
       RedisClient.awaitServer(redis, PATIENCE);
@@ -134,19 +98,25 @@ final class DurableBenchmark {
       CheckpointPauses pauses = new CheckpointPauses();
       Histogram latency =
           set(redis, 1, load.multipliedBy(way == Way.DURABLE ? LATENCY_LOADS : 2), pauses);
+      sheet.add(
+          "latency, 1 connection: " + way.text, "µs", (double) latency.getValueAtPercentile(50));
+      sheet.add("slowest answer, 1 connection: " + way.text, "ms", latency.getMaxValue() / 1e3);
       if (way == Way.DURABLE) {
         CheckpointPauses.Slowest slowest = pauses.in(hosts.folder());
-        values(way, Measure.PAUSE).addAll(slowest.during());
-        values(way, Measure.BEFORE).addAll(slowest.before());
+        slowest.during().forEach(millis -> sheet.add(PAUSE, "ms", millis));
+        slowest
+            .before()
+            .forEach(
+                millis ->
+                    sheet.add("slowest answer in the same time before it: durable", "ms", millis));
       }
-      values(way, Measure.LATENCY).add((double) latency.getValueAtPercentile(50));
-      values(way, Measure.SLOWEST).add(latency.getMaxValue() / 1e3);
       long before = written(replica);
       long answers = set(redis, CONNECTIONS, load, new CheckpointPauses()).getTotalCount();
-      values(way, Measure.RATE).add(answers / (double) load.toSeconds());
-      values(way, Measure.BUSY).add(megabytesAnHour(written(replica) - before, load));
+      sheet.add("50 connections: " + way.text, "1/s", answers / (double) load.toSeconds());
+      double busy = megabytesAnHour(written(replica) - before, load);
+      sheet.add("written by one host, busy: " + way.text, "MB/h", busy);
       if (alsoIdle) {
-        values(way, Measure.IDLE).add(idle(replica, way));
+        sheet.add("written by one host, idle: " + way.text, "MB/h", idle(replica, way));
       }
       hosts.requireProtection("redis");
     }
@@ -183,7 +153,7 @@ final class DurableBenchmark {
     List<RedisClient> clients = new ArrayList<>();
     try (ClientThreads threads = new ClientThreads()) {
       while (clients.size() < connections) {
-        clients.add(new RedisClient(redis, PATIENCE));
+        clients.add(threads.keep(new RedisClient(redis, PATIENCE)));
         clients.get(clients.size() - 1).ask("PING");
       }
       for (RedisClient client : clients) {
@@ -199,11 +169,7 @@ final class DurableBenchmark {
       }
       TimeUnit.MILLISECONDS.sleep(time.toMillis());
       threads.stop(PATIENCE);
-      if (!threads.broken().isEmpty()) {
-        throw new ClusterException("a request has failed: " + threads.broken());
-      }
-    } finally {
-      clients.forEach(RedisClient::close);
+      threads.requireUnbroken();
     }
     return micros;
   }

@@ -1,8 +1,10 @@
 package vmft.bench;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import vmft.cluster.Programs;
 import vmft.setup.GuestFolder;
 
 /**
@@ -14,6 +16,10 @@ import vmft.setup.GuestFolder;
  */
 record Guest(
     Path image, List<String> vmftOptions, List<String> qemuOptions, List<Guest.Phase> phases) {
+
+  static final String QEMU = "qemu-system-riscv64";
+  static final String NO_QEMU =
+      "QEMU is not installed and therefore missing here: apt-get install qemu-system-misc";
 
   /**
    * A timed part of the guest's work.
@@ -30,16 +36,6 @@ record Guest(
     }
   }
 
-  /** Computes: hashes, sorts, multiplies matrices. */
-  static Guest spin(Path images, boolean quick) {
-    return bare(images, "spin", quick);
-  }
-
-  /** Loads from and stores to 4 MiB of memory. */
-  static Guest memory(Path images, boolean quick) {
-    return bare(images, "memory", quick);
-  }
-
   /** Changes rounding modes and reads flags; stores to the page of its code. */
   static Guest corners(Path images, boolean quick) {
     return bare(
@@ -50,7 +46,8 @@ record Guest(
             new Phase("own-page", "corners: flags", "corners: own-page")));
   }
 
-  private static Guest bare(Path images, String name, boolean quick) {
+  /** {@code spin} hashes, sorts and multiplies matrices; {@code memory} uses 4 MiB of memory. */
+  static Guest bare(Path images, String name, boolean quick) {
     Phase phase = new Phase(name, "", name + ": checksum");
     return bare(images, quick ? name + "-short" : name, List.of(phase));
   }
@@ -65,8 +62,29 @@ record Guest(
   }
 
   /** The arguments of a vmft command that runs this guest. */
-  List<String> arguments(String command, List<String> options) {
-    return Stream.of(List.of(command), vmftOptions, options).flatMap(List::stream).toList();
+  @SafeVarargs
+  final List<String> arguments(String command, List<String>... options) {
+    List<String> arguments = new ArrayList<>(List.of(command));
+    arguments.addAll(vmftOptions);
+    for (List<String> more : options) {
+      arguments.addAll(more);
+    }
+    return arguments;
+  }
+
+  /** The command line of QEMU, with the guest's console on stdout. */
+  List<String> qemu(List<String> options) {
+    List<String> qemu =
+        List.of(QEMU, "-M", "virt", "-nographic", "-name", "guest,debug-threads=on");
+    return Programs.concat(qemu, Programs.concat(qemuOptions, options));
+  }
+
+  /** QEMU's options for a random source and a network card, as vmft has them. */
+  static List<String> qemuDevices(String network) {
+    String devices =
+        "-global virtio-mmio.force-legacy=false -device virtio-rng-device"
+            + " -device virtio-net-device,netdev=world -netdev user,id=world,";
+    return List.of((devices + network).split(" "));
   }
 
   /** Whether it needs no firmware. */
@@ -74,45 +92,14 @@ record Guest(
     return image.toString().endsWith(".elf");
   }
 
-  /** The Linux guest with its CPU workloads, {@code factor} times the smallest amount of work. */
-  static Guest linux(GuestFolder guest, int factor) {
-    return linux(
-        guest,
-        "all " + factor,
-        List.of(
-            Phase.BOOT,
-            Phase.workload("sha256"),
-            Phase.workload("gzip"),
-            Phase.workload("awk"),
-            Phase.workload("fork")));
-  }
-
-  /** The Linux guest with its disk workload, {@code factor} times the smallest amount of data. */
-  static Guest linuxDisk(GuestFolder guest, int factor) {
-    return linux(
-        guest,
-        "disk " + factor,
-        Stream.of("sequential-write", "sequential-read", "random-write", "random-read")
-            .map(name -> Phase.workload(name))
-            .toList());
-  }
-
-  /** The Linux guest that sends and receives so many MiB. The ports are on this computer. */
-  static Guest linuxStream(GuestFolder guest, int sendPort, int receivePort, int mib) {
-    return linux(
-        guest,
-        "stream %d %d %d".formatted(sendPort, receivePort, mib),
-        List.of(Phase.workload("send"), Phase.workload("receive")));
+  /** The Linux guest that runs a command, with a phase for each of these workloads. */
+  static Guest linux(GuestFolder guest, String workload, String... phases) {
+    return linux(guest, workload, Stream.of(phases).map(Phase::workload).toList());
   }
 
   /** The Linux guest that runs a command, and then powers off. */
   static Guest linux(GuestFolder guest, String workload, List<Phase> phases) {
     return linuxWith(guest, guest.append() + " vmft.run=\"" + workload + "\"", phases);
-  }
-
-  /** The Linux guest that runs its service until it is stopped. */
-  static Guest linuxService(GuestFolder guest) {
-    return linuxWith(guest, guest.append(), List.of());
   }
 
   /**
@@ -123,22 +110,27 @@ record Guest(
     Path disk = guest.files().disk();
     String end = disk == null ? Phase.BOOT.to() : disk.getParent().getFileName() + " ttyS0";
     Guest boot = linuxWith(guest, guest.append(), List.of(new Phase("boot", "Linux version", end)));
-    return disk == null ? boot : boot.withDisk(disk);
-  }
-
-  private Guest withDisk(Path disk) {
+    if (disk == null) {
+      return boot;
+    }
+    String drive = "id=root,if=none,format=raw,snapshot=on,file=" + disk;
+    List<String> devices =
+        Programs.concat(
+            qemuDevices("restrict=on"),
+            List.of("-device", "virtio-blk-device,drive=root", "-drive", drive));
     return new Guest(
-        image,
-        Workbench.concat(vmftOptions, List.of("--disk", disk + ",mode=cow")),
-        Workbench.concat(qemuOptions, Qemu.bootingFrom(disk)),
-        phases);
+        boot.image,
+        Programs.concat(boot.vmftOptions, List.of("--disk", disk + ",mode=cow")),
+        Programs.concat(boot.qemuOptions, devices),
+        boot.phases);
   }
 
-  private static Guest linuxWith(GuestFolder guest, String append, List<Phase> phases) {
+  /** The Linux guest with this command line for its kernel. */
+  static Guest linuxWith(GuestFolder guest, String append, List<Phase> phases) {
     return new Guest(
         guest.files().kernel(),
         linuxOptions("--", guest, append),
-        Stream.concat(Stream.of("-no-reboot"), linuxOptions("-", guest, append).stream()).toList(),
+        Programs.concat(List.of("-no-reboot"), linuxOptions("-", guest, append)),
         phases);
   }
 

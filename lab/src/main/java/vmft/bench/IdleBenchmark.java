@@ -4,14 +4,13 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import vmft.bench.Section.Figure;
 import vmft.channel.Heartbeat;
 import vmft.channel.Heartbeat.Sender;
+import vmft.cluster.Await;
 import vmft.cluster.ClusterException;
+import vmft.cluster.HostGroup;
 import vmft.cluster.VmftProcess;
 import vmft.core.Term;
-import vmft.demo.harness.Await;
-import vmft.demo.harness.HostGroup;
 import vmft.event.Event;
 import vmft.protocol.ProtocolSettings;
 import vmft.replica.ReplicaStatus;
@@ -29,18 +28,19 @@ record IdleBenchmark(Workbench bench, Path guest) {
   /**
    * Retries, because default timeouts determine the traffic and can split a pair on a busy host.
    */
-  Section measure(Duration length) throws IOException, InterruptedException {
+  void measure(Duration length) throws IOException, InterruptedException {
     for (int attempt = 1; attempt < ATTEMPTS; attempt++) {
       try {
-        return attempt(length);
+        attempt(length);
+        return;
       } catch (ClusterException e) {
         bench.progress(e.getMessage() + "; retrying");
       }
     }
-    return attempt(length);
+    attempt(length);
   }
 
-  private Section attempt(Duration length) throws IOException, InterruptedException {
+  private void attempt(Duration length) throws IOException, InterruptedException {
     bench.progress("idle: watching a protected guest for " + length.toSeconds() + " s");
     try (HostGroup hosts = bench.hosts(HostGroup.Site.LOOPBACK)) {
       VmftProcess primary = hosts.startAll().start("a", List.of("up", guest.toString()));
@@ -57,7 +57,7 @@ record IdleBenchmark(Workbench bench, Path guest) {
       if (!end.status().isProtected()) {
         throw new ClusterException("the pair split: " + end.status().reason());
       }
-      return section(start, end);
+      add(start, end);
     }
   }
 
@@ -70,24 +70,23 @@ record IdleBenchmark(Workbench bench, Path guest) {
     return primary.lastSample().orElseThrow();
   }
 
-  private static Section section(Event start, Event end) {
+  private void add(Event start, Event end) {
     double seconds = (end.atMicros() - start.atMicros()) / 1e6;
     long entries = end.status().log().entries() - start.status().log().entries();
     double entryBytes = end.status().log().logBytes() - start.status().log().logBytes();
     double sent = kbit(end.channelBytesSent() - start.channelBytesSent(), seconds);
     double both = kbit(end.channelBytes() - start.channelBytes(), seconds);
-    return new Section(
-        "Logging channel: an idle guest with 100 timer ticks a second",
-        "the network load of many idle guests, and how far away a backup can be",
-        List.of(
-            Figure.of("timer entries", "/s", entries / seconds),
-            Figure.of("encoded size of an entry", "B", entryBytes / entries)
-                .atMost(GOAL_BYTES_PER_TICK),
-            Figure.of("log to the backup, with framing", "kbit/s", sent),
-            Figure.of("acknowledgements, with framing", "kbit/s", both - sent),
-            Figure.of("both directions", "kbit/s", both).atMost(GOAL_KBIT_PER_SECOND),
-            Figure.of("UDP heartbeats, both directions, computed", "kbit/s", heartbeatKbit())),
-        List.of("without TCP, UDP and IP headers"));
+    Sheet sheet =
+        bench.sheet(
+            "Logging channel: an idle guest with 100 timer ticks a second",
+            "the network load of many idle guests, and how far away a backup can be");
+    sheet.add("timer entries", "/s", entries / seconds);
+    sheet.add("encoded size of an entry", "B", entryBytes / entries).atMost(GOAL_BYTES_PER_TICK);
+    sheet.add("log to the backup, with framing", "kbit/s", sent);
+    sheet.add("acknowledgements, with framing", "kbit/s", both - sent);
+    sheet.add("both directions", "kbit/s", both).atMost(GOAL_KBIT_PER_SECOND);
+    sheet.add("UDP heartbeats, both directions, computed", "kbit/s", heartbeatKbit());
+    sheet.note("without TCP, UDP and IP headers");
   }
 
   private static double kbit(long bytes, double seconds) {

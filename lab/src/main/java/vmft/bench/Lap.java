@@ -1,5 +1,7 @@
 package vmft.bench;
 
+import java.util.function.ToLongFunction;
+
 /**
  * The cost of a phase of a guest's work, or absolute readings to subtract.
  *
@@ -17,7 +19,12 @@ record Lap(long wallNanos, long cpuNanos, long processNanos, long logBytes) {
         logBytes - start.logBytes);
   }
 
-  double logBytesPerSecond() {
-    return logBytes * 1e9 / wallNanos;
+  /** One of its times, relative to that of another lap. */
+  double over(Lap reference, ToLongFunction<Lap> time) {
+    return (double) time.applyAsLong(this) / time.applyAsLong(reference);
+  }
+
+  double mibPerSecond(double mib) {
+    return mib * 1e9 / wallNanos;
   }
 }

@@ -9,8 +9,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.HdrHistogram.Histogram;
-import vmft.bench.Section.Figure;
-import vmft.demo.harness.HostGroup;
+import vmft.cluster.HostGroup;
 import vmft.store.StoreFiles;
 import vmft.store.StoreFolder;
 
@@ -33,7 +32,7 @@ record LatencyBenchmark(Workbench bench, Path guest, int warmUp, int samples) {
   private static final long PAUSE_NANOS = 200_000;
 
   /** Alone, protected, and protected with TLS. */
-  Section measure() throws IOException, InterruptedException {
+  void measure() throws IOException, InterruptedException {
     bench.progress("latency: %d pings, alone, protected and with TLS in turn".formatted(samples));
     try (HostGroup hosts = bench.hosts(HostGroup.Site.LOOPBACK);
         HostGroup secure = bench.hosts(HostGroup.Site.LOOPBACK_WITH_TLS);
@@ -46,27 +45,25 @@ record LatencyBenchmark(Workbench bench, Path guest, int warmUp, int samples) {
       takeTurns(List.of(alone, guarded, encrypted), counts -> {});
       hosts.requireProtection("protected");
       secure.requireProtection("protected");
-      double median = alone.micros(50);
-      double tail = alone.micros(99);
-      return new Section(
-          "Output rule: latency that protection adds, %d samples each".formatted(samples),
-          "an answer leaves only after the backup has its log, so each client waits for one round"
-              + " trip between the hosts",
-          List.of(
-              Figure.of("alone, median", "us", median),
-              Figure.of("protected, median", "us", guarded.micros(50)),
-              Figure.of("added, median", "us", guarded.micros(50) - median).atMost(GOAL_MICROS),
-              Figure.of("protected with TLS, median", "us", encrypted.micros(50)),
-              Figure.of("alone, 99th percentile", "us", tail),
-              Figure.of("protected, 99th percentile", "us", guarded.micros(99)),
-              Figure.of("added, 99th percentile", "us", guarded.micros(99) - tail)),
-          List.of(
-              "one ping at a time through the switch; all hosts and the client share this machine"));
+      Sheet sheet =
+          bench.sheet(
+              "Output rule: latency that protection adds, %d samples each".formatted(samples),
+              "an answer leaves only after the backup has its log, so each client waits for one round"
+                  + " trip between the hosts");
+      sheet.add("alone, median", "us", alone.micros(50));
+      sheet.add("protected, median", "us", guarded.micros(50));
+      sheet.add("added, median", "us", guarded.micros(50) - alone.micros(50)).atMost(GOAL_MICROS);
+      sheet.add("protected with TLS, median", "us", encrypted.micros(50));
+      sheet.add("alone, 99th percentile", "us", alone.micros(99));
+      sheet.add("protected, 99th percentile", "us", guarded.micros(99));
+      sheet.add("added, 99th percentile", "us", guarded.micros(99) - alone.micros(99));
+      sheet.note(
+          "one ping at a time through the switch; all hosts and the client share this machine");
     }
   }
 
   /** Protected and durable on the same hosts, with syncs of plain files in between. */
-  Section measureDurable() throws IOException, InterruptedException {
+  void measureDurable() throws IOException, InterruptedException {
     bench.progress("durable: %d pings, protected and durable in turn".formatted(samples));
     Histogram syncNanos = new Histogram(/* significant digits */ 3);
     ExecutorService second = Executors.newSingleThreadExecutor();
@@ -90,16 +87,16 @@ record LatencyBenchmark(Workbench bench, Path guest, int warmUp, int samples) {
       hosts.requireProtection("protected");
       hosts.requireProtection("durable");
       double sync = syncNanos.getValueAtPercentile(50) / 1e3;
-      return new Section(
-          "Durable: latency that it adds, %d samples each".formatted(samples),
-          "an answer leaves only after both hosts have synced its log",
-          List.of(
-              Figure.of("protected, median", "µs", plain.micros(50)),
-              Figure.of("durable, median", "µs", durable.micros(50)),
-              Figure.of("one sync of two files at once, median", "µs", sync),
-              Figure.of("added beyond that", "µs", durable.micros(50) - plain.micros(50) - sync)
-                  .atMost(GOAL_MICROS)),
-          List.of("one ping at a time; all hosts share this machine's cores and its disk"));
+      Sheet sheet =
+          bench.sheet(
+              "Durable: latency that it adds, %d samples each".formatted(samples),
+              "an answer leaves only after both hosts have synced its log");
+      sheet.add("protected, median", "µs", plain.micros(50));
+      sheet.add("durable, median", "µs", durable.micros(50));
+      sheet.add("one sync of two files at once, median", "µs", sync);
+      double added = durable.micros(50) - plain.micros(50) - sync;
+      sheet.add("added beyond that", "µs", added).atMost(GOAL_MICROS);
+      sheet.note("one ping at a time; all hosts share this machine's cores and its disk");
     } finally {
       second.shutdown();
     }

@@ -5,74 +5,76 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
-import vmft.bench.Contender.Kind;
+import vmft.cli.JavaCommand;
+import vmft.cluster.Programs;
 
 /**
- * The contenders of a comparison with native code.
+ * The contenders of a comparison with native code: this vmft, maybe another one, and QEMU.
  *
  * @param other the launcher of another vmft
  * @param qemuRuns 0 leaves QEMU out
  */
-record Lineup(int repetitions, Optional<Path> other, int qemuRuns) {
+record Lineup(Workbench bench, Optional<Path> other, int qemuRuns) {
+  static final String NATIVE = "native";
+  static final String VMFT = "vmft";
+  static final String PROTECTED = "vmft protected";
+  static final String QEMU = "QEMU";
+
+  /** Precedes the name of a way to run the other vmft. */
+  static final String OTHER = "other ";
+
+  /** What this vmft's launcher has exported; see tools/launcher/java.sh. */
+  private static final List<String> OWN_VARIABLES =
+      List.of("VMFT_HOME", "VMFT_JAVA_OPTS", "VMFT_CLASSPATH", "VMFT_NATIVE", "VMFT_GUESTS");
+
   /** A step of one contender. */
   interface Turn {
-    void take(Contender contender) throws IOException, InterruptedException;
+    void take(String contender) throws IOException, InterruptedException;
   }
 
-  Contender host() {
-    return new Contender("native", Kind.NATIVE, Optional.empty(), repetitions);
-  }
-
-  /** Native code, each vmft in each of these ways, and QEMU. */
-  List<Contender> contenders(Kind... ways) {
-    List<Contender> all = new ArrayList<>(List.of(host()));
-    for (Kind way : ways) {
-      Contender own =
-          new Contender(
-              way == Kind.PROTECTED ? "vmft protected" : "vmft",
-              way,
-              Optional.empty(),
-              repetitions);
-      all.add(own);
-      counterpart(own).ifPresent(all::add);
+  /** Each vmft in each of these ways, and QEMU. */
+  List<String> machines(String... ways) {
+    List<String> all = new ArrayList<>();
+    for (String way : ways) {
+      all.add(way);
+      other.ifPresent(launcher -> all.add(OTHER + way));
     }
-    if (qemuRuns > 0 && Qemu.isInstalled()) {
-      all.add(new Contender("QEMU", Kind.QEMU, Optional.empty(), Math.min(qemuRuns, repetitions)));
+    if (qemuRuns > 0 && Workbench.isInstalled(Guest.QEMU)) {
+      all.add(QEMU);
     }
     return all;
   }
 
-  /** The other vmft, run in the same way as this one. */
-  Optional<Contender> counterpart(Contender own) {
-    return other
-        .filter(launcher -> own.isThisVmft())
-        .map(launcher -> new Contender("other " + own.name(), own.kind(), other, repetitions));
-  }
-
-  /** Repeats the contenders in turn, so that a disturbance affects all of them alike. */
-  void takeTurns(List<Contender> contenders, Consumer<String> progress, Turn turn)
-      throws IOException, InterruptedException {
-    for (int run = 1; run <= repetitions; run++) {
-      for (Contender contender : contenders) {
-        if (run <= contender.runs()) {
-          progress.accept("%d of %d: %s".formatted(run, contender.runs(), contender.name()));
+  /** Repeats native code and the machines in turn, so that a disturbance affects all alike. */
+  void takeTurns(List<String> machines, Turn turn) throws IOException, InterruptedException {
+    for (int run = 1; run <= bench.repetitions(); run++) {
+      for (String contender : Programs.concat(List.of(NATIVE), machines)) {
+        if (run <= qemuRuns || !contender.equals(QEMU)) {
+          bench.progress("%d of %d: %s".formatted(run, bench.repetitions(), contender));
           turn.take(contender);
         }
       }
     }
   }
 
-  /** What to know about the conditions. Call it before the first run. */
-  List<String> notes(NativePackages packages) throws IOException {
-    List<String> notes = new ArrayList<>(List.of(Workbench.loadNote()));
-    notes.addAll(packages.differences());
-    other.ifPresent(
-        launcher ->
-            notes.add("the other vmft is " + launcher + "; the goals assume release de3c8ab0"));
-    if (qemuRuns > 0 && !Qemu.isInstalled()) {
-      notes.add(Qemu.NOT_INSTALLED);
+  /** The command line for the vmft of a contender. */
+  List<String> vmft(String contender, List<String> arguments) {
+    if (!contender.startsWith(OTHER)) {
+      return JavaCommand.of(List.of(), arguments);
     }
-    return notes;
+    List<String> line = new ArrayList<>(List.of("env"));
+    OWN_VARIABLES.forEach(variable -> line.add("--unset=" + variable));
+    line.add(other.orElseThrow().toAbsolutePath().toString());
+    return Programs.concat(line, arguments);
+  }
+
+  /** Adds what to know about the conditions. */
+  void addNotes(Sheet sheet, NativePackages packages) throws IOException {
+    packages.differences().forEach(sheet::note);
+    other.ifPresent(
+        it -> sheet.note("the other vmft is " + it + "; the goals assume release de3c8ab0"));
+    if (qemuRuns > 0 && !Workbench.isInstalled(Guest.QEMU)) {
+      sheet.note(Guest.NO_QEMU);
+    }
   }
 }

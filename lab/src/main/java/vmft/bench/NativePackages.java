@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import vmft.cluster.Programs;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.setup.GuestFolder;
@@ -42,7 +43,7 @@ final class NativePackages {
 
   /** The command line that runs a program of these packages. */
   List<String> command(List<String> program) {
-    return Workbench.concat(List.of(folder.resolve("enter").toString()), program);
+    return Programs.concat(List.of(folder.resolve("enter").toString()), program);
   }
 
   /** One sentence for each package whose version is not the guest's. */

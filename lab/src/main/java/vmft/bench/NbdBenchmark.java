@@ -6,9 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
-import vmft.bench.Section.Figure;
 import vmft.channel.HostAndPort;
 import vmft.cluster.ChildProcess;
 import vmft.cluster.Cluster;
@@ -17,7 +15,7 @@ import vmft.cluster.DiskServer;
 import vmft.json.Json;
 
 /** The disk server next to nbdkit, which is written in C. fio sends both the same requests. */
-final class NbdBenchmark {
+record NbdBenchmark(Workbench bench) {
   private static final double GOAL = 0.8;
   private static final int MAX_WARM_UPS = 8;
 
@@ -37,9 +35,6 @@ final class NbdBenchmark {
           new Job("read", 256, 8),
           new Job("write", 256, 8));
 
-  private final Workbench bench;
-  private final boolean quick;
-
   /**
    * Requests for fio.
    *
@@ -52,61 +47,42 @@ final class NbdBenchmark {
     }
   }
 
-  private record Server(String uri, ChildProcess process) {
-    double cpuSeconds() {
-      return process.cpuNanos() / 1e9;
-    }
-  }
+  private record Server(String uri, ChildProcess process) {}
 
-  /**
-   * @param quick uses a small file and one kind of request
-   */
-  NbdBenchmark(Workbench bench, boolean quick) {
-    this.bench = bench;
-    this.quick = quick;
-  }
-
-  Section measure(int repetitions) throws IOException, InterruptedException {
+  /** A quick run uses a small file and one kind of request. */
+  void measure() throws IOException, InterruptedException {
+    Sheet sheet =
+        bench.sheet(
+            "Disk server: requests a second, compared with nbdkit",
+            "the server of the shared disk must not slow guests down");
+    sheet.note("fio with one connection, files in the page cache; everything shares this machine");
+    sheet.note("the ratio by CPU time hardly changes on a busy machine");
     DiskServer disk = bench.startDisk(fileMib());
     HostAndPort address = Cluster.freePort();
+    String file = bench.randomFile(fileMib()).toString();
     List<String> nbdkit =
-        List.of(
-            "nbdkit",
-            "-f",
-            "-i",
-            address.host(),
-            "-p",
-            Integer.toString(address.port()),
-            "file",
-            bench.randomFile(fileMib()).toString());
-    try (Session other = new Session(bench, "nbdkit", nbdkit)) {
+        List.of("nbdkit", "-f", "-i", address.host(), "--port=" + address.port(), "file", file);
+    try (Session other = new Session("nbdkit", nbdkit)) {
       Server ours = new Server(disk.uri(), disk.process());
-      Server theirs = new Server("nbd://" + address + "/", other);
       warmUp(ours);
-      List<Figure> figures = new ArrayList<>();
-      for (Job job : quick ? List.of(RANDOM_READ) : JOBS) {
+      for (Job job : bench.quick() ? List.of(RANDOM_READ) : JOBS) {
         bench.progress("disk server and nbdkit: " + job);
-        compare(job, ours, theirs, repetitions, figures);
+        for (int i = 0; i < bench.repetitions(); i++) {
+          compare(job, ours, new Server("nbd://" + address + "/", other), sheet);
+        }
       }
-      return new Section(
-          "Disk server: requests a second, compared with nbdkit",
-          "the server of the shared disk must not slow guests down",
-          figures,
-          List.of(
-              "fio with one connection, files in the page cache; everything shares this machine",
-              "the ratio by CPU time hardly changes on a busy machine"));
     }
   }
 
   private int fileMib() {
-    return quick ? 64 : 1024;
+    return bench.quick() ? 64 : 1024;
   }
 
   /** Gives the JVM time to compile the server: it normally runs for days. */
   private void warmUp(Server server) throws IOException, InterruptedException {
     bench.progress("disk server: warming up");
     double before = 0;
-    for (int i = 0; i < (quick ? 1 : MAX_WARM_UPS); i++) {
+    for (int i = 0; i < (bench.quick() ? 1 : MAX_WARM_UPS); i++) {
       double now = fio(RANDOM_READ, server) + fio(RANDOM_WRITE, server);
       if (now < before * WARM) {
         return;
@@ -115,31 +91,23 @@ final class NbdBenchmark {
     }
   }
 
-  private void compare(Job job, Server ours, Server theirs, int repetitions, List<Figure> figures)
+  private void compare(Job job, Server ours, Server theirs, Sheet sheet)
       throws IOException, InterruptedException {
-    double[] ourRate = new double[repetitions];
-    double[] theirRate = new double[repetitions];
-    double[] ratio = new double[repetitions];
-    double[] cpuRatio = new double[repetitions];
-    for (int i = 0; i < repetitions; i++) {
-      double start = ours.cpuSeconds();
-      ourRate[i] = fio(job, ours);
-      double ourCpu = ours.cpuSeconds() - start;
-      start = theirs.cpuSeconds();
-      theirRate[i] = fio(job, theirs);
-      double theirCpu = theirs.cpuSeconds() - start;
-      ratio[i] = ourRate[i] / theirRate[i];
-      cpuRatio[i] = ratio[i] * theirCpu / ourCpu;
-    }
-    figures.add(Figure.of(job + ": vmft", "1/s", ourRate));
-    figures.add(Figure.of(job + ": nbdkit", "1/s", theirRate));
-    figures.add(Figure.of(job + ": vmft / nbdkit", "", ratio).atLeast(GOAL));
-    figures.add(Figure.of(job + ": the same, by CPU time", "", cpuRatio));
+    long start = ours.process.cpuNanos();
+    double ourRate = fio(job, ours);
+    double ourCpu = ours.process.cpuNanos() - start;
+    start = theirs.process.cpuNanos();
+    double theirRate = fio(job, theirs);
+    double theirCpu = theirs.process.cpuNanos() - start;
+    sheet.add(job + ": vmft", "1/s", ourRate);
+    sheet.add(job + ": nbdkit", "1/s", theirRate);
+    sheet.add(job + ": vmft / nbdkit", "", ourRate / theirRate).atLeast(GOAL);
+    sheet.add(job + ": the same, by CPU time", "", ourRate / theirRate * theirCpu / ourCpu);
   }
 
   /** Requests a second. */
   private double fio(Job job, Server server) throws IOException, InterruptedException {
-    double seconds = quick ? 0.3 : 3;
+    double seconds = bench.quick() ? 0.3 : 3;
     Path output = bench.scratch("fio.json");
     List<String> command =
         List.of(
@@ -157,9 +125,7 @@ final class NbdBenchmark {
             "--randseed=1",
             "--output-format=json",
             "--output=" + output);
-    try (Session fio = new Session(bench, "fio, " + job, command)) {
-      fio.finish();
-    }
+    Session.run("fio, " + job, command);
     String text = Files.readString(output, UTF_8);
     JsonNode result =
         Json.MAPPER.readTree(text.substring(Math.max(0, text.indexOf('{')))); // after warnings

@@ -7,30 +7,28 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.HdrHistogram.Histogram;
+import vmft.channel.HostAndPort;
 import vmft.cluster.ClusterException;
-import vmft.demo.harness.Await;
-import vmft.demo.harness.HostGroup;
+import vmft.cluster.HostGroup;
+import vmft.cluster.Programs;
+import vmft.demo.scenario.ClientHost;
 import vmft.demo.scenario.SwitchCapture;
-import vmft.net.netty.AttachedHost;
 import vmft.net.netty.SwitchServer;
-import vmft.packet.Ipv4Address;
-import vmft.packet.MacAddress;
 import vmft.tls.TlsSettings;
 
 /** A client with its own switch, who pings a guest there. */
 final class Pinger implements AutoCloseable {
-  private static final Ipv4Address CLIENT = Ipv4Address.parse("10.0.2.100");
-  private static final MacAddress CLIENT_MAC = MacAddress.parse("02:00:00:00:00:64");
+  private static final int HOST_NUMBER = 100;
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   private final SwitchServer ethernet;
-  private final AttachedHost host;
+  private final ClientHost host;
   private final Histogram nanos = new Histogram(/* significant digits */ 3);
 
   Pinger(TlsSettings tls) throws IOException, InterruptedException {
     InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     ethernet = SwitchServer.start(anyPort, tls, Optional.empty());
-    host = AttachedHost.attach(ethernet.address(), tls, CLIENT_MAC, CLIENT, TIMEOUT);
+    host = ClientHost.attach(HostAndPort.of(ethernet.address()), tls, HOST_NUMBER);
   }
 
   /** See {@link HostGroup#startSwitch} for the name. */
@@ -40,16 +38,13 @@ final class Pinger implements AutoCloseable {
 
   /** Lets hosts run a machine on this switch, and returns when it is protected and answers. */
   void up(HostGroup hosts, String... arguments) throws IOException, InterruptedException {
-    hosts.up("a", Workbench.concat(List.of(arguments), List.of(switchOption())));
+    hosts.up("a", Programs.concat(List.of(arguments), List.of(switchOption())));
     awaitAnswer(TIMEOUT);
   }
 
   /** Repeats a ping that gets no answer in time. */
   void awaitAnswer(Duration retryAfter) throws InterruptedException {
-    Await.until(
-        () -> host.stack().ping(SwitchCapture.GUEST, retryAfter).isPresent(),
-        HostGroup.PATIENCE,
-        () -> "the guest did not answer a ping");
+    host.awaitGuest(retryAfter);
   }
 
   void ping(int times) throws InterruptedException {

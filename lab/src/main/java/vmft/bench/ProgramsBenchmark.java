@@ -1,73 +1,151 @@
 package vmft.bench;
 
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
-import vmft.bench.Contender.Kind;
-import vmft.setup.GuestFolder;
+import java.util.Map;
+import java.util.function.ToDoubleFunction;
+import java.util.regex.Pattern;
+import vmft.bench.Guest.Phase;
+import vmft.bench.Section.Figure;
+import vmft.cluster.ClusterException;
+import vmft.cluster.Programs;
 
 /** How long real programs take in a guest, compared with the same packages on the host. */
 final class ProgramsBenchmark {
-  private final Workbench bench;
+  static final String BOOT = "boot";
+
+  /** The headline is the geometric mean of these. */
+  static final List<String> PROGRAMS =
+      List.of(
+          "xz", "zstd", "bzip2", "lua", "perl", "python", "ruby", "gawk", "jq", "sqlite", "gcc",
+          "node");
+
+  /** The host has instructions for openssl's ciphers, and the other two measure the kernel. */
+  static final List<String> ALL = Programs.concat(PROGRAMS, List.of("openssl", "fork", BOOT));
+
+  private static final double GOAL_MEAN = 3;
+  private static final double GOAL_EACH = 7;
+
   private final Lineup lineup;
-  private final NativePackages packages;
-  private final Guest booting;
+  private final List<String> names;
+  private final List<String> machines;
+
+  /** By program: the checksum of its first run. */
+  private final Map<String, String> checksums = new HashMap<>();
+
+  /**
+   * @param names some of {@link #ALL}
+   */
+  ProgramsBenchmark(Lineup lineup, List<String> names) {
+    this.lineup = lineup;
+    this.names = names;
+    machines = lineup.machines(Lineup.VMFT);
+  }
 
   /**
    * @param packages of the guest with the programs
    * @param booting the guest whose boot counts; the other one mostly unpacks its files
    */
-  ProgramsBenchmark(Workbench bench, Lineup lineup, NativePackages packages, GuestFolder booting) {
-    this.bench = bench;
-    this.lineup = lineup;
-    this.packages = packages;
-    this.booting = Guest.linuxBoot(booting);
+  void measure(NativePackages packages, Guest booting) throws IOException, InterruptedException {
+    List<String> programs = names.stream().filter(it -> !it.equals(BOOT)).toList();
+    List<String> workload = Programs.concat(List.of("programs"), programs);
+    Guest guest = Guest.linux(packages.guest(), String.join(" ", workload));
+    lineup.takeTurns(
+        machines,
+        contender -> {
+          boolean isNative = contender.equals(Lineup.NATIVE);
+          if (!programs.isEmpty()) {
+            Transcript transcript =
+                Session.run(
+                    contender, isNative ? packages.command(workload) : command(contender, guest));
+            programs.forEach(program -> add(contender, program, transcript));
+          }
+          if (names.contains(BOOT) && !isNative) {
+            boot(contender, booting);
+          }
+        });
+    lineup.addNotes(compare(), packages);
+  }
+
+  private void boot(String machine, Guest guest) throws IOException, InterruptedException {
+    Phase boot = guest.phases().get(0);
+    try (Session session = new Session(machine, command(machine, guest))) {
+      session.await(boot.to());
+      sheet(BOOT).add(machine, "s", session.transcript().seconds(boot));
+    }
+  }
+
+  private List<String> command(String machine, Guest guest) {
+    return machine.equals(Lineup.QEMU)
+        ? guest.qemu(List.of())
+        : lineup.vmft(machine, guest.arguments("run"));
   }
 
   /**
-   * @param names some of {@link ProgramResults#ALL}
+   * Adds a run of a program.
+   *
+   * @throws ClusterException if its result is missing, or differs from that of the first run
    */
-  List<Section> measure(List<String> names) throws IOException, InterruptedException {
-    List<String> notes = lineup.notes(packages);
-    List<Contender> contenders = lineup.contenders(Kind.UNPROTECTED);
-    ProgramResults results = new ProgramResults(lineup, contenders);
-    List<String> programs = names.stream().filter(it -> !it.equals(ProgramResults.BOOT)).toList();
-    lineup.takeTurns(
-        contenders,
-        step -> bench.progress("programs, " + step),
-        contender -> {
-          if (!programs.isEmpty()) {
-            Transcript transcript = run(contender, programs);
-            programs.forEach(program -> results.add(contender, program, transcript));
-          }
-          if (names.contains(ProgramResults.BOOT) && contender.kind() != Kind.NATIVE) {
-            results.addBoot(contender, bootSeconds(contender));
-          }
-        });
-    return results.sections(names, notes);
-  }
-
-  private Transcript run(Contender contender, List<String> programs)
-      throws IOException, InterruptedException {
-    List<String> workload = Workbench.concat(List.of("programs"), programs);
-    Guest guest = Guest.linux(packages.guest(), String.join(" ", workload), List.of());
-    List<String> command =
-        contender.kind() == Kind.NATIVE ? packages.command(workload) : machine(contender, guest);
-    try (Session session = new Session(bench, contender.name(), command)) {
-      return session.finish();
+  void add(String contender, String program, Transcript transcript) {
+    String found = transcript.require(Pattern.compile(program + ": checksum (\\w+)"));
+    String expected = checksums.computeIfAbsent(program, name -> found);
+    if (!found.equals(expected)) {
+      throw new ClusterException(
+          "%s: %s has computed another result than the first native run: checksum %s, expected %s"
+              .formatted(contender, program, found, expected));
     }
+    sheet(program).add(contender, "s", transcript.seconds(Phase.workload(program)));
   }
 
-  private double bootSeconds(Contender contender) throws IOException, InterruptedException {
-    Guest.Phase boot = booting.phases().get(0);
-    try (Session session = new Session(bench, contender.name(), machine(contender, booting))) {
-      session.await(boot.to());
-      return session.transcript().seconds(boot);
+  Sheet sheet(String name) {
+    String why =
+        name.equals(BOOT)
+            ? " from the kernel's first line to its first process, or to Debian's login"
+            : PROGRAMS.contains(name) ? "" : "; not part of the mean";
+    return lineup.bench().sheet("Real programs: " + name, "elapsed time" + why);
+  }
+
+  /** Adds the ratios, then the headline if any program counts for it. Returns the last sheet. */
+  Sheet compare() {
+    for (String name : names) {
+      Sheet sheet = sheet(name);
+      if (!name.equals(BOOT)) {
+        machines.forEach(machine -> sheet.addRatio(machine, Lineup.NATIVE));
+      }
+      if (PROGRAMS.contains(name)) {
+        sheet.add("vmft / native", "").atMost(GOAL_EACH);
+      }
+      lineup
+          .other()
+          .ifPresent(it -> sheet.addRatio(Lineup.VMFT, Lineup.OTHER + Lineup.VMFT).atMost(1));
     }
+    List<String> counted = names.stream().filter(PROGRAMS::contains).toList();
+    if (counted.isEmpty()) {
+      return sheet(names.get(names.size() - 1));
+    }
+    Sheet means =
+        lineup
+            .bench()
+            .sheet(
+                "Real programs: geometric mean", "elapsed time of " + String.join(", ", counted));
+    machines.forEach(machine -> addMean(means, machine + " / native", counted));
+    lineup.other().ifPresent(it -> addMean(means, "vmft / other vmft", counted));
+    if (counted.containsAll(PROGRAMS)) {
+      means.add("vmft / native", "").atMost(GOAL_MEAN);
+    }
+    return means;
   }
 
-  private static List<String> machine(Contender contender, Guest guest) {
-    return contender.kind() == Kind.QEMU
-        ? Qemu.command(guest)
-        : contender.vmft(guest.arguments("run", List.of()));
+  /** The geometric mean of the median ratios, between those of the lowest and the highest ones. */
+  private void addMean(Sheet means, String ratio, List<String> programs) {
+    List<Figure> ratios = programs.stream().map(it -> sheet(it).figure(ratio)).toList();
+    for (ToDoubleFunction<Figure> value :
+        List.<ToDoubleFunction<Figure>>of(Figure::low, Figure::median, Figure::high)) {
+      means.add(
+          ratio,
+          "",
+          Math.exp(ratios.stream().mapToDouble(value).map(Math::log).average().orElseThrow()));
+    }
   }
 }

@@ -63,10 +63,6 @@ public record Section(String title, String why, List<Figure> figures, List<Strin
     }
   }
 
-  Section withNotes(List<String> more) {
-    return new Section(title, why, figures, Stream.concat(notes.stream(), more.stream()).toList());
-  }
-
   /** Whether all figures meet their goals. */
   public boolean met() {
     return figures.stream().allMatch(Figure::met);

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import vmft.cluster.ClusterException;
+import vmft.cluster.Programs;
 
 /**
  * A service and its usual benchmark client. Each has a script among the resources, which runs among
@@ -93,7 +94,7 @@ enum Service {
   List<String> script(String password, Object... arguments) throws IOException {
     try (InputStream script = Service.class.getResourceAsStream(lowerCase() + ".sh")) {
       String text = new String(script.readAllBytes(), UTF_8);
-      return Workbench.concat(
+      return Programs.concat(
           List.of("env", "PASSWORD=" + password, "sh", "-c", text, lowerCase()),
           Stream.of(arguments).map(Object::toString).toList());
     }

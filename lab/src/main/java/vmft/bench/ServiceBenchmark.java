@@ -2,114 +2,146 @@ package vmft.bench;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.OptionalDouble;
-import vmft.bench.Contender.Kind;
-import vmft.bench.Section.Figure;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
 import vmft.bench.Service.Load;
+import vmft.cluster.Await;
+import vmft.cluster.Cluster;
 import vmft.cluster.ClusterException;
+import vmft.cluster.Programs;
+import vmft.demo.scenario.Demo;
 
 /**
  * The throughput of a service in a guest, compared with the same packages on the host. Each run has
  * a new server, because an idle protected machine would take CPU time from the others.
  */
-final class ServiceBenchmark {
+record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages) {
   private static final long SECONDS = 3;
 
   /** vmft's own code, which the JVM compiles under load, needs the longest. */
   private static final Duration WARM_UP = Duration.ofSeconds(8);
 
-  private final Workbench bench;
-  private final Lineup lineup;
-  private final Service service;
-  private final NativePackages packages;
-  private final List<Contender> contenders;
-  private final Comparison rates = new Comparison();
-  private final List<String> notes = new ArrayList<>();
+  private static final Pattern PASSWORD = Pattern.compile("password of the user \\w+ is (\\w+)");
+  private static final String PROTECTED = "vmft: PROTECTED";
+  private static final Pattern UNPROTECTED = Pattern.compile("(NOT PROTECTED: .*)");
 
-  ServiceBenchmark(Workbench bench, Lineup lineup, Service service, NativePackages packages) {
-    this.bench = bench;
-    this.lineup = lineup;
-    this.service = service;
-    this.packages = packages;
-    contenders = lineup.contenders(Kind.UNPROTECTED, Kind.PROTECTED);
-  }
+  /** A guest reports that it is ready after a minute, even if its database still initializes. */
+  private static final Duration ANSWER_TIMEOUT = Duration.ofMinutes(10);
+
+  /** A contender's server on a port of this computer, with the last rate of each load. */
+  private record Server(Session session, int port, Map<Load, Double> rates) {}
 
   /** One section for each load. */
-  List<Section> measure(boolean quick) throws IOException, InterruptedException {
-    notes.addAll(lineup.notes(packages));
-    lineup.takeTurns(
-        contenders,
-        step -> bench.progress(service.lowerCase() + ", " + step),
-        contender -> run(contender, quick));
-    return service.loads().stream()
-        .map(load -> new Section("Services: " + load.name(), load.what(), figures(load), notes))
-        .toList();
-  }
-
-  private void run(Contender contender, boolean quick) throws IOException, InterruptedException {
-    try (Server server = new Server(bench, contender, service, packages)) {
-      server.prepare();
-      List<Load> loads = new ArrayList<>(service.loads());
-      if (!quick) {
-        warmUp(server, contender.kind(), loads);
-      }
-      for (Load load : List.copyOf(loads)) {
-        measure(server, contender.kind(), load, SECONDS, loads)
-            .ifPresent(rate -> rates.add(contender, load.name(), rate));
+  void measure() throws IOException, InterruptedException {
+    List<String> machines = lineup.machines(Lineup.VMFT, Lineup.PROTECTED);
+    lineup.takeTurns(machines, this::run);
+    for (Load load : service.loads()) {
+      Sheet sheet = sheet(load);
+      lineup.addNotes(sheet, packages);
+      machines.stream().filter(sheet::has).forEach(it -> sheet.addRatio(it, Lineup.NATIVE));
+      if (lineup.other().isPresent()) {
+        sheet.addRatio(Lineup.VMFT, Lineup.OTHER + Lineup.VMFT).atLeast(1);
+        sheet.addRatio(Lineup.PROTECTED, Lineup.OTHER + Lineup.PROTECTED).atLeast(load.goal());
       }
     }
   }
 
-  private void warmUp(Server server, Kind kind, List<Load> loads)
-      throws IOException, InterruptedException {
-    long end =
-        System.nanoTime() + (kind == Kind.NATIVE || kind == Kind.QEMU ? 0 : WARM_UP.toNanos());
-    do {
-      for (Load load : List.copyOf(loads)) {
-        var unused = measure(server, kind, load, 2, loads);
+  private Sheet sheet(Load load) {
+    return lineup.bench().sheet("Services: " + load.name(), load.what());
+  }
+
+  private void run(String contender) throws IOException, InterruptedException {
+    int port = Cluster.freePort().port();
+    try (Session session = new Session(contender, command(contender, port))) {
+      Server server = new Server(session, port, new LinkedHashMap<>());
+      service.loads().forEach(load -> server.rates.put(load, service.coldRate()));
+      prepare(server);
+      if (!lineup.bench().quick()) {
+        long end = System.nanoTime() + (contender.contains(Lineup.VMFT) ? WARM_UP.toNanos() : 0);
+        do {
+          applyLoads(server, 2);
+        } while (System.nanoTime() < end);
       }
-    } while (System.nanoTime() < end);
+      applyLoads(server, SECONDS);
+      server.rates.forEach((load, rate) -> sheet(load).add(contender, "1/s", rate));
+    }
+  }
+
+  private List<String> command(String contender, int port) throws IOException {
+    Guest guest = Guest.linuxWith(packages.guest(), packages.guest().append(), List.of());
+    List<String> publish = List.of("--publish=127.0.0.1:" + port + ":" + service.guestPort());
+    List<String> logs = List.of("--dir=" + lineup.bench().scratch("pair-" + port));
+    return switch (contender) {
+      case Lineup.NATIVE -> packages.command(service.script("", "serve", port));
+      case Lineup.QEMU ->
+          guest.qemu(
+              Guest.qemuDevices("hostfwd=tcp:127.0.0.1:" + port + "-:" + service.guestPort()));
+      case Lineup.VMFT, Lineup.OTHER + Lineup.VMFT ->
+          lineup.vmft(contender, guest.arguments("run", publish));
+      default -> lineup.vmft(contender, guest.arguments("protect", publish, logs));
+    };
+  }
+
+  /** Waits until the server answers, and creates its data. */
+  private void prepare(Server server) throws IOException, InterruptedException {
+    server.session.await("vmft: ready");
+    if (server.session.name().endsWith(Lineup.PROTECTED)) {
+      server.session.await(PROTECTED);
+    }
+    Await.success(
+        () -> {
+          if (!server.session.isAlive()) {
+            throw server.session.failure("the server does not answer");
+          }
+          return Programs.output(new ProcessBuilder(client(server, "probe", server.port)));
+        },
+        ANSWER_TIMEOUT,
+        server.session.name() + " did not answer");
+    Session.run("client of " + server.session.name(), client(server, "prepare", server.port));
+  }
+
+  /** A client that fails with QEMU must not cost the other figures; only its load is left out. */
+  private void applyLoads(Server server, long seconds) throws IOException, InterruptedException {
+    for (Load load : List.copyOf(server.rates.keySet())) {
+      try {
+        apply(server, load, seconds);
+      } catch (ClusterException e) {
+        if (!server.session.name().equals(Lineup.QEMU)) {
+          throw e;
+        }
+        sheet(load).note(load.name() + " has no figure for QEMU, where its client has failed");
+        server.rates.remove(load);
+      }
+    }
+    // Without its backup, a machine would look faster. It has none while it starts.
+    Optional<String> loss = server.session.transcript().from(PROTECTED).find(UNPROTECTED);
+    if (loss.isPresent()) {
+      throw new ClusterException(server.session.name() + " has lost its backup: " + loss.get());
+    }
   }
 
   /**
-   * A client that fails with QEMU must not cost the other figures.
-   *
-   * @param remaining loses that load then
+   * Runs the client for about that time. One that counts requests ends early while the expected
+   * rate is too low.
    */
-  private OptionalDouble measure(
-      Server server, Kind kind, Load load, long seconds, List<Load> remaining)
+  private void apply(Server server, Load load, long seconds)
       throws IOException, InterruptedException {
-    try {
-      return OptionalDouble.of(server.measure(load, seconds));
-    } catch (ClusterException e) {
-      if (kind != Kind.QEMU) {
-        throw e;
-      }
-      notes.add("%s has no figure for QEMU, where its client has failed".formatted(load.name()));
-      remaining.remove(load);
-      return OptionalDouble.empty();
-    }
+    long start;
+    do {
+      start = System.nanoTime();
+      long requests = (long) Math.ceil(seconds * server.rates.get(load));
+      List<String> client =
+          client(server, "load", server.port, load.connections(), seconds, requests);
+      server.rates.put(
+          load, service.rate(Session.run("client of " + server.session.name(), client)));
+    } while (Demo.secondsSince(start) < seconds / 2.0);
   }
 
-  private List<Figure> figures(Load load) {
-    List<Contender> measured =
-        contenders.stream().filter(it -> rates.has(it, load.name())).toList();
-    List<Figure> figures = new ArrayList<>();
-    for (Contender contender : measured) {
-      figures.add(Figure.of(contender.name(), "1/s", rates.values(contender, load.name())));
-    }
-    for (Contender contender : measured) {
-      if (contender.kind() != Kind.NATIVE) {
-        figures.add(rates.ratio(contender, lineup.host(), load.name()));
-      }
-      double goal = contender.kind() == Kind.PROTECTED ? load.goal() : 1;
-      lineup
-          .counterpart(contender)
-          .ifPresent(
-              other -> figures.add(rates.ratio(contender, other, load.name()).atLeast(goal)));
-    }
-    return figures;
+  private List<String> client(Server server, Object... arguments) throws IOException {
+    String password = server.session.transcript().find(PASSWORD).orElse("");
+    return packages.command(service.script(password, arguments));
   }
 }

@@ -1,16 +1,17 @@
 package vmft.bench;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongSupplier;
-import java.util.stream.Collectors;
+import java.util.function.Supplier;
 import vmft.bench.Transcript.Line;
 import vmft.cluster.ChildProcess;
 import vmft.cluster.ClusterException;
+import vmft.cluster.Programs;
 
 /** A process of a benchmark, with its output and its error messages as timed lines. Thread-safe. */
 final class Session extends ChildProcess {
@@ -18,37 +19,31 @@ final class Session extends ChildProcess {
   private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(10);
 
   /** The process ends with this one, even after SIGKILL. */
-  private static final List<String> WRAPPER =
-      List.of("sh", "-c", "exec setpriv --pdeathsig KILL \"$@\" 2>&1", "sh");
+  private static final List<String> WRAPPER = List.of("setpriv", "--pdeathsig", "KILL");
 
   /** The first one stands for the start of the process. */
   private final List<Line> lines =
       new ArrayList<>(List.of(new Line("", new Lap(System.nanoTime(), 0, 0, 0))));
 
   /** Starts a process, which ends at the latest with the calling thread. */
-  Session(Workbench bench, String name, List<String> command) throws IOException {
-    this(bench, name, command, GuestThread.ALL, () -> 0);
+  Session(String name, List<String> command) throws IOException {
+    this(name, command, GuestThread.ALL, () -> 0);
   }
 
   /**
    * @param thread part of the name of the thread that runs the guest
    * @param logBytes reads the size of its log
    */
-  Session(Workbench bench, String name, List<String> command, String thread, LongSupplier logBytes)
+  Session(String name, List<String> command, String thread, LongSupplier logBytes)
       throws IOException {
-    super(name, Workbench.concat(WRAPPER, command), bench.log(name));
+    super(
+        name,
+        new ProcessBuilder(Programs.concat(WRAPPER, command)).redirectErrorStream(true),
+        Path.of("/dev/null"));
     LongSupplier guestCpu = GuestThread.cpuNanos(pid(), thread);
-    read(
-        text ->
-            add(
-                new Line(
-                    text.strip(),
-                    new Lap(
-                        System.nanoTime(),
-                        guestCpu.getAsLong(),
-                        cpuNanos(),
-                        logBytes.getAsLong()))),
-        () -> {});
+    Supplier<Lap> now =
+        () -> new Lap(System.nanoTime(), guestCpu.getAsLong(), cpuNanos(), logBytes.getAsLong());
+    read(text -> add(new Line(text.strip(), now.get())), () -> {});
   }
 
   private synchronized void add(Line line) {
@@ -67,25 +62,23 @@ final class Session extends ChildProcess {
     }
   }
 
-  /** Waits for the end of the process, and tells whether its status was 0. */
-  boolean succeeds() throws InterruptedException {
-    var unused = awaitOutput(Optional::empty, TIMEOUT);
-    return awaitExit(EXIT_TIMEOUT).orElse(-1) == 0;
-  }
-
-  /** Waits for the end of the process, which must succeed, and returns all its lines. */
-  Transcript finish() throws InterruptedException {
-    if (!succeeds()) {
-      throw failure("failed");
+  /** Runs a process, which must succeed, and returns all its lines. */
+  static Transcript run(String name, List<String> command)
+      throws IOException, InterruptedException {
+    try (Session session = new Session(name, command)) {
+      var unused = session.awaitOutput(Optional::empty, TIMEOUT);
+      if (session.awaitExit(EXIT_TIMEOUT).orElse(-1) != 0) {
+        throw session.failure("failed");
+      }
+      return session.transcript();
     }
-    return transcript();
   }
 
   /** Waits until a guest has gone through its phases, and lets it power off. */
-  Map<Guest.Phase, Lap> measure(List<Guest.Phase> phases) throws InterruptedException {
+  Transcript measure(List<Guest.Phase> phases) throws InterruptedException {
     await(phases.get(phases.size() - 1).to());
     awaitExit(EXIT_TIMEOUT);
-    return phases.stream().collect(Collectors.toMap(phase -> phase, transcript()::lap));
+    return transcript();
   }
 
   ClusterException failure(String problem) {

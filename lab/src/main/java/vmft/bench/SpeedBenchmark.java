@@ -1,17 +1,18 @@
 package vmft.bench;
 
 import java.io.IOException;
-import java.util.ArrayList;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import vmft.bench.Guest.Phase;
-import vmft.bench.Section.Figure;
+import vmft.bench.Workbench.Contender;
+import vmft.cluster.Programs;
+import vmft.setup.GuestFolder;
 
 /** How fast a guest computes: alone, recording, protected, in QEMU, and without a machine. */
-final class SpeedBenchmark {
+record SpeedBenchmark(Workbench bench, Guest guest) {
   private static final double GOAL_PROTECTED = 0.97;
   private static final double GOAL_NATIVE = 1.5;
 
@@ -23,104 +24,110 @@ final class SpeedBenchmark {
   private static final Map<String, Double> COUNTING_GOALS =
       Map.of("boot", 0.45, "sha256", 0.3, "gzip", 0.25, "awk", 0.15, "fork", 0.2);
 
-  private final Workbench bench;
-  private final Guest guest;
-  private final Row alone;
-  private final Row recording;
-  private final Row guarded;
-  private final List<Row> qemu;
-  private final List<Row> rvvm;
-  private final List<Row> host;
-  private final List<Row> rows;
+  private static final String THREAD = "CPU time of the guest's thread";
+  private static final String PROCESS = "CPU time of the process";
 
-  /**
-   * @param onHost the same work without a machine
-   */
-  SpeedBenchmark(Workbench bench, Guest guest, Optional<Row> onHost) {
-    this.bench = bench;
-    this.guest = guest;
-    alone = new Row("alone", () -> bench.run("alone", guest, List.of()));
-    recording = bench.recording(guest);
-    guarded = new Row("protected", () -> bench.runPair("protected", guest, List.of(), List.of()));
-    qemu =
-        Qemu.isInstalled()
-            ? Stream.of(Qemu.values()).map(mode -> mode.row(bench, guest)).toList()
-            : List.of();
-    host = onHost.stream().toList();
-    rvvm = Rivals.rvvm(bench, guest).stream().toList();
-    rows =
-        Stream.of(List.of(alone, recording, guarded), qemu, rvvm, host)
-            .flatMap(List::stream)
-            .toList();
+  /** The CPU workloads of a Linux guest. */
+  static SpeedBenchmark linux(Workbench bench, GuestFolder linux) {
+    List<Phase> work = Stream.of("sha256", "gzip", "awk", "fork").map(Phase::workload).toList();
+    List<Phase> phases = Stream.concat(Stream.of(Phase.BOOT), work.stream()).toList();
+    return new SpeedBenchmark(bench, Guest.linux(linux, bench.quick() ? "all 1" : "all 8", phases));
   }
 
   /** One section for each phase. */
-  List<Section> measure(int repetitions, boolean warmUp) throws IOException, InterruptedException {
-    List<String> notes = new ArrayList<>(List.of(Workbench.loadNote()));
-    notes.add("on a busy machine only ratios by CPU time are meaningful");
-    if (qemu.isEmpty()) {
-      notes.add(Qemu.NOT_INSTALLED);
-    }
-    if (warmUp) {
-      Row.runInTurn(rows, 1, step -> bench.progress("warm-up, " + step));
-      rows.forEach(Row::reset);
-    }
-    Row.runInTurn(rows, repetitions, bench::progress);
-    return guest.phases().stream()
-        .map(
-            phase ->
-                new Section(
-                    "Guest speed: " + phase.name(),
-                    "what recording and protection cost a guest that computes, and what QEMU needs",
-                    figures(phase),
-                    notes))
-        .toList();
-  }
-
-  private List<Figure> figures(Phase phase) {
-    List<Figure> figures = new ArrayList<>();
-    addSeconds(figures, phase, "elapsed", Lap::wallNanos);
-    addSeconds(figures, phase, "CPU time of the guest's thread", Lap::cpuNanos);
-    addSeconds(figures, phase, "CPU time of the process", Lap::processNanos);
-    for (Row row : List.of(recording, guarded)) {
-      String speed = row.name() + " / alone, speed by ";
-      figures.add(
-          Figure.of(speed + "elapsed time", "", row.speedOver(alone, phase, Lap::wallNanos)));
-      Figure byCpu = Figure.of(speed + "CPU time", "", row.speedOver(alone, phase, Lap::cpuNanos));
-      figures.add(row == guarded ? byCpu.atLeast(GOAL_PROTECTED) : byCpu);
-    }
-    if (!qemu.isEmpty()) {
-      Row plain = qemu.get(Qemu.PLAIN.ordinal());
-      Row counting = qemu.get(Qemu.COUNTING.ordinal());
-      figures.add(overQemu(plain, phase, GOALS.get(phase.name())));
-      figures.add(overQemu(counting, phase, COUNTING_GOALS.get(phase.name())));
-      double[] processes = alone.timeOver(plain, phase, Lap::processNanos);
-      figures.add(Figure.of("alone / QEMU, CPU time of the process", "", processes).atMost(1));
-    }
-    for (Row limit : host) {
-      for (Row row : Stream.of(List.of(alone), qemu, rvvm).flatMap(List::stream).toList()) {
-        String name = row.name() + " / native, CPU time of the guest's thread";
-        Figure figure = Figure.of(name, "", row.timeOver(limit, phase, Lap::cpuNanos));
-        figures.add(row == alone ? figure.atMost(GOAL_NATIVE) : figure);
+  void measure() throws IOException, InterruptedException {
+    Map<String, Contender> contenders = contenders();
+    if (!guest.isBare() && !bench.quick()) {
+      bench.progress("warm-up");
+      for (Contender contender : contenders.values()) {
+        contender.run();
       }
     }
-    return figures;
+    bench.compare(guest, contenders, this::add);
   }
 
-  private void addSeconds(
-      List<Figure> figures, Phase phase, String what, ToLongFunction<Lap> time) {
-    for (Row row : rows) {
-      double[] seconds = row.values(phase, lap -> time.applyAsLong(lap) / 1e9);
-      figures.add(Figure.of(row.name() + ", " + what, "s", seconds));
+  /** Leaves out those that this host lacks. */
+  private Map<String, Contender> contenders() throws IOException, InterruptedException {
+    Path trace = bench.scratch("recording.trace");
+    Map<String, Contender> all = new LinkedHashMap<>();
+    all.put("alone", () -> bench.run(guest, List.of(), () -> 0));
+    all.put(
+        "recording", () -> bench.run(guest, List.of("--trace=" + trace), trace.toFile()::length));
+    all.put("protected", () -> bench.runPair(guest, List.of(), List.of()));
+    if (Workbench.isInstalled(Guest.QEMU)) {
+      String recording = "shift=0,rr=record,rrfile=" + bench.scratch("qemu.rr");
+      enter(all, "QEMU", "TCG", guest.qemu(List.of()));
+      enter(all, "QEMU -icount", "TCG", guest.qemu(List.of("-icount", "shift=0")));
+      enter(all, "QEMU rr=record", "TCG", guest.qemu(List.of("-icount", recording)));
+    }
+    if (guest.isBare() && Workbench.isInstalled("rvvm")) { // it loads no initrd
+      enter(
+          all,
+          "RVVM",
+          GuestThread.ALL,
+          List.of("rvvm", guest.image().toString(), "-nogui", "-nonet"));
+    }
+    String program = "build/native/" + guest.image().getFileName().toString().replace(".elf", "");
+    Path sources = guest.image().toAbsolutePath().getParent().getParent();
+    if (guest.isBare()
+        && Programs.attempt("make", "-s", "-C", sources.toString(), program).exitCode() == 0) {
+      // The shell has the program's CPU time once that has ended, and stays for the reading.
+      String script = "echo \"$(\"$0\")\"; sleep 1";
+      enter(
+          all,
+          "native",
+          GuestThread.ALL,
+          List.of("sh", "-c", script, sources.resolve(program).toString()));
+    }
+    return all;
+  }
+
+  private void enter(Map<String, Contender> all, String name, String thread, List<String> command) {
+    all.put(name, () -> bench.time(name, thread, command, guest, () -> 0));
+  }
+
+  private void add(Phase phase, Map<String, Lap> laps) {
+    Sheet sheet =
+        bench.sheet(
+            "Guest speed: " + phase.name(),
+            "what recording and protection cost a guest that computes, and what QEMU needs");
+    sheet.note("on a busy machine only ratios by CPU time are meaningful");
+    laps.forEach((name, lap) -> sheet.add(name + ", elapsed", "s", lap.wallNanos() / 1e9));
+    laps.forEach((name, lap) -> sheet.add(name + ", " + THREAD, "s", lap.cpuNanos() / 1e9));
+    laps.forEach((name, lap) -> sheet.add(name + ", " + PROCESS, "s", lap.processNanos() / 1e9));
+    Lap alone = laps.get("alone");
+    for (String name : List.of("recording", "protected")) {
+      String speed = name + " / alone, speed by ";
+      sheet.add(speed + "elapsed time", "", alone.over(laps.get(name), Lap::wallNanos));
+      sheet.add(speed + "CPU time", "", alone.over(laps.get(name), Lap::cpuNanos));
+    }
+    sheet.add("protected / alone, speed by CPU time", "").atLeast(GOAL_PROTECTED);
+    if (laps.containsKey("QEMU")) {
+      addRatio(sheet, laps, "alone", "QEMU", GOALS.get(phase.name()));
+      addRatio(sheet, laps, "alone", "QEMU -icount", COUNTING_GOALS.get(phase.name()));
+      sheet
+          .add("alone / QEMU, " + PROCESS, "", alone.over(laps.get("QEMU"), Lap::processNanos))
+          .atMost(1);
+    } else {
+      sheet.note(Guest.NO_QEMU);
+    }
+    if (laps.containsKey("native")) {
+      addRatio(sheet, laps, "alone", "native", GOAL_NATIVE);
+      laps.keySet().stream()
+          .filter(name -> name.matches("QEMU.*|RVVM"))
+          .forEach(name -> addRatio(sheet, laps, name, "native", null));
     }
   }
 
   /**
    * @param goal null if there is none
    */
-  private Figure overQemu(Row row, Phase phase, Double goal) {
-    String name = "alone / " + row.name() + ", CPU time of the guest's thread";
-    Figure figure = Figure.of(name, "", alone.timeOver(row, phase, Lap::cpuNanos));
-    return goal == null ? figure : figure.atMost(goal);
+  private static void addRatio(
+      Sheet sheet, Map<String, Lap> laps, String name, String reference, Double goal) {
+    double ratio = laps.get(name).over(laps.get(reference), Lap::cpuNanos);
+    Sheet.Series series = sheet.add(name + " / " + reference + ", " + THREAD, "", ratio);
+    if (goal != null) {
+      series.atMost(goal);
+    }
   }
 }

@@ -7,12 +7,11 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import vmft.bench.Guest.Phase;
-import vmft.bench.Section.Figure;
 import vmft.channel.HostAndPort;
 import vmft.cluster.ClusterException;
 import vmft.core.Daemon;
@@ -27,12 +26,10 @@ final class StreamBenchmark implements AutoCloseable {
   private final int mib;
   private final ServerSocket sink = listen();
   private final ServerSocket source = listen();
-  private final Guest guest;
 
-  StreamBenchmark(Workbench bench, GuestFolder linux, int mib) throws IOException {
+  StreamBenchmark(Workbench bench) throws IOException {
     this.bench = bench;
-    this.mib = mib;
-    guest = Guest.linuxStream(linux, sink.getLocalPort(), source.getLocalPort(), mib);
+    this.mib = bench.quick() ? 16 : 512;
     Daemon.start("sink", () -> serve(sink, this::swallow));
     Daemon.start("source", () -> serve(source, this::pour));
   }
@@ -69,16 +66,34 @@ final class StreamBenchmark implements AutoCloseable {
   }
 
   /** One section for each direction. */
-  List<Section> measure(int repetitions) throws IOException, InterruptedException {
-    Row alone = new Row("alone", () -> run(false));
-    Row guarded = new Row("protected", () -> run(true));
-    String load = Workbench.loadNote();
-    Row.runInTurn(
-        List.of(alone, guarded), repetitions, step -> bench.progress("TCP stream, " + step));
-    return guest.phases().stream().map(phase -> section(phase, alone, guarded, load)).toList();
+  void measure(GuestFolder linux) throws IOException, InterruptedException {
+    String workload = "stream %d %d %d".formatted(sink.getLocalPort(), source.getLocalPort(), mib);
+    Guest guest = Guest.linux(linux, workload, "send", "receive");
+    Map<String, Workbench.Contender> both = new LinkedHashMap<>();
+    both.put("alone", () -> run(guest, false));
+    both.put("protected", () -> run(guest, true));
+    bench.compare(guest, both, this::add);
   }
 
-  private Map<Phase, Lap> run(boolean guarded) throws IOException, InterruptedException {
+  private void add(Phase phase, Map<String, Lap> laps) {
+    Sheet sheet =
+        bench.sheet(
+            "TCP stream: " + phase.name(),
+            "the throughput of one connection to a program on this computer");
+    sheet.note(mib + " MiB in each run");
+    Lap guarded = laps.get("protected");
+    laps.forEach((name, lap) -> sheet.add(name, "MiB/s", lap.mibPerSecond(mib)));
+    sheet.add("protected / alone, throughput", "", laps.get("alone").over(guarded, Lap::wallNanos));
+    laps.forEach(
+        (name, lap) ->
+            sheet.add(
+                name + ", CPU time of the guest's thread", "ms/MiB", lap.cpuNanos() / 1e6 / mib));
+    sheet
+        .add("log for each byte", "B", guarded.logBytes() / (double) ((long) mib << 20))
+        .atMost(1.02);
+  }
+
+  private Transcript run(Guest guest, boolean guarded) throws IOException, InterruptedException {
     Path passt =
         PasstUplink.find().orElseThrow(() -> new ClusterException("passt is not installed"));
     InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
@@ -86,32 +101,8 @@ final class StreamBenchmark implements AutoCloseable {
             SwitchServer.start(anyPort, TlsSettings.LOCAL_ONLY, Optional.empty());
         PasstUplink uplink = PasstUplink.start(passt, List.of(), ethernet, bench::progress)) {
       List<String> options = List.of("--switch", HostAndPort.of(ethernet.address()).toString());
-      return guarded
-          ? bench.runPair("protected", guest, options, options)
-          : bench.run("alone", guest, options);
+      return guarded ? bench.runPair(guest, options, options) : bench.run(guest, options, () -> 0);
     }
-  }
-
-  private Section section(Phase phase, Row alone, Row guarded, String load) {
-    List<Figure> figures = new ArrayList<>();
-    for (Row row : List.of(alone, guarded)) {
-      double[] throughput = row.values(phase, lap -> mib * 1e9 / lap.wallNanos());
-      figures.add(Figure.of(row.name(), "MiB/s", throughput));
-    }
-    figures.add(
-        Figure.of(
-            "protected / alone, throughput", "", guarded.speedOver(alone, phase, Lap::wallNanos)));
-    for (Row row : List.of(alone, guarded)) {
-      double[] cpu = row.values(phase, lap -> lap.cpuNanos() / 1e6 / mib);
-      figures.add(Figure.of(row.name() + ", CPU time of the guest's thread", "ms/MiB", cpu));
-    }
-    double[] log = guarded.values(phase, lap -> lap.logBytes() / (double) ((long) mib << 20));
-    figures.add(Figure.of("log for each byte", "B", log).atMost(1.02));
-    return new Section(
-        "TCP stream: " + phase.name(),
-        "the throughput of one connection to a program on this computer",
-        figures,
-        List.of("%d MiB in each run; %s".formatted(mib, load)));
   }
 
   @Override

@@ -8,10 +8,9 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import vmft.bench.Section.Figure;
 import vmft.cluster.ClusterException;
+import vmft.cluster.HostGroup;
 import vmft.control.ReplicaReport;
-import vmft.demo.harness.HostGroup;
 import vmft.event.Event;
 import vmft.replica.Milestone;
 
@@ -27,13 +26,15 @@ record TakeoverBenchmark(Workbench bench, Path guest) {
   /** As long as TCP waits. The switch keeps a ping for the new primary, so few get lost. */
   private static final Duration RETRY_AFTER = Duration.ofMillis(200);
 
-  /**
-   * @param rest before each failure
-   */
-  Section measure(int failures, Duration rest) throws IOException, InterruptedException {
-    double[] live = new double[failures];
-    double[] answer = new double[failures];
-    double[] protectedAgain = new double[failures];
+  /** Each repetition is one failure. */
+  void measure() throws IOException, InterruptedException {
+    int failures = bench.repetitions();
+    Duration rest = Duration.ofSeconds(bench.quick() ? 0 : 8);
+    Sheet sheet =
+        bench.sheet(
+            "Takeover: time after kill -9, %d failures".formatted(failures),
+            "clients wait until the backup is live; a second failure is fatal until a new one has joined");
+    sheet.note("three hosts, switch and client share this machine");
     try (HostGroup hosts = bench.hosts(HostGroup.Site.LOOPBACK);
         Pinger client = new Pinger(hosts.tls())) {
       client.up(hosts.startAll(), guest.toString());
@@ -49,7 +50,7 @@ record TakeoverBenchmark(Workbench bench, Path guest) {
         long killed = micros();
         primary.destroyForcibly();
         client.awaitAnswer(RETRY_AFTER); // the killed process answers no ping that is sent now
-        answer[i] = (micros() - killed) / 1e3;
+        double answer = (micros() - killed) / 1e3;
         ReplicaReport survivor = hosts.awaitProtection().holder().orElseThrow();
         Event takeover =
             Stream.ofNullable(survivor.takeover())
@@ -57,18 +58,11 @@ record TakeoverBenchmark(Workbench bench, Path guest) {
                 .filter(it -> it.is(Milestone.Kind.LIVE) && it.atMicros() > killed)
                 .findFirst()
                 .orElseThrow(() -> new ClusterException("the backup did not take over"));
-        live[i] = (takeover.atMicros() - killed) / 1e3;
-        protectedAgain[i] = (survivor.changedMicros() - killed) / 1e3;
+        sheet.add("the backup is live", "ms", (takeover.atMicros() - killed) / 1e3);
+        sheet.add("the client has its next answer", "ms", answer).atMost(GOAL_ANSWER_MILLIS);
+        sheet.add("protected again", "ms", (survivor.changedMicros() - killed) / 1e3);
       }
     }
-    return new Section(
-        "Takeover: time after kill -9, %d failures".formatted(failures),
-        "clients wait until the backup is live; a second failure is fatal until a new one has joined",
-        List.of(
-            Figure.of("the backup is live", "ms", live),
-            Figure.of("the client has its next answer", "ms", answer).atMost(GOAL_ANSWER_MILLIS),
-            Figure.of("protected again", "ms", protectedAgain)),
-        List.of("three hosts, switch and client share this machine"));
   }
 
   /** The clock of events. */

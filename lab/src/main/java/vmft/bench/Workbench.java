@@ -1,13 +1,15 @@
 package vmft.bench;
 
+import java.io.File;
 import java.io.FileOutputStream;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
@@ -16,12 +18,14 @@ import vmft.channel.HostAndPort;
 import vmft.cli.JavaCommand;
 import vmft.cluster.Cluster;
 import vmft.cluster.DiskServer;
+import vmft.cluster.HostGroup;
 import vmft.cluster.VmftProcess;
 import vmft.core.Folders;
-import vmft.demo.harness.HostGroup;
 import vmft.event.Event;
 
-/** The temporary folder of benchmarks, and the runs of a guest from power-on to power-off. */
+/**
+ * What benchmarks share: a temporary folder, repetitions, their results, and ways to run a guest.
+ */
 final class Workbench implements AutoCloseable {
   /** Keeps a pair together on a busy machine. */
   static final String PATIENT = "--silence-limit=3000";
@@ -29,12 +33,66 @@ final class Workbench implements AutoCloseable {
   private final Path folder = Files.createTempDirectory("vmft-bench");
   private final Cluster cluster = new Cluster(folder);
   private final Consumer<String> progress;
+  private final int repetitions;
+  private final boolean quick;
+  private final Map<String, Sheet> sheets = new LinkedHashMap<>();
+
+  /** One way to run a guest from power-on to power-off. */
+  interface Contender {
+    Transcript run() throws IOException, InterruptedException;
+  }
 
   /**
    * @param progress receives a line about each step
    */
-  Workbench(Consumer<String> progress) throws IOException {
+  Workbench(int repetitions, boolean quick, Consumer<String> progress) throws IOException {
+    this.repetitions = repetitions;
+    this.quick = quick;
     this.progress = progress;
+  }
+
+  int repetitions() {
+    return repetitions;
+  }
+
+  /** Whether runs are short, and begin without a warm-up. */
+  boolean quick() {
+    return quick;
+  }
+
+  /** The sheet with this title; it is empty at first. */
+  Sheet sheet(String title, String why) {
+    return sheets.computeIfAbsent(title, key -> new Sheet(title, why));
+  }
+
+  /** The results since the last call, each with these notes. */
+  List<Section> takeSections(List<String> notes) {
+    sheets.values().forEach(sheet -> notes.forEach(sheet::note));
+    List<Section> sections = sheets.values().stream().map(Sheet::section).toList();
+    sheets.clear();
+    return sections;
+  }
+
+  /**
+   * Repeats the contenders in turn, so that a disturbance affects all of them alike.
+   *
+   * @param results receives each contender's lap, for each repetition and each phase of the guest
+   */
+  void compare(
+      Guest guest, Map<String, Contender> contenders, BiConsumer<Phase, Map<String, Lap>> results)
+      throws IOException, InterruptedException {
+    for (int run = 1; run <= repetitions; run++) {
+      Map<Phase, Map<String, Lap>> laps = new LinkedHashMap<>();
+      for (Map.Entry<String, Contender> contender : contenders.entrySet()) {
+        progress("%d of %d: %s".formatted(run, repetitions, contender.getKey()));
+        Transcript transcript = contender.getValue().run();
+        for (Phase phase : guest.phases()) {
+          laps.computeIfAbsent(phase, key -> new LinkedHashMap<>())
+              .put(contender.getKey(), transcript.lap(phase));
+        }
+      }
+      laps.forEach(results);
+    }
   }
 
   void progress(String step) {
@@ -44,11 +102,6 @@ final class Workbench implements AutoCloseable {
   /** A path in the temporary folder. */
   Path scratch(String name) {
     return folder.resolve(name);
-  }
-
-  /** The file for a process's stderr. */
-  Path log(String process) {
-    return folder.resolve(process.replaceAll("[^a-z0-9]+", "-") + ".log");
   }
 
   /** Installs three hosts, and starts nothing on them. */
@@ -73,34 +126,14 @@ final class Workbench implements AutoCloseable {
 
   /** Serves a new {@link #randomFile}. */
   DiskServer startDisk(int mib) throws IOException, InterruptedException {
-    DiskServer disk = cluster.startDiskServer("disk", randomFile(mib));
-    disk.awaitReady();
-    return disk;
-  }
-
-  static String loadNote() {
-    return "load average at the start: %.1f"
-        .formatted(ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage());
+    return cluster.startDiskServer("disk", randomFile(mib));
   }
 
   /** Runs a guest without protection. */
-  Map<Phase, Lap> run(String name, Guest guest, List<String> options)
+  Transcript run(Guest guest, List<String> options, LongSupplier logBytes)
       throws IOException, InterruptedException {
-    return time(
-        name,
-        "replica",
-        JavaCommand.of(List.of(), guest.arguments("run", options)),
-        guest,
-        () -> 0);
-  }
-
-  /** {@code vmft run --trace}. */
-  Row recording(Guest guest) {
-    Path trace = scratch("recording.trace");
-    List<String> command =
-        JavaCommand.of(List.of(), guest.arguments("run", List.of("--trace=" + trace)));
-    return new Row(
-        "recording", () -> time("recording", "replica", command, guest, trace.toFile()::length));
+    List<String> command = JavaCommand.of(List.of(), guest.arguments("run", options));
+    return time("alone", "replica", command, guest, logBytes);
   }
 
   /**
@@ -108,43 +141,37 @@ final class Workbench implements AutoCloseable {
    * because hosts would take CPU time meanwhile, and start the guest before it has a backup. The
    * log is what goes over the logging channel in both directions, with framing.
    */
-  Map<Phase, Lap> runPair(
-      String name, Guest guest, List<String> primaryOptions, List<String> backupOptions)
+  Transcript runPair(Guest guest, List<String> primaryOptions, List<String> backupOptions)
       throws IOException, InterruptedException {
     if (cluster.arbiter().isEmpty()) {
       cluster.startArbiter();
-      cluster.awaitArbiter();
+      cluster.awaitServices();
     }
     HostAndPort listen = Cluster.freePort();
-    String arbiter = "--tas=" + cluster.arbiterGroup();
+    List<String> both = List.of(PATIENT, "--tas=" + cluster.arbiterGroup());
     List<String> first =
-        guest.arguments(
-            "backup", concat(backupOptions, List.of(PATIENT, arbiter, "--listen=" + listen)));
+        guest.arguments("backup", both, backupOptions, List.of("--listen=" + listen));
     List<String> second =
-        guest.arguments(
-            "primary", concat(primaryOptions, List.of(PATIENT, arbiter, "--backup=" + listen)));
-    try (VmftProcess backup = cluster.start("backup", folder, List.of(), first)) {
+        guest.arguments("primary", both, primaryOptions, List.of("--backup=" + listen));
+    try (VmftProcess backup = cluster.start("backup", List.of(), first)) {
       backup.awaitReady(HostGroup.PATIENCE);
-      return time(
-          name,
-          "primary",
-          JavaCommand.of(List.of(), second),
-          guest,
-          () -> backup.lastSample().map(Event::channelBytes).orElse(0L));
+      LongSupplier logBytes = () -> backup.lastSample().map(Event::channelBytes).orElse(0L);
+      return time("protected", "primary", JavaCommand.of(List.of(), second), guest, logBytes);
     }
   }
 
   /** Runs a process with the guest's console on stdout; see {@link Session}. */
-  Map<Phase, Lap> time(
+  Transcript time(
       String name, String thread, List<String> command, Guest guest, LongSupplier logBytes)
       throws IOException, InterruptedException {
-    try (Session session = new Session(this, name, command, thread, logBytes)) {
+    try (Session session = new Session(name, command, thread, logBytes)) {
       return session.measure(guest.phases());
     }
   }
 
-  static List<String> concat(List<String> first, List<String> second) {
-    return Stream.concat(first.stream(), second.stream()).toList();
+  static boolean isInstalled(String program) {
+    return Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator))
+        .anyMatch(folder -> Path.of(folder, program).toFile().canExecute());
   }
 
   @Override

@@ -2,8 +2,8 @@
  * Benchmarks of counting, recording and protection. Each figure is compared with a reference from
  * the same run on the same machine; {@code docs/BENCHMARKS.md} explains them.
  *
- * <p>A benchmark runs some {@link vmft.bench.Row rows} in turn, each a different way to run the
- * same {@link vmft.bench.Guest guest}, and summarizes their laps as a {@link vmft.bench.Section
- * section}.
+ * <p>In each repetition, a benchmark runs its contenders in turn on the {@link
+ * vmft.bench.Workbench}, and adds their values to a {@link vmft.bench.Sheet}. That becomes a {@link
+ * vmft.bench.Section} of the output.
  */
 package vmft.bench;

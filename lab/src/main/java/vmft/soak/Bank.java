@@ -2,19 +2,18 @@ package vmft.soak;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import vmft.channel.HostAndPort;
-import vmft.cluster.ClusterException;
+import vmft.cluster.Await;
+import vmft.cluster.HostGroup;
 import vmft.demo.bank.BankClient;
 import vmft.demo.bank.BankClient.Response;
 import vmft.demo.bank.BankClient.Status;
-import vmft.demo.harness.Await;
-import vmft.demo.harness.HostGroup;
+import vmft.demo.scenario.AnswerTimes;
 import vmft.demo.scenario.ClientThreads;
-import vmft.picture.PictureData.Check;
+import vmft.demo.scenario.Proof;
 
 /**
  * The guest bank behind a published port, with one client. Its journal is a chain, so it has every
@@ -61,12 +60,10 @@ final class Bank implements GuestService.Measured {
   }
 
   @Override
-  public ClientThreads.Delays finishWork() throws InterruptedException {
+  public AnswerTimes.Delays finishWork() throws InterruptedException {
     client.stop(HostGroup.PATIENCE);
-    if (!client.broken().isEmpty()) {
-      throw new ClusterException(client.broken());
-    }
-    return client.takeDelays();
+    client.requireUnbroken();
+    return client.answers().delays(Long.MIN_VALUE, Long.MAX_VALUE);
   }
 
   /** A later transfer after the restart would hide the loss of an earlier one. */
@@ -82,17 +79,16 @@ final class Bank implements GuestService.Measured {
 
   /** {@code STALE} means that it has a later request, too. */
   @Override
-  public List<Check> audit() throws IOException, InterruptedException {
+  public void audit(Proof proof) throws IOException, InterruptedException {
     Response again = ask(address.get(), lastConfirmed.sequence(), BankClient::encodeTransfer);
     boolean kept =
         again.equals(lastConfirmed)
             || (again.status() == Status.STALE && sequence > lastConfirmed.sequence());
-    return List.of(
-        new Check(
-            kept,
-            "no confirmed transfer was lost",
-            "%d confirmed; the last one, number %d, is %s"
-                .formatted(confirmed, lastConfirmed.transfer(), kept ? "there" : "gone")));
+    proof.check(
+        kept,
+        "no confirmed transfer was lost",
+        "%d confirmed; the last one, number %d, is %s"
+            .formatted(confirmed, lastConfirmed.transfer(), kept ? "there" : "gone"));
   }
 
   /** Repeats a request until the bank has dealt with it. */

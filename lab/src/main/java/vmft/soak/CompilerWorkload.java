@@ -7,17 +7,16 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
-import vmft.cluster.Cluster;
-import vmft.cluster.ClusterException;
-import vmft.demo.harness.ConsoleProcess;
+import vmft.cluster.ConsoleProcess;
+import vmft.cluster.Programs;
+import vmft.demo.linux.Debian;
 import vmft.demo.linux.Ext4Image;
-import vmft.demo.scenario.AnswerTimes;
-import vmft.demo.scenario.ClientThreads;
 import vmft.demo.scenario.Incident;
 import vmft.demo.scenario.LiveView;
 import vmft.demo.scenario.Proof;
@@ -28,7 +27,7 @@ import vmft.demo.scenario.Workload;
  * three must print what the Java version prints on this computer. A fourth shell only answers, so
  * that pauses can be measured.
  */
-final class CompilerWorkload implements Workload {
+final class CompilerWorkload extends Workload {
   private static final String FOLDER = "/root/";
   private static final String JAVA_SOURCE = "Work.java";
   private static final List<String> SOURCES = List.of(JAVA_SOURCE, "work.js", "work.c");
@@ -51,49 +50,37 @@ final class CompilerWorkload implements Workload {
     }
   }
 
-  /** A shell that stays open, and what became of its commands. */
-  private static final class Shell {
-    final ConsoleProcess session;
-    int answers;
-    volatile String failure = "";
-
-    Shell(ConsoleProcess session) {
-      this.session = session;
-    }
-
-    /**
-     * Runs a command, unless an earlier one has failed.
-     *
-     * @return whether it printed what was expected
-     */
-    boolean expect(String command, String expected) throws InterruptedException {
-      if (!failure.isEmpty()) {
-        return false;
+  /** A shell that stays open, and the number of its right answers. */
+  private record Shell(ConsoleProcess session, AtomicInteger answers) {
+    void expect(String command, String expected) throws IOException, InterruptedException {
+      String found =
+          session.ask("echo answer=$(" + command + ")", ANSWER, TIMEOUT).orElse("no answer");
+      if (!found.equals(expected)) {
+        throw new IOException("%s: expected %s, found %s".formatted(command, expected, found));
       }
-      String found;
-      try {
-        found = session.ask("echo answer=$(" + command + ")", ANSWER, TIMEOUT).orElse("no answer");
-      } catch (IOException e) {
-        failure = command + ": the connection broke: " + e.getMessage();
-        return false;
-      }
-      if (found.equals(expected)) {
-        answers++;
-      } else {
-        failure = "%s: expected %s, found %s".formatted(command, expected, found);
-      }
-      return failure.isEmpty();
+      answers.incrementAndGet();
     }
   }
 
-  private final List<Shell> shells = new ArrayList<>();
-  private final ClientThreads threads = new ClientThreads();
-  private final AnswerTimes echoes = new AnswerTimes();
-  private final ConcurrentMap<Integer, String> expected = new ConcurrentHashMap<>();
+  private final Map<Language, Shell> shells = new EnumMap<>(Language.class);
+  private final Shell echo;
+  private final Map<Integer, String> expected = new ConcurrentHashMap<>();
   private final Path source;
 
-  private CompilerWorkload(Path source) {
-    this.source = source;
+  /** Opens the shells. */
+  CompilerWorkload(Debian debian, Path folder) throws IOException, InterruptedException {
+    source = Files.writeString(folder.resolve(JAVA_SOURCE), source(JAVA_SOURCE));
+    for (Language language : Language.values()) {
+      shells.put(language, open(debian));
+    }
+    echo = open(debian);
+  }
+
+  private static Shell open(Debian debian) throws IOException, InterruptedException {
+    Shell shell = new Shell(debian.openShell(), new AtomicInteger());
+    shell.expect("echo ready", "ready");
+    shell.answers.set(0);
+    return shell;
   }
 
   /** Puts the programs on the guest's disk. */
@@ -109,97 +96,37 @@ final class CompilerWorkload implements Workload {
     }
   }
 
-  /** Opens the shells. */
-  static CompilerWorkload connect(Cluster cluster, List<String> ssh, Path log)
-      throws IOException, InterruptedException {
-    Path source = cluster.folder().resolve(JAVA_SOURCE);
-    Files.writeString(source, source(JAVA_SOURCE));
-    CompilerWorkload workload = new CompilerWorkload(source);
-    for (int number = 0; number <= Language.values().length; number++) {
-      Shell shell = new Shell(ConsoleProcess.start(cluster, ssh, log));
-      shell.expect("echo ready", "ready");
-      if (!shell.failure.isEmpty()) {
-        throw new ClusterException("ssh: " + shell.failure + "; see " + log);
-      }
-      workload.shells.add(shell);
-    }
-    return workload;
-  }
-
   @Override
   public void start(LiveView view) {
-    for (Language language : Language.values()) {
-      Shell shell = shells.get(language.ordinal());
-      threads.start(1, () -> work(shell, language));
-    }
-    Shell echo = shells.get(Language.values().length);
+    shells.forEach((language, shell) -> threads.start(1, () -> work(shell, language)));
     threads.start(
         ECHOES_PER_SECOND,
         () -> {
-          if (echo.expect("echo " + echo.answers, Integer.toString(echo.answers))) {
-            echoes.add(System.nanoTime());
-          }
+          echo.expect("echo " + echo.answers, echo.answers.toString());
+          answers().add(System.nanoTime());
         });
   }
 
-  private void work(Shell shell, Language language) throws InterruptedException {
-    int number = shell.answers;
-    shell.expect(language.command + " " + number, expected.computeIfAbsent(number, this::runHere));
-  }
-
-  /** Runs the Java version on this computer. */
-  private String runHere(int number) {
-    Path java = Path.of(System.getProperty("java.home"), "bin", "java");
-    try {
-      Process process =
-          new ProcessBuilder(java.toString(), source.toString(), Integer.toString(number))
-              .redirectErrorStream(true)
-              .start();
-      return new String(process.getInputStream().readAllBytes(), UTF_8).strip();
-    } catch (IOException e) {
-      throw new ClusterException("cannot run " + source + ": " + e.getMessage());
+  private void work(Shell shell, Language language) throws IOException, InterruptedException {
+    int number = shell.answers.get();
+    if (!expected.containsKey(number)) {
+      Path java = Path.of(System.getProperty("java.home"), "bin", "java");
+      expected.put(
+          number, Programs.run(java.toString(), source.toString(), Integer.toString(number)));
     }
-  }
-
-  @Override
-  public String failure() {
-    return shells.stream()
-        .map(shell -> shell.failure)
-        .filter(it -> !it.isEmpty())
-        .findFirst()
-        .orElse("");
+    shell.expect(language.command + " " + number, expected.get(number));
   }
 
   @Override
   public void finish(Incident incident, Proof proof) throws InterruptedException {
     threads.stop(TIMEOUT);
-    for (Language language : Language.values()) {
-      Shell shell = shells.get(language.ordinal());
-      proof.check(
-          shell.failure.isEmpty() && shell.answers > 0,
-          "every result of %s is right".formatted(language),
-          shell.failure.isEmpty() ? shell.answers + " programs" : shell.failure);
-    }
-    Shell echo = shells.get(Language.values().length);
-    proof.check(
-        echo.failure.isEmpty(),
-        "the shells stayed open",
-        echo.failure.isEmpty() ? echo.answers + " answers" : echo.failure);
-  }
-
-  @Override
-  public AnswerTimes answers() {
-    return echoes;
-  }
-
-  @Override
-  public String unit() {
-    return "answers";
-  }
-
-  @Override
-  public void close() {
-    threads.close();
-    shells.forEach(shell -> shell.session.close());
+    proof.checkNo(
+        threads.broken(),
+        "the shells stayed open, and every result is right",
+        echo.answers + " answers");
+    shells.forEach(
+        (language, shell) ->
+            proof.check(
+                shell.answers.get() > 0, language + " gave results", shell.answers + " programs"));
   }
 }

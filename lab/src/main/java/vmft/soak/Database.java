@@ -11,14 +11,14 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import vmft.channel.HostAndPort;
+import vmft.cluster.Await;
 import vmft.cluster.ClusterException;
+import vmft.cluster.HostGroup;
 import vmft.cluster.Programs;
 import vmft.core.DurableFile;
-import vmft.demo.harness.Await;
-import vmft.demo.harness.HostGroup;
 import vmft.demo.linux.LinuxBoot;
-import vmft.demo.scenario.ClientThreads;
-import vmft.picture.PictureData.Check;
+import vmft.demo.scenario.AnswerTimes;
+import vmft.demo.scenario.Proof;
 
 /**
  * PostgreSQL in the guest {@value #GUEST}, as its clients know it. It must keep every transaction
@@ -81,8 +81,7 @@ final class Database implements GuestService.Measured {
             HostGroup.PATIENCE,
             "the guest did not print its password");
     awaitAnswer();
-    var unused =
-        Programs.output(client(address.get(), "pgbench", "--initialize", "--init-steps=dtGp"));
+    Programs.output(client(address.get(), "pgbench", "--initialize", "--init-steps=dtGp"));
   }
 
   /** The database of the detached machine {@value #NAME}. */
@@ -132,23 +131,10 @@ final class Database implements GuestService.Measured {
   /** Starts clients that connect to this address, and returns when they commit. */
   Pgbench load(HostAndPort server, int count) throws IOException, InterruptedException {
     String log = "log-" + runs.size();
-    Pgbench run =
-        new Pgbench(
-            server.toString(),
-            client(
-                server,
-                "pgbench",
-                "--no-vacuum",
-                "--file=script",
-                "--time=86400",
-                "--progress=1",
-                "--client=" + count,
-                "--define=number=0",
-                "--define=first=" + clients,
-                "--log",
-                "--log-prefix=" + log),
-            folder.resolve(log),
-            clients);
+    String command =
+        "pgbench --no-vacuum --file=script --time=86400 --progress=1 --client=%d --define=number=0 --define=first=%d --log --log-prefix=%s";
+    ProcessBuilder pgbench = client(server, command.formatted(count, clients, log).split(" "));
+    Pgbench run = new Pgbench(server.toString(), pgbench, folder.resolve(log), clients);
     clients += count;
     runs.add(run);
     run.awaitCommits();
@@ -161,14 +147,14 @@ final class Database implements GuestService.Measured {
   }
 
   @Override
-  public ClientThreads.Delays finishWork() throws IOException, InterruptedException {
+  public AnswerTimes.Delays finishWork() throws IOException, InterruptedException {
     Pgbench last = runs.get(runs.size() - 1);
     last.awaitCommits();
     last.stop();
-    if (last.broken().isPresent()) {
-      throw new ClusterException("a connection broke " + last.broken().get());
+    if (!last.broken().isEmpty()) {
+      throw new ClusterException("a connection broke " + last.broken());
     }
-    return last.delays(0, Long.MAX_VALUE);
+    return last.answers().delays(0, Long.MAX_VALUE);
   }
 
   /** Ends all clients. */
@@ -179,7 +165,7 @@ final class Database implements GuestService.Measured {
   }
 
   @Override
-  public List<Check> audit() throws IOException, InterruptedException {
+  public void audit(Proof proof) throws IOException, InterruptedException {
     stop();
     String rows = query("select tid, count(*), max(bid) from pgbench_history group by tid");
     Map<Integer, Integer> stored = new HashMap<>();
@@ -196,14 +182,13 @@ final class Database implements GuestService.Measured {
     String difference =
         query(
             "select (select sum(abalance) from pgbench_accounts) - (select sum(delta) from pgbench_history)");
-    return List.of(
-        new Check(
-            !told.isEmpty() && found == told.size(),
-            "no committed transaction was lost",
-            "%d committed, %d of them in the database".formatted(told.size(), found)),
-        new Check(
-            difference.equals("0"),
-            "the books are balanced",
-            "accounts and history differ by " + difference));
+    proof.check(
+        !told.isEmpty() && found == told.size(),
+        "no committed transaction was lost",
+        "%d committed, %d of them in the database".formatted(told.size(), found));
+    proof.check(
+        difference.equals("0"),
+        "the books are balanced",
+        "accounts and history differ by " + difference);
   }
 }

@@ -8,7 +8,7 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.function.Function;
 import vmft.channel.HostAndPort;
-import vmft.demo.harness.HostGroup;
+import vmft.cluster.HostGroup;
 
 /** Requests to a guest through a published UDP port. */
 final class Datagrams {

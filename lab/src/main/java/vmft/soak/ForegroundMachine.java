@@ -12,13 +12,11 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
+import vmft.cluster.Await;
 import vmft.cluster.ClusterException;
+import vmft.cluster.HostGroup;
+import vmft.cluster.Programs;
 import vmft.cluster.VmftProcess;
-import vmft.control.ControlSocket;
-import vmft.control.ReplicaReport;
-import vmft.demo.harness.Await;
-import vmft.demo.harness.HostGroup;
 import vmft.replica.ReplicaStatus;
 
 /**
@@ -39,7 +37,7 @@ record ForegroundMachine(HostGroup hosts, Path guest, Function<String, List<Stri
     String tool = user.getOrDefault("VMFT_HOME", ".") + "/tools/release";
     String builds = user.getOrDefault("XDG_CACHE_HOME", user.get("HOME") + "/.cache");
     List<String> command = List.of("env", "XDG_CACHE_HOME=" + builds, tool, commit);
-    return arguments -> Stream.concat(command.stream(), arguments.stream()).toList();
+    return arguments -> Programs.concat(command, arguments);
   }
 
   /** Starts {@code up} on a host. */
@@ -79,7 +77,8 @@ record ForegroundMachine(HostGroup hosts, Path guest, Function<String, List<Stri
     for (String host : REPLICAS) {
       VmftProcess old = replica(host);
       if (old.is(it -> it.state().isLive())) {
-        Await.success(() -> handOver(old), HostGroup.PATIENCE, host + " did not hand over");
+        Await.success(
+            () -> old.handOver(HAND_OVER), HostGroup.PATIENCE, host + " did not hand over");
         await(() -> !old.is(it -> it.state().isLive()), host + " stayed live");
       }
       old.kill();
@@ -95,19 +94,6 @@ record ForegroundMachine(HostGroup hosts, Path guest, Function<String, List<Stri
       }
     }
     awaitBackup();
-  }
-
-  /** Fails while the replicas are too busy. */
-  private static ReplicaReport handOver(VmftProcess live) throws IOException {
-    ReplicaReport report =
-        ControlSocket.ask(
-            live.pid(),
-            new ControlSocket.Request(ControlSocket.Request.Kind.FAILOVER, null),
-            HAND_OVER);
-    if (report.obstacle() != null) {
-      throw new IOException(report.obstacle());
-    }
-    return report;
   }
 
   /** Starts a host's service again, with the release that the hosts use now. */

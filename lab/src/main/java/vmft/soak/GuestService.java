@@ -1,10 +1,9 @@
 package vmft.soak;
 
 import java.io.IOException;
-import java.util.List;
-import vmft.demo.scenario.ClientThreads;
+import vmft.demo.scenario.AnswerTimes;
 import vmft.demo.scenario.FaultLoop;
-import vmft.picture.PictureData.Check;
+import vmft.demo.scenario.Proof;
 
 /** A server in a guest that must keep what it has confirmed, with its clients. */
 interface GuestService extends FaultLoop.Clients {
@@ -16,8 +15,8 @@ interface GuestService extends FaultLoop.Clients {
 
   /** A power cut ends the clients anyway, so each one is followed by a full audit. */
   @Override
-  default List<Check> check() throws IOException, InterruptedException {
-    return audit();
+  default void check(Proof proof) throws IOException, InterruptedException {
+    audit(proof);
   }
 
   /** One whose clients can be ended and started again, to measure what they have met meanwhile. */
@@ -27,6 +26,6 @@ interface GuestService extends FaultLoop.Clients {
      *
      * @throws vmft.cluster.ClusterException if one has lost its connection
      */
-    ClientThreads.Delays finishWork() throws IOException, InterruptedException;
+    AnswerTimes.Delays finishWork() throws IOException, InterruptedException;
   }
 }

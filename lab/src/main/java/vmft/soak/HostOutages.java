@@ -9,12 +9,11 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import vmft.channel.HostAndPort;
-import vmft.demo.harness.HostGroup;
-import vmft.demo.scenario.ClientThreads;
+import vmft.cluster.HostGroup;
+import vmft.demo.scenario.AnswerTimes;
 import vmft.demo.scenario.FaultLoop;
-import vmft.picture.PictureData.Check;
+import vmft.demo.scenario.Proof;
 import vmft.protocol.ReplicaState;
 import vmft.up.Checkup;
 
@@ -45,10 +44,10 @@ final class HostOutages implements FaultLoop.Clients, FaultLoop.Faults {
   record Totals(List<Round> rounds, String broken) {}
 
   /**
-   * @param micros since 1970
+   * @param nanos since 1970
    */
   private record Strike(
-      String host, HostFault fault, String role, long micros, List<Pgbench> others) {}
+      String host, HostFault fault, String role, long nanos, List<Pgbench> others) {}
 
   private final List<Map.Entry<String, HostFault>> plan = new ArrayList<>();
   private final Map<String, Pgbench> clients = new TreeMap<>();
@@ -101,9 +100,8 @@ final class HostOutages implements FaultLoop.Clients, FaultLoop.Faults {
     Checkup before = hosts.awaitProtection();
     Pgbench through = clients.remove(host);
     String role = HostGroup.roleOf(host, before.machine());
-    strikes.add(
-        new Strike(
-            host, fault, role, System.currentTimeMillis() * 1_000, List.copyOf(clients.values())));
+    long now = System.currentTimeMillis() * 1_000_000;
+    strikes.add(new Strike(host, fault, role, now, List.copyOf(clients.values())));
     fault.strike(hosts, host, before, random);
     if (role.equals("spare")) {
       TimeUnit.MILLISECONDS.sleep(SPARE_OUTAGE_MILLIS);
@@ -125,26 +123,24 @@ final class HostOutages implements FaultLoop.Clients, FaultLoop.Faults {
   }
 
   private String broken() {
-    return clients.values().stream().flatMap(it -> it.broken().stream()).findFirst().orElse("");
+    return clients.values().stream()
+        .map(Pgbench::broken)
+        .filter(it -> !it.isEmpty())
+        .findFirst()
+        .orElse("");
   }
 
   @Override
-  public List<Check> check() {
-    String broken = broken();
-    return List.of(
-        new Check(
-            broken.isEmpty(),
-            addresses.size() == 1
-                ? "no connection broke"
-                : "no connection through another host broke",
-            broken.isEmpty() ? strikes.size() + " faults" : broken));
+  public void check(Proof proof) {
+    String which = addresses.size() == 1 ? "no connection" : "no connection through another host";
+    proof.checkNo(broken(), which + " broke", strikes.size() + " faults");
   }
 
   @Override
-  public List<Check> audit() throws IOException, InterruptedException {
+  public void audit(Proof proof) throws IOException, InterruptedException {
     hosts.awaitProtection();
-    List<Check> books = database.audit();
-    return Stream.concat(check().stream(), books.stream()).toList();
+    database.audit(proof);
+    check(proof);
   }
 
   /** Ends the clients first, because pgbench writes its log in large blocks. */
@@ -153,18 +149,16 @@ final class HostOutages implements FaultLoop.Clients, FaultLoop.Faults {
     List<Round> rounds = new ArrayList<>();
     for (Strike strike : strikes) {
       int next = rounds.size() + 1;
+      long end = next < strikes.size() ? strikes.get(next).nanos : Long.MAX_VALUE;
       double pause = 0;
       double wait = 0;
       for (Pgbench other : strike.others) {
-        ClientThreads.Delays delays =
-            other.delays(
-                strike.micros, next < strikes.size() ? strikes.get(next).micros : Long.MAX_VALUE);
+        AnswerTimes.Delays delays = other.answers().delays(strike.nanos, end);
         pause = Math.max(pause, delays.pauseMillis());
         wait = Math.max(wait, delays.waitMillis());
       }
-      rounds.add(
-          new Round(
-              strike.host, strike.fault.name().toLowerCase(Locale.ROOT), strike.role, pause, wait));
+      String fault = strike.fault.name().toLowerCase(Locale.ROOT);
+      rounds.add(new Round(strike.host, fault, strike.role, pause, wait));
     }
     return new Totals(rounds, broken());
   }

@@ -9,10 +9,10 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
+import vmft.cluster.Await;
+import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
 import vmft.core.DurableFile;
-import vmft.demo.harness.Await;
-import vmft.demo.harness.HostGroup;
 import vmft.protocol.ReplicaState;
 import vmft.replica.ReplicaStatus;
 

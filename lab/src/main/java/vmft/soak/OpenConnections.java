@@ -1,20 +1,29 @@
 package vmft.soak;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.BufferedInputStream;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.InetSocketAddress;
+import java.io.OutputStream;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
+import java.util.function.ToLongFunction;
+import java.util.stream.LongStream;
+import vmft.channel.HostAndPort;
+import vmft.cluster.Await;
 import vmft.cluster.ClusterException;
-import vmft.core.Daemon;
-import vmft.demo.harness.Await;
+import vmft.demo.linux.Debian;
+import vmft.demo.scenario.AnswerTimes;
+import vmft.demo.scenario.ClientThreads;
 
 /** The clients of {@code vmft soak connections}. Their servers are in {@code connections.sh}. */
 final class OpenConnections implements AutoCloseable {
@@ -27,100 +36,123 @@ final class OpenConnections implements AutoCloseable {
   private static final int UPLOADED = 7004;
 
   private static final int IDLE = 7005;
-
   static final List<Integer> GUEST_PORTS =
       List.of(SSH, SUBSCRIPTION, DOWNLOAD, UPLOAD, UPLOADED, IDLE);
 
   // 64 kB/s in each direction.
   private static final int LINE_BYTES = 256;
   private static final int LINES_PER_BURST = 50;
-  private static final long BURST_MILLIS = 200;
+  private static final int BURSTS_PER_SECOND = 5;
 
   /** Longer than TCP's longest retransmission timeout. */
   private static final Duration HANG = Duration.ofSeconds(150);
 
-  private final NumberedLines ssh = new NumberedLines("ssh", 0);
-  private final NumberedLines subscription = new NumberedLines("subscription", 0);
-  private final NumberedLines download = new NumberedLines("download", LINE_BYTES);
-  private final NumberedLines upload = new NumberedLines("upload", 0);
-  private final NumberedLines idle = new NumberedLines("idle", 0);
+  /** A connection on which the lines 1, 2, 3 and so on arrive. Spaces fill each to a length. */
+  private record Lines(String name, int lineBytes, InputStream in, AnswerTimes arrivals) {
+    void readNext() throws IOException {
+      int number = arrivals.count() + 1;
+      byte[] expected = line(number, lineBytes);
+      byte[] found = in.readNBytes(expected.length);
+      if (!Arrays.equals(found, expected)) {
+        String text =
+            found.length < expected.length
+                ? "the end"
+                : "'" + new String(found, US_ASCII).strip() + "'";
+        throw new IOException("%s: expected line %d, found %s".formatted(name, number, text));
+      }
+      arrivals.add(System.nanoTime());
+    }
+  }
 
-  private final Map<Integer, InetSocketAddress> addresses;
-  private final List<Socket> sockets = new ArrayList<>();
-  private Process sshClient;
+  private final Map<Integer, HostAndPort> addresses;
+  private final ClientThreads threads = new ClientThreads();
+  private final List<Closeable> open = new ArrayList<>();
+
+  /** All but the idle connection. */
+  private final List<Lines> streams = new ArrayList<>();
+
+  private Lines idle;
   private Socket idleSocket;
+  private long uploaded;
 
   /**
    * @param addresses where clients reach each of {@link #GUEST_PORTS}
    */
-  OpenConnections(Map<Integer, InetSocketAddress> addresses) {
+  OpenConnections(Map<Integer, HostAndPort> addresses) {
     this.addresses = addresses;
   }
 
   /** Starts the servers and connects to them. */
   void open(Path sshLog) throws IOException, InterruptedException {
-    sshClient = new ProcessBuilder(sshCommand()).redirectError(sshLog.toFile()).start();
-    Daemon.start("client", () -> ssh.read(sshClient.getInputStream()));
-    awaitLine(ssh, 1);
-    listen(connect(SUBSCRIPTION), subscription);
-    listen(connect(DOWNLOAD), download);
-    listen(connect(UPLOADED), upload);
-    Socket uploading = connect(UPLOAD);
-    Daemon.start("client", () -> upload(uploading));
-    idleSocket = connect(IDLE);
-    listen(idleSocket, idle);
-    awaitProgress();
-  }
-
-  private List<String> sshCommand() throws IOException {
-    InetSocketAddress server = addresses.get(SSH);
     try (InputStream script = getClass().getResourceAsStream("connections.sh")) {
-      return List.of(
-          "ssh",
-          "-T",
-          "-F/dev/null",
-          "-oBatchMode=yes",
-          "-oStrictHostKeyChecking=no",
-          "-oUserKnownHostsFile=/dev/null",
-          "-p" + server.getPort(),
-          "root@" + server.getHostString(),
-          new String(script.readAllBytes(), UTF_8));
+      List<String> command =
+          Debian.ssh(addresses.get(SSH), new String(script.readAllBytes(), UTF_8));
+      Process ssh = new ProcessBuilder(command).redirectError(sshLog.toFile()).start();
+      open.add(ssh::destroyForcibly);
+      streams.add(listen("ssh", 0, ssh.getInputStream()));
     }
+    awaitStreams();
+    streams.add(listen("subscription", 0, connect(SUBSCRIPTION).getInputStream()));
+    streams.add(listen("download", LINE_BYTES, connect(DOWNLOAD).getInputStream()));
+    streams.add(listen("upload", 0, connect(UPLOADED).getInputStream()));
+    OutputStream upload = connect(UPLOAD).getOutputStream();
+    threads.start(
+        BURSTS_PER_SECOND,
+        () -> {
+          for (int i = 0; i < LINES_PER_BURST; i++) {
+            upload.write(line(++uploaded, LINE_BYTES));
+          }
+        });
+    idleSocket = connect(IDLE);
+    idle = listen("idle", 0, idleSocket.getInputStream());
+    awaitProgress();
   }
 
   private Socket connect(int guestPort) throws IOException {
     Socket socket = new Socket();
-    sockets.add(socket);
-    socket.connect(addresses.get(guestPort), (int) HANG.toMillis());
+    open.add(socket);
+    socket.connect(addresses.get(guestPort).toSocketAddress(), (int) HANG.toMillis());
     return socket;
   }
 
-  private static void listen(Socket socket, NumberedLines lines) throws IOException {
-    InputStream in = socket.getInputStream();
-    Daemon.start("client", () -> lines.read(in));
+  private Lines listen(String name, int lineBytes, InputStream in) {
+    Lines lines = new Lines(name, lineBytes, new BufferedInputStream(in), new AnswerTimes());
+    threads.start(Integer.MAX_VALUE, lines::readNext);
+    return lines;
   }
 
-  private void upload(Socket socket) {
-    try {
-      for (long number = 1; ; number++) {
-        socket.getOutputStream().write(NumberedLines.line(number, LINE_BYTES));
-        if (number % LINES_PER_BURST == 0) {
-          TimeUnit.MILLISECONDS.sleep(BURST_MILLIS);
-        }
-      }
-    } catch (IOException e) {
-      upload.fail(e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+  private static byte[] line(long number, int lineBytes) {
+    String digits = Long.toString(number);
+    int spaces = Math.max(0, lineBytes - digits.length() - 1);
+    return (digits + " ".repeat(spaces) + "\n").getBytes(US_ASCII);
   }
 
-  List<NumberedLines> all() {
-    return List.of(ssh, subscription, download, upload, idle);
+  /** For each connection, its longest wait for a line since a moment. */
+  Map<String, Long> pauseMillis(long sinceNanos) {
+    return ofEach(
+        lines -> {
+          long first = lines.arrivals.since(sinceNanos).findFirst().orElseThrow();
+          return Math.max(
+              (first - sinceNanos) / 1_000_000, (long) lines.arrivals.longestPauseMillis(first));
+        });
   }
 
-  long checkedBytes(NumberedLines connection) {
-    return connection == upload ? upload.lines() * LINE_BYTES : connection.bytes();
+  /** For each connection, the bytes that have arrived as expected. */
+  Map<String, Long> checkedBytes() {
+    return ofEach(
+        lines -> {
+          int lineBytes = lines.name.equals("upload") ? LINE_BYTES : lines.lineBytes;
+          return LongStream.rangeClosed(1, lines.arrivals.count())
+              .map(number -> line(number, lineBytes).length)
+              .sum();
+        });
+  }
+
+  private Map<String, Long> ofEach(ToLongFunction<Lines> figure) {
+    Map<String, Long> figures = new LinkedHashMap<>();
+    streams.forEach(lines -> figures.put(lines.name, figure.applyAsLong(lines)));
+    figures.put(idle.name, figure.applyAsLong(idle));
+    return figures;
   }
 
   /**
@@ -129,37 +161,32 @@ final class OpenConnections implements AutoCloseable {
    * @throws ClusterException if a connection hangs, ends or delivers a wrong byte
    */
   void awaitProgress() throws IOException, InterruptedException {
-    List<Long> before = all().stream().map(NumberedLines::lines).toList();
-    idleSocket.getOutputStream().write(NumberedLines.line(idle.lines() + 1, 0));
-    for (int i = 0; i < before.size(); i++) {
-      awaitLine(all().get(i), before.get(i) + 1);
-    }
+    int next = idle.arrivals.count() + 1;
+    idleSocket.getOutputStream().write(line(next, 0));
+    awaitStreams();
+    awaitLine(idle, next);
   }
 
   /** The same without the idle connection, which stays idle. */
   void awaitStreams() throws InterruptedException {
-    for (NumberedLines stream : List.of(ssh, subscription, download, upload)) {
-      awaitLine(stream, stream.lines() + 1);
+    for (Lines stream : streams) {
+      awaitLine(stream, stream.arrivals.count() + 1);
     }
   }
 
-  private static void awaitLine(NumberedLines connection, long number) throws InterruptedException {
+  private void awaitLine(Lines lines, int number) throws InterruptedException {
     Await.until(
-        () -> connection.lines() >= number || connection.failure().isPresent(),
+        () -> lines.arrivals.count() >= number || !threads.broken().isEmpty(),
         HANG,
-        () -> "%s: line %d did not arrive".formatted(connection.name(), number));
-    if (connection.failure().isPresent()) {
-      throw new ClusterException(connection.failure().get());
-    }
+        () -> "%s: line %d did not arrive".formatted(lines.name, number));
+    threads.requireUnbroken();
   }
 
   @Override
   public void close() throws IOException {
-    if (sshClient != null) {
-      sshClient.destroyForcibly();
-    }
-    for (Socket socket : sockets) {
-      socket.close();
+    threads.close();
+    for (Closeable connection : open) {
+      connection.close();
     }
   }
 }

@@ -1,8 +1,5 @@
 package vmft.soak;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,15 +8,14 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import vmft.cluster.Await;
+import vmft.cluster.ClusterException;
+import vmft.cluster.ConsoleProcess;
+import vmft.cluster.HostGroup;
 import vmft.cluster.Programs;
-import vmft.core.Daemon;
-import vmft.demo.harness.Await;
-import vmft.demo.harness.HostGroup;
-import vmft.demo.scenario.ClientThreads;
+import vmft.demo.scenario.AnswerTimes;
 
 /** One run of pgbench, until it is stopped or its connections break. */
 final class Pgbench {
@@ -36,12 +32,9 @@ final class Pgbench {
   record Transaction(int client, int number, long began, long ended) {}
 
   private final String address;
-  private final Process process;
+  private final ConsoleProcess process;
   private final Path log;
   private final int firstClient;
-  private final AtomicInteger busySeconds = new AtomicInteger();
-
-  private volatile String error = "";
 
   /**
    * @param prefix of its log of transactions
@@ -49,32 +42,16 @@ final class Pgbench {
   Pgbench(String address, ProcessBuilder command, Path prefix, int firstClient) throws IOException {
     this.address = address;
     this.firstClient = firstClient;
-    process = command.redirectOutput(ProcessBuilder.Redirect.DISCARD).start();
+    process = new ConsoleProcess(command.redirectErrorStream(true), prefix);
     log = prefix.resolveSibling(prefix.getFileName() + "." + process.pid());
-    Daemon.start("pgbench", this::readProgress);
-  }
-
-  private void readProgress() {
-    try (BufferedReader lines = process.errorReader(UTF_8)) {
-      for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-        if (PROGRESS.matcher(line).matches()) {
-          busySeconds.incrementAndGet();
-        } else if (error.isEmpty() && line.contains("error")) {
-          error = line;
-        }
-      }
-    } catch (IOException e) {
-      // it has ended
-    }
   }
 
   /** Waits until it reports a further second with commits, or ends. */
   void awaitCommits() throws InterruptedException {
-    int before = busySeconds.get();
-    Await.until(
-        () -> busySeconds.get() > before || !process.isAlive(),
-        HostGroup.PATIENCE,
-        () -> "pgbench committed nothing through " + address);
+    if (process.await(process.count(), PROGRESS.asMatchPredicate(), HostGroup.PATIENCE).isEmpty()
+        && process.awaitExit(Duration.ofSeconds(5)).isEmpty()) {
+      throw new ClusterException("pgbench committed nothing through " + address);
+    }
   }
 
   /**
@@ -83,16 +60,22 @@ final class Pgbench {
    */
   void stop() throws IOException, InterruptedException {
     if (process.isAlive()) {
-      Programs.run(List.of("sh", "-c", "kill -ALRM " + process.pid() + " || true"));
+      Programs.attempt("sh", "-c", "kill -ALRM " + process.pid()); // it may have just ended
     }
     Await.until(() -> !process.isAlive(), HostGroup.PATIENCE, () -> "pgbench did not end");
   }
 
   /** Why a connection has broken; empty if none has. */
-  Optional<String> broken() {
-    return error.isEmpty() && (process.isAlive() || process.exitValue() == 0)
-        ? Optional.empty()
-        : Optional.of("through %s: %s".formatted(address, error));
+  String broken() {
+    String error =
+        process.since(0).stream()
+            .map(ConsoleProcess.Line::text)
+            .filter(it -> it.contains("error"))
+            .findFirst()
+            .orElse("");
+    return error.isEmpty() && process.exitCode().orElse(0) == 0
+        ? ""
+        : "through %s: %s".formatted(address, error);
   }
 
   /** Those that it has written to its log, in the order of their ends. */
@@ -111,18 +94,10 @@ final class Pgbench {
     return transactions;
   }
 
-  /** Of the transactions that have ended between these times. */
-  ClientThreads.Delays delays(long fromMicros, long toMicros) throws IOException {
-    long pause = 0;
-    long wait = 0;
-    long lastEnd = 0;
-    for (Transaction one : transactions()) {
-      if (one.ended > fromMicros && one.ended <= toMicros) {
-        pause = Math.max(pause, one.ended - Math.max(one.began, lastEnd));
-        wait = Math.max(wait, one.ended - one.began);
-      }
-      lastEnd = one.ended;
-    }
-    return new ClientThreads.Delays(pause / 1e3, wait / 1e3);
+  /** On the wall clock, in nanoseconds. */
+  AnswerTimes answers() throws IOException {
+    AnswerTimes answers = new AnswerTimes();
+    transactions().forEach(it -> answers.add(it.began * 1_000, it.ended * 1_000));
+    return answers;
   }
 }

@@ -1,5 +1,7 @@
 package vmft.soak;
 
+import static vmft.demo.scenario.Demo.text;
+
 import com.sun.management.OperatingSystemMXBean;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -12,11 +14,12 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import vmft.cluster.Await;
+import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
-import vmft.demo.harness.Await;
-import vmft.demo.harness.HostGroup;
 import vmft.demo.scenario.Demo;
 import vmft.demo.scenario.FaultLoop;
+import vmft.demo.scenario.Proof;
 import vmft.demo.scenario.Screen;
 import vmft.fleet.MachineRecord;
 import vmft.picture.PictureData.Check;
@@ -41,11 +44,8 @@ final class PowerCuts {
    */
   record Totals(
       int cuts, List<Double> secondsToAnswer, List<Check> lastAudit, Map<String, Integer> moments) {
-    String summary() {
-      List<Double> seconds = secondsToAnswer.stream().sorted().toList();
-      return Demo.text(
-          "%d power cuts; the machine answered again after %.1f to %.1f s, median %.1f s.",
-          cuts, seconds.get(0), seconds.get(seconds.size() - 1), seconds.get(seconds.size() / 2));
+    boolean proved() {
+      return lastAudit.stream().allMatch(Check::passed);
     }
   }
 
@@ -67,20 +67,21 @@ final class PowerCuts {
   }
 
   /**
-   * Stops when the service has lost something.
+   * Stops when the service has lost something. Prints the proof and the verdict.
    *
    * @param inTurn see {@link #cutInTurn}
    */
   Totals run(int times, boolean inTurn, Screen screen) throws IOException, InterruptedException {
-    List<Check> checks =
-        FaultLoop.run(
-            round -> cuts < times,
-            service,
-            round -> inTurn ? cutInTurn() : cutAtRandom(times, screen),
-            screen);
+    FaultLoop.Faults faults = round -> inTurn ? cutInTurn() : cutAtRandom(times, screen);
+    Proof proof = FaultLoop.run(round -> cuts < times, service, faults, screen);
     screen.heading("The power has failed");
-    counts.forEach((name, count) -> screen.line("%5d  %s".formatted(count, name)));
-    return new Totals(cuts, recoveries, checks, counts);
+    counts.forEach((name, number) -> screen.line("%5d  %s".formatted(number, name)));
+    List<Double> seconds = recoveries.stream().sorted().toList();
+    String claim = "%d power cuts; the machine answered again after %.1f to %.1f s, median %.1f s.";
+    int count = seconds.size();
+    screen.conclude(
+        proof, text(claim, cuts, seconds.get(0), seconds.get(count - 1), seconds.get(count / 2)));
+    return new Totals(cuts, recoveries, proof.checks(), counts);
   }
 
   /** Files of stores that have lost something that was written. */
@@ -134,7 +135,7 @@ final class PowerCuts {
     long back = System.nanoTime();
     service.awaitAnswer();
     recoveries.add(Demo.secondsSince(back));
-    return Demo.text("answers after %.1f s", recoveries.get(recoveries.size() - 1));
+    return text("answers after %.1f s", recoveries.get(recoveries.size() - 1));
   }
 
   /** Takes the power of all hosts, gives it back, and says in which order. */

@@ -7,14 +7,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import vmft.cli.JavaCommand;
 import vmft.cli.Ranges;
+import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
 import vmft.cluster.Programs;
-import vmft.demo.harness.HostGroup;
 import vmft.demo.linux.LinuxBoot;
 import vmft.demo.scenario.Demo;
 
@@ -102,33 +101,24 @@ public final class SoakBlackoutCommand extends Demo {
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-    printSeed();
     List<String> environment = environment();
     try (HostGroup hosts = new HostGroup(folder(), HostGroup.Site.LAB_WITH_BRIDGES)) {
-      hosts.use(
-          arguments ->
-              Stream.concat(environment.stream(), JavaCommand.of(List.of(), arguments).stream())
-                  .toList());
+      hosts.use(arguments -> Programs.concat(environment, JavaCommand.of(List.of(), arguments)));
       hosts.startAll(hostOptions.stream().map(it -> "--" + it).toArray(String[]::new));
-      screen()
-          .line(
-              hosts.up(
-                  "a",
-                  List.of(
-                      guest.toString(),
-                      "--name=" + Database.NAME,
-                      "--durable",
-                      "--volume=/data:512M",
-                      "--memory=" + (MEMORY_MIB + fillMiB + fillMiB / 8),
-                      "--bridge=" + Lab.BRIDGE,
-                      "--address=" + Lab.GUEST_ADDRESS + "/24")));
+      List<String> up =
+          List.of(
+              guest.toString(),
+              "--name=" + Database.NAME,
+              "--durable",
+              "--volume=/data:512M",
+              "--memory=" + (MEMORY_MIB + fillMiB + fillMiB / 8));
+      screen().line(hosts.up("a", Programs.concat(up, Lab.ON_BRIDGE)));
       try (WaitingClients clients = new WaitingClients(hosts, fillMiB)) {
         PowerCuts power =
             new PowerCuts(clients, new Moments(hosts, true, stretch, new Random(seed())));
         PowerCuts.Totals cuts = power.run(times, inTurn, screen());
-        boolean proved =
-            conclude(cuts.lastAudit(), cuts.summary() + " Torn log files: " + power.tornLogs());
-        return new Results(proved, cuts, power.tornLogs());
+        screen().line("Torn log files: " + power.tornLogs());
+        return new Results(cuts.proved(), cuts, power.tornLogs());
       }
     }
   }
@@ -152,7 +142,7 @@ public final class SoakBlackoutCommand extends Demo {
       Files.copy(text, source);
     }
     Path library = folder().resolve("skip-sync.so").toAbsolutePath();
-    Programs.run(List.of("cc", "-shared", "-fPIC", "-o", library.toString(), source.toString()));
+    Programs.run("cc", "-shared", "-fPIC", "-o", library.toString(), source.toString());
     return library;
   }
 }

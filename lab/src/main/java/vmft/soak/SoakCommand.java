@@ -1,27 +1,36 @@
 package vmft.soak;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import vmft.cli.Ranges;
 import vmft.cli.TlsOptions;
 import vmft.cluster.Cluster;
+import vmft.cluster.ClusterException;
 import vmft.cluster.Pair;
+import vmft.cluster.VmftProcess;
 import vmft.demo.linux.LinuxBoot;
+import vmft.demo.scenario.ClientHost;
 import vmft.demo.scenario.Demo;
 import vmft.demo.scenario.Proof;
 import vmft.event.Event;
-import vmft.net.netty.AttachedHost;
-import vmft.packet.Ipv4Address;
-import vmft.packet.MacAddress;
 import vmft.picture.PictureData.Check;
 import vmft.replica.Milestone;
+import vmft.replica.ReplicaStatus;
 import vmft.setup.GuestFolder;
 
 /** {@code vmft soak}: mixed load on a protected Linux for a long time. */
@@ -54,9 +63,11 @@ import vmft.setup.GuestFolder;
     },
     mixinStandardHelpOptions = true)
 public final class SoakCommand extends Demo {
-  /** A soak asks whether the replicas stay identical, not how fast a failure is noticed. */
-  private static final String PATIENCE_MILLIS = "30000";
 
+  /** A soak asks whether the replicas stay identical, not how fast a failure is noticed. */
+  private static final String PATIENT = "--silence-limit=30000";
+
+  private static final int GATEWAY = 2;
   private static final int WEEK_MINUTES = 7 * 24 * 60;
 
   /** A digest of all memory pauses the guest, so only every eighth one includes it. */
@@ -69,6 +80,12 @@ public final class SoakCommand extends Demo {
   static final int MEMORY_MARGIN_MIB = 300;
 
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+  /** What the workload {@code mixed} prints on the guest's console. */
+  private static final Pattern ROUND = Pattern.compile("mixed: round (\\d+) checksum");
+
+  /** Printed by the guest's init when the workload found no error. */
+  private static final String SUCCESS = "vmft: ended with 0";
 
   @Option(
       names = "--minutes",
@@ -88,6 +105,35 @@ public final class SoakCommand extends Demo {
   private boolean trace;
 
   private Path guestFolder;
+  private final Memory primaryMemory = new Memory();
+  private final Memory backupMemory = new Memory();
+  private long maxLagNanos;
+
+  /** A process's share of physical memory. */
+  static final class Memory {
+    private static final Pattern SIZES =
+        Pattern.compile("VmHWM:\\s+(\\d+) kB\\s+VmRSS:\\s+(\\d+) kB");
+
+    long residentMib;
+    long peakMib;
+
+    void read(long pid) {
+      try {
+        parse(Files.readString(Path.of("/proc/" + pid + "/status")));
+      } catch (IOException e) {
+        // The process has ended; the last values remain.
+      }
+    }
+
+    /** Reads /proc/PID/status, see proc(5). A zombie has no values. */
+    void parse(String status) {
+      Matcher sizes = SIZES.matcher(status);
+      if (sizes.find()) {
+        peakMib = (Long.parseLong(sizes.group(1)) + 1023) >> 10;
+        residentMib = (Long.parseLong(sizes.group(2)) + 1023) >> 10;
+      }
+    }
+  }
 
   /** The outcome, also printed by {@code --json}. */
   private record Results(
@@ -112,127 +158,146 @@ public final class SoakCommand extends Demo {
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-    printStart("six");
+    String load =
+        LinuxBoot.append(guestFolder, "vmft.run=\"/usr/share/vmft/mixed " + minutes + "\"");
+    List<String> options = List.of(load, PATIENT, "--full-digest-each=" + FULL_DIGEST_EACH);
     try (Cluster cluster = new Cluster(folder())) {
       cluster.startServices(false);
-      cluster.awaitServices(progress -> {});
+      Pair pair =
+          new Pair(
+              cluster, folder(), new Pair.Settings(guestFolder.toString(), false, trace, options));
       // The guest pings the gateway, so it must be there before the guest.
-      try (AttachedHost gateway =
-              AttachedHost.attach(
-                  cluster.switchAddress().toSocketAddress(),
-                  TlsOptions.usual(),
-                  MacAddress.parse("02:00:00:00:00:02"),
-                  Ipv4Address.parse("10.0.2.2"),
-                  TIMEOUT);
-          Pair pair = startPair(cluster, pairSettings(), screen())) {
-        printProtected(
-            "%d min of load begin; the guest pings %s"
-                .formatted(minutes, gateway.stack().address()));
-        return watch(pair);
+      try (ClientHost gateway =
+          ClientHost.attach(cluster.switchAddress(), TlsOptions.usual(), GATEWAY)) {
+        pair.protect();
+        screen()
+            .announceProtection(
+                minutes + " min of load begin; the guest pings " + gateway.stack().address());
+        long start = System.nanoTime();
+        long deadline = start + TimeUnit.MINUTES.toNanos(minutes) + GRACE_NANOS;
+        for (int minute = 1; bothRun(pair) && System.nanoTime() < deadline; minute++) {
+          watchOneMinute(pair, minute);
+        }
+        return results(pair, start);
       }
     }
   }
 
-  private Pair.Settings pairSettings() {
-    String append =
-        GuestFolder.read(guestFolder).append()
-            + " vmft.run=\"/usr/share/vmft/mixed %d\"".formatted(minutes);
-    List<String> options =
-        List.of(
-            "--append",
-            append,
-            "--silence-limit",
-            PATIENCE_MILLIS,
-            "--full-digest-each",
-            Integer.toString(FULL_DIGEST_EACH));
-    return new Pair.Settings(guestFolder.toString(), null, trace, options);
+  private static boolean bothRun(Pair pair) {
+    return pair.primary().isAlive() && pair.backup().isAlive();
   }
 
-  private Result watch(Pair pair) throws IOException, InterruptedException {
-    SoakMonitor monitor = new SoakMonitor(pair);
+  /** Samples often, because peaks between two samples are missed. */
+  private void watchOneMinute(Pair pair, int minute) throws IOException, InterruptedException {
     long start = System.nanoTime();
-    long deadline = start + TimeUnit.MINUTES.toNanos(minutes) + GRACE_NANOS;
-    long nextLine = start + TimeUnit.MINUTES.toNanos(1);
-    while (pair.primary().isAlive() && pair.backup().isAlive() && System.nanoTime() < deadline) {
-      monitor.sample();
-      if (System.nanoTime() >= nextLine) {
-        screen().line(monitor.line());
-        nextLine += TimeUnit.MINUTES.toNanos(1);
-      }
+    long logBytes = pair.primary().status().map(it -> it.log().logBytes()).orElse(0L);
+    long lagNanos = 0;
+    while (bothRun(pair) && secondsSince(start) < 60) {
+      primaryMemory.read(pair.primary().pid());
+      backupMemory.read(pair.backup().pid());
+      lagNanos =
+          Math.max(lagNanos, pair.primary().status().map(it -> it.pace().lagNanos()).orElse(0L));
       TimeUnit.MILLISECONDS.sleep(500);
     }
-    OptionalInt primaryExit = pair.primary().awaitExit(TIMEOUT);
-    OptionalInt backupExit = pair.backup().awaitExit(TIMEOUT);
-    monitor.sample();
-    return results(pair, monitor, primaryExit, backupExit);
+    maxLagNanos = Math.max(maxLagNanos, lagNanos);
+    if (bothRun(pair)) {
+      screen()
+          .progress(
+              "%4d min  %s  round %d, %,d M instructions, log %.0f kB/s, lag <= %d ms, %d digests equal, %d + %d MiB",
+              minute,
+              pair.isProtected() ? "PROTECTED" : "NOT PROTECTED",
+              rounds(console(pair)).length,
+              status(pair.primary()).count() / 1_000_000,
+              (status(pair.primary()).log().logBytes() - logBytes) / secondsSince(start) / 1e3,
+              lagNanos / 1_000_000,
+              status(pair.backup()).log().digestsCompared(),
+              primaryMemory.residentMib,
+              backupMemory.residentMib);
+    }
   }
 
-  private Result results(
-      Pair pair, SoakMonitor monitor, OptionalInt primaryExit, OptionalInt backupExit) {
+  private static ReplicaStatus status(VmftProcess replica) {
+    return replica
+        .status()
+        .orElseThrow(() -> new ClusterException(replica.name() + " has reported no status"));
+  }
+
+  private static String console(Pair pair) throws IOException {
+    return Files.readString(pair.console("primary"), ISO_8859_1);
+  }
+
+  private Result results(Pair pair, long start) throws IOException, InterruptedException {
+    OptionalInt primaryExit = pair.primary().awaitExit(TIMEOUT);
+    OptionalInt backupExit = pair.backup().awaitExit(TIMEOUT);
+    double seconds = secondsSince(start);
+    long instructions = status(pair.primary()).count();
+    long logBytes = status(pair.primary()).log().logBytes();
+    long digests = status(pair.backup()).log().digestsCompared();
     int guestMib = GuestFolder.read(guestFolder).memoryMiB();
     Proof proof = new Proof();
-    proof.add(checkWorkload(monitor.console));
-    proof.add(checkDigests(monitor.digests(), backupExit));
+    proof.add(checkWorkload(console(pair)));
+    proof.add(checkDigests(digests, backupExit));
     proof.add(checkProtection(primaryExit, pair.primary().events(), pair.backup().events()));
-    proof.add(checkMemory("primary", monitor.primaryMemory.peakMib, guestMib));
-    proof.add(checkMemory("backup", monitor.backupMemory.peakMib, guestMib));
+    proof.add(checkMemory("primary", primaryMemory.peakMib, guestMib));
+    proof.add(checkMemory("backup", backupMemory.peakMib, guestMib));
+    double lag = maxLagNanos / 1e6;
     screen()
         .heading(
-            "%.0f s, %,d instructions, %,d bytes of log, lag at most %.0f ms"
-                .formatted(
-                    monitor.seconds(),
-                    monitor.instructions(),
-                    monitor.logBytes(),
-                    monitor.maxLagMillis()));
-    conclude(proof.checks(), "the replicas stayed identical, within their memory limit.");
+            text(
+                "%.0f s, %,d instructions, %,d bytes of log, lag at most %.0f ms",
+                seconds, instructions, logBytes, lag));
+    screen().conclude(proof, "the replicas stayed identical, within their memory limit.");
     return new Results(
         proof.passed(),
-        monitor.seconds(),
-        monitor.console.rounds,
-        monitor.instructions(),
-        monitor.logBytes(),
-        monitor.logBytes() / monitor.seconds(),
-        monitor.digests(),
-        monitor.maxLagMillis(),
-        monitor.primaryMemory.peakMib,
-        monitor.backupMemory.peakMib,
+        seconds,
+        rounds(console(pair)).length,
+        instructions,
+        logBytes,
+        logBytes / seconds,
+        digests,
+        lag,
+        primaryMemory.peakMib,
+        backupMemory.peakMib,
         proof.checks());
   }
 
-  static Check checkWorkload(SoakMonitor.Console console) {
+  /** The numbers of the rounds that the guest has reported. */
+  private static int[] rounds(String console) {
+    return ROUND.matcher(console).results().mapToInt(it -> Integer.parseInt(it.group(1))).toArray();
+  }
+
+  static Check checkWorkload(String console) {
+    int[] rounds = rounds(console);
+    boolean inOrder = Arrays.equals(rounds, IntStream.rangeClosed(1, rounds.length).toArray());
+    boolean succeeded = console.contains(SUCCESS);
     return new Check(
-        console.rounds > 0 && console.inOrder && console.succeeded,
+        rounds.length > 0 && inOrder && succeeded,
         "the workload ran to its end and found no error",
-        "%d rounds%s%s"
-            .formatted(
-                console.rounds,
-                console.inOrder ? "" : ", some missing",
-                console.succeeded ? "" : "; it did not succeed"));
+        rounds.length
+            + " rounds"
+            + (inOrder ? "" : ", some missing")
+            + (succeeded ? "" : "; it did not succeed"));
   }
 
   static Check checkDigests(long compared, OptionalInt backupExit) {
     return new Check(
         compared > 0 && backupExit.equals(OptionalInt.of(0)),
         "the backup's state was identical at every digest, finally including all memory",
-        "%d digests, %s".formatted(compared, describe(backupExit)));
+        "%d digests, %s".formatted(compared, Proof.describe(backupExit)));
   }
 
   static Check checkProtection(
       OptionalInt primaryExit, List<Event> ofPrimary, List<Event> ofBackup) {
-    List<String> alarms =
-        Stream.of(Milestone.Kind.SUSPECTED, Milestone.Kind.HALTED, Milestone.Kind.LIVE)
-            .map(Milestone.Kind::eventName)
-            .toList();
-    return Stream.concat(ofPrimary.stream(), ofBackup.stream())
-        .filter(event -> alarms.contains(event.name()))
-        .findFirst()
-        .map(alarm -> new Check(false, "the machine was protected to its end", alarm.toString()))
-        .orElseGet(
-            () ->
-                new Check(
-                    primaryExit.equals(OptionalInt.of(0)),
-                    "the machine was protected to its end",
-                    "no false alarm, " + describe(primaryExit)));
+    List<Milestone.Kind> alarms =
+        List.of(Milestone.Kind.SUSPECTED, Milestone.Kind.HALTED, Milestone.Kind.LIVE);
+    Optional<Event> alarm =
+        Stream.concat(ofPrimary.stream(), ofBackup.stream())
+            .filter(event -> alarms.stream().anyMatch(event::is))
+            .findFirst();
+    return new Check(
+        alarm.isEmpty() && primaryExit.equals(OptionalInt.of(0)),
+        "the machine was protected to its end",
+        alarm.map(Event::toString).orElse("no false alarm, " + Proof.describe(primaryExit)));
   }
 
   static Check checkMemory(String replica, long peakMib, int guestMib) {
@@ -241,9 +306,5 @@ public final class SoakCommand extends Demo {
         "the %s used at most %d MiB beyond the guest's %d"
             .formatted(replica, MEMORY_MARGIN_MIB, guestMib),
         "%d MiB".formatted(peakMib));
-  }
-
-  private static String describe(OptionalInt exit) {
-    return exit.isPresent() ? "exit code " + exit.getAsInt() : "still running";
   }
 }

@@ -5,16 +5,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
-import vmft.channel.HostAndPort;
 import vmft.cli.Ranges;
 import vmft.cluster.Cluster;
-import vmft.cluster.DiskServer;
 import vmft.cluster.Pair;
-import vmft.demo.harness.ConsoleProcess;
-import vmft.demo.linux.Ext4Image;
+import vmft.demo.linux.Debian;
 import vmft.demo.linux.LinuxBoot;
-import vmft.demo.linux.SshAccess;
 import vmft.demo.scenario.Demo;
+import vmft.demo.scenario.RepeatedFailover;
 import vmft.machine.MachineConfig;
 
 /** {@code vmft soak compilers}: programs that generate code, while one host fails after another. */
@@ -77,29 +74,21 @@ public final class SoakCompilersCommand extends Demo {
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-    printStart("eight");
-    Ext4Image image = SshAccess.prepareDisk(guest, folder());
-    CompilerWorkload.install(image);
     try (Cluster cluster = new Cluster(folder())) {
-      HostAndPort ssh = cluster.publish(22);
+      Debian debian = new Debian(guest, cluster);
+      CompilerWorkload.install(debian.disk());
       cluster.startServices(false);
-      DiskServer disk = cluster.startDiskServer("disk", image.file());
-      disk.awaitReady();
       Pair.Settings settings =
-          new Pair.Settings(guest.toString(), "--disk", disk.uri(), "--smp", String.valueOf(harts));
-      try (Pair pair = startPair(cluster, settings, screen());
-          ConsoleProcess console = ConsoleProcess.attach(cluster, pair)) {
-        printProtected("primary and backup are in step; Debian boots on both");
-        LinuxBoot.await(GUEST + " ttyS0", console, pair, screen());
-        try (CompilerWorkload workload =
-            CompilerWorkload.connect(
-                cluster, SshAccess.command(folder(), ssh), folder().resolve("ssh.log"))) {
-          screen()
-              .heading(
-                  "%d min of work; the live replica dies every %d".formatted(minutes, killEvery));
-          return runRepeatedFailover(
-              Math.max(1, minutes / killEvery - 1), Duration.ofMinutes(killEvery), pair, workload);
-        }
+          new Pair.Settings(guest.toString(), debian.serveDisk(), "--smp=" + harts);
+      Pair pair = new Pair(cluster, folder(), settings).protect();
+      debian.awaitLogin(pair, screen());
+      try (CompilerWorkload workload = new CompilerWorkload(debian, folder())) {
+        screen()
+            .heading(
+                "%d min of work; the live replica dies every %d".formatted(minutes, killEvery));
+        int failures = Math.max(1, minutes / killEvery - 1);
+        return new RepeatedFailover(pair, workload, Duration.ofMinutes(killEvery))
+            .run(failures, screen());
       }
     }
   }

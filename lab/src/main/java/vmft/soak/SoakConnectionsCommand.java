@@ -1,27 +1,24 @@
 package vmft.soak;
 
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import vmft.channel.HostAndPort;
 import vmft.cli.Ranges;
+import vmft.cluster.Await;
 import vmft.cluster.Cluster;
-import vmft.cluster.ClusterException;
 import vmft.cluster.Lab;
 import vmft.cluster.Pair;
 import vmft.cluster.VmftProcess;
-import vmft.demo.harness.Await;
-import vmft.demo.harness.ConsoleProcess;
 import vmft.demo.linux.LinuxBoot;
 import vmft.demo.scenario.Demo;
 import vmft.demo.scenario.FaultLoop;
@@ -71,6 +68,7 @@ public final class SoakConnectionsCommand extends Demo {
   private boolean bridge;
 
   private Path guest;
+  private final List<Round> rounds = new ArrayList<>();
 
   /**
    * One takeover.
@@ -95,42 +93,23 @@ public final class SoakConnectionsCommand extends Demo {
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-    printStart("seven");
     // A busy host must not cause a takeover. A killed replica is noticed without the limit.
     List<String> options = new ArrayList<>(List.of("--silence-limit", "60000"));
     try (Cluster cluster = new Cluster(folder());
         OpenConnections connections = new OpenConnections(prepareNetwork(cluster, options))) {
       cluster.startServices(false);
-      Pair.Settings settings = new Pair.Settings(guest.toString(), null, false, options);
-      try (Pair pair = startPair(cluster, settings, screen())) {
-        try (ConsoleProcess console = ConsoleProcess.attach(cluster, pair)) {
-          LinuxBoot.await(console, pair, screen());
-        }
-        connections.open(folder().resolve("ssh.log"));
-        List<Round> rounds = new ArrayList<>();
-        FaultLoop.run(
-            number -> number <= times * outages.size(),
-            List::of,
-            number -> {
-              int seconds = outages.get((number - 1) % outages.size());
-              Round round =
-                  takeOver(
-                      pair,
-                      connections,
-                      seconds,
-                      (number - 1) / outages.size() % 2 == 0 ? "out" : "in");
-              rounds.add(round);
-              return "outage of %d ms; then pauses in ms: %s"
-                  .formatted(round.outageMillis, round.pauseMillis);
-            },
-            screen());
-        return summarize(rounds, connections);
-      }
+      Pair.Settings settings = new Pair.Settings(guest.toString(), false, false, options);
+      Pair pair = new Pair(cluster, folder(), settings).protect();
+      LinuxBoot.await(pair, screen()).close();
+      connections.open(folder().resolve("ssh.log"));
+      FaultLoop.Faults faults = round -> takeOver(pair, connections, round - 1);
+      FaultLoop.run(round -> round <= times * outages.size(), proof -> {}, faults, screen());
+      return summarize(connections.checkedBytes());
     }
   }
 
   /** Adds the replicas' options for the network, and returns where clients reach each port. */
-  private Map<Integer, InetSocketAddress> prepareNetwork(Cluster cluster, List<String> options)
+  private Map<Integer, HostAndPort> prepareNetwork(Cluster cluster, List<String> options)
       throws IOException, InterruptedException {
     if (bridge) {
       Lab.addBridge("a");
@@ -139,27 +118,24 @@ public final class SoakConnectionsCommand extends Demo {
           "on", Lab.WITNESS, "ip", "address", "add", GatewayPort.GATEWAY + "/24", "dev", "eth0");
       options.addAll(List.of("--bridge", Lab.BRIDGE));
     }
-    Map<Integer, InetSocketAddress> addresses = new HashMap<>();
+    Map<Integer, HostAndPort> addresses = new HashMap<>();
     for (int port : OpenConnections.GUEST_PORTS) {
       addresses.put(
           port,
           bridge
-              ? new InetSocketAddress(GatewayPort.GUEST.toString(), port)
-              : new InetSocketAddress(
-                  InetAddress.getLoopbackAddress(), cluster.publish(port).port()));
+              ? new HostAndPort(GatewayPort.GUEST.toString(), port)
+              : new HostAndPort("127.0.0.1", cluster.publish(port).port()));
     }
     return addresses;
   }
 
-  /**
-   * @param lostDirection of the frames that the clients' host loses just before
-   */
-  private static Round takeOver(
-      Pair pair, OpenConnections connections, int seconds, String lostDirection)
+  /** The lengths take turns, and so do the directions in which the clients' host loses frames. */
+  private String takeOver(Pair pair, OpenConnections connections, int done)
       throws IOException, InterruptedException {
+    int seconds = outages.get(done % outages.size());
     VmftProcess victim = pair.live();
     VmftProcess survivor = pair.standby();
-    Lab.run("cut", Lab.WITNESS, lostDirection);
+    Lab.run("cut", Lab.WITNESS, done / outages.size() % 2 == 0 ? "out" : "in");
     TimeUnit.MILLISECONDS.sleep(LOSS_MILLIS);
     survivor.freeze();
     long killed = System.nanoTime();
@@ -167,41 +143,33 @@ public final class SoakConnectionsCommand extends Demo {
     Lab.run("mend", Lab.WITNESS);
     TimeUnit.NANOSECONDS.sleep(killed + TimeUnit.SECONDS.toNanos(seconds) - System.nanoTime());
     survivor.thaw();
-    if (survivor.await(Milestone.Kind.LIVE, TIMEOUT).isEmpty()) {
-      throw new ClusterException(survivor.name() + " did not take over");
-    }
-    long outageMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - killed);
-    connections.all().forEach(NumberedLines::restartClock);
+    survivor.require(Milestone.Kind.LIVE, TIMEOUT);
+    long live = System.nanoTime();
     connections.awaitProgress();
     connections.awaitStreams(); // the first line may have been under way before the outage
-    Map<String, Long> pauses = new LinkedHashMap<>();
-    connections.all().forEach(lines -> pauses.put(lines.name(), lines.longestWaitMillis()));
+    Round round = new Round(seconds, (live - killed) / 1_000_000, connections.pauseMillis(live));
+    rounds.add(round);
 
     pair.replace(victim);
     Await.until(pair::isProtected, TIMEOUT, () -> "the machine did not get a new backup");
     connections.awaitStreams(); // a connection can also hang after its first new lines
-    return new Round(seconds, outageMillis, pauses);
+    return "outage of %d ms; then pauses in ms: %s"
+        .formatted(round.outageMillis, round.pauseMillis);
   }
 
-  private Result summarize(List<Round> rounds, OpenConnections connections) {
-    Map<String, Long> checked = new LinkedHashMap<>();
-    connections.all().forEach(lines -> checked.put(lines.name(), connections.checkedBytes(lines)));
+  private Result summarize(Map<String, Long> checked) {
     screen().heading("Longest outage, and longest pause after it, in ms");
-    List<Object> titles = new ArrayList<>(List.of("planned", "takeovers", "outage"));
-    titles.addAll(checked.keySet());
-    printRow(titles);
+    printRow(List.of("planned", "takeovers", "outage"), checked.keySet().stream());
     for (int seconds : outages) {
       List<Round> alike = rounds.stream().filter(round -> round.plannedSeconds == seconds).toList();
-      List<Object> row =
-          new ArrayList<>(List.of(seconds + " s", alike.size(), max(alike, Round::outageMillis)));
-      checked.keySet().forEach(name -> row.add(max(alike, round -> round.pauseMillis.get(name))));
-      printRow(row);
+      printRow(
+          List.of(seconds + " s", alike.size(), max(alike, Round::outageMillis)),
+          checked.keySet().stream().map(name -> max(alike, it -> it.pauseMillis.get(name))));
     }
-    List<Object> bytes = new ArrayList<>(List.of("bytes checked", "", ""));
-    bytes.addAll(checked.values());
-    printRow(bytes);
-    printVerdict(
-        true, "no connection hung in " + rounds.size() + " takeovers; every byte arrived once");
+    printRow(List.of("bytes checked", "", ""), checked.values().stream());
+    screen()
+        .verdict(
+            true, "no connection hung in " + rounds.size() + " takeovers; every byte arrived once");
     return new Survival(true, rounds, checked);
   }
 
@@ -209,7 +177,8 @@ public final class SoakConnectionsCommand extends Demo {
     return rounds.stream().mapToLong(millis).max().orElseThrow();
   }
 
-  private void printRow(List<Object> cells) {
-    screen().line("%14s".repeat(cells.size()).formatted(cells.toArray()));
+  private void printRow(List<?> first, Stream<?> connections) {
+    Object[] cells = Stream.concat(first.stream(), connections).toArray();
+    screen().line("%14s".repeat(cells.length).formatted(cells));
   }
 }

@@ -13,20 +13,17 @@ import picocli.CommandLine.Option;
 import vmft.cli.Ranges;
 import vmft.cluster.ClusterException;
 import vmft.cluster.Pair;
+import vmft.cluster.VmftProcess;
 import vmft.core.Folders;
 import vmft.demo.bank.Audit;
-import vmft.demo.bank.BankClient;
 import vmft.demo.bank.BankCluster;
 import vmft.demo.bank.BankWorkload;
-import vmft.demo.bank.DiskAudit;
 import vmft.demo.bank.DiskFailover;
-import vmft.demo.harness.Await;
-import vmft.demo.scenario.AnswerTimes;
 import vmft.demo.scenario.Demo;
 import vmft.demo.scenario.Fault;
 import vmft.demo.scenario.FaultLoop;
 import vmft.demo.scenario.Incident;
-import vmft.picture.PictureData.Check;
+import vmft.demo.scenario.Proof;
 
 /** {@code vmft soak disk}: kills hosts of one bank again and again, and audits its disk. */
 @Command(
@@ -47,7 +44,7 @@ import vmft.picture.PictureData.Check;
     mixinStandardHelpOptions = true)
 public final class SoakDiskCommand extends Demo {
   /** A kill is noticed at once, and a false alarm would end the soak. */
-  private static final String PATIENCE_MILLIS = "3000";
+  private static final String PATIENT = "--silence-limit=3000";
 
   private static final int CLIENTS = 8;
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
@@ -99,10 +96,11 @@ public final class SoakDiskCommand extends Demo {
   private DiskReads diskReads;
 
   private final List<Round> rounds = new ArrayList<>();
-  private final List<String> findings = new ArrayList<>();
   private BankCluster bank;
-  private DiskAudit audit;
   private Random random;
+
+  /** Of the last round. */
+  private Proof last;
 
   /**
    * One kill and the audit after it.
@@ -134,17 +132,18 @@ public final class SoakDiskCommand extends Demo {
   @Override
   protected Result run() throws IOException, InterruptedException {
     long start = System.nanoTime();
-    printSeed();
     random = new Random(seed());
     try (BankCluster started = new BankCluster(folder(), imageMib, false)) {
       bank = started;
-      audit = new DiskAudit(bank);
-      List<Check> checks =
-          FaultLoop.run(
-              round -> round <= kills && findings.isEmpty(), this::checks, this::play, screen());
+
+      FaultLoop.run(
+          round -> round == 1 || (round <= kills && last.passed()),
+          proof -> {},
+          this::play,
+          screen());
       Totals totals =
           new Totals(
-              findings.isEmpty(),
+              last.passed(),
               rounds.size(),
               secondsSince(start),
               rounds.stream().mapToLong(round -> round.books().transfers()).max().orElse(0),
@@ -153,25 +152,20 @@ public final class SoakDiskCommand extends Demo {
               (int) rounds.stream().filter(round -> round.reissued() > 0).count(),
               rounds.stream().mapToLong(Round::replayed).sum(),
               rounds.stream().mapToDouble(Round::pauseMillis).max().orElse(0));
-      conclude(
-          checks,
-          text(
-              "%d kills, %,d acknowledged transfers, %,d disk requests reissued and %,d replayed; longest pause %.0f ms.",
-              totals.kills,
-              totals.acknowledged,
-              totals.reissued,
-              totals.requestsReplayed,
-              totals.longestPauseMillis));
+      String claim =
+          "%d kills, %,d acknowledged transfers, %,d disk requests reissued and %,d replayed; longest pause %.0f ms.";
+      screen()
+          .conclude(
+              last,
+              text(
+                  claim,
+                  totals.kills,
+                  totals.acknowledged,
+                  totals.reissued,
+                  totals.requestsReplayed,
+                  totals.longestPauseMillis));
       return totals;
     }
-  }
-
-  private List<Check> checks() {
-    return List.of(
-        new Check(
-            findings.isEmpty(),
-            "the books have every acknowledged transfer, and the disk is what the log implies",
-            findings.isEmpty() ? "after every kill" : String.join("; ", findings)));
   }
 
   /** Keeps the files of a round only if it has found something. */
@@ -181,75 +175,52 @@ public final class SoakDiskCommand extends Demo {
             ? Fault.KILL_PRIMARY
             : Fault.KILL_BACKUP;
     Path own = folder().resolve("round-" + round);
+    String reads = "--disk-reads=" + diskReads.name().toLowerCase(Locale.ROOT);
+    last = new Proof();
     String line;
-    try (Pair pair =
-        bank.startBackup(
-            own,
-            true,
-            "--silence-limit",
-            PATIENCE_MILLIS,
-            "--disk-reads",
-            diskReads.name().toLowerCase(Locale.ROOT))) {
-      pair.protect();
-      line = kill(pair, fault);
+    try (Pair pair = bank.startBackup(own, true, PATIENT, reads).protect();
+        BankWorkload clients = new BankWorkload(bank.cluster(), CLIENTS, random.nextLong())) {
+      line = kill(pair, clients, fault);
     }
-    if (findings.isEmpty()) {
+    if (last.passed()) {
       Folders.delete(own);
     } else {
-      audit.saveImages(own);
+      bank.saveImages(own);
     }
     return line;
   }
 
-  private String kill(Pair pair, Fault fault) throws IOException, InterruptedException {
-    try (BankWorkload clients = bank.attachClients()) {
-      clients.start(CLIENTS, random.nextLong());
-      TimeUnit.MILLISECONDS.sleep(100 + random.nextInt(900));
-      if (!pair.isProtected()) {
-        throw new ClusterException("the bank was not protected before the kill");
-      }
-      Incident incident = Incident.cause(fault, pair);
-      AnswerTimes answers = clients.history().acknowledgements();
-      Await.until(
-          () -> answers.countSince(incident.liveAtNanos()) >= TRANSFERS_AFTER,
-          TIMEOUT,
-          () -> "the survivor did not make %d transfers".formatted(TRANSFERS_AFTER));
-      TimeUnit.MILLISECONDS.sleep(random.nextInt(300));
-
-      boolean shutDown = random.nextBoolean();
-      BankClient.State state = shutDown ? clients.shutDown(incident.survivor()) : clients.state();
-      incident.survivor().kill();
-      clients.abort();
-      if (state.wrongReads() > 0 || state.diskErrors() > 0) {
-        findings.add(
-            "the guest saw %d wrong reads and %d disk errors"
-                .formatted(state.wrongReads(), state.diskErrors()));
-      }
-      Audit.Result books = audit.examineBooks(clients.history());
-      findings.addAll(books.findings());
-      // A killed survivor's log may lack its end. A backup that reads the disk itself does not log
-      // what it read, so its log cannot be replayed.
-      int replayed = 0;
-      if (shutDown && (diskReads == DiskReads.LOG || !incident.tookOver())) {
-        DiskAudit.ImpliedDisk implied = audit.replayLog(pair.trace(incident.survivor().name()));
-        findings.addAll(implied.findings());
-        replayed = implied.requests();
-      }
-      Round round =
-          new Round(
-              answers.longestPauseMillis(incident.atNanos(), Long.MAX_VALUE),
-              DiskFailover.reissuedRequests(incident.survivor()),
-              replayed,
-              books);
-      rounds.add(round);
-      return text(
-          "%-12s  live after %3.0f ms, pause %3.0f ms, %2d requests reissued, %4d transfers, survivor %s",
-          fault,
-          incident.millisToLive(),
-          round.pauseMillis,
-          round.reissued,
-          books.newTransfers(),
-          shutDown ? "shut down" : "killed");
+  private String kill(Pair pair, BankWorkload clients, Fault fault)
+      throws IOException, InterruptedException {
+    clients.start();
+    TimeUnit.MILLISECONDS.sleep(100 + random.nextInt(900));
+    if (!pair.isProtected()) {
+      throw new ClusterException("the bank was not protected before the kill");
     }
+    Incident incident = Incident.cause(fault, pair, clients);
+    VmftProcess survivor = incident.survivor();
+    clients.awaitAnswers(TRANSFERS_AFTER, TIMEOUT);
+    TimeUnit.MILLISECONDS.sleep(random.nextInt(300));
+
+    boolean shutDown = random.nextBoolean();
+    (shutDown ? clients.shutDown(survivor) : clients.state()).check(0, last);
+    survivor.kill();
+    clients.abort();
+    Audit.Result books = bank.checkBooks(clients.history(), last);
+    // A killed survivor's log may lack its end. A backup that reads the disk itself does not log
+    // what it read, so its log cannot be replayed.
+    boolean replays = shutDown && (diskReads == DiskReads.LOG || !incident.tookOver());
+    int replayed = replays ? bank.checkSectors(pair.trace(survivor.name()), last) : 0;
+    double pause = clients.answers().longestPauseMillis(incident.atNanos());
+    int reissued = DiskFailover.reissuedRequests(survivor);
+    rounds.add(new Round(pause, reissued, replayed, books));
+    return text(
+        "%-12s  live after %3.0f ms, pause %3.0f ms, %2d requests reissued, %4d transfers, survivor %s",
+        fault,
+        incident.millisToLive(),
+        pause,
+        reissued,
+        books.newTransfers(),
+        shutDown ? "shut down" : "killed");
   }
 }

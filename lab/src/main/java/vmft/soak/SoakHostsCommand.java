@@ -2,7 +2,6 @@ package vmft.soak;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Supplier;
@@ -10,11 +9,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
 import vmft.cli.Ranges;
+import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
+import vmft.cluster.Programs;
 import vmft.core.VmftException;
-import vmft.demo.harness.HostGroup;
 import vmft.demo.scenario.Demo;
 import vmft.demo.scenario.FaultLoop;
+import vmft.demo.scenario.Proof;
 import vmft.picture.PictureData.Check;
 import vmft.protocol.ProtocolSettings;
 
@@ -85,7 +86,6 @@ public final class SoakHostsCommand extends Demo {
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-    printSeed();
     Random random = new Random(seed());
     List<String> addresses = bridge ? List.of(Lab.GUEST_ADDRESS) : HostGroup.NAMES;
     Supplier<HostAndPort> any =
@@ -105,40 +105,35 @@ public final class SoakHostsCommand extends Demo {
       PowerCuts.Totals cuts =
           new PowerCuts(service, new Moments(hosts, false, 1, random)).run(times, false, screen());
       hosts.awaitProtection();
-      return new Results(conclude(cuts.lastAudit(), cuts.summary()), null, cuts, cuts.lastAudit());
+      return new Results(cuts.proved(), null, cuts, cuts.lastAudit());
     }
   }
 
   private List<String> machine() {
-    List<String> up =
-        new ArrayList<>(
-            List.of(
-                guest.toString(),
-                "--name=" + Database.NAME,
-                bank ? "--volume=/data:16M" : "--volume=/data:256M"));
-    up.addAll(
-        bridge
-            ? List.of("--bridge=" + Lab.BRIDGE, "--address=" + Lab.GUEST_ADDRESS + "/24")
-            : List.of(
-                bank
-                    ? "--publish=%d:%<d/udp".formatted(Bank.PORT)
-                    : "--publish=%d:%<d".formatted(Database.PORT)));
-    return up;
+    String volume = "--volume=/data:" + (bank ? "16M" : "256M");
+    String publish =
+        bank
+            ? "--publish=%d:%<d/udp".formatted(Bank.PORT)
+            : "--publish=%d:%<d".formatted(Database.PORT);
+    return Programs.concat(
+        List.of(guest.toString(), "--name=" + Database.NAME, volume),
+        bridge ? Lab.ON_BRIDGE : List.of(publish));
   }
 
   private Results failEach(HostOutages outages) throws IOException, InterruptedException {
-    List<Check> checks = FaultLoop.run(outages::has, outages, outages, screen());
+    Proof proof = FaultLoop.run(outages::has, outages, outages, screen());
     HostOutages.Totals faults = outages.totals();
     screen().heading("Pause, and slowest transaction");
     double longest = 0;
     for (HostOutages.Round round : faults.rounds()) {
-      printProgress(
-          text(
+      double pause = round.pauseMillis() / 1e3;
+      screen()
+          .progress(
               "%-7s %-6s %5.2f s %5.2f s",
-              round.role(), round.fault(), round.pauseMillis() / 1e3, round.waitMillis() / 1e3));
-      longest = Math.max(longest, round.pauseMillis() / 1e3);
+              round.role(), round.fault(), pause, round.waitMillis() / 1e3);
+      longest = Math.max(longest, pause);
     }
     String claim = text("%d faults; longest pause %.2f s.", faults.rounds().size(), longest);
-    return new Results(conclude(checks, claim), faults, null, checks);
+    return new Results(screen().conclude(proof, claim), faults, null, proof.checks());
   }
 }

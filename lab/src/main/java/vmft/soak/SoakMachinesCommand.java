@@ -14,8 +14,8 @@ import vmft.channel.HostAndPort;
 import vmft.check.Operation.Request;
 import vmft.check.Operation.Request.Kind;
 import vmft.cli.Ranges;
+import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
-import vmft.demo.harness.HostGroup;
 import vmft.demo.kv.KvClient;
 import vmft.demo.scenario.Demo;
 import vmft.fleet.Fleet;
@@ -93,24 +93,21 @@ public final class SoakMachinesCommand extends Demo {
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-    screen().line("Files go to " + folder());
+
     try (HostGroup hosts = new HostGroup(folder(), HostGroup.Site.LAB_WITH_DISKS)) {
       hosts.startAll("--silence-limit=" + hostSilence);
       for (int number = 0; number < count; number++) {
         String publish = "--publish=%d:7000/udp".formatted(FIRST_PORT + number);
-        screen()
-            .line(
-                hosts.up(
-                    HostGroup.NAMES.get(number % HostGroup.NAMES.size()),
-                    List.of("kv-quiet", "--name=kv" + number, publish)));
+        String host = HostGroup.NAMES.get(number % HostGroup.NAMES.size());
+        screen().line(hosts.up(host, List.of("kv-quiet", "--name=kv" + number, publish)));
       }
       hosts.awaitProtection();
       boolean kept = countUpTo(1);
       Cost each = measureIdle();
-      printProgress(
-          text(
+      screen()
+          .progress(
               "each machine: %.0f MiB, and %.1f %% of a core while it is idle",
-              each.mebibytes, each.percentOfCore));
+              each.mebibytes, each.percentOfCore);
 
       hosts.awaitProtection();
       long struck = System.nanoTime();
@@ -125,7 +122,7 @@ public final class SoakMachinesCommand extends Demo {
       hosts.awaitProtection();
       double toProtection = report(back, VICTIM + " is back; all are PROTECTED");
       kept &= countUpTo(3);
-      printVerdict(kept, "%d machines have kept their memory.".formatted(count));
+      screen().verdict(kept, "%d machines have kept their memory.".formatted(count));
       return new Results(kept, count, each, toAnswer, toBackups, toProtection);
     }
   }
@@ -133,7 +130,7 @@ public final class SoakMachinesCommand extends Demo {
   /** Prints and returns the seconds since a moment. */
   private double report(long nanoTime, String event) {
     double seconds = secondsSince(nanoTime);
-    printProgress(text("%s after %.1f s", event, seconds));
+    screen().progress("%s after %.1f s", event, seconds);
     return seconds;
   }
 
@@ -150,13 +147,8 @@ public final class SoakMachinesCommand extends Demo {
     byte[] request = KvClient.encode(1, value, new Request(Kind.ADD, 0, 1, 0));
     boolean kept = true;
     for (int port = FIRST_PORT; port < FIRST_PORT + count; port++) {
-      kept &=
-          Datagrams.ask(
-                      new HostAndPort(CLIENTS, port),
-                      request,
-                      answer -> KvClient.decode(answer, 1, value))
-                  .value()
-              == value;
+      HostAndPort machine = new HostAndPort(CLIENTS, port);
+      kept &= Datagrams.ask(machine, request, it -> KvClient.decode(it, 1, value)).value() == value;
     }
     return kept;
   }

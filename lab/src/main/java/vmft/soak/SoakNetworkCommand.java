@@ -10,10 +10,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
 import vmft.cli.Ranges;
+import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
 import vmft.control.ControlSocket;
-import vmft.demo.harness.Await;
-import vmft.demo.harness.HostGroup;
 import vmft.demo.kv.KvWorkload;
 import vmft.demo.scenario.Demo;
 import vmft.demo.scenario.FaultLoop;
@@ -82,32 +81,34 @@ public final class SoakNetworkCommand extends Demo {
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-    printSeed();
     random = new Random(seed());
     try (HostGroup started = new HostGroup(folder(), HostGroup.Site.LAB)) {
       hosts = started;
       HostAndPort network = hosts.startSwitch();
       screen().line(hosts.startAll().up("a", List.of("kv", "--switch=" + network)));
       term = hosts.awaitProtection().machine().term();
-      try (KvWorkload attached =
-          KvWorkload.attach(network.toSocketAddress(), hosts.tls(), CLIENTS, seed())) {
+      try (KvWorkload attached = KvWorkload.attach(network, hosts.tls(), CLIENTS, seed())) {
         clients = attached.patient(HostGroup.PATIENCE);
-        clients.awaitGuest();
+
         clients.start();
         long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(minutes);
-        List<Check> checks =
+        Proof proof =
             FaultLoop.run(round -> System.nanoTime() < end, this::audit, this::strike, screen());
-        boolean proved =
-            conclude(checks, "whatever happened to the network, clients lost nothing.");
+        screen().conclude(proof, "whatever happened to the network, clients lost nothing.");
         return new Results(
-            proved, faults, takeovers, withoutCause, clients.answers().count(), checks);
+            proof.passed(),
+            faults,
+            takeovers,
+            withoutCause,
+            clients.answers().count(),
+            proof.checks());
       }
     }
   }
 
   private String strike(int round) throws IOException, InterruptedException {
-    TimeUnit.MILLISECONDS.sleep(
-        2_000 + random.nextInt(8_000)); // no replica may take over meanwhile
+    // No replica may take over meanwhile.
+    TimeUnit.MILLISECONDS.sleep(2_000 + random.nextInt(8_000));
     Checkup machine = awaitProtection(false);
     HostFault fault = FAULTS.get(random.nextInt(FAULTS.size()));
     String host =
@@ -135,17 +136,13 @@ public final class SoakNetworkCommand extends Demo {
         fault.text,
         seconds,
         both ? "both replicas" : "one replica",
-        clients.answers().longestPauseMillis(start, Long.MAX_VALUE) / 1e3,
+        clients.answers().longestPauseMillis(start) / 1e3,
         secondsSince(start));
   }
 
   /** Waits until clients get answers and the machine is protected, and counts a takeover. */
   private Checkup awaitProtection(boolean hasCause) throws InterruptedException {
-    int answers = clients.answers().count() + ANSWERS;
-    Await.until(
-        () -> clients.answers().count() >= answers,
-        HostGroup.PATIENCE,
-        () -> "the clients got no answers");
+    clients.awaitAnswers(ANSWERS, HostGroup.PATIENCE);
     Checkup machine = hosts.awaitProtection();
     if (machine.machine().term() > term) {
       term = machine.machine().term();
@@ -158,12 +155,12 @@ public final class SoakNetworkCommand extends Demo {
     return machine;
   }
 
-  private List<Check> audit() throws IOException, InterruptedException {
+  private void audit(Proof proof) throws IOException, InterruptedException {
     clients.stop();
     for (String host : HostGroup.NAMES) {
       Lab.run("delay", host, "0"); // thousands of requests follow, one after the other
     }
-    Proof proof = new Proof();
+
     proof.check(
         twoLive == 0,
         "never were both replicas live",
@@ -173,6 +170,5 @@ public final class SoakNetworkCommand extends Demo {
         "no replica went live without a cause",
         "%d of %d takeovers".formatted(withoutCause, takeovers));
     clients.check(proof);
-    return proof.checks();
   }
 }

@@ -14,12 +14,12 @@ import vmft.cli.Ranges;
 import vmft.cluster.Cluster;
 import vmft.cluster.ClusterException;
 import vmft.cluster.DiskServer;
-import vmft.demo.harness.HostGroup;
-import vmft.demo.scenario.ClientThreads;
+import vmft.cluster.HostGroup;
+import vmft.demo.linux.LinuxBoot;
+import vmft.demo.scenario.AnswerTimes;
 import vmft.demo.scenario.Demo;
 import vmft.demo.scenario.FaultLoop;
-import vmft.picture.PictureData.Check;
-import vmft.setup.GuestFolder;
+import vmft.demo.scenario.Proof;
 
 /** {@code vmft soak power}: all hosts fail at once, again and again. */
 @Command(
@@ -99,7 +99,6 @@ public final class SoakPowerCommand extends Demo {
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-    printSeed();
     random = new Random(seed());
     try (HostGroup hosts = new HostGroup(folder(), HostGroup.Site.LOOPBACK)) {
       if (upgrade != null && !upgrade.isEmpty()) {
@@ -107,13 +106,10 @@ public final class SoakPowerCommand extends Demo {
       }
       machine = new ForegroundMachine(hosts, guest, host -> List.of());
       create(hosts);
-      List<Check> checks =
-          FaultLoop.run(round -> round <= times, service, this::cutPower, screen());
-      boolean proved =
-          conclude(
-              checks,
-              "the machine came back by itself after every power cut, with all that it had kept.");
-      return new Totals(proved, cuts, slowest);
+      Proof proof = FaultLoop.run(round -> round <= times, service, this::cutPower, screen());
+      String claim =
+          "the machine came back by itself after every power cut, with all that it had kept.";
+      return new Totals(screen().conclude(proof, claim), cuts, slowest);
     }
   }
 
@@ -127,7 +123,7 @@ public final class SoakPowerCommand extends Demo {
         new ArrayList<>(List.of("--disk=nbd://" + server + "/data", "--switch=" + network));
     if (database) { // a file in memory may take half of it
       options.add("--memory=" + (512 + 2 * fillMiB));
-      options.add("--append=" + GuestFolder.read(guest).append() + " vmft.volume=/data");
+      options.add(LinuxBoot.append(guest, "vmft.volume=/data"));
     }
     machine.create(options);
     service =
@@ -181,12 +177,11 @@ public final class SoakPowerCommand extends Demo {
     service.finishWork();
     service.work();
     machine.upgrade(release);
-    ClientThreads.Delays delays = service.finishWork();
+    AnswerTimes.Delays delays = service.finishWork();
     screen()
-        .line(
-            text(
-                "       runs on %s; longest pause %.0f ms, no client waited longer than %.0f ms",
-                name, delays.pauseMillis(), delays.waitMillis()));
+        .progress(
+            "     runs on %s; longest pause %.0f ms, no client waited longer than %.0f ms",
+            name, delays.pauseMillis(), delays.waitMillis());
     service.work();
   }
 }

@@ -7,7 +7,6 @@ import static vmft.soak.ForegroundMachine.THIRD;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.UnaryOperator;
@@ -16,13 +15,14 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import vmft.channel.HostAndPort;
 import vmft.cluster.DiskServer;
+import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
 import vmft.cluster.Programs;
-import vmft.demo.harness.HostGroup;
+import vmft.demo.linux.LinuxBoot;
 import vmft.demo.scenario.Demo;
+import vmft.demo.scenario.Proof;
 import vmft.fleet.Health;
 import vmft.picture.PictureData.Check;
-import vmft.setup.GuestFolder;
 import vmft.up.Checkup;
 
 /** {@code vmft soak upgrade}: the section "Upgrade" of docs/OPERATING.md, under pgbench. */
@@ -76,7 +76,7 @@ public final class SoakUpgradeCommand extends Demo {
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-    screen().line("Files go to " + folder());
+
     try (HostGroup lab =
         new HostGroup(
             folder(), separate ? HostGroup.Site.LAB_WITH_BRIDGES : HostGroup.Site.LAB_WITH_DISKS)) {
@@ -88,14 +88,14 @@ public final class SoakUpgradeCommand extends Demo {
       database.work();
       double pause = separate ? upgradeSeparate() : upgradeShared();
       Checkup status = awaitPair("all hosts have this release");
-      List<Check> checks = new ArrayList<>(database.audit());
-      checks.add(
-          new Check(
-              status.machine().described().isPresent(),
-              "the machine has a description",
-              status.sentence()));
+      Proof proof = new Proof();
+      database.audit(proof);
+      proof.check(
+          status.machine().described().isPresent(),
+          "the machine has a description",
+          status.sentence());
       String claim = text("upgraded from %s; longest pause %.1f s.", commit, pause / 1e3);
-      return new Results(conclude(checks, claim), pause, checks);
+      return new Results(screen().conclude(proof, claim), pause, proof.checks());
     }
   }
 
@@ -120,7 +120,7 @@ public final class SoakUpgradeCommand extends Demo {
                     ? List.of(
                         disk(host) + ",mode=separate", "--console-listen=" + host + CONSOLE_PORT)
                     : List.of());
-    String append = "--append=" + GuestFolder.read(guest).append() + " vmft.volume=/data";
+    String append = LinuxBoot.append(guest, "vmft.volume=/data");
     machine.create(
         separate
             ? List.of(
@@ -190,7 +190,7 @@ public final class SoakUpgradeCommand extends Demo {
     Checkup status =
         hosts.awaitStatus(
             it -> it.health().gaps().stream().allMatch(gap -> OF_THE_SET_UP.contains(gap.kind())));
-    printProgress(step + "; it runs on " + status.machine().holder().host());
+    screen().progress("%s; it runs on %s", step, status.machine().holder().host());
     return status;
   }
 }

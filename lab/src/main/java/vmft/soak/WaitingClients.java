@@ -5,18 +5,17 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.stream.IntStream;
 import vmft.channel.HostAndPort;
+import vmft.cluster.Await;
+import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
-import vmft.demo.harness.Await;
-import vmft.demo.harness.HostGroup;
 import vmft.demo.linux.RedisClient;
 import vmft.demo.scenario.ClientThreads;
-import vmft.picture.PictureData.Check;
+import vmft.demo.scenario.Proof;
 
 /**
  * Clients of Redis and PostgreSQL that each keep one connection through all power cuts. Redis keeps
@@ -38,7 +37,6 @@ final class WaitingClients implements GuestService, AutoCloseable {
 
   private final HostGroup hosts;
   private final Database database;
-  private final List<RedisClient> connections = new ArrayList<>();
   private final ClientThreads threads = new ClientThreads();
 
   /** By writer. */
@@ -84,8 +82,7 @@ final class WaitingClients implements GuestService, AutoCloseable {
       return;
     }
     for (int writer = 0; writer < WRITERS; writer++) {
-      RedisClient connection = connect();
-      connections.add(connection);
+      RedisClient connection = threads.keep(connect());
       int number = writer;
       threads.start(WRITES_PER_SECOND, () -> write(connection, number));
     }
@@ -109,7 +106,7 @@ final class WaitingClients implements GuestService, AutoCloseable {
 
   /** A new connection asks first, because TCP lets the old ones wait for longer with each retry. */
   @Override
-  public List<Check> check() throws IOException, InterruptedException {
+  public void check(Proof proof) throws IOException, InterruptedException {
     int[] told = IntStream.range(0, WRITERS).map(confirmed::get).toArray();
     int found = 0;
     try (RedisClient auditor = connect()) {
@@ -118,13 +115,12 @@ final class WaitingClients implements GuestService, AutoCloseable {
       }
     }
     int sum = IntStream.of(told).sum();
-    Check kept =
-        new Check(
-            found == sum,
-            "Redis has every write that it has confirmed",
-            "%d confirmed, %d of them in its memory".formatted(sum, found));
-    if (!kept.passed()) {
-      return List.of(kept);
+    proof.check(
+        found == sum,
+        "Redis has every write that it has confirmed",
+        "%d confirmed, %d of them in its memory".formatted(sum, found));
+    if (found != sum) {
+      return;
     }
     Await.until(
         () ->
@@ -133,31 +129,26 @@ final class WaitingClients implements GuestService, AutoCloseable {
         HostGroup.PATIENCE,
         () -> "a client of Redis did not continue");
     bankers.awaitCommits();
-    String broken = bankers.broken().orElse(threads.broken());
-    return List.of(
-        kept,
-        new Check(
-            broken.isEmpty(),
-            "every client continued on its first connection",
-            broken.isEmpty() ? "%d connections".formatted(WRITERS + 2) : broken));
+    proof.checkNo(
+        bankers.broken() + threads.broken(),
+        "every client continued on its first connection",
+        (WRITERS + 2) + " connections");
   }
 
   @Override
-  public List<Check> audit() throws IOException, InterruptedException {
-    List<Check> checks = new ArrayList<>(check());
-    if (checks.stream().allMatch(Check::passed)) {
+  public void audit(Proof proof) throws IOException, InterruptedException {
+    check(proof);
+    if (proof.passed()) {
       // After a boot, only the volume can know the transactions.
       database.stop();
       hosts.type("a", "stop", Database.NAME);
       hosts.up("a", List.of(Database.NAME, "--new", "--discard-memory"));
-      checks.addAll(database.audit());
+      database.audit(proof);
     }
-    return checks;
   }
 
   @Override
   public void close() {
     threads.close();
-    connections.forEach(RedisClient::close);
   }
 }

@@ -6,9 +6,7 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -24,7 +22,7 @@ class BenchmarksTest {
 
   @BeforeAll
   static void openBench() throws Exception {
-    bench = new Workbench(progress -> {});
+    bench = new Workbench(1, true, progress -> {});
   }
 
   @AfterAll
@@ -34,14 +32,14 @@ class BenchmarksTest {
 
   @Test
   void measuresSpeedTrafficAndLatency() throws Exception {
-    List<Section> sections =
-        new ArrayList<>(
-            new SpeedBenchmark(bench, Guest.spin(IMAGES, true), Optional.empty())
-                .measure(1, false));
-    Path idle = IMAGES.resolve("idle.elf");
-    sections.add(new IdleBenchmark(bench, idle).measure(Duration.ofMillis(600)));
-    sections.add(new LatencyBenchmark(bench, IMAGES.resolve("kv.elf"), 100, 100).measure());
+    new SpeedBenchmark(bench, Guest.bare(IMAGES, "spin", true)).measure();
+    new IdleBenchmark(bench, IMAGES.resolve("idle.elf")).measure(Duration.ofMillis(600));
+    new LatencyBenchmark(bench, IMAGES.resolve("kv.elf"), 100, 100).measure();
+
+    List<Section> sections = bench.takeSections(List.of());
     assertThat(sections).hasSize(3);
+    assertThat(sections.get(0).figures())
+        .anyMatch(it -> it.name().equals("native, elapsed") && it.median() > 0);
     assertThat(sections)
         .flatExtracting(Section::figures)
         .hasSizeGreaterThan(15)
@@ -50,18 +48,10 @@ class BenchmarksTest {
 
   @Test
   void measuresTakeoverAndArrivalOfSpare() throws Exception {
-    Section section =
-        new TakeoverBenchmark(bench, IMAGES.resolve("kv.elf")).measure(1, Duration.ZERO);
+    new TakeoverBenchmark(bench, IMAGES.resolve("kv.elf")).measure();
+    Section section = bench.takeSections(List.of()).get(0);
     assertThat(section.figures()).hasSize(3).allMatch(figure -> figure.median() > 0);
     assertThat(section.figures().get(2).median()).isGreaterThan(section.figures().get(0).median());
-  }
-
-  @Test
-  void measuresSameProgramAsNativeCode() throws Exception {
-    Guest spin = Guest.spin(IMAGES, false);
-    Row host = Rivals.compiled(bench, spin).orElseThrow();
-    host.run();
-    assertThat(host.values(spin.phases().get(0), Lap::cpuNanos)[0]).isPositive();
   }
 
   @Test
@@ -69,15 +59,15 @@ class BenchmarksTest {
     for (String program : List.of("fio", "nbdkit")) {
       assumeThat(Path.of("/usr/bin", program)).as(program).isExecutable();
     }
-    Section section = new NbdBenchmark(bench, true).measure(1);
+    new NbdBenchmark(bench).measure();
+    Section section = bench.takeSections(List.of()).get(0);
     assertThat(section.figures()).hasSize(4).allMatch(figure -> figure.median() > 0);
   }
 
   @Test
   void reportsMissingImageInOneLine() {
-    SpeedBenchmark speed =
-        new SpeedBenchmark(bench, Guest.spin(Path.of("nowhere"), true), Optional.empty());
-    assertThatThrownBy(() -> speed.measure(1, false))
+    SpeedBenchmark speed = new SpeedBenchmark(bench, Guest.bare(Path.of("nowhere"), "spin", true));
+    assertThatThrownBy(speed::measure)
         .isInstanceOf(ClusterException.class)
         .hasMessageContaining("spin-short")
         .message()

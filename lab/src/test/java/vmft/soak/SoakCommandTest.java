@@ -6,38 +6,25 @@ import java.util.List;
 import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
 import vmft.event.Event;
+import vmft.picture.PictureData.Check;
 
 class SoakCommandTest {
   private static final OptionalInt SUCCESS = OptionalInt.of(0);
 
-  private final SoakMonitor.Console console = new SoakMonitor.Console();
-
   @Test
-  void countsRoundsAcrossPartialLines() {
-    console.add("begin mixed 1.5\r\nmixed: round 1 checksum ab\r\nmixed: rou");
-    assertThat(console.rounds).isEqualTo(1);
-    console.add("nd 2 checksum cd uptime 7\r\nvmft: ended with");
-    assertThat(console.rounds).isEqualTo(2);
-    assertThat(console.succeeded).isFalse();
-    assertThat(SoakCommand.checkWorkload(console).passed()).isFalse();
-    console.add(" 0 after 9 s\r\n");
-    assertThat(SoakCommand.checkWorkload(console).passed()).isTrue();
-  }
-
-  @Test
-  void noticesMissingRound() {
-    console.add("mixed: round 1 checksum ab\nmixed: round 3 checksum ab\nvmft: ended with 0\n");
-    assertThat(console.inOrder).isFalse();
-    assertThat(SoakCommand.checkWorkload(console).passed()).isFalse();
-  }
-
-  @Test
-  void workloadThatFailsOrDoesNothingFails() {
-    console.add("vmft: ended with 0 after 9 s\n");
-    assertThat(SoakCommand.checkWorkload(console).passed()).isFalse();
-    SoakMonitor.Console failed = new SoakMonitor.Console();
-    failed.add("mixed: round 1: unpacked data differs\nvmft: ended with 1 after 9 s\n");
-    assertThat(SoakCommand.checkWorkload(failed).passed()).isFalse();
+  void workloadMustReportEveryRoundAndItsSuccess() {
+    String first = "begin mixed 1.5\r\nmixed: round 1 checksum ab\r\n";
+    String end = "vmft: ended with 0 after 9 s\r\n";
+    assertThat(SoakCommand.checkWorkload(first + "mixed: round 2 checksum cd uptime 7\r\n" + end))
+        .matches(Check::passed)
+        .extracting(Check::evidence)
+        .isEqualTo("2 rounds");
+    assertThat(SoakCommand.checkWorkload(first + "mixed: round 3 checksum ab\n" + end).passed())
+        .isFalse();
+    assertThat(SoakCommand.checkWorkload(first + "vmft: ended with").passed()).isFalse();
+    assertThat(SoakCommand.checkWorkload(first + "vmft: ended with 1 after 9 s\n").passed())
+        .isFalse();
+    assertThat(SoakCommand.checkWorkload(end).passed()).isFalse();
   }
 
   @Test
@@ -66,7 +53,7 @@ class SoakCommandTest {
 
   @Test
   void readsMemoryFromProc() {
-    SoakMonitor.Memory memory = new SoakMonitor.Memory();
+    SoakCommand.Memory memory = new SoakCommand.Memory();
     memory.parse("Name:\tjava\nVmPeak:\t 9000000 kB\nVmHWM:\t  460000 kB\nVmRSS:\t  409600 kB\n");
     assertThat(memory.residentMib).isEqualTo(400);
     assertThat(memory.peakMib).isEqualTo(450);

@@ -7,6 +7,8 @@ import java.util.Optional;
 import vmft.demo.bank.TransferHistory.Answer;
 import vmft.demo.bank.TransferHistory.Order;
 import vmft.demo.bank.TransferHistory.Request;
+import vmft.demo.scenario.ClientThreads;
+import vmft.demo.scenario.Proof;
 import vmft.demo.scenario.UdpRequest;
 import vmft.net.host.HostStack;
 import vmft.net.host.UdpSocket;
@@ -16,7 +18,7 @@ import vmft.packet.Ipv4Address;
  * A client of the bank. It retries a request until it is answered; the bank executes it once.
  * Confined to one thread.
  */
-public final class BankClient implements AutoCloseable {
+public final class BankClient implements ClientThreads.Connection {
   static final int REQUEST_BYTES = 37;
   static final int RESPONSE_BYTES = 37;
   static final int STATE_BYTES = RESPONSE_BYTES + 64;
@@ -72,7 +74,15 @@ public final class BankClient implements AutoCloseable {
    * What the bank found when it read blocks back, and how many of its disk requests failed. The
    * message has more, which no one needs here.
    */
-  public record State(long blocksVerified, long wrongReads, long diskErrors) {}
+  public record State(long blocksVerified, long wrongReads, long diskErrors) {
+    /** Checks that the guest has read back at least so many blocks, and all without a fault. */
+    public void check(int leastBlocks, Proof proof) {
+      proof.check(
+          wrongReads == 0 && diskErrors == 0 && blocksVerified >= leastBlocks,
+          "the guest read back what it wrote, and saw no disk error",
+          "%d blocks right, %d wrong, %d errors".formatted(blocksVerified, wrongReads, diskErrors));
+    }
+  }
 
   /**
    * @param id unique among all clients that this bank ever has; a random number will do

@@ -1,30 +1,25 @@
 package vmft.demo.bank;
 
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.ThreadLocalRandom;
 import vmft.cli.TlsOptions;
+import vmft.cluster.Await;
+import vmft.cluster.Cluster;
 import vmft.cluster.ClusterException;
 import vmft.cluster.VmftProcess;
 import vmft.demo.bank.BankClient.State;
 import vmft.demo.bank.TransferHistory.Order;
-import vmft.demo.harness.Await;
-import vmft.demo.scenario.ClientThreads;
+import vmft.demo.scenario.AnswerTimes;
+import vmft.demo.scenario.ClientHost;
+import vmft.demo.scenario.LiveView;
 import vmft.demo.scenario.SwitchCapture;
-import vmft.net.netty.AttachedHost;
-import vmft.packet.Ipv4Address;
-import vmft.packet.MacAddress;
+import vmft.demo.scenario.Workload;
 
 /** Clients that request random transfers from the bank. Confined to one thread. */
-public final class BankWorkload implements AutoCloseable {
-  private static final Ipv4Address ADDRESS = Ipv4Address.parse("10.0.2.90");
-  private static final MacAddress MAC = MacAddress.parse("02:00:00:00:00:90");
-  private static final Duration ATTACH_TIMEOUT = Duration.ofSeconds(10);
+public class BankWorkload extends Workload {
   private static final Duration BOOT_TIMEOUT = Duration.ofMinutes(2);
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(20);
@@ -32,31 +27,24 @@ public final class BankWorkload implements AutoCloseable {
   private static final int REQUESTS_PER_SECOND = 100;
   private static final int MAX_AMOUNT = 100;
 
-  private final AttachedHost host;
-  private final List<BankClient> clients = new ArrayList<>();
-  private final ClientThreads threads = new ClientThreads();
+  private static final int HOST_NUMBER = 90;
+
+  private final ClientHost host;
+  private final int clients;
+  private final long seed;
   private final TransferHistory history = new TransferHistory();
 
-  private BankWorkload(AttachedHost host) {
-    this.host = host;
-  }
-
-  /** Attaches to a switch and waits until the bank answers. */
-  public static BankWorkload attach(InetSocketAddress switchAddress)
+  /** Attaches to a cluster's switch and waits until the bank answers. */
+  public BankWorkload(Cluster cluster, int clients, long seed)
       throws IOException, InterruptedException {
-    BankWorkload workload =
-        new BankWorkload(
-            AttachedHost.attach(switchAddress, TlsOptions.usual(), MAC, ADDRESS, ATTACH_TIMEOUT));
-    try {
-      Await.until(
-          () -> workload.queryState(Duration.ofMillis(200)).isPresent(),
-          BOOT_TIMEOUT,
-          () -> "the guest bank did not answer");
-    } catch (ClusterException e) {
-      workload.close();
-      throw e;
-    }
-    return workload;
+    this.clients = clients;
+    this.seed = seed;
+    host =
+        threads.keep(ClientHost.attach(cluster.switchAddress(), TlsOptions.usual(), HOST_NUMBER));
+    Await.until(
+        () -> queryState(Duration.ofMillis(200)).isPresent(),
+        BOOT_TIMEOUT,
+        () -> "the guest bank did not answer");
   }
 
   private BankClient client(Duration timeout) {
@@ -64,10 +52,14 @@ public final class BankWorkload implements AutoCloseable {
     return new BankClient(host.stack(), SwitchCapture.GUEST, id, timeout);
   }
 
-  public void start(int count, long seed) {
-    for (int number = 0; number < count; number++) {
-      BankClient client = client(REQUEST_TIMEOUT);
-      clients.add(client);
+  @Override
+  public void start(LiveView view) {
+    start();
+  }
+
+  public void start() {
+    for (int number = 0; number < clients; number++) {
+      BankClient client = threads.keep(client(REQUEST_TIMEOUT));
       Random random = new Random(seed * 31 + number);
       threads.start(REQUESTS_PER_SECOND, () -> client.transfer(randomOrder(random), history));
     }
@@ -126,9 +118,12 @@ public final class BankWorkload implements AutoCloseable {
   }
 
   @Override
-  public void close() {
-    threads.close();
-    clients.forEach(BankClient::close);
-    host.close();
+  public AnswerTimes answers() {
+    return history.acknowledgements();
+  }
+
+  @Override
+  public String unit() {
+    return "transfers";
   }
 }

@@ -55,30 +55,29 @@ public final class DemoDiskCommand extends Demo {
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-    printStart("seven");
     try (BankCluster bank = new BankCluster(folder(), IMAGE_MIB, true)) {
-      printProgress("switch, arbiter and disk server ready; the disk is " + bank.disk().uri());
-      DiskAudit audit = new DiskAudit(bank);
+      screen().progress("the disk is %s", bank.disk().uri());
       screen().heading("1. The primary is killed in mid-write");
-      Scenario.Result killed = fail(bank, audit, Fault.KILL_PRIMARY);
+      Scenario.Result killed = fail(bank, Fault.KILL_PRIMARY);
       screen().heading("2. The next primary is frozen in mid-write");
-      Scenario.Result frozen = fail(bank, audit, Fault.FREEZE);
+      Scenario.Result frozen = fail(bank, Fault.FREEZE);
       boolean proved = killed.verdict() && frozen.verdict();
-      printVerdict(proved, "no write was lost, and no late write did harm.");
-      printNextSteps(
-          "./vmft bank " + bank.disk().image() + " --history " + bank.history(),
-          "./vmft trace dump " + folder().resolve("kill-primary/backup.trace") + " | less",
-          "less " + folder().resolve("disk.events") + "    # what the disk server saw");
+      screen().verdict(proved, "no write was lost, and no late write did harm.");
+      screen()
+          .nextSteps(
+              "./vmft bank " + bank.disk().image() + " --history " + bank.history(),
+              "./vmft trace dump " + folder().resolve("kill-primary/backup.trace") + " | less",
+              "less " + folder().resolve("disk.events") + "    # what the disk server saw");
       return new Results(proved, List.of(killed, frozen));
     }
   }
 
-  private Scenario.Result fail(BankCluster bank, DiskAudit audit, Fault fault)
+  private Scenario.Result fail(BankCluster bank, Fault fault)
       throws IOException, InterruptedException {
     DiskFailover.Settings settings = new DiskFailover.Settings(seconds, clients, seed());
     Path own = folder().resolve(fault.toString());
-    Scenario.Result result = DiskFailover.run(bank, audit, fault, own, settings, screen());
-    print(result);
+    Scenario.Result result = DiskFailover.run(bank, fault, own, settings, screen());
+    result.print(screen());
     return result;
   }
 }

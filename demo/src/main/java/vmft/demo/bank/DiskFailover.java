@@ -8,20 +8,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import vmft.cluster.Await;
 import vmft.cluster.Cluster;
 import vmft.cluster.Pair;
+import vmft.cluster.Relay;
 import vmft.cluster.VmftProcess;
-import vmft.demo.harness.Await;
-import vmft.demo.harness.Relay;
-import vmft.demo.scenario.AnswerTimes;
 import vmft.demo.scenario.Fault;
-import vmft.demo.scenario.FaultTimeline;
 import vmft.demo.scenario.Incident;
 import vmft.demo.scenario.LiveView;
 import vmft.demo.scenario.Proof;
 import vmft.demo.scenario.Scenario;
 import vmft.demo.scenario.Screen;
-import vmft.demo.scenario.Workload;
 import vmft.event.Event;
 import vmft.nbd.server.ServerEvent.Kind;
 import vmft.replica.Facts;
@@ -31,7 +28,7 @@ import vmft.replica.Milestone;
  * A bank whose primary fails while some of its disk writes are still in the network. The backup
  * must reissue them; if the old ones arrive later, the disk server must refuse them.
  */
-public final class DiskFailover implements Workload {
+public final class DiskFailover extends BankWorkload {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   /** Writes that must be in the network before the fault. */
@@ -46,48 +43,34 @@ public final class DiskFailover implements Workload {
           Kind.REFUSED.name(), "refused to open for the old primary again");
 
   private final BankCluster bank;
-  private final DiskAudit audit;
   private final Pair pair;
   private final Relay network;
-  private final BankWorkload clients;
-  private final Settings settings;
   private int heldWrites;
   private Incident incident;
 
   /** What the clients do, and how long before the fault. */
   record Settings(int seconds, int clients, long seed) {}
 
-  private DiskFailover(
-      BankCluster bank, DiskAudit audit, Pair pair, Relay network, Settings settings)
+  private DiskFailover(BankCluster bank, Pair pair, Relay network, Settings settings)
       throws IOException, InterruptedException {
+    super(bank.cluster(), settings.clients(), settings.seed());
     this.bank = bank;
-    this.audit = audit;
     this.pair = pair;
     this.network = network;
-    this.settings = settings;
-    this.clients = bank.attachClients();
   }
 
   /** Runs a fresh pair on the bank's disk, up to the power-off of the survivor. */
   static Scenario.Result run(
-      BankCluster bank, DiskAudit audit, Fault fault, Path folder, Settings settings, Screen screen)
+      BankCluster bank, Fault fault, Path folder, Settings settings, Screen screen)
       throws IOException, InterruptedException {
     try (Relay network = new Relay(Cluster.freePort(), bank.disk().address());
         Pair pair = bank.startBackup(folder, true)) {
-      pair.awaitFirst();
-      String disk = bank.disk().uriVia(network.address());
-      pair.protect(List.of("--disk", disk));
-      try (DiskFailover workload = new DiskFailover(bank, audit, pair, network, settings)) {
-        long faultNanos = TimeUnit.SECONDS.toNanos(settings.seconds());
-        Scenario.Timing timing = new Scenario.Timing(faultNanos, faultNanos);
-        return Scenario.run(fault, bank.cluster(), pair, workload, timing, screen);
+      pair.protect(List.of("--disk", bank.disk().uriVia(network.address())));
+      try (DiskFailover workload = new DiskFailover(bank, pair, network, settings)) {
+        long nanos = TimeUnit.SECONDS.toNanos(settings.seconds());
+        return Scenario.run(fault, pair, workload, new Scenario.Timing(nanos, nanos), screen);
       }
     }
-  }
-
-  @Override
-  public void start(LiveView view) {
-    clients.start(settings.clients(), settings.seed());
   }
 
   /** Delays the primary's requests until some of them are writes. */
@@ -130,8 +113,8 @@ public final class DiskFailover implements Workload {
   @Override
   public void finish(Incident happened, Proof proof) throws IOException, InterruptedException {
     incident = happened;
-    BankClient.State state = clients.shutDown(incident.survivor());
-    clients.history().appendTo(bank.history());
+    BankClient.State state = shutDown(incident.survivor());
+    history().appendTo(bank.history());
     int reissued = reissuedRequests(incident.survivor());
     proof.check(
         incident.tookOver() && reissued >= heldWrites,
@@ -140,21 +123,18 @@ public final class DiskFailover implements Workload {
     if (incident.fault() == Fault.FREEZE) {
       checkFence(proof);
     }
-    TransferHistory history = clients.history();
+    long unanswered = history().unanswered();
     proof.check(
-        history.unanswered() == 0 && history.acknowledgements().count() > 0,
+        unanswered == 0 && answers().count() > 0,
         "every client was answered",
         "%d transfers requested, %d made, %d unanswered"
-            .formatted(
-                history.requests().size(),
-                history.acknowledgements().count(),
-                history.unanswered()));
-    proof.check(
-        state.wrongReads() == 0 && state.diskErrors() == 0 && state.blocksVerified() > 0,
-        "the guest read back what it wrote, and saw no disk error",
-        "%d blocks right, %d wrong, %d errors"
-            .formatted(state.blocksVerified(), state.wrongReads(), state.diskErrors()));
-    checkImage(proof);
+            .formatted(history().requests().size(), answers().count(), unanswered));
+    state.check(1, proof);
+    bank.checkBooks(history(), proof);
+    bank.checkSectors(pair.trace(incident.survivor().name()), proof);
+    diskEvents().stream()
+        .filter(event -> DISK_STEPS.containsKey(event.name()))
+        .forEach(event -> incident.note(event.atMicros(), "disk", DISK_STEPS.get(event.name())));
   }
 
   private void checkFence(Proof proof) {
@@ -179,24 +159,6 @@ public final class DiskFailover implements Workload {
             : "expected a takeover and then late requests; see the timeline");
   }
 
-  private void checkImage(Proof proof) throws IOException, InterruptedException {
-    Audit.Result books = audit.examineBooks(clients.history());
-    proof.check(
-        books.passed(),
-        "the bank's books on the disk are correct and contain every acknowledged transfer",
-        books.passed()
-            ? "%d new transfers, %d acknowledged"
-                .formatted(books.newTransfers(), books.acknowledged())
-            : books.findings().get(0));
-    DiskAudit.ImpliedDisk implied = audit.replayLog(pair.trace(incident.survivor().name()));
-    proof.check(
-        implied.findings().isEmpty() && implied.requests() > 0,
-        "every sector of the disk is what the survivor's log implies",
-        implied.findings().isEmpty()
-            ? implied.requests() + " requests replayed"
-            : implied.findings().get(0));
-  }
-
   /** How many disk requests a replica sent again when it went live. */
   public static int reissuedRequests(VmftProcess replica) {
     return replica
@@ -216,29 +178,7 @@ public final class DiskFailover implements Workload {
   }
 
   @Override
-  public void addSteps(FaultTimeline timeline) {
-    diskEvents().stream()
-        .filter(event -> DISK_STEPS.containsKey(event.name()))
-        .forEach(event -> timeline.add(event.atMicros(), "disk", DISK_STEPS.get(event.name())));
-  }
-
-  @Override
-  public AnswerTimes answers() {
-    return clients.history().acknowledgements();
-  }
-
-  @Override
-  public String unit() {
-    return "transfers";
-  }
-
-  @Override
   public Map<String, Number> figures() {
     return Map.of("heldWrites", heldWrites, "reissued", reissuedRequests(incident.survivor()));
-  }
-
-  @Override
-  public void close() {
-    clients.close();
   }
 }

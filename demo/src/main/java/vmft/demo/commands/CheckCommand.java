@@ -50,7 +50,7 @@ final class CheckCommand implements Callable<Integer> {
         history.unanswered(),
         answers.count() < 2
             ? "unknown"
-            : (long) answers.longestPauseMillis(Long.MIN_VALUE, Long.MAX_VALUE) + " ms");
+            : (long) answers.longestPauseMillis(Long.MIN_VALUE) + " ms");
     findings.forEach(out::println);
     if (findings.isEmpty()) {
       out.println("ok: linearizable; the clock never ran backwards; no token was repeated");

@@ -1,29 +1,26 @@
 package vmft.demo.commands;
 
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
-import picocli.CommandLine.ArgGroup;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 import vmft.cli.ExitStatus;
 import vmft.cli.Ranges;
 import vmft.cli.TlsOptions;
-import vmft.cluster.Cluster;
 import vmft.cluster.Pair;
+import vmft.core.VmftException;
 import vmft.demo.bank.DemoDiskCommand;
-import vmft.demo.harness.Relay;
 import vmft.demo.hosts.DemoBlackoutCommand;
 import vmft.demo.hosts.DemoShopCommand;
 import vmft.demo.kv.KvWorkload;
 import vmft.demo.linux.DemoDebianCommand;
 import vmft.demo.linux.DemoLinuxCommand;
 import vmft.demo.linux.DemoLinuxDiskCommand;
-import vmft.demo.scenario.Demo;
-import vmft.demo.scenario.Fault;
-import vmft.demo.scenario.RepeatedFaultOption;
-import vmft.demo.scenario.Scenario;
-import vmft.demo.scenario.SwitchCapture;
+import vmft.demo.scenario.FailoverDemo;
+import vmft.demo.scenario.Workload;
 
 /** {@code vmft demo}: clients of a key-value store keep working when its host fails. */
 @Command(
@@ -50,23 +47,17 @@ import vmft.demo.scenario.SwitchCapture;
       "Exit codes: 0 proved; 1 not proved; 2 wrong usage. Ctrl-C ends all processes."
     },
     mixinStandardHelpOptions = true)
-public final class DemoCommand extends Demo {
-  @ArgGroup(exclusive = true)
-  private Variant variant = new Variant();
+public final class DemoCommand extends FailoverDemo {
+
+  @Option(
+      names = "--by-hand",
+      description = "Print the commands to do the same by hand, in eight terminals.")
+  private boolean byHand;
 
   @Option(
       names = "--tmux",
       description = "With --by-hand: open the terminals in tmux (default inside tmux).")
   private boolean tmux;
-
-  @Option(
-      names = "--seconds",
-      paramLabel = "N",
-      defaultValue = "8",
-      description =
-          "Length of the traffic in seconds, 4 to 3600 (default ${DEFAULT-VALUE}); the failure"
-              + " comes about half-way.")
-  private int seconds;
 
   @Option(
       names = "--clients",
@@ -76,17 +67,21 @@ public final class DemoCommand extends Demo {
           "Number of clients, 1 to " + KvWorkload.MAX_CLIENTS + " (default ${DEFAULT-VALUE}).")
   private int clients;
 
-  private static final class Variant extends RepeatedFaultOption {
-    @Option(
-        names = "--by-hand",
-        description = "Print the commands to do the same by hand, in eight terminals.")
-    private boolean byHand;
+  @Spec private CommandSpec spec;
+
+  public DemoCommand() {
+    super(8, 3600, "nothing was lost");
   }
 
   @Override
   public Integer call() throws InterruptedException {
-    if (!variant.byHand) {
+    if (!byHand) {
       return super.call();
+    }
+    if (Stream.of("--kill", "--partition", "--freeze", "--hand-over", "--again", "--times")
+        .anyMatch(spec.commandLine().getParseResult()::hasMatchedOption)) {
+      throw VmftException.badInput(
+          "--by-hand leaves the failures to you; remove the other options");
     }
     if (tmux || System.getenv("TMUX") != null) {
       ByHand.openTerminals();
@@ -98,47 +93,27 @@ public final class DemoCommand extends Demo {
 
   @Override
   protected void checkOptions() {
-    Ranges.require("--again", variant.failures(), 0, 10_000);
-    Ranges.require("--seconds", seconds, 4, 3600);
+    super.checkOptions();
     Ranges.require("--clients", clients, 1, KvWorkload.MAX_CLIENTS);
   }
 
   @Override
-  protected Result run() throws IOException, InterruptedException {
-    Fault fault = variant.fault();
-    boolean repeated = variant.failures() > 0;
-    printStart("six");
-    try (Cluster cluster = new Cluster(folder())) {
-      cluster.startServices(!repeated);
-      boolean partitionable = fault == Fault.PARTITION;
-      try (Pair pair =
-              startPair(
-                  cluster,
-                  new Pair.Settings("kv", Relay.linksIf(partitionable), !repeated, List.of()),
-                  screen());
-          KvWorkload workload =
-              KvWorkload.attach(
-                  cluster.switchAddress().toSocketAddress(), TlsOptions.usual(), clients, seed())) {
-        workload.awaitGuest();
-        printProtected(
-            "primary and backup are in step; the guest kv answers at " + SwitchCapture.GUEST);
-        screen().heading(clients + " clients send random requests (seed " + seed() + ")");
-        if (repeated) {
-          Result result = runRepeatedFailover(variant.failures(), Duration.ZERO, pair, workload);
-          workload.save(folder().resolve("history.jsonl"));
-          return result;
-        }
-        Scenario.Timing timing = Scenario.Timing.of(seconds, seed());
-        Scenario.Result result = Scenario.run(fault, cluster, pair, workload, timing, screen());
-        workload.save(folder().resolve("history.jsonl"));
-        return explain(
-            result,
-            fault.outcome() + "; nothing was lost, and " + pause(result) + ".",
-            "./vmft trace stats " + pair.trace("primary"),
-            "./vmft trace dump " + pair.trace("backup") + " | less",
-            "./vmft check " + folder().resolve("history.jsonl"),
-            "ls " + folder() + "    # logs, consoles, and frames/port-N.pcap for Wireshark");
-      }
-    }
+  protected Workload connect(Run run) throws IOException, InterruptedException {
+    run.cluster().startServices(!failsAgain());
+    protect(run, "kv", List.of());
+    KvWorkload workload =
+        KvWorkload.attach(run.cluster().switchAddress(), TlsOptions.usual(), clients, run.seed());
+    run.screen().heading(clients + " clients send random requests to the guest kv");
+    return workload.savingTo(run.cluster().folder().resolve("history.jsonl"));
+  }
+
+  @Override
+  protected String[] nextSteps(Pair pair) {
+    return new String[] {
+      "./vmft trace stats " + pair.trace("primary"),
+      "./vmft trace dump " + pair.trace("backup") + " | less",
+      "./vmft check " + folder().resolve("history.jsonl"),
+      "ls " + folder() + "    # logs, consoles, and frames/port-N.pcap for Wireshark"
+    };
   }
 }

@@ -10,12 +10,12 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
-import vmft.demo.harness.Await;
-import vmft.demo.harness.HostGroup;
+import vmft.cluster.Await;
+import vmft.cluster.HostGroup;
 import vmft.demo.hosts.ShopConnection.Order;
 import vmft.demo.linux.GuestClient;
 import vmft.demo.scenario.ClientThreads;
-import vmft.picture.PictureData.Check;
+import vmft.demo.scenario.Proof;
 
 /**
  * The clients of {@code examples/shop}: one connection through each host, with a thread that keeps
@@ -68,12 +68,12 @@ final class Customers implements AutoCloseable {
   /** Waits until each client has placed so many more orders. Replaces and reports broken ones. */
   void awaitOrders(int count) throws IOException, InterruptedException {
     Map<String, Integer> wanted = new TreeMap<>();
-    clients.forEach((host, client) -> wanted.put(host, client.thread.answers() + count));
+    clients.forEach((host, client) -> wanted.put(host, client.thread.answers().count() + count));
     for (Map.Entry<String, Integer> goal : wanted.entrySet()) {
       String host = goal.getKey();
       ClientThreads thread = clients.get(host).thread;
       Await.until(
-          () -> thread.answers() >= goal.getValue() || !thread.broken().isEmpty(),
+          () -> thread.answers().count() >= goal.getValue() || !thread.broken().isEmpty(),
           HostGroup.PATIENCE,
           () -> "the shop did not confirm orders through " + host);
       if (!thread.broken().isEmpty()) {
@@ -84,13 +84,12 @@ final class Customers implements AutoCloseable {
     }
   }
 
-  /** The longest wait for a confirmation since the last call, among the connected clients. */
-  double takePauseMillis() {
-    double longest = 0;
-    for (Client client : clients.values()) {
-      longest = Math.max(longest, client.thread.takeDelays().waitMillis());
-    }
-    return longest;
+  /** The longest wait for a confirmation since a moment, among the connected clients. */
+  double pauseMillis(long sinceNanos) {
+    return clients.values().stream()
+        .mapToDouble(it -> it.thread.answers().delays(sinceNanos, Long.MAX_VALUE).waitMillis())
+        .max()
+        .orElse(0);
   }
 
   int confirmedOrders() {
@@ -98,7 +97,7 @@ final class Customers implements AutoCloseable {
   }
 
   /** Ends the clients, and compares their confirmations with the shop's list. */
-  List<Check> audit(String host) throws IOException, InterruptedException {
+  void audit(String host, Proof proof) throws IOException, InterruptedException {
     close();
     List<Order> stored;
     try (ShopConnection connection = open(host)) {
@@ -107,20 +106,17 @@ final class Customers implements AutoCloseable {
     Set<Order> lost = new HashSet<>(confirmed);
     stored.forEach(lost::remove);
     long storedItems = stored.stream().map(Order::item).distinct().count();
-    return List.of(
-        new Check(
-            !confirmed.isEmpty() && lost.isEmpty(),
-            "no confirmed order was lost",
-            "%d confirmed, %d of them in the database"
-                .formatted(confirmed.size(), confirmed.size() - lost.size())),
-        new Check(
-            storedItems == stored.size(),
-            "no order was stored twice",
-            "%d orders for %d different items".formatted(stored.size(), storedItems)),
-        new Check(
-            broken.isEmpty(),
-            "no connection through a surviving host broke",
-            broken.isEmpty() ? "every order got its answer" : String.join("; ", broken)));
+    proof.check(
+        !confirmed.isEmpty() && lost.isEmpty(),
+        "no confirmed order was lost",
+        "%d confirmed, %d of them in the database"
+            .formatted(confirmed.size(), confirmed.size() - lost.size()));
+    proof.check(
+        storedItems == stored.size(),
+        "no order was stored twice",
+        "%d orders for %d different items".formatted(stored.size(), storedItems));
+    proof.checkNo(
+        broken, "no connection through a surviving host broke", "every order got its answer");
   }
 
   @Override

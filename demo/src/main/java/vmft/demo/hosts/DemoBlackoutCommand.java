@@ -9,8 +9,7 @@ import picocli.CommandLine.Command;
 import vmft.channel.HostAndPort;
 import vmft.cli.JavaCommand;
 import vmft.cluster.Cluster;
-import vmft.demo.harness.Await;
-import vmft.demo.harness.HostGroup;
+import vmft.cluster.HostGroup;
 import vmft.demo.kv.KvWorkload;
 import vmft.demo.scenario.Demo;
 import vmft.demo.scenario.Proof;
@@ -48,16 +47,16 @@ public final class DemoBlackoutCommand extends Demo {
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-    screen().line("Starting six processes. Logs and the hosts' disks go to " + folder());
+
     try (HostGroup hosts = new HostGroup(folder(), HostGroup.Site.LOOPBACK)) {
       hosts.use(arguments -> JavaCommand.of(Cluster.SMALL_JVM, arguments));
       HostAndPort network = hosts.startSwitch();
       hosts.startAll().up("a", List.of("kv", "--durable", "--switch=" + network));
-      printProtected("the guest kv has its data only in memory; two hosts keep its log on disk");
-      try (KvWorkload clients =
-          KvWorkload.attach(network.toSocketAddress(), hosts.tls(), CLIENTS, seed())) {
-        clients.awaitGuest();
-        screen().heading("%d clients send random requests (seed %d)".formatted(CLIENTS, seed()));
+      screen()
+          .announceProtection(
+              "the guest kv has its data only in memory; two hosts keep its log on disk");
+      try (KvWorkload clients = KvWorkload.attach(network, hosts.tls(), CLIENTS, seed())) {
+        screen().heading(CLIENTS + " clients send random requests");
         return blackout(hosts, clients.patient(PATIENCE));
       }
     }
@@ -66,9 +65,7 @@ public final class DemoBlackoutCommand extends Demo {
   private Result blackout(HostGroup hosts, KvWorkload clients)
       throws IOException, InterruptedException {
     clients.start();
-    int answers = ANSWERS + new Random(seed()).nextInt(ANSWERS);
-    Await.until(
-        () -> clients.answered() >= answers, PATIENCE, () -> "the machine gave too few answers");
+    clients.awaitAnswers(ANSWERS + new Random(seed()).nextInt(ANSWERS), PATIENCE);
     Checkup machine = hosts.awaitProtection();
     List<Long> old =
         Stream.of(machine.holder(), machine.backup())
@@ -76,30 +73,32 @@ public final class DemoBlackoutCommand extends Demo {
             .toList();
     hosts.cutPower();
     boolean dead = old.stream().allMatch(pid -> ProcessHandle.of(pid).isEmpty());
-    printProgress(
-        "BLACKOUT after %d answers: all three hosts are killed".formatted(clients.answered()));
+    screen()
+        .progress(
+            "BLACKOUT after %d answers: all three hosts are killed", clients.answers().count());
     long start = System.nanoTime();
     hosts.boot(machine.machine().holder().host());
     hosts.boot(machine.machine().backup().orElseThrow().host());
-    printProgress("two of the hosts start again, and the clients keep asking");
+    screen().progress("two of the hosts start again, and the clients keep asking");
     clients.awaitGuest();
     double seconds = secondsSince(start);
-    int before = clients.answered();
-    printProgress(text("the machine answers after %.1f s", seconds));
+
+    screen().progress("the machine answers after %.1f s", seconds);
     hosts.awaitHolder("kv", "the machine got no backup", ReplicaStatus::isProtected);
-    Await.until(
-        () -> clients.answered() > before + CLIENTS, PATIENCE, () -> "the clients got no answers");
-    printProtected("it has a backup again");
+    clients.awaitAnswers(CLIENTS + 1, PATIENCE);
+    screen().announceProtection("it has a backup again");
     Proof proof = new Proof();
     proof.check(
         dead,
         "no replica outlived the blackout",
         "processes %d and %d are gone".formatted(old.get(0), old.get(1)));
-    clients.stop();
+
     clients.check(proof);
-    conclude(proof.checks(), "all hosts died at once, and the machine came back with its memory.");
-    printNextSteps(
-        "find %s -path '*/store-*/*'    # checkpoints and log of both hosts".formatted(folder()));
+    screen().conclude(proof, "all hosts died at once, and the machine came back with its memory.");
+    screen()
+        .nextSteps(
+            "find %s -path '*/store-*/*'    # checkpoints and log of both hosts"
+                .formatted(folder()));
     return new Results(proof.passed(), seconds, proof.checks());
   }
 }

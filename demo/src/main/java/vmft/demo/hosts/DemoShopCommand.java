@@ -7,13 +7,14 @@ import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
 import vmft.cluster.Programs;
 import vmft.core.Failure;
 import vmft.core.UserFolders;
 import vmft.core.VmftException;
-import vmft.demo.harness.HostGroup;
 import vmft.demo.scenario.Demo;
+import vmft.demo.scenario.Proof;
 import vmft.fleet.MachineRecord;
 import vmft.json.Json;
 import vmft.picture.PictureData.Check;
@@ -97,7 +98,7 @@ public final class DemoShopCommand extends Demo {
     if (!hasImages()) {
       buildImages();
     }
-    screen().line("Starting the hosts a, b and c. Their disks and logs go to " + folder());
+
     try (HostGroup hosts = new HostGroup(folder(), HostGroup.Site.LAB_WITH_DISKS);
         Customers customers = new Customers()) {
       hosts.startAll();
@@ -105,7 +106,9 @@ public final class DemoShopCommand extends Demo {
       for (String host : HostGroup.NAMES) {
         customers.connect(host);
       }
-      printProtected(text("after %.0f s; clients order through a, b and c", secondsToStart));
+      screen()
+          .announceProtection(
+              text("after %.0f s; clients order through a, b and c", secondsToStart));
       customers.awaitOrders(ORDERS_BETWEEN_CUTS);
 
       screen().heading("Each host loses power");
@@ -113,10 +116,11 @@ public final class DemoShopCommand extends Demo {
       screen().heading("All hosts lose power at once");
       Blackout blackout = cutAll(hosts, customers);
 
-      List<Check> checks = customers.audit("a");
+      Proof proof = new Proof();
+      customers.audit("a", proof);
       int orders = customers.confirmedOrders();
-      boolean proved = conclude(checks, summary(orders, cuts, blackout));
-      return new Results(proved, secondsToStart, cuts, blackout, orders, checks);
+      boolean proved = screen().conclude(proof, summary(orders, cuts, blackout));
+      return new Results(proved, secondsToStart, cuts, blackout, orders, proof.checks());
     }
   }
 
@@ -133,7 +137,7 @@ public final class DemoShopCommand extends Demo {
     screen().line("Building the images postgres and python in " + images + " (a few minutes)");
     List<String> command = List.of(example.resolve("build-images").toString(), images.toString());
     try {
-      Programs.run(command);
+      Programs.output(new ProcessBuilder(command));
     } catch (IOException e) {
       throw new VmftException(
           Failure.MISSING,
@@ -153,7 +157,7 @@ public final class DemoShopCommand extends Demo {
     Path cache = UserFolders.cache(System.getenv()).toAbsolutePath().getParent();
     up.environment().put("XDG_CACHE_HOME", cache.toString());
     long start = System.nanoTime();
-    Programs.output(up).lines().forEach(this::printProgress);
+    Programs.output(up).lines().forEach(line -> screen().progress("%s", line));
     return secondsSince(start);
   }
 
@@ -176,7 +180,7 @@ public final class DemoShopCommand extends Demo {
 
   private Cut cutOne(HostGroup hosts, Customers customers, String host, String role)
       throws IOException, InterruptedException {
-    var unusedPause = customers.takePauseMillis();
+
     long start = System.nanoTime();
     hosts.cutPower(host);
     customers.disconnect(host);
@@ -185,11 +189,11 @@ public final class DemoShopCommand extends Demo {
     hosts.awaitProtection();
     double seconds = secondsSince(start);
     customers.awaitOrders(1); // an order that still waits belongs to this pause
-    Cut cut = new Cut(host, role, customers.takePauseMillis(), seconds);
-    printProgress(
-        text(
+    Cut cut = new Cut(host, role, customers.pauseMillis(start), seconds);
+    screen()
+        .progress(
             "%s (%s): clients wait at most %.2f s; protected again after %.0f s; %d orders so far",
-            host, role, cut.pauseMillis / 1e3, seconds, customers.confirmedOrders()));
+            host, role, cut.pauseMillis / 1e3, seconds, customers.confirmedOrders());
     return cut;
   }
 
@@ -200,7 +204,7 @@ public final class DemoShopCommand extends Demo {
     for (String host : HostGroup.NAMES) {
       customers.disconnect(host);
     }
-    printProgress("a, b and c are off after " + customers.confirmedOrders() + " orders");
+    screen().progress("a, b and c are off after %d orders", customers.confirmedOrders());
     long start = System.nanoTime();
     for (String host : HostGroup.NAMES) {
       hosts.boot(host);
@@ -211,10 +215,10 @@ public final class DemoShopCommand extends Demo {
     double secondsToAnswer = secondsSince(start);
     hosts.awaitProtection();
     Blackout blackout = new Blackout(secondsToAnswer, secondsSince(start));
-    printProgress(
-        text(
+    screen()
+        .progress(
             "the power returns: the shop takes orders after %.0f s, and is protected after %.0f s",
-            blackout.secondsToAnswer, blackout.secondsToProtection));
+            blackout.secondsToAnswer, blackout.secondsToProtection);
     customers.awaitOrders(ORDERS_DURING_OUTAGE);
     return blackout;
   }

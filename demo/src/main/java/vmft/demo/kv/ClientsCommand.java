@@ -1,8 +1,9 @@
 package vmft.demo.kv;
 
+import static vmft.demo.scenario.Demo.text;
+
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -69,8 +70,7 @@ public final class ClientsCommand implements Callable<Integer> {
     Ranges.require("--clients", clients, 1, KvWorkload.MAX_CLIENTS);
     long chosenSeed = seed == null ? ThreadLocalRandom.current().nextInt(1_000_000) : seed;
     try (KvWorkload workload =
-        KvWorkload.attach(switchAddress.toSocketAddress(), tls.settings(), clients, chosenSeed)) {
-      workload.awaitGuest();
+        KvWorkload.attach(switchAddress, tls.settings(), clients, chosenSeed)) {
       Screen screen = Screen.stdout();
       workload.start();
       for (int second = 1; second <= seconds; second++) {
@@ -78,10 +78,9 @@ public final class ClientsCommand implements Callable<Integer> {
         TimeUnit.SECONDS.sleep(1);
         screen.status(line(second, before, workload));
       }
-      workload.stop();
+
       Proof proof = new Proof();
-      workload.check(proof);
-      save(workload);
+      workload.savingTo(history).check(proof);
       proof.checks().forEach(screen::check);
       return (proof.passed() ? ExitStatus.OK : ExitStatus.FAILED).code();
     } catch (IOException | ClusterException e) {
@@ -91,30 +90,10 @@ public final class ClientsCommand implements Callable<Integer> {
 
   private static String line(int second, int answersBefore, KvWorkload workload) {
     int answers = workload.answers().count() - answersBefore;
-    long now = System.nanoTime();
-    String pause =
-        answers == 0
-            ? "no answers"
-            : String.format(
-                Locale.ROOT,
-                "longest pause %4.0f ms",
-                workload.answers().longestPauseMillis(now - TimeUnit.SECONDS.toNanos(1), now));
+    double millis = workload.answers().longestPauseMillis(System.nanoTime() - 1_000_000_000);
+    String pause = answers == 0 ? "no answers" : text("longest pause %4.0f ms", millis);
     int retries = workload.history().retries();
     return "%4d s  %4d requests/s  %s  %d retries so far"
         .formatted(second, answers, pause, retries);
-  }
-
-  private void save(KvWorkload workload) {
-    if (history == null) {
-      return;
-    }
-    try {
-      workload.save(history);
-    } catch (IOException e) {
-      throw new VmftException(
-          Failure.BAD_INPUT,
-          "Cannot write the history to %s: %s".formatted(history, e.getMessage()),
-          e);
-    }
   }
 }

@@ -10,6 +10,7 @@ import vmft.check.Operation.Answer;
 import vmft.check.Operation.Answer.Status;
 import vmft.check.Operation.Request;
 import vmft.check.Operation.Request.Kind;
+import vmft.demo.scenario.ClientThreads;
 import vmft.demo.scenario.UdpRequest;
 import vmft.net.host.HostStack;
 import vmft.net.host.UdpSocket;
@@ -19,7 +20,7 @@ import vmft.packet.Ipv4Address;
  * A client of the key-value guest, whose protocol is in guest-images/kv/PROTOCOL.md. It retries a
  * request until it is answered, and records every operation. Thread-safe; one request at a time.
  */
-public final class KvClient implements AutoCloseable {
+public final class KvClient implements ClientThreads.Connection {
   static final int PORT = 7000;
 
   /** Short enough to notice a takeover at once, long enough to cause no load. */

@@ -2,7 +2,6 @@ package vmft.demo.kv;
 
 import java.io.IOException;
 import java.io.Writer;
-import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -11,15 +10,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
+import vmft.channel.HostAndPort;
 import vmft.check.History;
 import vmft.check.HistoryChecker;
 import vmft.check.HistoryFile;
 import vmft.check.Operation;
 import vmft.check.Operation.Answer;
 import vmft.check.Operation.Request;
+import vmft.cluster.Await;
 import vmft.cluster.ClusterException;
-import vmft.demo.harness.Await;
+import vmft.core.VmftException;
 import vmft.demo.scenario.AnswerTimes;
+import vmft.demo.scenario.ClientHost;
 import vmft.demo.scenario.ClientThreads;
 import vmft.demo.scenario.Incident;
 import vmft.demo.scenario.LiveView;
@@ -27,19 +29,14 @@ import vmft.demo.scenario.Proof;
 import vmft.demo.scenario.SwitchCapture;
 import vmft.demo.scenario.Workload;
 import vmft.net.host.HostStack;
-import vmft.net.netty.AttachedHost;
-import vmft.packet.Ipv4Address;
-import vmft.packet.MacAddress;
 import vmft.tls.TlsSettings;
 
 /** Clients that send random requests to the key-value guest, each from its own network address. */
-public final class KvWorkload implements Workload {
+public final class KvWorkload extends Workload {
   /** More clients would not fit into a table of the guest, see {@link RequestMix}. */
   public static final int MAX_CLIENTS = 29;
 
-  private static final long FIRST_MAC = 0x02_00_00_00_01_00L;
   private static final int FIRST_HOST_NUMBER = 100;
-  private static final Duration ATTACH_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration BOOT_TIMEOUT = Duration.ofMinutes(2);
 
   /** The round trip of the ping, and the one of its log entry. */
@@ -47,62 +44,46 @@ public final class KvWorkload implements Workload {
 
   private static final int KEYS = 24;
   private static final int REQUESTS_PER_SECOND = 100;
-
-  private final List<AttachedHost> attached = new ArrayList<>();
-  private final List<HostStack> hosts = new ArrayList<>();
-  private final List<KvClient> clients = new ArrayList<>();
-  private final ClientThreads threads = new ClientThreads();
+  private final List<ClientHost> hosts = new ArrayList<>();
   private final History history = new History();
-  private final AnswerTimes answers = new AnswerTimes();
   private final long seed;
   private Duration timeout = KvClient.TIMEOUT;
+  private Path historyFile;
 
   private KvWorkload(long seed) {
     this.seed = seed;
   }
 
   /**
-   * Attaches clients to a switch.
+   * Attaches clients to a switch, and waits for the guest.
    *
    * @throws IOException if there is no switch; the message is for the user
    */
-  public static KvWorkload attach(
-      InetSocketAddress switchAddress, TlsSettings tls, int clients, long seed)
+  public static KvWorkload attach(HostAndPort network, TlsSettings tls, int clients, long seed)
       throws IOException, InterruptedException {
     KvWorkload workload = new KvWorkload(seed);
     try {
       for (int number = 0; number < clients; number++) {
-        MacAddress mac = new MacAddress(FIRST_MAC + number);
-        Ipv4Address address = Ipv4Address.parse("10.0.2." + (FIRST_HOST_NUMBER + number));
-        AttachedHost host = AttachedHost.attach(switchAddress, tls, mac, address, ATTACH_TIMEOUT);
-        workload.attached.add(host);
-        workload.hosts.add(host.stack());
+        workload.hosts.add(
+            workload.threads.keep(ClientHost.attach(network, tls, FIRST_HOST_NUMBER + number)));
       }
+      workload.awaitGuest();
       return workload;
-    } catch (IOException e) {
+    } catch (IOException | ClusterException e) {
       workload.close();
       throw e;
     }
   }
 
-  /**
-   * Waits until the guest answers a ping.
-   *
-   * @throws ClusterException after two minutes
-   */
   public void awaitGuest() throws InterruptedException {
-    Await.until(
-        () -> hosts.get(0).ping(SwitchCapture.GUEST, PING_TIMEOUT).isPresent(),
-        BOOT_TIMEOUT,
-        () -> "the guest did not answer a ping to " + SwitchCapture.GUEST);
+    hosts.get(0).awaitGuest(PING_TIMEOUT);
   }
 
   /** Starts the clients, and waits until the machine has something to lose. */
   public void start() throws InterruptedException {
     for (int number = 0; number < hosts.size(); number++) {
-      KvClient client = client(hosts.get(number));
-      clients.add(client);
-      run(threads, client, new RequestMix(seed, number, KEYS), REQUESTS_PER_SECOND, answers);
+      RequestMix mix = new RequestMix(seed, number, KEYS);
+      run(threads, client(number), mix, REQUESTS_PER_SECOND, answers());
     }
     Await.until(
         () -> !Keepsakes.tokens(history).isEmpty(),
@@ -121,20 +102,23 @@ public final class KvWorkload implements Workload {
         });
   }
 
-  private KvClient client(HostStack host) {
+  private KvClient client(int number) {
     long id = ThreadLocalRandom.current().nextLong();
-    return new KvClient(host, SwitchCapture.GUEST, id, KvClient.RETRY_AFTER, timeout, history);
+    HostStack host = hosts.get(number).stack();
+    return threads.keep(
+        new KvClient(host, SwitchCapture.GUEST, id, KvClient.RETRY_AFTER, timeout, history));
+  }
+
+  /** Lets {@link #check} write the history for {@code vmft check}; null for no file. */
+  public KvWorkload savingTo(Path file) {
+    historyFile = file;
+    return this;
   }
 
   /** Lets the clients repeat a request for so long; before they start. */
   public KvWorkload patient(Duration time) {
     timeout = time;
     return this;
-  }
-
-  /** Requests that have ended. */
-  public int answered() {
-    return threads.answers();
   }
 
   @Override
@@ -149,23 +133,20 @@ public final class KvWorkload implements Workload {
 
   @Override
   public void finish(Incident incident, Proof proof) throws InterruptedException {
-    stop();
     check(proof);
   }
 
-  /** Checks all answers, and that the machine still has every keepsake. */
+  /** Stops the clients. Checks all answers, and that the machine still has every keepsake. */
   public void check(Proof proof) throws InterruptedException {
-    Keepsakes keepsakes;
-    try (KvClient client = client(hosts.get(0))) {
-      keepsakes = Keepsakes.check(history, client);
+    stop();
+    Keepsakes keepsakes = Keepsakes.check(history, client(0));
+    if (historyFile != null) {
+      save();
     }
-    List<HistoryChecker.Finding> findings = HistoryChecker.check(history);
-    proof.check(
-        findings.isEmpty(),
+    proof.checkNo(
+        HistoryChecker.check(history),
         "one machine could have given all the answers (linearizable)",
-        findings.isEmpty()
-            ? "%d requests, %d retries".formatted(history.size(), history.retries())
-            : findings.get(0).toString());
+        "%d requests, %d retries".formatted(history.size(), history.retries()));
     proof.check(
         history.unanswered() == 0 && history.size() > 0,
         "every request was answered",
@@ -209,20 +190,17 @@ public final class KvWorkload implements Workload {
     }
   }
 
-  /** Writes the history for {@code vmft check}. */
-  public void save(Path file) throws IOException {
-    try (Writer out = Files.newBufferedWriter(file)) {
+  private void save() {
+    try (Writer out = Files.newBufferedWriter(historyFile)) {
       HistoryFile.write(history, out);
+    } catch (IOException e) {
+      throw VmftException.badInput(
+          "Cannot write the history to %s: %s", historyFile, e.getMessage());
     }
   }
 
   public History history() {
     return history;
-  }
-
-  @Override
-  public AnswerTimes answers() {
-    return answers;
   }
 
   @Override
@@ -237,12 +215,5 @@ public final class KvWorkload implements Workload {
         "operations", history.size(),
         "retries", history.retries(),
         "unanswered", history.unanswered());
-  }
-
-  @Override
-  public void close() {
-    threads.close();
-    clients.forEach(KvClient::close);
-    attached.forEach(AttachedHost::close);
   }
 }

@@ -6,7 +6,7 @@ import java.util.Random;
 import vmft.demo.scenario.Proof;
 
 /** Transfers money between accounts in PostgreSQL, one transaction after the other. */
-public final class Banker implements AutoCloseable {
+final class Banker {
   private static final int ACCOUNTS = 100;
   private static final int FIRST_BALANCE = 1_000;
 
@@ -16,14 +16,14 @@ public final class Banker implements AutoCloseable {
   private int sent;
   private int committed;
 
-  public Banker(PostgresClient postgres, int number, long seed) {
+  Banker(PostgresClient postgres, int number, long seed) {
     this.postgres = postgres;
     this.number = number;
     this.random = new Random(seed + number);
   }
 
   /** Creates the accounts, and a journal of all transfers. */
-  public static void createAccounts(PostgresClient postgres) throws IOException {
+  static void createAccounts(PostgresClient postgres) throws IOException {
     postgres.query(
         """
         create table accounts (id int primary key, balance int not null);
@@ -35,7 +35,7 @@ public final class Banker implements AutoCloseable {
   }
 
   /** Bankers lock accounts in the same order, so they never wait for each other in a circle. */
-  public void request() throws IOException {
+  void request() throws IOException {
     int low = 1 + random.nextInt(ACCOUNTS - 1);
     int high = low + 1 + random.nextInt(ACCOUNTS - low);
     int amount = random.nextInt(201) - 100;
@@ -53,8 +53,7 @@ public final class Banker implements AutoCloseable {
   }
 
   /** Compares the database with what bankers were told. They must have stopped. */
-  public static void audit(PostgresClient postgres, List<Banker> bankers, Proof proof)
-      throws IOException {
+  static void audit(PostgresClient postgres, List<Banker> bankers, Proof proof) throws IOException {
     int committed = 0;
     int found = 0;
     for (Banker banker : bankers) {
@@ -93,10 +92,5 @@ public final class Banker implements AutoCloseable {
 
   private static int number(PostgresClient postgres, String query) throws IOException {
     return Integer.parseInt(postgres.query(query).get(0));
-  }
-
-  @Override
-  public void close() {
-    postgres.close();
   }
 }

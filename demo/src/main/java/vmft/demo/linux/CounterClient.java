@@ -13,14 +13,17 @@ import java.util.OptionalLong;
  * {@code counter}, which answers every line with the number of lines so far.
  */
 final class CounterClient extends GuestConnection {
+  static final int REDIS_PORT = 6379;
+  static final int BUSYBOX_PORT = 7001;
+
   /** Much longer than any failover. */
   static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  private final LinuxServer server;
+  private final boolean isRedis;
 
-  CounterClient(LinuxServer server, InetSocketAddress address) throws IOException {
+  CounterClient(boolean isRedis, InetSocketAddress address) throws IOException {
     super(address, TIMEOUT);
-    this.server = server;
+    this.isRedis = isRedis;
   }
 
   /** Increments the counter several times in one write; returns its value after each. */
@@ -45,7 +48,7 @@ final class CounterClient extends GuestConnection {
 
   /** The server's number for this connection, if it has one. */
   OptionalLong id() throws IOException {
-    if (server != LinuxServer.REDIS) {
+    if (!isRedis) {
       return OptionalLong.empty();
     }
     send("CLIENT ID\n");
@@ -54,7 +57,7 @@ final class CounterClient extends GuestConnection {
 
   /** The guest's clock in microseconds since 1970, if the server tells it. */
   OptionalLong clockMicros() throws IOException {
-    if (server != LinuxServer.REDIS) {
+    if (!isRedis) {
       return OptionalLong.empty();
     }
     send("TIME\n");

@@ -1,18 +1,17 @@
 package vmft.demo.linux;
 
+import static vmft.demo.scenario.Demo.text;
+
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
-import vmft.demo.harness.ConsoleProcess;
+import vmft.cluster.ConsoleProcess;
 import vmft.demo.linux.LinuxProof.ClockSample;
-import vmft.demo.scenario.AnswerTimes;
-import vmft.demo.scenario.ClientThreads;
 import vmft.demo.scenario.Incident;
 import vmft.demo.scenario.LiveView;
 import vmft.demo.scenario.Proof;
@@ -23,7 +22,7 @@ import vmft.demo.scenario.Workload;
  * A client that increments a counter over one TCP connection, and a shell at the console. The
  * client's thread owns the lists of values and clock readings until it has ended.
  */
-final class CounterWorkload implements Workload {
+final class CounterWorkload extends Workload {
   /** Increments in one write, so that a fault can hit several. */
   private static final int MAX_PIPELINED = 8;
 
@@ -36,8 +35,6 @@ final class CounterWorkload implements Workload {
   private final int serverPort;
   private final ShellProbe shell;
   private final Random random;
-  private final ClientThreads threads = new ClientThreads();
-  private final AnswerTimes answers = new AnswerTimes();
 
   private final long connectedNanos;
   private final OptionalLong before;
@@ -49,22 +46,21 @@ final class CounterWorkload implements Workload {
   /**
    * Connects, and retries until the server answers for the first time. Later it never reconnects.
    *
+   * @param serverPort in the guest
    * @param captures of the switch
    * @param seed of how many increments travel together
    */
   CounterWorkload(
-      LinuxServer server,
-      InetSocketAddress address,
-      ConsoleProcess console,
-      Path captures,
-      long seed)
+      int serverPort, InetSocketAddress address, ConsoleProcess console, Path captures, long seed)
       throws IOException, InterruptedException {
     this.captures = captures;
-    this.serverPort = server.port;
+    this.serverPort = serverPort;
     this.random = new Random(seed);
-    this.shell = new ShellProbe(console);
+    this.shell = threads.keep(new ShellProbe(console));
+    boolean isRedis = serverPort == CounterClient.REDIS_PORT;
     this.client =
-        GuestClient.connect(LinuxBoot.SERVER_START, () -> new CounterClient(server, address));
+        threads.keep(
+            GuestClient.connect(LinuxBoot.SERVER_START, () -> new CounterClient(isRedis, address)));
     this.before = client.id();
     this.firstValue = client.increment(1).get(0);
     this.connectedNanos = System.nanoTime();
@@ -82,7 +78,7 @@ final class CounterWorkload implements Workload {
     }
     for (long value : client.increment(1 + random.nextInt(MAX_PIPELINED))) {
       values.add(value);
-      answers.add(System.nanoTime());
+      answers().add(System.nanoTime());
     }
     TimeUnit.MILLISECONDS.sleep(1); // Leaves a small computer time for the machine itself.
   }
@@ -109,55 +105,28 @@ final class CounterWorkload implements Workload {
         broken = e.toString();
       }
     }
-    long endNanos = System.nanoTime();
-    boolean shellAnswers = shell.askNow().isPresent();
+    long end = incident.toMicros(System.nanoTime());
     proof.add(
-        LinuxProof.sameConnection(answers.count(), client.localPort(), broken, before, after));
+        LinuxProof.sameConnection(answers().count(), client.localPort(), broken, before, after));
     proof.add(LinuxProof.counter(firstValue, values, stored));
+    long begin = incident.toMicros(connectedNanos);
     proof.add(
         LinuxProof.packets(
-            TcpCapture.of(
-                SwitchCapture.forwarded(
-                    captures, incident.toMicros(connectedNanos), incident.toMicros(endNanos)),
-                serverPort)));
+            TcpCapture.of(SwitchCapture.forwarded(captures, begin, end), serverPort)));
     long fault = incident.atNanos();
     long live = incident.liveAtNanos();
     if (!clock.isEmpty()) { // The busybox server does not tell the time; the shell does.
       proof.add(LinuxProof.clock("clock", clock, fault, live));
     }
-    List<ShellProbe.Sample> samples = shell.samples();
-    List<ClockSample> uptime = samples.stream().map(ShellProbe.Sample::uptime).toList();
+    proof.add(shell.check("the shell at the console survived", live));
+    List<ClockSample> uptime = shell.samples().stream().map(ShellProbe.Sample::uptime).toList();
     proof.add(LinuxProof.clock("uptime", uptime, fault, live));
-    proof.add(
-        LinuxProof.shell(
-            "the shell at the console survived",
-            shellAnswers ? samples : List.of(),
-            shell.kept(),
-            live));
-  }
-
-  @Override
-  public AnswerTimes answers() {
-    return answers;
-  }
-
-  @Override
-  public String unit() {
-    return "answers";
   }
 
   @Override
   public String status() {
     List<ShellProbe.Sample> samples = shell.samples();
     double uptime = samples.get(samples.size() - 1).uptimeMillis() / 1e3;
-    return String.format(Locale.ROOT, ", up %.0f s", uptime)
-        + (threads.broken().isEmpty() ? "" : ", CONNECTION BROKEN");
-  }
-
-  @Override
-  public void close() {
-    threads.close();
-    client.close();
-    shell.close();
+    return text(", up %.0f s", uptime) + (threads.broken().isEmpty() ? "" : ", CONNECTION BROKEN");
   }
 }

@@ -1,15 +1,17 @@
 package vmft.demo.linux;
 
+import static vmft.demo.scenario.Demo.text;
+
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.regex.Pattern;
-import vmft.demo.harness.ConsoleProcess;
+import vmft.cluster.Await;
+import vmft.cluster.ConsoleProcess;
 import vmft.demo.scenario.AnswerTimes;
 import vmft.demo.scenario.ClientThreads;
 import vmft.demo.scenario.Incident;
@@ -22,7 +24,7 @@ import vmft.demo.scenario.Workload;
  * Each keeps its connection. Afterwards the guest audits the bank, checks the database's files and
  * powers off.
  */
-final class DebianWorkload implements Workload {
+final class DebianWorkload extends Workload {
   private static final int BANKERS = 4;
   private static final int TRANSFERS_PER_SECOND = 25;
   private static final int READERS = 2;
@@ -38,8 +40,6 @@ final class DebianWorkload implements Workload {
   private final ConsoleProcess terminal;
   private final Ext4Image disk;
   private final ShellProbe shell;
-  private final ClientThreads threads = new ClientThreads();
-  private final AnswerTimes answers = new AnswerTimes();
   private final List<Banker> bankers = new ArrayList<>();
   private final List<PageReader> readers = new ArrayList<>();
 
@@ -48,38 +48,30 @@ final class DebianWorkload implements Workload {
 
   private Map<String, Number> figures = Map.of();
 
-  /** Retries until the guest's servers answer. */
-  static void awaitServers(DemoDebianCommand.Ports ports) throws InterruptedException {
-    GuestClient.connect(
-            LinuxBoot.SERVER_START,
-            () -> new PostgresClient(ports.postgres().toSocketAddress(), ANSWER_TIMEOUT))
-        .close();
-    GuestClient.connect(
-            LinuxBoot.SERVER_START,
-            () -> new PageReader(ports.nginx().toSocketAddress(), ANSWER_TIMEOUT))
-        .close();
-  }
-
-  /**
-   * Connects all clients; the guest's servers must be ready.
-   *
-   * @param terminal an ssh session with a shell
-   * @param disk of the guest
-   */
-  DebianWorkload(DemoDebianCommand.Ports ports, ConsoleProcess terminal, Ext4Image disk, long seed)
+  /** Connects all clients, and retries until the guest's servers answer. */
+  DebianWorkload(Debian debian, InetSocketAddress postgres, InetSocketAddress nginx, long seed)
       throws IOException, InterruptedException {
-    this.terminal = terminal;
-    this.disk = disk;
     for (int number = 0; number < BANKERS; number++) {
-      PostgresClient client =
-          new PostgresClient(ports.postgres().toSocketAddress(), ANSWER_TIMEOUT);
-      bankers.add(new Banker(client, number, seed));
+      bankers.add(
+          new Banker(connect(() -> new PostgresClient(postgres, ANSWER_TIMEOUT)), number, seed));
     }
     Banker.createAccounts(bankers.get(0).postgres());
     for (int number = 0; number < READERS; number++) {
-      readers.add(new PageReader(ports.nginx().toSocketAddress(), ANSWER_TIMEOUT));
+      readers.add(connect(() -> new PageReader(nginx, ANSWER_TIMEOUT)));
     }
-    this.shell = new ShellProbe(terminal);
+    disk = debian.disk();
+    terminal = debian.openShell();
+    shell = threads.keep(new ShellProbe(terminal));
+  }
+
+  private <T extends GuestClient> T connect(Await.Attempt<T> connector)
+      throws InterruptedException {
+    return threads.keep(GuestClient.connect(LinuxBoot.SERVER_START, connector));
+  }
+
+  @Override
+  public AnswerTimes answers() {
+    return threads.answers();
   }
 
   @Override
@@ -96,7 +88,6 @@ final class DebianWorkload implements Workload {
         () -> {
           client.request();
           own.add(System.nanoTime());
-          answers.add(System.nanoTime());
         });
   }
 
@@ -104,14 +95,7 @@ final class DebianWorkload implements Workload {
   public void finish(Incident incident, Proof proof) throws IOException, InterruptedException {
     threads.stop(ANSWER_TIMEOUT);
     checkConnections(incident, proof);
-    boolean shellAnswers = shell.askNow().isPresent();
-    shell.close();
-    proof.add(
-        LinuxProof.shell(
-            "the ssh session survived",
-            shellAnswers ? shell.samples() : List.of(),
-            shell.kept(),
-            incident.liveAtNanos()));
+    proof.add(shell.check("the ssh session survived", incident.liveAtNanos()));
     Banker.audit(bankers.get(0).postgres(), bankers, proof);
     Optional<String> files =
         terminal.ask(CHECK_FILES, Pattern.compile("^amcheck=(.*)"), CHECK_TIMEOUT);
@@ -120,60 +104,32 @@ final class DebianWorkload implements Workload {
         "pg_amcheck finds no damage in tables and indexes",
         "exit code " + files.orElse("missing: no answer"));
     terminal.type("systemctl poweroff");
-    OptionalInt exit = incident.survivor().awaitExit(CHECK_TIMEOUT);
-    proof.check(
-        exit.equals(OptionalInt.of(0)),
-        "Debian shut down",
-        exit.isPresent() ? "exit code " + exit.getAsInt() : "it still runs");
+    proof.checkExit(incident.survivor(), CHECK_TIMEOUT, "Debian shut down");
     Ext4Image.Condition condition = disk.check();
     proof.check(condition.clean(), "the file system is clean", condition.summary());
   }
 
   private void checkConnections(Incident incident, Proof proof) {
-    String broken = threads.broken();
+
     double pause =
         answersByClient.stream()
-            .mapToDouble(it -> it.longestPauseMillis(Long.MIN_VALUE, Long.MAX_VALUE))
+            .mapToDouble(it -> it.longestPauseMillis(Long.MIN_VALUE))
             .max()
             .orElse(0);
-    long after = answers.countSince(incident.liveAtNanos());
+    long after = answers().since(incident.liveAtNanos()).count();
     figures =
         Map.of(
             "longestPauseOfAnyClientMillis", pause,
-            "answersBefore", answers.count() - after,
+            "answersBefore", answers().count() - after,
             "answersAfter", after);
-    proof.check(
-        broken.isEmpty(),
+    proof.checkNo(
+        threads.broken(),
         "every connection to PostgreSQL and nginx survived",
-        broken.isEmpty()
-            ? String.format(
-                Locale.ROOT,
-                "%d connections; longest pause of one client %.0f ms",
-                answersByClient.size(),
-                pause)
-            : broken);
-  }
-
-  @Override
-  public AnswerTimes answers() {
-    return answers;
-  }
-
-  @Override
-  public String unit() {
-    return "answers";
+        text("%d connections; longest pause of one client %.0f ms", answersByClient.size(), pause));
   }
 
   @Override
   public Map<String, Number> figures() {
     return figures;
-  }
-
-  @Override
-  public void close() {
-    threads.close();
-    bankers.forEach(Banker::close);
-    readers.forEach(PageReader::close);
-    shell.close();
   }
 }

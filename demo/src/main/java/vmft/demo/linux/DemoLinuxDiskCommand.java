@@ -1,22 +1,17 @@
 package vmft.demo.linux;
 
 import java.io.IOException;
-import java.nio.file.Files;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
-import vmft.channel.HostAndPort;
 import vmft.cli.Ranges;
-import vmft.cluster.Cluster;
+import vmft.cluster.ConsoleProcess;
 import vmft.cluster.DiskServer;
 import vmft.cluster.Pair;
-import vmft.demo.harness.ConsoleProcess;
-import vmft.demo.harness.Relay;
-import vmft.demo.scenario.RepeatableDemo;
-import vmft.demo.scenario.Scenario;
-import vmft.demo.scenario.Screen;
-import vmft.setup.GuestFolder;
+import vmft.demo.scenario.FailoverDemo;
+import vmft.demo.scenario.Workload;
 
 /** {@code vmft demo linux-disk}: an ext4 file system survives the loss of its host. */
 @Command(
@@ -34,7 +29,7 @@ import vmft.setup.GuestFolder;
           + " processes."
     },
     mixinStandardHelpOptions = true)
-public final class DemoLinuxDiskCommand extends RepeatableDemo {
+public final class DemoLinuxDiskCommand extends FailoverDemo {
   private static final int DISK_MIB = 64;
 
   /** Of the guest's service {@code records}. */
@@ -58,7 +53,7 @@ public final class DemoLinuxDiskCommand extends RepeatableDemo {
   private Path guest;
 
   public DemoLinuxDiskCommand() {
-    super(10);
+    super(10, 3600, "every acknowledged record is on the disk, the file system is clean");
   }
 
   @Override
@@ -71,56 +66,34 @@ public final class DemoLinuxDiskCommand extends RepeatableDemo {
   }
 
   @Override
-  protected Result run() throws IOException, InterruptedException {
-    Path disk = folder().resolve("disk.img");
-    return runAll(
-        "records",
-        "every acknowledged record is on the disk, and the file system is clean.",
-        "e2fsck -fn " + disk,
-        "debugfs -R 'ls -l /' " + disk,
-        "less " + folder().resolve("backup.console") + "    # the console since the takeover");
-  }
-
-  @Override
-  protected Scenario.Result run(Path folder, long seed, Screen screen)
-      throws IOException, InterruptedException {
-    try (Cluster cluster = new Cluster(folder)) {
-      Path image = folder.resolve("disk.img");
-      createDisk(image);
-      HostAndPort published = cluster.publish(SERVER_PORT);
-      cluster.startServices(true);
-      DiskServer disk = cluster.startDiskServer("disk", image);
-      disk.awaitReady();
-      try (Pair pair = startPair(cluster, pairSettings(disk), screen);
-          ConsoleProcess console = ConsoleProcess.attach(cluster, pair)) {
-        screen.line("  primary and backup are in step; Linux boots on both");
-        LinuxBoot.await(console, pair, screen);
-        RecordWorkload.Settings settings =
-            new RecordWorkload.Settings(folder, root ? "/data" : "", seed, diskAway);
-        try (RecordWorkload workload =
-            new RecordWorkload(pair, disk, console, published.toSocketAddress(), settings)) {
-          screen.heading(
-              "%d clients store records, each over one TCP connection (seed %d)"
-                  .formatted(RecordWorkload.CLIENTS, seed));
-          return runScenario(cluster, pair, workload, seed, screen);
-        }
-      }
-    }
-  }
-
-  private void createDisk(Path image) throws IOException, InterruptedException {
+  protected Workload connect(Run run) throws IOException, InterruptedException {
+    Path image = run.cluster().folder().resolve("disk.img");
     if (root) {
-      Path files = Files.createDirectory(Path.of(image + ".tree"));
-      Ext4Image.createFrom(image, DISK_MIB, guest.resolve("initramfs.cpio"), files);
+      Ext4Image.createFrom(image, DISK_MIB, guest.resolve("initramfs.cpio"));
     } else {
       Ext4Image.create(image, DISK_MIB);
     }
+    InetSocketAddress published = run.cluster().publish(SERVER_PORT).toSocketAddress();
+    run.cluster().startServices(true);
+    DiskServer disk = run.cluster().startDiskServer("disk", image);
+    String append =
+        LinuxBoot.append(guest, (root ? "root=/dev/vda " : "") + "vmft.service=records");
+    Pair pair = protect(run, guest.toString(), List.of(append, "--disk=" + disk.uri()));
+    ConsoleProcess console = LinuxBoot.await(pair, run.screen());
+    run.screen()
+        .heading(RecordWorkload.CLIENTS + " clients store records, each over one TCP connection");
+    RecordWorkload.Settings settings =
+        new RecordWorkload.Settings(root ? "/data" : "", run.seed(), diskAway);
+    return new RecordWorkload(pair.primary(), disk, console, published, settings);
   }
 
-  private Pair.Settings pairSettings(DiskServer disk) {
-    String append =
-        GuestFolder.read(guest).append() + (root ? " root=/dev/vda" : "") + " vmft.service=records";
-    List<String> options = List.of("--append", append, "--disk", disk.uri());
-    return new Pair.Settings(guest.toString(), Relay.linksIf(partitions()), !repeats(), options);
+  @Override
+  protected String[] nextSteps(Pair pair) {
+    Path disk = folder().resolve("disk.img");
+    return new String[] {
+      "e2fsck -fn " + disk,
+      "debugfs -R 'ls -l /' " + disk,
+      "less " + pair.console("backup") + "    # the console since the takeover"
+    };
   }
 }

@@ -3,8 +3,6 @@ package vmft.demo.linux;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -41,8 +39,7 @@ record DiskContent(long records, String recordFault, int files, long round, Stri
   static DiskContent read(Ext4Image image, String data, long seed, List<Progress> clients)
       throws IOException, InterruptedException {
     byte[] records = image.read(data + "/records");
-    Path scratch = Files.createDirectory(Path.of(image.file() + ".files"));
-    Map<String, byte[]> files = image.readFolder(data + "/churn", scratch);
+    Map<String, byte[]> files = image.readAll(data + "/churn");
     files.remove(UNFINISHED);
     String damaged = "";
     long latest = 0;

@@ -2,14 +2,15 @@ package vmft.demo.linux;
 
 import java.io.IOException;
 import java.time.Duration;
-import vmft.demo.harness.Await;
+import vmft.cluster.Await;
+import vmft.demo.scenario.ClientThreads;
 
 /**
  * A client of a server in the guest. It connects once: after any exception it is useless, because
  * the demos have to prove that the first connection survives. Confined to one thread, except {@link
  * #close}.
  */
-public abstract class GuestClient implements AutoCloseable {
+public abstract class GuestClient implements ClientThreads.Connection {
 
   /**
    * Connects to a server that may still be starting. Waits for a first answer, because passt
@@ -40,7 +41,4 @@ public abstract class GuestClient implements AutoCloseable {
 
   /** Makes a typical request and checks the answer. */
   protected abstract void request() throws IOException;
-
-  @Override
-  public abstract void close();
 }

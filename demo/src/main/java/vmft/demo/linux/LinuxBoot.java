@@ -1,17 +1,18 @@
 package vmft.demo.linux;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import vmft.cluster.Await;
 import vmft.cluster.ClusterException;
+import vmft.cluster.ConsoleProcess;
 import vmft.cluster.Pair;
 import vmft.cluster.VmftProcess;
 import vmft.core.Failure;
 import vmft.core.VmftException;
-import vmft.demo.harness.ConsoleProcess;
+import vmft.demo.scenario.Demo;
 import vmft.demo.scenario.Screen;
 import vmft.setup.GuestFolder;
 import vmft.setup.Guests;
@@ -47,40 +48,44 @@ public final class LinuxBoot {
         "No Linux guest named '%s'. Build it with: ./vmft image %s".formatted(names[0], build));
   }
 
-  /** Waits until a guest of {@code vmft image linux} is ready and the backup has caught up. */
-  public static void await(ConsoleProcess console, Pair pair, Screen screen)
-      throws InterruptedException {
-    await(READY, console, pair, screen);
+  /** The option that adds words to the command line of a guest's kernel. */
+  public static String append(Path guest, String words) {
+    return "--append=" + GuestFolder.read(guest).append() + " " + words;
+  }
+
+  /** The same as {@link #await(String, Pair, Screen)} for a guest of {@code vmft image linux}. */
+  public static ConsoleProcess await(Pair pair, Screen screen)
+      throws IOException, InterruptedException {
+    return await(READY, pair, screen);
   }
 
   /**
    * Waits until the guest prints a text and the backup has caught up.
    *
+   * @return a terminal at the guest's console
    * @throws ClusterException after ten minutes, or if a replica exits
    */
-  public static void await(String text, ConsoleProcess console, Pair pair, Screen screen)
-      throws InterruptedException {
+  static ConsoleProcess await(String text, Pair pair, Screen screen)
+      throws IOException, InterruptedException {
+    ConsoleProcess console = pair.attachConsole();
     long start = System.nanoTime();
-    Optional<ConsoleProcess.Line> ready = Optional.empty();
-    for (long from = 0; ready.isEmpty(); ) {
-      if (System.nanoTime() - start > BOOT_TIMEOUT.toNanos()) {
-        throw new ClusterException(
-            "the guest did not print '%s' within %d s; its last line: %s"
-                .formatted(text, BOOT_TIMEOUT.toSeconds(), console.last()));
-      }
-      for (VmftProcess replica : List.of(pair.primary(), pair.backup())) {
-        if (!replica.isAlive()) {
-          throw new ClusterException(replica.exitReason());
-        }
-      }
-      long seen = console.count();
-      ready = console.await(from, line -> line.contains(text), POLL);
-      from = seen;
-      screen.booting(console.last());
-    }
-    double seconds = (System.nanoTime() - start) / 1e9;
+    Await.until(
+        () -> {
+          for (VmftProcess replica : List.of(pair.primary(), pair.backup())) {
+            if (!replica.isAlive()) {
+              throw new ClusterException(replica.exitReason());
+            }
+          }
+          screen.booting(console.last());
+          TimeUnit.NANOSECONDS.sleep(POLL.toNanos());
+          return console.since(0).stream().anyMatch(line -> line.text().contains(text));
+        },
+        BOOT_TIMEOUT,
+        () -> "after '%s', the guest did not print '%s'".formatted(console.last(), text));
+    double seconds = Demo.secondsSince(start);
     awaitCaughtUp(pair, screen);
-    screen.line(String.format(Locale.ROOT, "  Linux is up after %.1f s", seconds));
+    screen.progress("Linux is up after %.1f s", seconds);
+    return console;
   }
 
   /**

@@ -8,15 +8,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import vmft.cluster.Await;
+import vmft.cluster.ConsoleProcess;
 import vmft.cluster.DiskServer;
-import vmft.cluster.Pair;
-import vmft.demo.harness.ConsoleProcess;
+import vmft.cluster.VmftProcess;
 import vmft.demo.linux.RecordClient.Progress;
-import vmft.demo.scenario.AnswerTimes;
-import vmft.demo.scenario.ClientThreads;
 import vmft.demo.scenario.Fault;
 import vmft.demo.scenario.Incident;
 import vmft.demo.scenario.LiveView;
@@ -28,7 +26,7 @@ import vmft.replica.Facts.Topic;
  * Clients whose records the guest stores on an ext4 file system. Afterwards the guest powers off,
  * and the disk is checked as it was at the fault and as it is now.
  */
-final class RecordWorkload implements Workload {
+final class RecordWorkload extends Workload {
   /** Several writers in the guest append to one file, each with its own fsync. */
   static final int CLIENTS = 3;
 
@@ -43,14 +41,12 @@ final class RecordWorkload implements Workload {
 
   private static final Pattern COUNTED = Pattern.compile("complaints=(\\d+)");
 
-  private final Pair pair;
+  private final VmftProcess firstPrimary;
   private final DiskServer disk;
   private final ConsoleProcess console;
   private final Settings settings;
   private final Duration answerTimeout;
-  private final AnswerTimes answers = new AnswerTimes();
   private final List<RecordClient> clients = new ArrayList<>();
-  private final ClientThreads threads = new ClientThreads();
 
   private long diskGoneNanos;
   private long diskBackNanos;
@@ -67,16 +63,16 @@ final class RecordWorkload implements Workload {
    * @param dataFolder folder on the disk that the guest mounts as /data
    * @param diskAwaySeconds how long the disk server is down before the fault; null for not at all
    */
-  record Settings(Path folder, String dataFolder, long seed, Integer diskAwaySeconds) {}
+  record Settings(String dataFolder, long seed, Integer diskAwaySeconds) {}
 
   RecordWorkload(
-      Pair pair,
+      VmftProcess firstPrimary,
       DiskServer disk,
       ConsoleProcess console,
       InetSocketAddress address,
       Settings settings)
       throws InterruptedException {
-    this.pair = pair;
+    this.firstPrimary = firstPrimary;
     this.disk = disk;
     this.console = console;
     this.settings = settings;
@@ -84,10 +80,9 @@ final class RecordWorkload implements Workload {
     this.answerTimeout = Duration.ofSeconds(60L + away);
     for (int number = 0; number < CLIENTS; number++) {
       int client = number;
-      clients.add(
-          GuestClient.connect(
-              LinuxBoot.SERVER_START,
-              () -> new RecordClient(address, answerTimeout, client, settings.seed(), answers)));
+      Await.Attempt<RecordClient> open =
+          () -> new RecordClient(address, answerTimeout, client, settings.seed(), answers());
+      clients.add(threads.keep(GuestClient.connect(LinuxBoot.SERVER_START, open)));
     }
   }
 
@@ -101,7 +96,6 @@ final class RecordWorkload implements Workload {
       disk.process().kill();
       view.showUntil(diskGoneNanos + TimeUnit.SECONDS.toNanos(settings.diskAwaySeconds()));
       disk.restart();
-      disk.awaitReady();
       diskBackNanos = System.nanoTime();
       view.announce("<-- the disk server is back");
     }
@@ -115,7 +109,7 @@ final class RecordWorkload implements Workload {
       try {
         // Whatever was acknowledged by now was on the disk before the server froze.
         crashProgress = progress();
-        Path copy = settings.folder().resolve("disk-at-the-fault.img");
+        Path copy = disk.image().resolveSibling("disk-at-the-fault.img");
         crashImage = new Ext4Image(disk.image()).copyTo(copy);
       } finally {
         disk.process().thaw();
@@ -131,11 +125,8 @@ final class RecordWorkload implements Workload {
     }
     checkKernel(proof);
     console.type("poweroff");
-    OptionalInt exit = incident.survivor().awaitExit(POWER_OFF_TIMEOUT);
-    proof.check(
-        exit.equals(OptionalInt.of(0)),
-        "the guest unmounted its disk and powered off",
-        exit.isPresent() ? "exit code " + exit.getAsInt() : "it still runs");
+    proof.checkExit(
+        incident.survivor(), POWER_OFF_TIMEOUT, "the guest unmounted its disk and powered off");
     if (crashImage != null) {
       checkDisk("at the failure", crashImage, crashImage.recover(), crashProgress, proof);
     }
@@ -149,19 +140,17 @@ final class RecordWorkload implements Workload {
 
   private void checkConnections(Proof proof) throws InterruptedException {
     threads.stop(answerTimeout.plusSeconds(5));
-    String broken = threads.broken();
-    proof.check(
-        broken.isEmpty() && answers().count() > 0,
+    int count = answers().count();
+    proof.checkNo(
+        count > 0 ? threads.broken() : "no record was acknowledged",
         "every client's TCP connection survived",
-        broken.isEmpty()
-            ? "%d connections, %d records acknowledged".formatted(CLIENTS, answers().count())
-            : broken);
+        "%d connections, %d records acknowledged".formatted(CLIENTS, count));
   }
 
   private void checkDiskOutage(Incident incident, Proof proof) {
-    boolean continued = answers().firstSince(diskBackNanos).isPresent();
+    boolean continued = answers().since(diskBackNanos).findFirst().isPresent();
     boolean reported =
-        pair.primary().events().stream()
+        firstPrimary.events().stream()
             .filter(event -> event.atMicros() >= incident.toMicros(diskGoneNanos))
             .anyMatch(event -> event.facts().topic() == Topic.DISK_STALLED);
     proof.check(
@@ -170,7 +159,7 @@ final class RecordWorkload implements Workload {
         "disk away for %.1f s, longest pause %.1f s%s%s"
             .formatted(
                 (diskBackNanos - diskGoneNanos) / 1e9,
-                answers().longestPauseMillis(diskGoneNanos, Long.MAX_VALUE) / 1e3,
+                answers().longestPauseMillis(diskGoneNanos) / 1e3,
                 reported ? "" : "; not reported",
                 continued ? "" : "; nothing acknowledged afterwards"));
   }
@@ -196,14 +185,11 @@ final class RecordWorkload implements Workload {
       throws IOException, InterruptedException {
     proof.check(condition.clean(), when + ", the file system is clean", condition.summary());
     DiskContent content = DiskContent.read(image, settings.dataFolder(), settings.seed(), progress);
-    proof.check(
-        content.recordFault().isEmpty(),
+    long acknowledged = progress.stream().mapToLong(Progress::acknowledged).sum();
+    proof.checkNo(
+        content.recordFault(),
         when + ", every acknowledged record is on the disk, complete and in order",
-        content.recordFault().isEmpty()
-            ? "%d acknowledged, %d found"
-                .formatted(
-                    progress.stream().mapToLong(Progress::acknowledged).sum(), content.records())
-            : content.recordFault());
+        "%d acknowledged, %d found".formatted(acknowledged, content.records()));
     proof.check(
         content.damagedFile().isEmpty() && content.files() > 0,
         when + ", every synced and renamed file is complete",
@@ -214,11 +200,6 @@ final class RecordWorkload implements Workload {
   }
 
   @Override
-  public AnswerTimes answers() {
-    return answers;
-  }
-
-  @Override
   public String unit() {
     return "records";
   }
@@ -226,11 +207,5 @@ final class RecordWorkload implements Workload {
   @Override
   public Map<String, Number> figures() {
     return Map.of("churnRounds", finalContent.round());
-  }
-
-  @Override
-  public void close() {
-    threads.close();
-    clients.forEach(RecordClient::close);
   }
 }

@@ -4,22 +4,20 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import vmft.cluster.ClusterException;
-import vmft.core.Daemon;
-import vmft.demo.harness.ConsoleProcess;
+import vmft.cluster.ConsoleProcess;
 import vmft.demo.linux.LinuxProof.ClockSample;
+import vmft.demo.scenario.ClientThreads;
+import vmft.picture.PictureData.Check;
 
 /**
  * Sets a variable in the shell at the guest's console, and asks for it every second. A shell that
  * still knows it is the same process. Thread-safe.
  */
-final class ShellProbe implements AutoCloseable {
+final class ShellProbe implements ClientThreads.Connection {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private static final Pattern ANSWER =
@@ -55,8 +53,8 @@ final class ShellProbe implements AutoCloseable {
   private final ConsoleProcess console;
   private final String kept = Long.toString(ThreadLocalRandom.current().nextLong(1L << 50), 36);
   private final long firstLine;
-  private final ScheduledExecutorService timer =
-      Executors.newSingleThreadScheduledExecutor(Daemon.threads("shell-probe"));
+
+  private final ClientThreads timer = new ClientThreads();
 
   /**
    * Sets the variable and waits for a first answer.
@@ -67,12 +65,12 @@ final class ShellProbe implements AutoCloseable {
     this.console = console;
     this.firstLine = console.count();
     console.type(define(kept));
-    if (askNow().isEmpty()) {
+    if (!answers()) {
       throw new ClusterException(
           "the shell at the console did not answer within %d s; the last line: %s"
               .formatted(TIMEOUT.toSeconds(), console.last()));
     }
-    var unused = timer.scheduleAtFixedRate(this::ask, 1, 1, TimeUnit.SECONDS);
+    timer.start(1, () -> console.type(QUESTION));
   }
 
   /** The shell command that sets the variable and defines a short function to print it. */
@@ -80,21 +78,19 @@ final class ShellProbe implements AutoCloseable {
     return "V=" + kept + "; p() { read u r </proc/uptime; echo sh=$$ up=$u kept=$V; }";
   }
 
-  private void ask() {
+  /** Asks and waits for the answer. */
+  private boolean answers() throws InterruptedException {
     try {
-      console.type(QUESTION);
+      return console.ask(QUESTION, ANSWER, TIMEOUT).isPresent();
     } catch (IOException e) {
-      timer.shutdown(); // The session ended; the missing answers will show it.
+      return false; // The session has ended.
     }
   }
 
-  /** Asks and waits for the answer; empty if there is none. */
-  Optional<Sample> askNow() throws InterruptedException {
-    long from = console.count();
-    ask();
-    return console
-        .await(from, text -> Sample.parse(text, 0).isPresent(), TIMEOUT)
-        .flatMap(line -> Sample.parse(line.text(), line.nanos()));
+  /** Asks for the last time, and checks all answers. */
+  Check check(String claim, long liveNanos) throws InterruptedException {
+    timer.stop(TIMEOUT);
+    return LinuxProof.shell(claim, answers() ? samples() : List.of(), kept, liveNanos);
   }
 
   /** All answers so far, oldest first. */
@@ -104,13 +100,8 @@ final class ShellProbe implements AutoCloseable {
         .toList();
   }
 
-  /** The value that the shell was told to keep. */
-  String kept() {
-    return kept;
-  }
-
   @Override
   public void close() {
-    timer.shutdownNow();
+    timer.close();
   }
 }

@@ -2,10 +2,13 @@ package vmft.demo.scenario;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import vmft.cluster.ClusterException;
 
 /**
  * Client threads that each send one request after another until they are stopped, or until their
@@ -20,12 +23,22 @@ public final class ClientThreads implements AutoCloseable {
 
   private final List<Thread> threads = new ArrayList<>();
   private final CountDownLatch stopping = new CountDownLatch(1);
-  private int answers;
-  private long longestWait;
-  private long longestPause;
-  private long lastAnswerAt = System.nanoTime();
+  private final Deque<Runnable> closers = new ArrayDeque<>();
+  private final AnswerTimes answers = new AnswerTimes();
   private volatile Throwable failure;
   private volatile String broken = "";
+
+  /** What a client uses, and what can be closed without an exception. */
+  public interface Connection extends AutoCloseable {
+    @Override
+    void close();
+  }
+
+  /** Keeps a connection open after {@link #stop}, for an audit, and closes it with the threads. */
+  public <T extends Connection> T keep(T connection) {
+    closers.push(connection::close);
+    return connection;
+  }
 
   /** Starts a client that sends at most so many requests a second. */
   public void start(int requestsPerSecond, Requester requester) {
@@ -43,7 +56,7 @@ public final class ClientThreads implements AutoCloseable {
       while (!stopping.await(due - System.nanoTime(), TimeUnit.NANOSECONDS)) {
         long sent = System.nanoTime();
         requester.request();
-        onAnswer(sent);
+        answers.add(sent, System.nanoTime());
         // After a pause of the guest, clients do not catch up on missed requests.
         due = Math.max(due + periodNanos, System.nanoTime());
       }
@@ -59,30 +72,16 @@ public final class ClientThreads implements AutoCloseable {
     return broken;
   }
 
-  private synchronized void onAnswer(long sent) {
-    long now = System.nanoTime();
-    longestWait = Math.max(longestWait, now - sent);
-    longestPause = Math.max(longestPause, now - Math.max(sent, lastAnswerAt));
-    lastAnswerAt = now;
-    answers++;
+  /** Ends a run in which a connection has broken. */
+  public void requireUnbroken() {
+    if (!broken.isEmpty()) {
+      throw new ClusterException(broken);
+    }
   }
 
-  public synchronized int answers() {
+  /** When requests have ended. */
+  public AnswerTimes answers() {
     return answers;
-  }
-
-  /**
-   * @param pauseMillis the longest time in which clients waited and none got an answer
-   * @param waitMillis the longest time that one client waited, also behind the others
-   */
-  public record Delays(double pauseMillis, double waitMillis) {}
-
-  /** The delays since the last call. */
-  public synchronized Delays takeDelays() {
-    Delays delays = new Delays(longestPause / 1e6, longestWait / 1e6);
-    longestPause = 0;
-    longestWait = 0;
-    return delays;
   }
 
   /** Lets every client finish its request; interrupts those that take longer than the timeout. */
@@ -92,7 +91,7 @@ public final class ClientThreads implements AutoCloseable {
     for (Thread thread : threads) {
       thread.join(Math.max(1, (deadline - System.nanoTime()) / 1_000_000));
     }
-    close();
+    threads.forEach(Thread::interrupt);
     for (Thread thread : threads) {
       thread.join(5_000);
       if (thread.isAlive()) {
@@ -104,10 +103,11 @@ public final class ClientThreads implements AutoCloseable {
     }
   }
 
-  /** Interrupts every client. */
+  /** Interrupts every client, and closes the connections. */
   @Override
   public void close() {
     stopping.countDown();
     threads.forEach(Thread::interrupt);
+    closers.forEach(Runnable::run);
   }
 }

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
@@ -14,15 +13,12 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 import vmft.cli.ExitStatus;
 import vmft.cli.RunFolder;
-import vmft.cluster.Cluster;
 import vmft.cluster.ClusterException;
-import vmft.cluster.Pair;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.json.Json;
 import vmft.picture.Picture;
 import vmft.picture.PictureData;
-import vmft.picture.PictureData.Check;
 import vmft.picture.PictureData.Machine;
 
 /** What all demos and soak tests have in common: options, the run folder, output, exit code. */
@@ -79,6 +75,7 @@ public abstract class Demo implements Callable<Integer> {
     seed = seedOption == null ? ThreadLocalRandom.current().nextInt(1_000_000) : seedOption;
     screen = json ? Screen.stderr() : Screen.stdout();
     folder = RunFolder.create(spec, directory);
+    screen.line("Seed %d. Logs, traces and packet captures go to %s".formatted(seed, folder));
     try {
       Result result = run();
       if (json) {
@@ -120,87 +117,6 @@ public abstract class Demo implements Callable<Integer> {
     return seed;
   }
 
-  /** Starts a protected machine in a cluster whose services are starting. */
-  protected static Pair startPair(Cluster cluster, Pair.Settings settings, Screen screen)
-      throws IOException, InterruptedException {
-    Pair pair = cluster.startPair(cluster.folder(), settings);
-    cluster.awaitServices(ready -> screen.line("  " + ready));
-    pair.awaitFirst();
-    screen.line("  first replica ready");
-    // The second one starts last, when the processors are idle: a starved replica looks dead.
-    pair.protect();
-    return pair;
-  }
-
-  /**
-   * Kills the live replica again and again, with a new backup after each failure.
-   *
-   * @param rest see {@link RepeatedFailover#run}
-   */
-  protected final RepeatedFailover.Result runRepeatedFailover(
-      int failures, Duration rest, Pair pair, Workload workload)
-      throws IOException, InterruptedException {
-    RepeatedFailover.Result result = RepeatedFailover.run(failures, rest, pair, workload, screen);
-    conclude(result.checks(), result.summary() + "; nothing was lost");
-    return result;
-  }
-
-  protected final void printStart(String processes) {
-    screen.line(
-        "Starting %s processes. Logs, traces and packet captures go to %s"
-            .formatted(processes, folder));
-  }
-
-  protected final void printSeed() {
-    screen.line("Seed %d; files go to %s".formatted(seed, folder));
-  }
-
-  protected final void printProgress(String line) {
-    screen.line("  " + line);
-  }
-
-  /** Prints that the guest works and is protected. */
-  protected final void printProtected(String line) {
-    printProgress(screen.styled(Screen.Style.GREEN, "PROTECTED") + ": " + line);
-  }
-
-  /** Prints the timeline, the pause that clients saw, and the checks. */
-  protected final void print(Scenario.Result result) {
-    screen.heading("What happened, in milliseconds after the failure");
-    result.timeline().forEach(step -> screen.line(step.toString()));
-    screen.heading(
-        String.format(
-            Locale.ROOT,
-            "Longest pause for clients: %.0f ms (%.0f ms before the failure)",
-            result.longestPauseMillis(),
-            result.longestPauseBeforeMillis()));
-    screen.heading("Proof");
-    result.checks().forEach(screen::check);
-  }
-
-  /** Prints a result with its verdict, and commands with which users can look further. */
-  protected final Result explain(Scenario.Result result, String claim, String... nextSteps) {
-    print(result);
-    printVerdict(result.verdict(), claim);
-    printNextSteps(nextSteps);
-    return result;
-  }
-
-  /** The end of a verdict about clients. */
-  protected static String pause(Scenario.Result result) {
-    return String.format(
-        Locale.ROOT, "clients waited at most %.1f s", result.longestPauseMillis() / 1e3);
-  }
-
-  /** Prints the checks and the verdict, and returns whether all have passed. */
-  protected final boolean conclude(List<Check> checks, String claim) {
-    boolean proved = !checks.isEmpty() && checks.stream().allMatch(Check::passed);
-    screen.heading("Proof");
-    checks.forEach(screen::check);
-    printVerdict(proved, claim);
-    return proved;
-  }
-
   /** Formats numbers in the same way in every locale. */
   public static String text(String format, Object... values) {
     return String.format(Locale.ROOT, format, values);
@@ -208,23 +124,5 @@ public abstract class Demo implements Callable<Integer> {
 
   public static double secondsSince(long nanoTime) {
     return (System.nanoTime() - nanoTime) / 1e9;
-  }
-
-  /** Prints the final verdict. */
-  protected final void printVerdict(boolean proved, String claim) {
-    screen.line("");
-    screen.line(
-        proved
-            ? screen.styled(Screen.Style.GREEN, "PROVED") + ": " + claim
-            : screen.styled(Screen.Style.RED, "NOT PROVED")
-                + ": see the checks that FAILED above.");
-  }
-
-  /** Prints commands with which users can look further. */
-  protected final void printNextSteps(String... commands) {
-    screen.heading("Look inside");
-    for (String command : commands) {
-      screen.line("  " + command);
-    }
   }
 }

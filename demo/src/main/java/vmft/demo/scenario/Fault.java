@@ -1,6 +1,7 @@
 package vmft.demo.scenario;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Locale;
 import vmft.cluster.Pair;
 
@@ -31,7 +32,7 @@ public enum Fault {
       case KILL_BACKUP -> pair.backup().kill();
       case PARTITION -> pair.partition();
       case FREEZE -> pair.primary().freeze();
-      case HAND_OVER -> pair.handOver();
+      case HAND_OVER -> pair.primary().handOver(Duration.ofMinutes(3));
     }
   }
 

@@ -1,10 +1,8 @@
 package vmft.demo.scenario;
 
 import java.io.IOException;
-import java.util.List;
 import java.util.function.IntPredicate;
 import vmft.cluster.ClusterException;
-import vmft.picture.PictureData.Check;
 
 /** The loop of every soak test: clients work, a fault strikes, and the clients' data is checked. */
 public final class FaultLoop {
@@ -16,12 +14,10 @@ public final class FaultLoop {
     default void work() throws IOException, InterruptedException {}
 
     /** Checks what can be checked after each fault; the clients may go on. */
-    default List<Check> check() throws IOException, InterruptedException {
-      return List.of();
-    }
+    default void check(Proof proof) throws IOException, InterruptedException {}
 
     /** Ends the clients, and compares what they were told with what the machine has. */
-    List<Check> audit() throws IOException, InterruptedException;
+    void audit(Proof proof) throws IOException, InterruptedException;
   }
 
   /** What goes wrong. */
@@ -44,20 +40,23 @@ public final class FaultLoop {
    * @param more whether there is a round with this number
    * @return the checks of the round that has failed, or else those of the final audit
    */
-  public static List<Check> run(IntPredicate more, Clients clients, Faults faults, Screen screen)
+  public static Proof run(IntPredicate more, Clients clients, Faults faults, Screen screen)
       throws IOException, InterruptedException {
     for (int round = 1; more.test(round); round++) {
       try {
         clients.work();
         screen.line("%5d  %s".formatted(round, faults.strike(round)));
-        List<Check> checks = clients.check();
-        if (!checks.stream().allMatch(Check::passed)) {
-          return checks;
+        Proof proof = new Proof();
+        clients.check(proof);
+        if (proof.failure().isPresent()) {
+          return proof;
         }
       } catch (ClusterException e) {
         throw new ClusterException("round %d: %s".formatted(round, e.getMessage()), e);
       }
     }
-    return clients.audit();
+    Proof proof = new Proof();
+    clients.audit(proof);
+    return proof;
   }
 }

@@ -1,11 +1,14 @@
 package vmft.demo.scenario;
 
+import static vmft.demo.scenario.Demo.text;
+
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.Optional;
-import java.util.OptionalLong;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
 import vmft.cluster.ClusterException;
 import vmft.cluster.Pair;
 import vmft.cluster.VmftProcess;
@@ -28,15 +31,24 @@ public final class Incident {
   private VmftProcess survivor;
   private VmftProcess loser;
   private long thawedAtMicros;
+  private final List<Step> steps = new ArrayList<>();
+
+  /**
+   * An entry of the timeline.
+   *
+   * @param millis after the fault; negative before it
+   * @param who did it
+   */
+  public record Step(double millis, String who, String what) {
+    @Override
+    public String toString() {
+      return text("%9.1f  %-8s %s", millis, who, what);
+    }
+  }
 
   Incident(Fault fault) {
     this.fault = fault;
-  }
-
-  /** Something to do right after a fault. */
-  @FunctionalInterface
-  interface Hook {
-    void run() throws IOException, InterruptedException;
+    note(atMicros, "demo", fault.action());
   }
 
   /**
@@ -44,15 +56,11 @@ public final class Incident {
    *
    * @throws ClusterException if that takes more than a minute
    */
-  public static Incident cause(Fault fault, Pair pair) throws IOException, InterruptedException {
-    return cause(fault, pair, () -> {});
-  }
-
-  static Incident cause(Fault fault, Pair pair, Hook afterFault)
+  public static Incident cause(Fault fault, Pair pair, Workload workload)
       throws IOException, InterruptedException {
     Incident incident = new Incident(fault);
     fault.strike(pair);
-    afterFault.run();
+    workload.afterFault(fault);
     incident.survivor = awaitSurvivor(pair);
     incident.loser = incident.survivor == pair.primary() ? pair.backup() : pair.primary();
     return incident;
@@ -62,7 +70,7 @@ public final class Incident {
    * Kills whichever replica is live. After several kills the incident lasts from the first until
    * the last survivor is live.
    */
-  void killLive(Pair pair) throws IOException, InterruptedException {
+  void killLive(Pair pair) throws InterruptedException {
     loser = pair.live();
     survivor = pair.standby();
     loser.kill();
@@ -92,6 +100,7 @@ public final class Incident {
 
   void thaw() throws IOException, InterruptedException {
     thawedAtMicros = toMicros(System.nanoTime());
+    note(thawedAtMicros, "demo", "thawed the old primary (kill -CONT)");
     loser.thaw();
   }
 
@@ -154,17 +163,24 @@ public final class Incident {
     return atMicros + (nanos - atNanos) / 1_000;
   }
 
-  /**
-   * The survivor's first answer, on the clock of events. Answers between the fault and going live
-   * do not count: the dead replica may have sent them.
-   */
-  public OptionalLong firstAnswerMicros(AnswerTimes answers) {
-    OptionalLong first = answers.firstSince(liveAtNanos());
-    return first.isPresent() ? OptionalLong.of(toMicros(first.getAsLong())) : first;
+  /** Adds a step that replicas do not know about to the timeline, on the clock of events. */
+  public void note(long micros, String who, String what) {
+    steps.add(step(micros, who, what));
   }
 
-  /** Why the loser halted; empty if it was killed. */
-  public Optional<Event> halt() {
-    return loser.first(Milestone.Kind.HALTED);
+  private Step step(long micros, String who, String what) {
+    return new Step((micros - atMicros) / 1e3, who, what);
+  }
+
+  /** What happened around the fault, in order. */
+  List<Step> timeline() {
+    List<Step> all = new ArrayList<>(steps);
+    for (VmftProcess replica : List.of(survivor, loser)) {
+      for (Event event : replica.events()) {
+        event.step().ifPresent(what -> all.add(step(event.atMicros(), replica.name(), what)));
+      }
+    }
+    all.sort(Comparator.comparingDouble(Step::millis));
+    return all;
   }
 }

@@ -1,7 +1,8 @@
 package vmft.demo.scenario;
 
+import static vmft.demo.scenario.Demo.text;
+
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import vmft.cluster.ClusterException;
 import vmft.cluster.Pair;
@@ -85,8 +86,7 @@ public final class LiveView {
     boolean isProtected = pair.isProtected() && !pair.primary().isFrozen();
     String state = isProtected ? "PROTECTED" : "NOT PROTECTED";
     String line =
-        String.format(
-            Locale.ROOT,
+        text(
             "%6.1f s  %-13s %5.0f %s/s  %s%s",
             (now - startNanos) / 1e9,
             state,

@@ -1,11 +1,16 @@
 package vmft.demo.scenario;
 
+import static vmft.demo.scenario.Demo.text;
+
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.OptionalLong;
+import vmft.cluster.ChildProcess;
 import vmft.event.Event;
 import vmft.picture.PictureData.Check;
+import vmft.replica.Milestone;
 
 /** A list of checks, each made from outside the machine. Confined to one thread. */
 public final class Proof {
@@ -13,6 +18,27 @@ public final class Proof {
 
   public void check(boolean passed, String claim, String evidence) {
     add(new Check(passed, claim, evidence));
+  }
+
+  /** A check that passes if the problem is empty. Otherwise the problem is its evidence. */
+  public void checkNo(String problem, String claim, String evidence) {
+    check(problem.isEmpty(), claim, problem.isEmpty() ? evidence : problem);
+  }
+
+  /** The same for a list of problems, of which the first counts. */
+  public void checkNo(List<?> problems, String claim, String evidence) {
+    checkNo(problems.isEmpty() ? "" : problems.get(0).toString(), claim, evidence);
+  }
+
+  /** Waits until a process ends, and checks that it has succeeded. */
+  public void checkExit(ChildProcess process, Duration timeout, String claim)
+      throws InterruptedException {
+    OptionalInt exit = process.awaitExit(timeout);
+    check(exit.equals(OptionalInt.of(0)), claim, describe(exit));
+  }
+
+  public static String describe(OptionalInt exit) {
+    return exit.isPresent() ? "exit code " + exit.getAsInt() : "still running";
   }
 
   public void add(Check check) {
@@ -23,18 +49,21 @@ public final class Proof {
     return List.copyOf(checks);
   }
 
+  public Optional<Check> failure() {
+    return checks.stream().filter(check -> !check.passed()).findFirst();
+  }
+
   public boolean passed() {
-    return !checks.isEmpty() && checks.stream().allMatch(Check::passed);
+    return !checks.isEmpty() && failure().isEmpty();
   }
 
   /** What must hold after any fault, whatever the guest does. */
-  void checkFailover(Incident incident, OptionalLong firstAnswerMicros, SwitchCapture capture) {
+  void checkFailover(Incident incident, double millisToFirstAnswer, SwitchCapture capture) {
     check(
-        firstAnswerMicros.isPresent(),
+        millisToFirstAnswer >= 0,
         "the survivor answers clients",
-        firstAnswerMicros.isPresent()
-            ? "first answer %.0f ms after the failure"
-                .formatted((firstAnswerMicros.getAsLong() - incident.atMicros()) / 1e3)
+        millisToFirstAnswer >= 0
+            ? text("first answer %.0f ms after the failure", millisToFirstAnswer)
             : "no answer");
     if (incident.tookOver()) {
       checkSuccession(incident, capture);
@@ -43,7 +72,7 @@ public final class Proof {
           capture.senders() == 1,
           "only the primary ever sent for the machine",
           "%d frames from the primary, %d from others"
-              .formatted(capture.framesOfOriginal(), capture.framesOfSuccessor()));
+              .formatted(capture.original().size(), capture.successor().size()));
     }
     if (!incident.fault().kills()) {
       checkLoser(incident);
@@ -66,7 +95,7 @@ public final class Proof {
         "the backup sent nothing before it took over",
         silent
             ? "first of %d frames %.1f ms after going live"
-                .formatted(capture.framesOfSuccessor(), (start - incident.liveAtMicros()) / 1e3)
+                .formatted(capture.successor().size(), (start - incident.liveAtMicros()) / 1e3)
             : "%d replicas sent; the second began at %d µs and went live at %d µs"
                 .formatted(capture.senders(), start, incident.liveAtMicros()));
     check(
@@ -77,16 +106,16 @@ public final class Proof {
         capture.lateFrames() == 0,
         "nothing arrived from the old primary after that",
         "%d of its %d frames came later%s"
-            .formatted(capture.lateFrames(), capture.framesOfOriginal(), fenced(capture)));
+            .formatted(capture.lateFrames(), capture.original().size(), fenced(capture)));
   }
 
   private void checkLoser(Incident incident) {
     OptionalInt exit = incident.loser().exitCode();
+    Optional<Event> halt = incident.loser().first(Milestone.Kind.HALTED);
     check(
-        exit.equals(OptionalInt.of(LiveView.LOST)) && incident.halt().isPresent(),
+        exit.equals(OptionalInt.of(LiveView.LOST)) && halt.isPresent(),
         "the " + incident.loser().name() + " halted itself and said why",
-        incident.halt().map(Event::detail).orElse("no reason given")
-            + (exit.isPresent() ? "; exit code " + exit.getAsInt() : "; still running"));
+        halt.map(Event::detail).orElse("no reason given") + "; " + describe(exit));
   }
 
   private static String fenced(SwitchCapture capture) {

@@ -1,17 +1,16 @@
 package vmft.demo.scenario;
 
+import static vmft.demo.scenario.Demo.text;
+
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToDoubleFunction;
 import vmft.cluster.ClusterException;
 import vmft.cluster.Pair;
-import vmft.cluster.VmftProcess;
-import vmft.demo.harness.Await;
 import vmft.picture.PictureData.Check;
 import vmft.picture.PictureData.Machine;
 import vmft.picture.PictureData.Moment;
@@ -19,7 +18,7 @@ import vmft.replica.Milestone;
 
 /**
  * Kills whichever replica is live, again and again. Each time the backup takes over, and a new
- * backup joins the running machine.
+ * backup joins the running machine. Confined to one thread.
  */
 public final class RepeatedFailover {
   /** Generous, because a large guest on a busy host needs minutes to join or answer. */
@@ -42,134 +41,87 @@ public final class RepeatedFailover {
       List<Round> rounds,
       List<Check> checks,
       @JsonIgnore List<Machine> picture)
-      implements Demo.Result {
-    /** For the verdict, for example "3 failures in a row; clients waited 0.1 s, at most 0.2 s". */
-    String summary() {
-      return RepeatedFailover.summary(rounds);
-    }
-  }
+      implements Demo.Result {}
 
-  private static String summary(List<Round> rounds) {
-    return String.format(
-        Locale.ROOT,
-        "%d failures in a row; clients waited %.2f s, at most %.2f s; protected again after %.1f"
-            + " s, at most %.1f s",
-        rounds.size(),
-        middle(rounds, Round::pause),
-        longest(rounds, Round::pause),
-        middle(rounds, Round::protectedAgain),
-        longest(rounds, Round::protectedAgain));
-  }
-
-  private static double middle(List<Round> rounds, ToDoubleFunction<Round> millis) {
-    double[] sorted = rounds.stream().mapToDouble(millis).sorted().toArray();
-    return sorted[sorted.length / 2] / 1e3;
-  }
-
-  private static double longest(List<Round> rounds, ToDoubleFunction<Round> millis) {
-    return rounds.stream().mapToDouble(millis).max().orElseThrow() / 1e3;
-  }
-
-  private RepeatedFailover() {}
+  private final Pair pair;
+  private final Workload workload;
+  private final Duration rest;
+  private final List<Round> rounds = new ArrayList<>();
+  private final List<Moment> events = new ArrayList<>();
+  private Incident incident;
 
   /**
-   * @param failures at least 1
-   * @param rest before the first failure and after each; the machine must stay protected meanwhile
    * @param pair protected
    * @param workload ready to start; the guest answers
+   * @param rest before the first failure and after each; the machine must stay protected meanwhile
+   */
+  public RepeatedFailover(Pair pair, Workload workload, Duration rest) {
+    this.pair = pair;
+    this.workload = workload;
+    this.rest = rest;
+  }
+
+  /**
+   * Causes at least one failure, and prints each of them, the proof and the verdict.
+   *
    * @throws ClusterException if the machine is lost, does not get a new backup, or loses its
    *     protection without a failure
    */
-  public static Result run(int failures, Duration rest, Pair pair, Workload workload, Screen screen)
-      throws IOException, InterruptedException {
+  public Result run(int failures, Screen screen) throws IOException, InterruptedException {
     workload.start(new LiveView(screen, pair, workload));
-    Incident incident = new Incident(Fault.KILL_PRIMARY);
-    List<Round> rounds = new ArrayList<>();
-    List<Moment> events = new ArrayList<>();
-    Proof proof = new Proof();
-    FaultLoop.Faults kill =
-        number -> {
-          rest(rest, pair, workload);
-          long killed = System.currentTimeMillis();
-          Round round = fail(incident, pair, workload);
-          rounds.add(round);
-          String event =
-              String.format(
-                  Locale.ROOT,
-                  "killed the live replica; the backup took over after %.0f ms; protected again after"
-                      + " %.1f s",
-                  round.live(),
-                  round.protectedAgain() / 1e3);
-          events.add(new Moment(killed, "failed", event));
-          return event;
-        };
-    FaultLoop.Clients clients =
-        () -> {
-          rest(rest, pair, workload);
-          workload.finish(incident, proof);
-          return proof.checks();
-        };
-    FaultLoop.run(number -> number <= failures, clients, kill, screen);
+    incident = new Incident(Fault.KILL_PRIMARY);
+    Proof proof = FaultLoop.run(round -> round <= failures, this::audit, round -> fail(), screen);
+    String summary =
+        text(
+            "%d failures in a row; clients waited %s; protected again after %s",
+            rounds.size(), spread(Round::pause), spread(Round::protectedAgain));
+    screen.conclude(proof, summary + "; nothing was lost");
+    Machine picture =
+        new RunPicture(incident, pair, workload.answers()).machine(summary, events, proof);
     return new Result(
-        proof.passed(),
-        workload.answers().count(),
-        rounds,
-        proof.checks(),
-        List.of(
-            new RunPicture(incident, pair, workload.answers())
-                .machine(summary(rounds), events, proof)));
+        proof.passed(), workload.answers().count(), rounds, proof.checks(), List.of(picture));
   }
 
-  private static Round fail(Incident incident, Pair pair, Workload workload)
-      throws IOException, InterruptedException {
-    long killed = System.nanoTime();
-    incident.killLive(pair);
-    VmftProcess survivor = incident.survivor();
-    double live = await(Milestone.Kind.LIVE, survivor, killed);
-    pair.replace(incident.loser());
-    double protectedAgain = await(Milestone.Kind.PROTECTED, survivor, killed);
-    return new Round(
-        live, protectedAgain, workload.answers().longestPauseMillis(killed, Long.MAX_VALUE));
+  /** The median and the maximum. */
+  private String spread(ToDoubleFunction<Round> millis) {
+    double[] all = rounds.stream().mapToDouble(millis).sorted().toArray();
+    return text("%.2f s, at most %.2f s", all[all.length / 2] / 1e3, all[all.length - 1] / 1e3);
   }
 
   /** Each replica takes over at most once before it is killed itself. */
-  private static double await(Milestone.Kind kind, VmftProcess survivor, long since)
-      throws InterruptedException {
-    if (survivor.await(kind, TIMEOUT).isEmpty()) {
-      throw new ClusterException(
-          "%s did not report %s within %d s: %s"
-              .formatted(
-                  survivor.name(),
-                  kind,
-                  TIMEOUT.toSeconds(),
-                  survivor.status().map(status -> status.reason()).orElse("no status")));
-    }
-    return (System.nanoTime() - since) / 1e6;
+  private String fail() throws IOException, InterruptedException {
+    rest();
+    long epochMillis = System.currentTimeMillis();
+    long killed = System.nanoTime();
+    incident.killLive(pair);
+    incident.survivor().require(Milestone.Kind.LIVE, TIMEOUT);
+    double live = Demo.secondsSince(killed) * 1e3;
+    pair.replace(incident.loser());
+    incident.survivor().require(Milestone.Kind.PROTECTED, TIMEOUT);
+    double seconds = Demo.secondsSince(killed);
+    rounds.add(new Round(live, seconds * 1e3, workload.answers().longestPauseMillis(killed)));
+    String event =
+        text(
+            "killed the live replica; the backup took over after %.0f ms; protected again after %.1f s",
+            live, seconds);
+    events.add(new Moment(epochMillis, "failed", event));
+    return event;
   }
 
-  private static void rest(Duration rest, Pair pair, Workload workload)
-      throws InterruptedException {
+  private void audit(Proof proof) throws IOException, InterruptedException {
+    rest();
+    workload.finish(incident, proof);
+  }
+
+  private void rest() throws InterruptedException {
     long end = System.nanoTime() + rest.toNanos();
-    int wanted = workload.answers().count() + ANSWERS_BETWEEN;
-    Await.until(
-        () -> {
-          requireHealthy(workload);
-          return workload.answers().count() >= wanted;
-        },
-        TIMEOUT,
-        () -> "the machine did not give %d answers".formatted(ANSWERS_BETWEEN));
+    workload.awaitAnswers(ANSWERS_BETWEEN, TIMEOUT);
     while (System.nanoTime() < end) {
       TimeUnit.SECONDS.sleep(1);
-      requireHealthy(workload);
+      workload.threads.requireUnbroken();
       if (!pair.isProtected()) {
         throw new ClusterException("the machine lost its protection although no replica failed");
       }
-    }
-  }
-
-  private static void requireHealthy(Workload workload) {
-    if (!workload.failure().isEmpty()) {
-      throw new ClusterException(workload.failure());
     }
   }
 }

@@ -1,5 +1,7 @@
 package vmft.demo.scenario;
 
+import static vmft.demo.scenario.Demo.text;
+
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -9,12 +11,10 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.stream.Stream;
 import vmft.cluster.Pair;
 import vmft.cluster.VmftProcess;
 import vmft.event.Event;
-import vmft.picture.PictureData.Check;
 import vmft.picture.PictureData.Machine;
 import vmft.picture.PictureData.Moment;
 import vmft.picture.PictureData.Replica;
@@ -40,19 +40,16 @@ final class RunPicture {
   RunPicture(Incident incident, Pair pair, AnswerTimes answers) {
     this.incident = incident;
     this.pair = pair;
-    this.answers = Arrays.stream(answers.sorted()).map(incident::toMicros).toArray();
+    this.answers = answers.since(Long.MIN_VALUE).map(incident::toMicros).toArray();
   }
 
   /** The machine after one fault. */
-  Machine machine(FaultTimeline timeline, Proof proof, double longestPauseMillis)
-      throws IOException {
+  Machine machine(Proof proof, double longestPauseMillis) throws IOException {
     String claim =
-        String.format(
-            Locale.ROOT,
+        text(
             "%s; nothing was lost, and clients waited at most %.2f s.",
-            incident.fault().outcome(),
-            longestPauseMillis / 1e3);
-    return machine(claim, List.of(), takeover(timeline), proof);
+            incident.fault().outcome(), longestPauseMillis / 1e3);
+    return machine(claim, List.of(), takeover(), proof);
   }
 
   /** The machine after several failures. */
@@ -62,11 +59,12 @@ final class RunPicture {
 
   private Machine machine(String claim, List<Moment> events, Takeover takeover, Proof proof)
       throws IOException {
-    Optional<Check> failed = proof.checks().stream().filter(check -> !check.passed()).findFirst();
+
     return new Machine(
         pair.folder().getFileName().toString(),
         null,
-        failed
+        proof
+            .failure()
             .map(check -> "NOT PROVED: " + check.claim() + ".")
             .orElse(claim.substring(0, 1).toUpperCase(Locale.ROOT) + claim.substring(1)),
         replicas(),
@@ -88,9 +86,9 @@ final class RunPicture {
     return new Replica(process.name(), role, instructions, null);
   }
 
-  private Takeover takeover(FaultTimeline timeline) {
+  private Takeover takeover() {
     List<Step> steps =
-        timeline.steps().stream()
+        incident.timeline().stream()
             .map(step -> new Step(step.millis(), step.who() + " " + step.what()))
             .toList();
     double last = steps.get(steps.size() - 1).at();

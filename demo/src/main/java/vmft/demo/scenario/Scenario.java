@@ -1,5 +1,7 @@
 package vmft.demo.scenario;
 
+import static vmft.demo.scenario.Demo.text;
+
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import java.io.IOException;
 import java.util.List;
@@ -7,7 +9,6 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
-import vmft.cluster.Cluster;
 import vmft.cluster.Pair;
 import vmft.picture.PictureData.Check;
 import vmft.picture.PictureData.Machine;
@@ -50,10 +51,22 @@ public final class Scenario {
       double longestPauseBeforeMillis,
       int answers,
       Map<String, Number> figures,
-      List<FaultTimeline.Step> timeline,
+      List<Incident.Step> timeline,
       List<Check> checks,
       @JsonIgnore List<Machine> picture)
-      implements Demo.Result {}
+      implements Demo.Result {
+    /** Prints the timeline, the pause that clients saw, and the checks. */
+    public void print(Screen screen) {
+      screen.heading("What happened, in milliseconds after the failure");
+      timeline.forEach(step -> screen.line(step.toString()));
+      screen.heading(
+          text(
+              "Longest pause for clients: %.0f ms (%.0f ms before the failure)",
+              longestPauseMillis, longestPauseBeforeMillis));
+      screen.heading("Proof");
+      checks.forEach(screen::check);
+    }
+  }
 
   private Scenario() {}
 
@@ -65,8 +78,7 @@ public final class Scenario {
    * @throws vmft.cluster.ClusterException if the machine loses protection before the fault, or no
    *     replica survives it
    */
-  public static Result run(
-      Fault fault, Cluster cluster, Pair pair, Workload workload, Timing timing, Screen screen)
+  public static Result run(Fault fault, Pair pair, Workload workload, Timing timing, Screen screen)
       throws IOException, InterruptedException {
     LiveView view = new LiveView(screen, pair, workload);
     workload.start(view);
@@ -78,7 +90,7 @@ public final class Scenario {
       view.announce(
           "    (no connection breaks, so only the silence shows it; this takes a moment)");
     }
-    Incident incident = Incident.cause(fault, pair, () -> workload.afterFault(fault));
+    Incident incident = Incident.cause(fault, pair, workload);
     view.announce(
         incident.tookOver()
             ? "<-- the backup has taken over; NOT PROTECTED"
@@ -91,35 +103,37 @@ public final class Scenario {
     }
     view.showUntil(Math.max(start + timing.endNanos(), System.nanoTime() + AFTERMATH_NANOS));
     incident.awaitLoserHalted();
-    return prove(incident, cluster, pair, workload);
+    return prove(incident, pair, workload);
   }
 
-  private static Result prove(Incident incident, Cluster cluster, Pair pair, Workload workload)
+  private static Result prove(Incident incident, Pair pair, Workload workload)
       throws IOException, InterruptedException {
     Proof proof = new Proof();
     workload.finish(incident, proof);
     AnswerTimes answers = workload.answers();
-    OptionalLong firstAnswer = incident.firstAnswerMicros(answers);
+    // Answers between the fault and going live do not count: the dead replica may have sent them.
+    OptionalLong first = answers.since(incident.liveAtNanos()).findFirst();
+    first.ifPresent(
+        at ->
+            incident.note(incident.toMicros(at), "client", "received the survivor's first answer"));
+    double toFirstAnswer = first.isPresent() ? (first.getAsLong() - incident.atNanos()) / 1e6 : -1;
     // Earlier frames belong to an earlier machine with the same address.
     long pairStart = pair.backup().events().get(0).atMicros();
-    SwitchCapture capture = SwitchCapture.read(cluster.captures(), pairStart);
-    proof.checkFailover(incident, firstAnswer, capture);
-    FaultTimeline timeline = new FaultTimeline(incident, firstAnswer);
-    workload.addSteps(timeline);
-    double longestPause = answers.longestPauseMillis(incident.atNanos(), Long.MAX_VALUE);
-    RunPicture picture = new RunPicture(incident, pair, answers);
+    proof.checkFailover(
+        incident, toFirstAnswer, SwitchCapture.read(pair.cluster().captures(), pairStart));
+    double longestPause = answers.longestPauseMillis(incident.atNanos());
     return new Result(
         proof.passed(),
         incident.fault().toString(),
         incident.survivor().name(),
         incident.millisToLive(),
-        firstAnswer.isPresent() ? (firstAnswer.getAsLong() - incident.atMicros()) / 1e3 : -1,
+        toFirstAnswer,
         longestPause,
         answers.longestPauseMillis(Long.MIN_VALUE, incident.atNanos()),
         answers.count(),
         workload.figures(),
-        timeline.steps(),
+        incident.timeline(),
         proof.checks(),
-        List.of(picture.machine(timeline, proof, longestPause)));
+        List.of(new RunPicture(incident, pair, answers).machine(proof, longestPause)));
   }
 }

@@ -2,6 +2,7 @@ package vmft.demo.scenario;
 
 import java.io.OutputStream;
 import java.io.PrintStream;
+import java.util.stream.Stream;
 import vmft.cli.terminal.Terminal;
 import vmft.picture.PictureData.Check;
 
@@ -75,6 +76,38 @@ public final class Screen {
     if (!fits) {
       line("          " + styled(Style.DIM, check.evidence()));
     }
+  }
+
+  /** Prints the checks and the verdict, and returns whether all have passed. */
+  public boolean conclude(Proof proof, String claim) {
+    heading("Proof");
+    proof.checks().forEach(this::check);
+    verdict(proof.passed(), claim);
+    return proof.passed();
+  }
+
+  public void verdict(boolean proved, String claim) {
+    line("");
+    line(
+        proved
+            ? styled(Style.GREEN, "PROVED") + ": " + claim
+            : styled(Style.RED, "NOT PROVED") + ": see the checks that FAILED above.");
+  }
+
+  /** Prints a step of a run. */
+  public void progress(String format, Object... values) {
+    line("  " + Demo.text(format, values));
+  }
+
+  /** Prints that the guest works and is protected. */
+  public void announceProtection(String text) {
+    progress("%s: %s", styled(Style.GREEN, "PROTECTED"), text);
+  }
+
+  /** Prints commands with which users can look further. */
+  public void nextSteps(String... commands) {
+    heading("Look inside");
+    Stream.of(commands).forEach(command -> line("  " + command));
   }
 
   /** Shows the current status. On a terminal the next line or status replaces it. */

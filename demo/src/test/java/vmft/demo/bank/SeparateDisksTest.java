@@ -48,9 +48,7 @@ class SeparateDisksTest {
     cluster.startServices(false);
     primaryDisk = serve("primary-disk");
     backupDisk = serve("backup-disk");
-    cluster.awaitServices(progress -> {});
-    primaryDisk.awaitReady();
-    backupDisk.awaitReady();
+    cluster.awaitServices();
   }
 
   private static DiskServer serve(String name) throws Exception {
@@ -67,15 +65,15 @@ class SeparateDisksTest {
   void survivorsDiskHasEveryAcknowledgedTransfer() throws Exception {
     try (Pair pair = startBackup("kill")) {
       pair.protect(options(primaryDisk));
-      try (BankWorkload clients = BankWorkload.attach(cluster.switchAddress().toSocketAddress())) {
-        clients.start(8, SEED);
+      try (BankWorkload clients = new BankWorkload(cluster, 8, SEED)) {
+        clients.start();
         TransferHistory history = clients.history();
         TestCluster.await("the bank works", () -> history.acknowledgements().count() > 100);
         pair.primary().kill();
         long killed = System.nanoTime();
         assertThat(pair.backup().await(Milestone.Kind.LIVE, Duration.ofSeconds(30))).isPresent();
         TestCluster.await(
-            "the bank works again", () -> history.acknowledgements().countSince(killed) > 100);
+            "the bank works again", () -> history.acknowledgements().since(killed).count() > 100);
         BankClient.State state = clients.shutDown(pair.backup());
         assertThat(pair.backup().exitCode()).hasValue(0);
         assertThat(state.wrongReads()).as("seed %d", SEED).isZero();
@@ -107,12 +105,11 @@ class SeparateDisksTest {
   @Order(3)
   void machineGetsNewBackupsWithDisksOfTheirOwn() throws Exception {
     DiskServer emptyDisk = serve("empty-disk");
-    emptyDisk.awaitReady();
     try (Pair pair = startBackup("replace")) {
       pair.protect(
           List.of("--disk", primaryDisk.uri() + ",mode=separate,from=" + backupDisk.uri()));
-      try (BankWorkload clients = BankWorkload.attach(cluster.switchAddress().toSocketAddress())) {
-        clients.start(8, SEED);
+      try (BankWorkload clients = new BankWorkload(cluster, 8, SEED)) {
+        clients.start();
         awaitTransfers(clients);
         pair.primary().kill();
         assertThat(pair.backup().await(Milestone.Kind.LIVE, TIMEOUT)).isPresent();
@@ -150,7 +147,7 @@ class SeparateDisksTest {
   private static void awaitTransfers(BankWorkload clients) throws InterruptedException {
     long now = System.nanoTime();
     TestCluster.await(
-        "transfers", () -> clients.history().acknowledgements().countSince(now) > 100);
+        "transfers", () -> clients.history().acknowledgements().since(now).count() > 100);
   }
 
   private static HostAndPort addressOf(VmftProcess replica) throws InterruptedException {
@@ -176,11 +173,7 @@ class SeparateDisksTest {
             "--json",
             "--stop-with-stdin");
     VmftProcess backup =
-        VmftProcess.start(
-            name,
-            JavaCommand.of(List.of(), command),
-            folder.resolve(name + ".log"),
-            folder.resolve(name + ".events"));
+        VmftProcess.start(name, new ProcessBuilder(JavaCommand.of(List.of(), command)), folder);
     assertThat(backup.await(SeparateDisksTest::isProtecting, TIMEOUT))
         .as("%s: %s", name, backup.events())
         .isPresent();
@@ -193,10 +186,8 @@ class SeparateDisksTest {
   }
 
   private static Pair startBackup(String name) throws Exception {
-    Pair.Settings settings = new Pair.Settings("bank", null, false, options(backupDisk));
-    Pair pair = cluster.startPair(folder.resolve(name), settings);
-    pair.awaitFirst();
-    return pair;
+    Pair.Settings settings = new Pair.Settings("bank", false, false, options(backupDisk));
+    return new Pair(cluster, folder.resolve(name), settings);
   }
 
   private static List<String> options(DiskServer disk) {

@@ -13,6 +13,7 @@ import vmft.cluster.Pair;
 import vmft.demo.TestCluster;
 import vmft.demo.scenario.AnswerTimes;
 import vmft.demo.scenario.Fault;
+import vmft.demo.scenario.Proof;
 import vmft.demo.scenario.Scenario;
 import vmft.demo.scenario.Screen;
 import vmft.event.Event;
@@ -33,12 +34,10 @@ class SharedDiskTest {
   @TempDir private static Path folder;
 
   private static BankCluster bank;
-  private static DiskAudit audit;
 
   @BeforeAll
   static void startCluster() throws Exception {
     bank = new BankCluster(folder.resolve("services"), 16, true);
-    audit = new DiskAudit(bank);
   }
 
   @AfterAll
@@ -50,8 +49,7 @@ class SharedDiskTest {
   void lateWritesOfAFrozenPrimaryAreRefused() throws Exception {
     DiskFailover.Settings settings = new DiskFailover.Settings(1, CLIENTS, SEED);
     Scenario.Result result =
-        DiskFailover.run(
-            bank, audit, Fault.FREEZE, folder.resolve("freeze"), settings, Screen.none());
+        DiskFailover.run(bank, Fault.FREEZE, folder.resolve("freeze"), settings, Screen.none());
     assertThat(result.checks()).as("seed %d: %s", SEED, result.timeline()).allMatch(Check::passed);
   }
 
@@ -59,19 +57,17 @@ class SharedDiskTest {
   void bankWaitsForAKilledDiskServerAndLosesNothing() throws Exception {
     try (Pair pair =
         bank.startBackup(folder.resolve("restart"), false, "--silence-limit", "5000")) {
-      pair.awaitFirst();
       pair.protect();
-      try (BankWorkload clients = bank.attachClients()) {
+      try (BankWorkload clients = new BankWorkload(bank.cluster(), CLIENTS, SEED)) {
         AnswerTimes answers = startAndAwaitWork(clients);
         bank.disk().process().kill();
         long killed = System.nanoTime();
         TestCluster.await("the primary misses its disk", () -> noted(pair, "disk stalled"));
-        long whileAway = answers.countSince(killed);
+        long whileAway = answers.since(killed).count();
         bank.disk().restart();
-        bank.disk().awaitReady();
         TestCluster.await("the disk is back", () -> noted(pair, "disk connected again"));
         TestCluster.await(
-            "the bank works again", () -> answers.countSince(killed) > whileAway + 50);
+            "the bank works again", () -> answers.since(killed).count() > whileAway + 50);
         assertThat(pair.isProtected()).isTrue();
         BankClient.State state = shutDown(clients, pair);
         // Each client had one request in flight, whose answer may have been on its way.
@@ -87,9 +83,8 @@ class SharedDiskTest {
   void copyOfADiskInUseIsASnapshotOfOneMoment() throws Exception {
     Path copy = folder.resolve("copy.img");
     try (Pair pair = bank.startBackup(folder.resolve("copy"), false, "--silence-limit", "5000")) {
-      pair.awaitFirst();
       pair.protect();
-      try (BankWorkload clients = bank.attachClients()) {
+      try (BankWorkload clients = new BankWorkload(bank.cluster(), CLIENTS, SEED)) {
         AnswerTimes answers = startAndAwaitWork(clients);
         copyDiskTo(copy);
         long copied = answers.count();
@@ -103,7 +98,7 @@ class SharedDiskTest {
   }
 
   private static AnswerTimes startAndAwaitWork(BankWorkload clients) throws InterruptedException {
-    clients.start(CLIENTS, SEED);
+    clients.start();
     AnswerTimes answers = clients.history().acknowledgements();
     TestCluster.await("the bank works", () -> answers.count() > 50);
     return answers;
@@ -112,7 +107,7 @@ class SharedDiskTest {
   private static BankClient.State shutDown(BankWorkload clients, Pair pair) throws Exception {
     BankClient.State state = clients.shutDown(pair.primary());
     assertThat(pair.primary().exitCode()).hasValue(0);
-    assertThat(audit.examineBooks(clients.history()).findings()).isEmpty();
+    assertThat(bank.checkBooks(clients.history(), new Proof()).findings()).isEmpty();
     return state;
   }
 

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.cli.Main;
 import vmft.setup.GuestFolder;
+import vmft.setup.Guests;
 
 /** A short {@code vmft demo linux}. */
 @Tag("campaign")
@@ -21,7 +22,8 @@ class DemoLinuxTest {
   @Test
   void connectionCounterShellAndClockSurviveTheirHost() {
     assumeTrue(
-        Stream.of(LinuxServer.values()).anyMatch(server -> GuestFolder.isOne(server.folder())),
+        Stream.of("linux", "linux-redis-server")
+            .anyMatch(guest -> GuestFolder.isOne(Guests.resolve(guest))),
         "no Linux guest; see ./vmft image linux");
     String run = folder.resolve("run").toString();
     assertThat(

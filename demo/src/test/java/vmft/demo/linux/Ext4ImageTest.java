@@ -13,6 +13,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.cluster.Programs;
 
 class Ext4ImageTest {
   @TempDir private Path folder;
@@ -37,8 +38,15 @@ class Ext4ImageTest {
   void newFileSystemIsCleanAndReadable() throws Exception {
     assertThat(image.check().clean()).isTrue();
     assertThat(image.read("/one")).asString(US_ASCII).isEqualTo("content");
-    Path scratch = Files.createDirectory(folder.resolve("scratch"));
-    assertThat(image.readFolder("/sub", scratch)).containsOnlyKeys("two");
+    assertThat(image.readAll("/sub")).containsOnlyKeys("two");
+  }
+
+  @Test
+  void writtenFileReplacesAnOlderOne() throws Exception {
+    image.write("/sub/two", "other", "rw-------");
+    assertThat(image.read("/sub/two")).asString(US_ASCII).isEqualTo("other");
+    assertThatThrownBy(() -> image.write("/none/two", "", "rw-------"))
+        .hasMessage("the disk has no file /none/two");
   }
 
   @Test
@@ -74,28 +82,12 @@ class Ext4ImageTest {
     assertThat(image.check().clean()).isFalse();
   }
 
-  @Test
-  void missingToolIsNamedWithItsPackage() {
-    assertThatThrownBy(() -> Ext4Image.run("no-such-command"))
-        .hasMessage("no-such-command is not installed; install the package e2fsprogs");
-  }
-
-  @Test
-  void outputAndErrorsOfToolsAreSeparate() throws Exception {
-    Ext4Image.ToolResult result = Ext4Image.run("sh", "-c", "echo out; echo complaint >&2; exit 4");
-    assertThat(result.exitCode()).isEqualTo(4);
-    assertThat(result.out()).asString(US_ASCII).isEqualTo("out\n");
-    assertThat(result.err()).isEqualTo("complaint\n");
-  }
-
   private void put(String content, String path) throws Exception {
     Path file = Files.writeString(folder.resolve("source"), content);
     debugfs("write " + file + " " + path);
   }
 
   private void debugfs(String request) throws Exception {
-    Ext4Image.ToolResult result =
-        Ext4Image.run("debugfs", "-w", "-R", request, image.file().toString());
-    assertThat(result.exitCode()).as(result.text()).isZero();
+    Programs.run("debugfs", "-w", "-R", request, image.file().toString());
   }
 }

@@ -34,7 +34,7 @@ class GuestConnectionTest {
 
   @Test
   void busyboxAnswersEveryLineWithTheirNumber() throws Exception {
-    try (CounterClient client = new CounterClient(LinuxServer.BUSYBOX, address);
+    try (CounterClient client = new CounterClient(false, address);
         Socket guest = listener.accept()) {
       send(guest, "1\n2\n3\n4\n");
       assertThat(client.increment(3)).containsExactly(1L, 2L, 3L);
@@ -49,7 +49,7 @@ class GuestConnectionTest {
 
   @Test
   void redisTellsItsClockAndTheConnectionsNumber() throws Exception {
-    try (CounterClient client = new CounterClient(LinuxServer.REDIS, address);
+    try (CounterClient client = new CounterClient(true, address);
         Socket guest = listener.accept()) {
       send(guest, ":8\r\n:9\r\n:5\r\n*2\r\n$10\r\n1700000000\r\n$6\r\n000042\r\n-ERR no\r\n");
       assertThat(client.increment(2)).containsExactly(8L, 9L);

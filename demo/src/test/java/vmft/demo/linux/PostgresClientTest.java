@@ -89,7 +89,8 @@ class PostgresClientTest {
 
   @Test
   void auditFindsALostTransaction() throws IOException {
-    try (Banker banker = new Banker(connect(PATIENCE), 0, 1)) {
+    try (PostgresClient client = connect(PATIENCE)) {
+      Banker banker = new Banker(client, 0, 1);
       Banker.createAccounts(banker.postgres());
       for (int transfer = 0; transfer < 5; transfer++) {
         banker.request();

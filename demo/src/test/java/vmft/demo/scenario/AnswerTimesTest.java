@@ -27,11 +27,20 @@ class AnswerTimesTest {
   @Test
   void findsAnswersSinceAMomentInAnyOrder() {
     addMillis(120, 10, 20);
-    assertThat(answers.firstSince(20 * MILLI)).hasValue(20 * MILLI);
-    assertThat(answers.firstSince(21 * MILLI)).hasValue(120 * MILLI);
-    assertThat(answers.firstSince(121 * MILLI)).isEmpty();
-    assertThat(answers.countSince(20 * MILLI)).isEqualTo(2);
+    assertThat(answers.since(20 * MILLI).findFirst()).hasValue(20 * MILLI);
+    assertThat(answers.since(21 * MILLI).findFirst()).hasValue(120 * MILLI);
+    assertThat(answers.since(121 * MILLI).findFirst()).isEmpty();
+    assertThat(answers.since(20 * MILLI).count()).isEqualTo(2);
     assertThat(answers.count()).isEqualTo(3);
+  }
+
+  @Test
+  void clientThatWaitsBehindAnotherMakesNoPause() {
+    answers.add(0, 30 * MILLI);
+    answers.add(10 * MILLI, 80 * MILLI);
+    answers.add(500 * MILLI, 505 * MILLI);
+    assertThat(answers.delays(0, Long.MAX_VALUE)).isEqualTo(new AnswerTimes.Delays(50, 70));
+    assertThat(answers.delays(80 * MILLI, Long.MAX_VALUE)).isEqualTo(new AnswerTimes.Delays(5, 5));
   }
 
   private void addMillis(long... millis) {

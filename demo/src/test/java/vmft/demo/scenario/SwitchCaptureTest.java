@@ -29,8 +29,8 @@ class SwitchCaptureTest {
     capture(3, at(5, REQUEST));
     SwitchCapture capture = SwitchCapture.read(captures, 0);
     assertThat(capture.senders()).isEqualTo(1);
-    assertThat(capture.framesOfOriginal()).isEqualTo(2);
-    assertThat(capture.framesOfSuccessor()).isZero();
+    assertThat(capture.original().size()).isEqualTo(2);
+    assertThat(capture.successor()).isEmpty();
     assertThat(capture.successorStartMicros()).isEmpty();
   }
 

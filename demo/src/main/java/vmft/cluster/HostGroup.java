@@ -1,4 +1,6 @@
-package vmft.demo.harness;
+package vmft.cluster;
+
+import static vmft.cluster.Programs.concat;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,10 +19,6 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import vmft.channel.HostAndPort;
 import vmft.cli.JavaCommand;
-import vmft.cluster.ClusterException;
-import vmft.cluster.Lab;
-import vmft.cluster.Programs;
-import vmft.cluster.VmftProcess;
 import vmft.control.Registry;
 import vmft.core.DurableFile;
 import vmft.core.FreePorts;
@@ -171,18 +169,15 @@ public final class HostGroup implements AutoCloseable {
 
   /** Describes a machine with {@code up --detach}, and returns when it is protected. */
   public String up(String host, List<String> arguments) throws IOException, InterruptedException {
-    return type(
-        host,
-        Stream.concat(Stream.of("up", "--detach"), arguments.stream()).toArray(String[]::new));
+    return Programs.output(command(host, concat(List.of("up", "--detach"), arguments)));
   }
 
   /** Starts a command that runs on. Each host runs each command at most once at a time. */
   public VmftProcess start(String host, List<String> command) throws IOException {
-    List<String> arguments = new ArrayList<>(command);
     // A lab ends its processes by itself, and its replicas can then outlive their service.
-    arguments.addAll(site.isLab() ? List.of("--json") : List.of("--json", "--stop-with-stdin"));
+    List<String> own = site.isLab() ? List.of("--json") : List.of("--json", "--stop-with-stdin");
     VmftProcess process =
-        VmftProcess.start(command.get(0) + "-" + host, command(host, arguments).command(), folder);
+        VmftProcess.start(command.get(0) + "-" + host, command(host, concat(command, own)), folder);
     processes.computeIfAbsent(host, name -> new HashMap<>()).put(command.get(0), process);
     return process;
   }
@@ -199,10 +194,7 @@ public final class HostGroup implements AutoCloseable {
 
   /** Starts {@code vmft host}, as systemd would. */
   public void startService(String host) throws IOException {
-    start(
-        host,
-        Stream.concat(Stream.of("host"), serviceOptions.getOrDefault(host, List.of()).stream())
-            .toList());
+    start(host, concat(List.of("host"), serviceOptions.getOrDefault(host, List.of())));
   }
 
   /** Starts {@code vmft host} with these options on every host, and waits until all vote. */
@@ -226,9 +218,7 @@ public final class HostGroup implements AutoCloseable {
   public HostAndPort startSwitch(String... options) throws IOException, InterruptedException {
     HostAndPort address =
         new HostAndPort(site.isLab() ? Lab.WITNESS : "localhost", FreePorts.next());
-    start(
-            Lab.WITNESS,
-            Stream.concat(Stream.of("switch", "--listen=" + address), Stream.of(options)).toList())
+    start(Lab.WITNESS, concat(List.of("switch", "--listen=" + address), List.of(options)))
         .awaitReady(PATIENCE);
     return address;
   }
@@ -304,13 +294,7 @@ public final class HostGroup implements AutoCloseable {
 
   /** Waits until the arbiter's records are as wanted. */
   public Fleet awaitFleet(String problem, Predicate<Fleet> wanted) throws InterruptedException {
-    return Await.success(
-        () ->
-            Optional.of(registry.read())
-                .filter(wanted)
-                .orElseThrow(() -> new IOException("see " + folder)),
-        PATIENCE,
-        problem);
+    return await(registry::read, problem, wanted);
   }
 
   /** What a machine's live replica says. Unlike {@link #awaitStatus}, it asks no silent host. */
@@ -335,9 +319,14 @@ public final class HostGroup implements AutoCloseable {
   /** Waits until a machine's live replica says what is wanted. */
   public void awaitHolder(String name, String problem, Predicate<ReplicaStatus> wanted)
       throws InterruptedException {
-    Await.success(
+    await(() -> holder(name), problem, wanted);
+  }
+
+  private <T> T await(Await.Attempt<T> look, String problem, Predicate<T> wanted)
+      throws InterruptedException {
+    return Await.success(
         () ->
-            Optional.of(holder(name))
+            Optional.of(look.get())
                 .filter(wanted)
                 .orElseThrow(() -> new IOException("see " + folder)),
         PATIENCE,

@@ -1,4 +1,4 @@
-package vmft.demo.harness;
+package vmft.cluster;
 
 import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
@@ -13,8 +13,6 @@ import java.net.SocketAddress;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import vmft.channel.HostAndPort;
-import vmft.cluster.Cluster;
-import vmft.cluster.Pair;
 import vmft.core.Daemon;
 
 /**
@@ -23,7 +21,7 @@ import vmft.core.Daemon;
  * <p>{@link #cut} drops everything in both directions and closes nothing, as a broken cable does.
  * {@link #hold} delays what clients send over TCP until {@link #release}. Thread-safe.
  */
-public final class Relay implements Pair.Link {
+public final class Relay implements AutoCloseable {
   private static final int BUFFER_BYTES = 64 << 10;
 
   private final HostAndPort address;
@@ -51,18 +49,12 @@ public final class Relay implements Pair.Link {
     Daemon.start("relay-replies", () -> forwardDatagrams(serverSide, clientSide));
   }
 
-  /** The links of a pair that is to be partitioned, or else null. */
-  public static Pair.Links linksIf(boolean partitionable) {
-    return partitionable ? server -> new Relay(Cluster.freePort(), server) : null;
-  }
-
-  @Override
+  /** Where clients connect. */
   public HostAndPort address() {
     return address;
   }
 
   /** Drops everything from now on, and takes no new connections. */
-  @Override
   public void cut() {
     cut = true;
     closeQuietly(listener);

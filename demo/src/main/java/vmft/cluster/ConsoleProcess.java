@@ -1,9 +1,8 @@
-package vmft.demo.harness;
+package vmft.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -13,16 +12,10 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import vmft.channel.HostAndPort;
-import vmft.cli.JavaCommand;
-import vmft.cluster.ChildProcess;
-import vmft.cluster.Cluster;
-import vmft.cluster.Pair;
 
 /**
- * A terminal of a machine: a {@code vmft console} process, which survives a failover of the
- * machine, or another program that connects to a shell. Thread-safe.
+ * A process whose lines are kept, and into which one can type: {@code vmft console}, ssh, or a
+ * client program. Thread-safe.
  */
 public final class ConsoleProcess extends ChildProcess {
   /** Bounds memory; the console file has everything. */
@@ -43,30 +36,10 @@ public final class ConsoleProcess extends ChildProcess {
   private final Deque<Line> lines = new ArrayDeque<>();
   private long count;
 
-  private ConsoleProcess(List<String> command, Path log) throws IOException {
-    super("console", command, log);
+  /** Starts a program, whose error messages go to a log. */
+  public ConsoleProcess(ProcessBuilder command, Path log) throws IOException {
+    super(command.command().get(0), command, log);
     read(line -> add(CONTROL_SEQUENCES.matcher(line).replaceAll("")), () -> {});
-  }
-
-  /** Attaches a terminal to a pair's console. */
-  public static ConsoleProcess attach(Cluster cluster, Pair pair) throws IOException {
-    String addresses =
-        pair.consoles().stream().map(HostAndPort::toString).collect(Collectors.joining(","));
-    List<String> arguments = List.of("console", addresses, "--linger", "1");
-    return start(
-        cluster,
-        JavaCommand.of(Cluster.SMALL_JVM, arguments),
-        pair.folder().resolve("console.log"));
-  }
-
-  /**
-   * Starts a program through which one can type in a machine, such as ssh.
-   *
-   * @param log for its error messages
-   */
-  public static ConsoleProcess start(Cluster cluster, List<String> command, Path log)
-      throws IOException {
-    return cluster.startChild(command.get(0), () -> new ConsoleProcess(command, log));
   }
 
   private synchronized void add(String text) {
@@ -106,9 +79,8 @@ public final class ConsoleProcess extends ChildProcess {
 
   /** Types a line and Enter. */
   public void type(String line) throws IOException {
-    OutputStream keyboard = process().getOutputStream();
-    keyboard.write((line + "\n").getBytes(UTF_8));
-    keyboard.flush();
+    input().write((line + "\n").getBytes(UTF_8));
+    input().flush();
   }
 
   /**

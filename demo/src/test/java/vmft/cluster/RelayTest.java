@@ -1,4 +1,4 @@
-package vmft.demo.harness;
+package vmft.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -14,7 +14,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import vmft.channel.HostAndPort;
-import vmft.cluster.Cluster;
 
 class RelayTest {
   private static final int TIMEOUT_MILLIS = 10_000;

@@ -1,10 +1,9 @@
-package vmft.demo.harness;
+package vmft.cluster;
 
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import vmft.cluster.ClusterException;
 
 /** Waits for what must happen soon. */
 public final class Await {

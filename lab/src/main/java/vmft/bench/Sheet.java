@@ -1,0 +1,82 @@
+package vmft.bench;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import vmft.bench.Section.Figure;
+
+/** Collects the values of one {@link Section}, repetition by repetition. */
+final class Sheet {
+  /** The values of one figure. */
+  static final class Series {
+    private final String unit;
+    private final List<Double> values = new ArrayList<>();
+    private UnaryOperator<Figure> goal = figure -> figure;
+
+    private Series(String unit) {
+      this.unit = unit;
+    }
+
+    void atMost(double bound) {
+      goal = figure -> figure.atMost(bound);
+    }
+
+    void atLeast(double bound) {
+      goal = figure -> figure.atLeast(bound);
+    }
+
+    private double[] values() {
+      return values.stream().mapToDouble(it -> it).toArray();
+    }
+  }
+
+  private final String title;
+  private final String why;
+  private final Map<String, Series> all = new LinkedHashMap<>();
+  private final Set<String> notes = new LinkedHashSet<>();
+
+  Sheet(String title, String why) {
+    this.title = title;
+    this.why = why;
+  }
+
+  /** Adds values to a figure. Figures appear in the order of their first values. */
+  Series add(String name, String unit, double... values) {
+    Series series = all.computeIfAbsent(name, key -> new Series(unit));
+    Arrays.stream(values).forEach(series.values::add);
+    return series;
+  }
+
+  /** Adds "NAME / REFERENCE": each value over the reference's median, after all repetitions. */
+  Series addRatio(String name, String reference) {
+    double median = figure(reference).median();
+    return add(
+        name + " / " + reference,
+        "",
+        Arrays.stream(all.get(name).values()).map(it -> it / median).toArray());
+  }
+
+  boolean has(String name) {
+    return all.containsKey(name);
+  }
+
+  Figure figure(String name) {
+    Series series = all.get(name);
+    return series.goal.apply(Figure.of(name, series.unit, series.values()));
+  }
+
+  Sheet note(String note) {
+    notes.add(note);
+    return this;
+  }
+
+  Section section() {
+    return new Section(
+        title, why, all.keySet().stream().map(this::figure).toList(), List.copyOf(notes));
+  }
+}
