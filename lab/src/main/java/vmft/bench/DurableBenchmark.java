@@ -2,15 +2,12 @@ package vmft.bench;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.SynchronizedHistogram;
 import vmft.channel.HostAndPort;
@@ -126,7 +123,7 @@ final class DurableBenchmark {
    * A durable machine first rests for two checkpoints: one has what the load has changed, and the
    * next may be full for that reason.
    */
-  private double idle(long replica, Way way) throws IOException, InterruptedException {
+  private double idle(long replica, Way way) throws InterruptedException {
     Duration time = way == Way.DURABLE ? rest : load;
     TimeUnit.MILLISECONDS.sleep(time.toMillis() * (way == Way.DURABLE ? 2 : 1));
     long before = written(replica);
@@ -139,10 +136,8 @@ final class DurableBenchmark {
   }
 
   /** In whole pages, as the disk gets them. */
-  private static long written(long replica) throws IOException {
-    String counters = Files.readString(Path.of("/proc", Long.toString(replica), "io"));
-    Matcher bytes = Pattern.compile("(?m)^write_bytes: (\\d+)").matcher(counters);
-    return bytes.find() ? Long.parseLong(bytes.group(1)) : 0;
+  private static long written(long replica) {
+    return Proc.number(replica, "io", "write_bytes");
   }
 
   /** Returns the microseconds of each request. */

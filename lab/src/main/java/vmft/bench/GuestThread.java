@@ -31,7 +31,7 @@ record GuestThread(Path folder) {
   static Optional<GuestThread> find(long process, String name) {
     Path threads = Path.of("/proc", Long.toString(process), "task");
     try (Stream<Path> all = Files.list(threads)) {
-      return all.filter(thread -> read(thread.resolve("comm")).contains(name))
+      return all.filter(thread -> Proc.read(thread.resolve("comm")).contains(name))
           .findFirst()
           .map(GuestThread::new);
     } catch (IOException e) {
@@ -56,25 +56,17 @@ record GuestThread(Path folder) {
   }
 
   long cpuNanos() {
-    String exact = read(folder.resolve("schedstat"));
+    String exact = Proc.read(folder.resolve("schedstat"));
     return exact.isEmpty() ? coarseCpuNanos(STIME) : Long.parseLong(exact.split(" ", 2)[0]);
   }
 
   /** The sum of the times in ticks, up to this field. */
   private long coarseCpuNanos(int last) {
-    String stat = read(folder.resolve("stat"));
+    String stat = Proc.read(folder.resolve("stat"));
     if (stat.isEmpty()) {
       return GONE;
     }
     String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
     return Arrays.stream(fields, UTIME, last + 1).mapToLong(Long::parseLong).sum() * NANOS_PER_TICK;
-  }
-
-  private static String read(Path file) {
-    try {
-      return Files.readString(file);
-    } catch (IOException e) {
-      return "";
-    }
   }
 }

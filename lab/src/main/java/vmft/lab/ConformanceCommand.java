@@ -13,6 +13,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 import vmft.api.MachineException;
 import vmft.cli.ExitStatus;
+import vmft.cli.Ranges;
 import vmft.cli.TraceFolder;
 import vmft.conformance.CountCheck;
 import vmft.conformance.TestProgram;
@@ -105,8 +106,8 @@ final class ConformanceCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    require("--limit", limit);
-    require("--timeout", timeout);
+    Ranges.require("--limit", limit, 1, Long.MAX_VALUE);
+    Ranges.require("--timeout", timeout, 1, Long.MAX_VALUE);
     List<TestResult> results = run();
     boolean replayed = record && TestResult.count(results, Verdict.DIVERGED) == 0;
     PrintWriter out = spec.commandLine().getOut();
@@ -118,12 +119,6 @@ final class ConformanceCommand implements Callable<Integer> {
     out.flush();
     boolean allPassed = TestResult.count(results, Verdict.PASSED) == results.size();
     return (allPassed ? ExitStatus.OK : ExitStatus.FAILED).code();
-  }
-
-  private static void require(String option, long value) {
-    if (value < 1) {
-      throw VmftException.badInput(option + ": expected at least 1, found " + value);
-    }
   }
 
   private List<TestResult> run() {

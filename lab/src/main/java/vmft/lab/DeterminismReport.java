@@ -1,12 +1,15 @@
 package vmft.lab;
 
+import static vmft.demo.scenario.Demo.text;
+
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import vmft.inspect.TraceStatistics;
 import vmft.json.Json;
 import vmft.playback.ReplayResult;
@@ -21,17 +24,12 @@ public record DeterminismReport(long seed, TraceStatistics recorded, List<Replay
   /** The first replay that differs from the recording, or else from the first replay. */
   public Optional<ReplayRuns.Run> different() {
     ReplayResult first = runs.get(0).result();
-    return runs.stream()
-        .filter(run -> !run.result().same())
-        .findFirst()
-        .or(
-            () ->
-                runs.stream()
-                    .filter(
-                        run ->
-                            run.result().count() != first.count()
-                                || !run.result().digest().equals(first.digest()))
-                    .findFirst());
+    Predicate<ReplayResult> equal =
+        it -> it.count() == first.count() && it.digest().equals(first.digest());
+    return Stream.concat(
+            runs.stream().filter(run -> !run.result().same()),
+            runs.stream().filter(run -> !equal.test(run.result())))
+        .findFirst();
   }
 
   /** Number of digests that every replay was compared at. */
@@ -64,6 +62,12 @@ public record DeterminismReport(long seed, TraceStatistics recorded, List<Replay
               result.seconds(),
               result.same() ? result.digest() : "different"));
     }
+    if (different().isEmpty()) {
+      lines.add(
+          text(
+              "Identical: %d replays matched the recording at %,d points.",
+              runs.size(), digests()));
+    }
     return lines;
   }
 
@@ -77,9 +81,5 @@ public record DeterminismReport(long seed, TraceStatistics recorded, List<Replay
     object.put("entries", recorded.total().entries());
     object.put("runs", runs.stream().map(ReplayRuns.Run::result).toList());
     return Json.line(object);
-  }
-
-  private static String text(String format, Object... values) {
-    return String.format(Locale.ROOT, format, values);
   }
 }

@@ -1,26 +1,19 @@
 package vmft.lab;
 
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Locale;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ThreadLocalRandom;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 import vmft.cli.ExitStatus;
-import vmft.cli.MachineOptions;
 import vmft.cli.ReplayCommand;
-import vmft.cli.TraceCommand;
 import vmft.cli.TraceFolder;
 import vmft.image.GuestFiles;
 import vmft.playback.OfflineReplay;
 import vmft.playback.ReplayResult;
 import vmft.playback.TracedMachine;
 import vmft.setup.Engine;
+import vmft.trace.TraceReader;
 
 @Command(
     name = "lockstep",
@@ -30,55 +23,34 @@ import vmft.setup.Engine;
           + " registers of both if they differ. Exit code 5 then."
     },
     mixinStandardHelpOptions = true)
-final class LockstepCommand implements Callable<Integer> {
-  @Spec private CommandSpec spec;
-  @Mixin private MachineOptions options;
+final class LockstepCommand extends RecordingCommand {
 
-  @Option(
-      names = "--seconds",
-      paramLabel = "S",
-      defaultValue = "60",
-      description = "Switch the guest off after this time (default ${DEFAULT-VALUE}).")
-  private int seconds;
-
-  @Option(
-      names = "--seed",
-      paramLabel = "N",
-      description = "Random seed for the guest's input (default: random).")
-  private Long seed;
+  LockstepCommand() {
+    super(60);
+  }
 
   @Override
   public Integer call() throws InterruptedException {
     options.useCommonInstructions();
-    options.image(); // report a missing image before creating a folder
-    long chosenSeed = seed == null ? ThreadLocalRandom.current().nextInt(1 << 30) : seed;
+    return recordAndExamine(null, DIGESTS);
+  }
+
+  @Override
+  ExitStatus examine(TraceFolder traces, Path trace, TraceReader reader) throws IOException {
     Engine other = options.engine() == Engine.JIT ? Engine.UNICORN : Engine.JIT;
-    PrintWriter out = spec.commandLine().getOut();
-    try (TraceFolder traces = TraceFolder.of(null)) {
-      Path file = traces.file("recording");
-      DeterminismCommand.record(
-          options, file, chosenSeed, DeterminismCommand.DIGESTS, Duration.ofSeconds(seconds));
-      return TraceCommand.read(
-          file,
-          spec.commandLine().getErr(),
-          trace -> {
-            TracedMachine machine = TracedMachine.of(file, trace.header(), GuestFiles.NONE);
-            ReplayResult result;
-            try (OfflineReplay replay = new OfflineReplay(machine.start(other), trace)) {
-              result = replay.run();
-            }
-            if (result.same()) {
-              out.printf(
-                  Locale.ROOT,
-                  "Identical: %,d instructions, compared at %,d points.%n",
-                  result.count(),
-                  result.digests());
-            } else {
-              ReplayCommand.explain(machine, other, trace, result, out);
-            }
-            out.flush();
-            return (result.same() ? ExitStatus.OK : ExitStatus.DIVERGED).code();
-          });
+    TracedMachine machine = TracedMachine.of(trace, reader.header(), GuestFiles.NONE);
+    ReplayResult result;
+    try (OfflineReplay replay = new OfflineReplay(machine.start(other), reader)) {
+      result = replay.run();
     }
+    PrintWriter out = spec.commandLine().getOut();
+    if (result.same()) {
+      String line = "Identical: %,d instructions, compared at %,d points.%n";
+      out.printf(Locale.ROOT, line, result.count(), result.digests());
+    } else {
+      ReplayCommand.explain(machine, other, reader, result, out);
+    }
+    out.flush();
+    return result.same() ? ExitStatus.OK : ExitStatus.DIVERGED;
   }
 }

@@ -9,6 +9,7 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
+import vmft.bench.Proc;
 import vmft.cluster.Await;
 import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
@@ -132,15 +133,7 @@ record Moments(HostGroup hosts, boolean durable, int stretch, Random random) {
   /** The lab has its own processes. */
   private static boolean hasReplica() {
     return ProcessHandle.allProcesses()
-        .map(process -> Path.of("/proc", Long.toString(process.pid()), "cmdline"))
-        .anyMatch(
-            file -> {
-              try {
-                return Files.readString(file).contains("--machine=" + Database.NAME);
-              } catch (IOException e) {
-                return false; // it has ended
-              }
-            });
+        .anyMatch(it -> Proc.read(it.pid(), "cmdline").contains("--machine=" + Database.NAME));
   }
 
   private boolean writesCheckpoint() {

@@ -6,7 +6,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Random;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import vmft.cli.JavaCommand;
@@ -30,11 +29,8 @@ import vmft.demo.scenario.Demo;
       "",
       "A power cut loses and tears what was not synced. Run it as root, in a lab:",
       "  ./vmft image " + SoakBlackoutCommand.BUILD,
-      "  tools/lab up --fast ./vmft soak blackout",
-      "",
-      "Exit codes: 0 proved; 1 not proved; 2 wrong usage; 3 no such guest."
-    },
-    mixinStandardHelpOptions = true)
+      "  tools/lab up --fast ./vmft soak blackout"
+    })
 public final class SoakBlackoutCommand extends Demo {
   private static final String GUEST = "linux-blackout";
   static final String BUILD =
@@ -114,8 +110,7 @@ public final class SoakBlackoutCommand extends Demo {
               "--memory=" + (MEMORY_MIB + fillMiB + fillMiB / 8));
       screen().line(hosts.up("a", Programs.concat(up, Lab.ON_BRIDGE)));
       try (WaitingClients clients = new WaitingClients(hosts, fillMiB)) {
-        PowerCuts power =
-            new PowerCuts(clients, new Moments(hosts, true, stretch, new Random(seed())));
+        PowerCuts power = new PowerCuts(clients, new Moments(hosts, true, stretch, random()));
         PowerCuts.Totals cuts = power.run(times, inTurn, screen());
         screen().line("Torn log files: " + power.tornLogs());
         return new Results(cuts.proved(), cuts, power.tornLogs());

@@ -11,12 +11,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import vmft.bench.Proc;
 import vmft.cli.Ranges;
 import vmft.cli.TlsOptions;
 import vmft.cluster.Cluster;
@@ -56,12 +56,8 @@ import vmft.setup.GuestFolder;
     footer = {
       "",
       "Prints one line a minute. At the end the guest powers off, and all of its memory is"
-          + " compared.",
-      "",
-      "Exit codes: 0 the replicas stayed identical, within their memory limit; 1 they did not; 2"
-          + " wrong usage; 3 no such guest."
-    },
-    mixinStandardHelpOptions = true)
+          + " compared."
+    })
 public final class SoakCommand extends Demo {
 
   /** A soak asks whether the replicas stay identical, not how fast a failure is noticed. */
@@ -105,35 +101,9 @@ public final class SoakCommand extends Demo {
   private boolean trace;
 
   private Path guestFolder;
-  private final Memory primaryMemory = new Memory();
-  private final Memory backupMemory = new Memory();
+  private long primaryPeakMib;
+  private long backupPeakMib;
   private long maxLagNanos;
-
-  /** A process's share of physical memory. */
-  static final class Memory {
-    private static final Pattern SIZES =
-        Pattern.compile("VmHWM:\\s+(\\d+) kB\\s+VmRSS:\\s+(\\d+) kB");
-
-    long residentMib;
-    long peakMib;
-
-    void read(long pid) {
-      try {
-        parse(Files.readString(Path.of("/proc/" + pid + "/status")));
-      } catch (IOException e) {
-        // The process has ended; the last values remain.
-      }
-    }
-
-    /** Reads /proc/PID/status, see proc(5). A zombie has no values. */
-    void parse(String status) {
-      Matcher sizes = SIZES.matcher(status);
-      if (sizes.find()) {
-        peakMib = (Long.parseLong(sizes.group(1)) + 1023) >> 10;
-        residentMib = (Long.parseLong(sizes.group(2)) + 1023) >> 10;
-      }
-    }
-  }
 
   /** The outcome, also printed by {@code --json}. */
   private record Results(
@@ -193,8 +163,8 @@ public final class SoakCommand extends Demo {
     long logBytes = pair.primary().status().map(it -> it.log().logBytes()).orElse(0L);
     long lagNanos = 0;
     while (bothRun(pair) && secondsSince(start) < 60) {
-      primaryMemory.read(pair.primary().pid());
-      backupMemory.read(pair.backup().pid());
+      primaryPeakMib = Math.max(primaryPeakMib, mebibytes(pair.primary().pid(), "VmHWM"));
+      backupPeakMib = Math.max(backupPeakMib, mebibytes(pair.backup().pid(), "VmHWM"));
       lagNanos =
           Math.max(lagNanos, pair.primary().status().map(it -> it.pace().lagNanos()).orElse(0L));
       TimeUnit.MILLISECONDS.sleep(500);
@@ -211,9 +181,14 @@ public final class SoakCommand extends Demo {
               (status(pair.primary()).log().logBytes() - logBytes) / secondsSince(start) / 1e3,
               lagNanos / 1_000_000,
               status(pair.backup()).log().digestsCompared(),
-              primaryMemory.residentMib,
-              backupMemory.residentMib);
+              mebibytes(pair.primary().pid(), "VmRSS"),
+              mebibytes(pair.backup().pid(), "VmRSS"));
     }
+  }
+
+  /** A process's physical memory: now, or at its peak. 0 once it has ended. */
+  static long mebibytes(long pid, String which) {
+    return (Proc.number(pid, "status", which) + 1023) >> 10;
   }
 
   private static ReplicaStatus status(VmftProcess replica) {
@@ -238,8 +213,8 @@ public final class SoakCommand extends Demo {
     proof.add(checkWorkload(console(pair)));
     proof.add(checkDigests(digests, backupExit));
     proof.add(checkProtection(primaryExit, pair.primary().events(), pair.backup().events()));
-    proof.add(checkMemory("primary", primaryMemory.peakMib, guestMib));
-    proof.add(checkMemory("backup", backupMemory.peakMib, guestMib));
+    proof.add(checkMemory("primary", primaryPeakMib, guestMib));
+    proof.add(checkMemory("backup", backupPeakMib, guestMib));
     double lag = maxLagNanos / 1e6;
     screen()
         .heading(
@@ -256,8 +231,8 @@ public final class SoakCommand extends Demo {
         logBytes / seconds,
         digests,
         lag,
-        primaryMemory.peakMib,
-        backupMemory.peakMib,
+        primaryPeakMib,
+        backupPeakMib,
         proof.checks());
   }
 

@@ -23,14 +23,7 @@ import vmft.machine.MachineConfig;
           + " cache all the time.",
       ""
     },
-    footer = {
-      "",
-      "Every result is compared with the same program's on this computer.",
-      "",
-      "Exit codes: 0 all results were right, and no replica took over without a cause; 1 otherwise;"
-          + " 2 wrong usage; 3 no such guest."
-    },
-    mixinStandardHelpOptions = true)
+    footer = {"", "Every result is compared with the same program's on this computer."})
 public final class SoakCompilersCommand extends Demo {
   private static final String GUEST = "debian-compilers";
 

@@ -34,13 +34,7 @@ import vmft.replica.Milestone;
           + " frozen for the length of the outage.",
       "Run it in the lab: tools/lab up ./vmft soak connections",
       ""
-    },
-    footer = {
-      "",
-      "Exit codes: 0 no connection hung, and every byte arrived once; 1 otherwise; 2 wrong usage; 3"
-          + " no such guest."
-    },
-    mixinStandardHelpOptions = true)
+    })
 public final class SoakConnectionsCommand extends Demo {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
 

@@ -6,7 +6,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -37,11 +36,8 @@ import vmft.demo.scenario.Proof;
       "",
       "Half of the survivors are killed as well, so the next pair has to recover. The others shut"
           + " down, and every sector of the disk is compared with their log. Stops at the first"
-          + " error, prints its seed, and keeps the files of that round.",
-      "",
-      "Exit codes: 0 every audit passed; 1 one failed; 2 wrong usage."
-    },
-    mixinStandardHelpOptions = true)
+          + " error, prints its seed, and keeps the files of that round."
+    })
 public final class SoakDiskCommand extends Demo {
   /** A kill is noticed at once, and a false alarm would end the soak. */
   private static final String PATIENT = "--silence-limit=3000";
@@ -97,7 +93,6 @@ public final class SoakDiskCommand extends Demo {
 
   private final List<Round> rounds = new ArrayList<>();
   private BankCluster bank;
-  private Random random;
 
   /** Of the last round. */
   private Proof last;
@@ -132,7 +127,7 @@ public final class SoakDiskCommand extends Demo {
   @Override
   protected Result run() throws IOException, InterruptedException {
     long start = System.nanoTime();
-    random = new Random(seed());
+
     try (BankCluster started = new BankCluster(folder(), imageMib, false)) {
       bank = started;
 
@@ -179,7 +174,7 @@ public final class SoakDiskCommand extends Demo {
     last = new Proof();
     String line;
     try (Pair pair = bank.startBackup(own, true, PATIENT, reads).protect();
-        BankWorkload clients = new BankWorkload(bank.cluster(), CLIENTS, random.nextLong())) {
+        BankWorkload clients = new BankWorkload(bank.cluster(), CLIENTS, random().nextLong())) {
       line = kill(pair, clients, fault);
     }
     if (last.passed()) {
@@ -193,16 +188,16 @@ public final class SoakDiskCommand extends Demo {
   private String kill(Pair pair, BankWorkload clients, Fault fault)
       throws IOException, InterruptedException {
     clients.start();
-    TimeUnit.MILLISECONDS.sleep(100 + random.nextInt(900));
+    TimeUnit.MILLISECONDS.sleep(100 + random().nextInt(900));
     if (!pair.isProtected()) {
       throw new ClusterException("the bank was not protected before the kill");
     }
     Incident incident = Incident.cause(fault, pair, clients);
     VmftProcess survivor = incident.survivor();
     clients.awaitAnswers(TRANSFERS_AFTER, TIMEOUT);
-    TimeUnit.MILLISECONDS.sleep(random.nextInt(300));
+    TimeUnit.MILLISECONDS.sleep(random().nextInt(300));
 
-    boolean shutDown = random.nextBoolean();
+    boolean shutDown = random().nextBoolean();
     (shutDown ? clients.shutDown(survivor) : clients.state()).check(0, last);
     survivor.kill();
     clients.abort();

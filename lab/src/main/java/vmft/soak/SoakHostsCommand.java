@@ -31,11 +31,8 @@ import vmft.protocol.ProtocolSettings;
     footer = {
       "",
       "A power cut loses what was not synced. Run it as root, in a lab:",
-      "  tools/lab up --fast ./vmft soak hosts",
-      "",
-      "Exit codes: 0 proved; 1 not proved; 2 wrong usage; 3 no such guest."
-    },
-    mixinStandardHelpOptions = true)
+      "  tools/lab up --fast ./vmft soak hosts"
+    })
 public final class SoakHostsCommand extends Demo {
   @Option(
       names = "--times",
@@ -86,7 +83,7 @@ public final class SoakHostsCommand extends Demo {
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-    Random random = new Random(seed());
+    Random random = random();
     List<String> addresses = bridge ? List.of(Lab.GUEST_ADDRESS) : HostGroup.NAMES;
     Supplier<HostAndPort> any =
         () ->

@@ -1,15 +1,12 @@
 package vmft.soak;
 
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import vmft.bench.Proc;
 import vmft.channel.HostAndPort;
 import vmft.check.Operation.Request;
 import vmft.check.Operation.Request.Kind;
@@ -28,14 +25,7 @@ import vmft.fleet.Fleet;
           + " CPU time for each machine, and the time until all answer and have a backup again.",
       ""
     },
-    footer = {
-      "",
-      "Run it as root, in a lab:",
-      "  tools/lab up --fast ./vmft soak machines",
-      "",
-      "Exit codes: 0 no machine has lost anything; 1 one has; 2 wrong usage."
-    },
-    mixinStandardHelpOptions = true)
+    footer = {"", "Run it as root, in a lab:", "  tools/lab up --fast ./vmft soak machines"})
 public final class SoakMachinesCommand extends Demo {
 
   private static final int FIRST_PORT = 9000;
@@ -154,16 +144,18 @@ public final class SoakMachinesCommand extends Demo {
   }
 
   /** In a lab, all other processes belong to the hosts. */
-  private Cost measureIdle() throws IOException, InterruptedException {
+  private Cost measureIdle() throws InterruptedException {
     List<ProcessHandle> processes =
         ProcessHandle.allProcesses().filter(it -> !it.equals(ProcessHandle.current())).toList();
     long before = cpuNanos(processes);
     TimeUnit.SECONDS.sleep(IDLE_SECONDS);
     double cores = (cpuNanos(processes) - before) / 1e9 / IDLE_SECONDS;
-    long kibibytes = 0;
-    for (ProcessHandle process : processes) {
-      kibibytes += kibibytes(Path.of("/proc", Long.toString(process.pid())));
-    }
+    // The memory keeper has the memory of its replica.
+    long kibibytes =
+        processes.stream()
+            .filter(it -> !Proc.read(it.pid(), "comm").startsWith("vmft-memory"))
+            .mapToLong(it -> Proc.number(it.pid(), "smaps_rollup", "Pss"))
+            .sum();
     return new Cost(kibibytes / 1024.0 / count, 100 * cores / count);
   }
 
@@ -171,18 +163,5 @@ public final class SoakMachinesCommand extends Demo {
     return processes.stream()
         .mapToLong(it -> it.info().totalCpuDuration().orElse(Duration.ZERO).toNanos())
         .sum();
-  }
-
-  /** The memory keeper has the memory of its replica. */
-  private static long kibibytes(Path process) {
-    try {
-      Matcher size =
-          Pattern.compile("Pss: +(\\d+)")
-              .matcher(Files.readString(process.resolve("smaps_rollup")));
-      boolean keeper = Files.readString(process.resolve("comm")).startsWith("vmft-memory");
-      return size.find() && !keeper ? Long.parseLong(size.group(1)) : 0;
-    } catch (IOException e) {
-      return 0; // it has ended
-    }
   }
 }

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -32,12 +31,8 @@ import vmft.up.Checkup;
       "",
       "Prints one line for each fault. At the end all answers are checked, as in ./vmft demo.",
       "",
-      "Example: tools/lab up ./vmft soak network --minutes 60",
-      "",
-      "Exit codes: 0 nothing was lost, and no replica took over without a cause; 1 otherwise; 2"
-          + " wrong usage."
-    },
-    mixinStandardHelpOptions = true)
+      "Example: tools/lab up ./vmft soak network --minutes 60"
+    })
 public final class SoakNetworkCommand extends Demo {
   private static final int CLIENTS = 4;
 
@@ -57,7 +52,6 @@ public final class SoakNetworkCommand extends Demo {
       description = "Minutes of faults, 1 to " + MAX_MINUTES + " (default ${DEFAULT-VALUE}).")
   private int minutes;
 
-  private Random random;
   private HostGroup hosts;
   private KvWorkload clients;
 
@@ -81,7 +75,7 @@ public final class SoakNetworkCommand extends Demo {
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-    random = new Random(seed());
+
     try (HostGroup started = new HostGroup(folder(), HostGroup.Site.LAB)) {
       hosts = started;
       HostAndPort network = hosts.startSwitch();
@@ -108,17 +102,17 @@ public final class SoakNetworkCommand extends Demo {
 
   private String strike(int round) throws IOException, InterruptedException {
     // No replica may take over meanwhile.
-    TimeUnit.MILLISECONDS.sleep(2_000 + random.nextInt(8_000));
+    TimeUnit.MILLISECONDS.sleep(2_000 + random().nextInt(8_000));
     Checkup machine = awaitProtection(false);
-    HostFault fault = FAULTS.get(random.nextInt(FAULTS.size()));
+    HostFault fault = FAULTS.get(random().nextInt(FAULTS.size()));
     String host =
-        random.nextBoolean()
+        random().nextBoolean()
             ? machine.machine().holder().host()
             : machine.machine().backup().orElseThrow().host();
     long start = System.nanoTime();
     faults = round;
-    fault.strike(hosts, host, machine, random);
-    TimeUnit.MILLISECONDS.sleep(200 + random.nextInt(8_000));
+    fault.strike(hosts, host, machine, random());
+    TimeUnit.MILLISECONDS.sleep(200 + random().nextInt(8_000));
     // The hosts of a lab share the folder of the control sockets.
     long alone =
         ControlSocket.findReplicas(Duration.ofSeconds(1), silent -> {}).stream()

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import picocli.CommandLine.Command;
@@ -33,11 +32,8 @@ import vmft.demo.scenario.Proof;
     footer = {
       "",
       "Two hosts run 'vmft up', and a third one the machine's network and disk. Stops at the first"
-          + " error.",
-      "",
-      "Exit codes: 0 nothing was lost; 1 something was; 2 wrong usage; 3 no such guest."
-    },
-    mixinStandardHelpOptions = true)
+          + " error."
+    })
 public final class SoakPowerCommand extends Demo {
   private static final int MAX_WORK_MILLIS = 4000;
 
@@ -83,7 +79,6 @@ public final class SoakPowerCommand extends Demo {
   private Path guest;
   private ForegroundMachine machine;
   private GuestService.Measured service;
-  private Random random;
   private int cuts;
   private double slowest;
 
@@ -99,7 +94,7 @@ public final class SoakPowerCommand extends Demo {
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-    random = new Random(seed());
+
     try (HostGroup hosts = new HostGroup(folder(), HostGroup.Site.LOOPBACK)) {
       if (upgrade != null && !upgrade.isEmpty()) {
         hosts.use(ForegroundMachine.release(upgrade));
@@ -153,7 +148,7 @@ public final class SoakPowerCommand extends Demo {
         upgrade(ForegroundMachine.release(upgrade), upgrade);
       }
     }
-    TimeUnit.MILLISECONDS.sleep(100 + random.nextInt(MAX_WORK_MILLIS));
+    TimeUnit.MILLISECONDS.sleep(100 + random().nextInt(MAX_WORK_MILLIS));
     long live = machine.count(it -> it.state().isLive());
     if (live != 1) {
       throw new ClusterException("expected one live replica, found " + live);

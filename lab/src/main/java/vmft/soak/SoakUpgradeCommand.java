@@ -36,11 +36,8 @@ import vmft.up.Checkup;
     footer = {
       "",
       "Run it as root, in a lab:",
-      "  tools/lab up --fast ./vmft soak upgrade de3c8ab0",
-      "",
-      "Exit codes: 0 proved; 1 not proved; 2 wrong usage; 3 no such guest."
-    },
-    mixinStandardHelpOptions = true)
+      "  tools/lab up --fast ./vmft soak upgrade de3c8ab0"
+    })
 public final class SoakUpgradeCommand extends Demo {
   private static final int DISK_MIB = 256;
   private static final int CLIENTS = 4;

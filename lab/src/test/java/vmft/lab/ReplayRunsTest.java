@@ -27,7 +27,7 @@ class ReplayRunsTest {
     Path good = folder.resolve("good");
     MachineOptions guest =
         CommandLine.populateCommand(new MachineOptions(), "torture-short", "--memory", "8");
-    DeterminismCommand.record(guest, good, 7, DigestSchedule.every(50_000), Duration.ofMinutes(2));
+    RecordingCommand.record(guest, good, 7, DigestSchedule.every(50_000), Duration.ofMinutes(2));
     Path wrong = folder.resolve("wrong");
     long lie = flipRandomBit(good, 1_000_000, wrong);
     DeterminismReport report = report(wrong, new ReplayRuns(wrong, 3).run(2));

@@ -53,13 +53,10 @@ class SoakCommandTest {
 
   @Test
   void readsMemoryFromProc() {
-    SoakCommand.Memory memory = new SoakCommand.Memory();
-    memory.parse("Name:\tjava\nVmPeak:\t 9000000 kB\nVmHWM:\t  460000 kB\nVmRSS:\t  409600 kB\n");
-    assertThat(memory.residentMib).isEqualTo(400);
-    assertThat(memory.peakMib).isEqualTo(450);
-    memory.parse("Name:\tjava\nState:\tZ (zombie)\n");
-    assertThat(memory.peakMib).isEqualTo(450);
-    memory.read(ProcessHandle.current().pid());
-    assertThat(memory.residentMib).isPositive();
+    long own = ProcessHandle.current().pid();
+    long resident = SoakCommand.mebibytes(own, "VmRSS");
+    assertThat(resident).isPositive().isLessThan(SoakCommand.mebibytes(own, "VmPeak"));
+    assertThat(SoakCommand.mebibytes(own, "VmHWM")).isPositive();
+    assertThat(SoakCommand.mebibytes(Long.MAX_VALUE, "VmHWM")).isZero();
   }
 }

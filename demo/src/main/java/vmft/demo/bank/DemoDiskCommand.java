@@ -19,9 +19,7 @@ import vmft.picture.PictureData.Machine;
           + " reissues the writes. Then the next host is frozen in mid-write; its writes arrive"
           + " after the takeover, and the disk server refuses them.",
       ""
-    },
-    footer = {"", "Exit codes: 0 proved; 1 not proved; 2 wrong usage. Ctrl-C ends all processes."},
-    mixinStandardHelpOptions = true)
+    })
 public final class DemoDiskCommand extends Demo {
   private static final int IMAGE_MIB = 16;
 

@@ -42,11 +42,8 @@ import vmft.demo.scenario.Workload;
     footer = {
       "",
       "The proof uses only what is visible from outside: the answers that clients received, and the"
-          + " packets that the switch captured.",
-      "",
-      "Exit codes: 0 proved; 1 not proved; 2 wrong usage. Ctrl-C ends all processes."
-    },
-    mixinStandardHelpOptions = true)
+          + " packets that the switch captured. Ctrl-C ends all processes."
+    })
 public final class DemoCommand extends FailoverDemo {
 
   @Option(

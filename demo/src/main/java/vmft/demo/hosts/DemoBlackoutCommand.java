@@ -3,7 +3,6 @@ package vmft.demo.hosts;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Random;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import vmft.channel.HostAndPort;
@@ -29,11 +28,8 @@ import vmft.up.Checkup;
     footer = {
       "",
       "Killed processes lose nothing that they have written. './vmft soak blackout' cuts the power"
-          + " of real file systems.",
-      "",
-      "Exit codes: 0 proved; 1 not proved; 2 wrong usage. Ctrl-C ends all processes."
-    },
-    mixinStandardHelpOptions = true)
+          + " of real file systems."
+    })
 public final class DemoBlackoutCommand extends Demo {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final int CLIENTS = 4;
@@ -65,7 +61,7 @@ public final class DemoBlackoutCommand extends Demo {
   private Result blackout(HostGroup hosts, KvWorkload clients)
       throws IOException, InterruptedException {
     clients.start();
-    clients.awaitAnswers(ANSWERS + new Random(seed()).nextInt(ANSWERS), PATIENCE);
+    clients.awaitAnswers(ANSWERS + random().nextInt(ANSWERS), PATIENCE);
     Checkup machine = hosts.awaitProtection();
     List<Long> old =
         Stream.of(machine.holder(), machine.backup())

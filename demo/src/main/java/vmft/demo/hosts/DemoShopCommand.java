@@ -33,11 +33,8 @@ import vmft.picture.PictureData.Check;
       "A power cut loses what was not synced. Run the demo as root, in a lab. The lab",
       "has no internet, so build the images first:",
       "  examples/shop/build-images",
-      "  tools/lab up --fast ./vmft demo shop",
-      "",
-      "Exit codes: 0 proved; 1 not proved; 2 wrong usage; 3 no images."
-    },
-    mixinStandardHelpOptions = true)
+      "  tools/lab up --fast ./vmft demo shop"
+    })
 public final class DemoShopCommand extends Demo {
   private static final String NAME = "shop";
   private static final List<String> TAGS = List.of("postgres", "python");

@@ -20,12 +20,8 @@ import vmft.demo.scenario.Workload;
     footer = {
       "",
       "Afterwards the books are compared with what clients were told, and the database and its disk"
-          + " are checked.",
-      "",
-      "Exit codes: 0 proved; 1 not proved; 2 wrong usage; 3 no Debian guest. Ctrl-C ends all"
-          + " processes."
-    },
-    mixinStandardHelpOptions = true)
+          + " are checked."
+    })
 public final class DemoDebianCommand extends FailoverDemo {
   private static final String GUEST = "debian-demo";
 

@@ -22,13 +22,7 @@ import vmft.machine.MachineConfig;
           + " Redis and a shell stays open at the console while the host fails. Without a Redis"
           + " guest, a counter made of busybox takes its place.",
       ""
-    },
-    footer = {
-      "",
-      "Exit codes: 0 proved; 1 not proved; 2 wrong usage; 3 no Linux guest. Ctrl-C ends all"
-          + " processes."
-    },
-    mixinStandardHelpOptions = true)
+    })
 public final class DemoLinuxCommand extends FailoverDemo {
   private static final String REDIS = "linux-redis-server";
 

@@ -23,12 +23,8 @@ import vmft.demo.scenario.Workload;
     },
     footer = {
       "",
-      "The disk is checked with e2fsprogs: as it was when the replica died, and after power-off.",
-      "",
-      "Exit codes: 0 proved; 1 not proved; 2 wrong usage; 3 no Linux guest. Ctrl-C ends all"
-          + " processes."
-    },
-    mixinStandardHelpOptions = true)
+      "The disk is checked with e2fsprogs: as it was when the replica died, and after power-off."
+    })
 public final class DemoLinuxDiskCommand extends FailoverDemo {
   private static final int DISK_MIB = 64;
 

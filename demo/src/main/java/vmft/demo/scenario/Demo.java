@@ -6,8 +6,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
+import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
@@ -22,6 +24,15 @@ import vmft.picture.PictureData;
 import vmft.picture.PictureData.Machine;
 
 /** What all demos and soak tests have in common: options, the run folder, output, exit code. */
+@Command(
+    exitCodeListHeading = "%nExit codes:%n",
+    exitCodeList = {
+      "0:proved",
+      "1:not proved, or stopped by an error",
+      "2:wrong usage",
+      "3:the guest or its images are missing"
+    },
+    mixinStandardHelpOptions = true)
 public abstract class Demo implements Callable<Integer> {
   /** An outcome; {@code --json} prints it. */
   public interface Result {
@@ -62,6 +73,7 @@ public abstract class Demo implements Callable<Integer> {
   private Screen screen;
   private Path folder;
   private long seed;
+  private Random random;
 
   /** Runs the demo; processes that it starts must have ended when this returns. */
   protected abstract Result run() throws IOException, InterruptedException;
@@ -73,6 +85,7 @@ public abstract class Demo implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     checkOptions();
     seed = seedOption == null ? ThreadLocalRandom.current().nextInt(1_000_000) : seedOption;
+    random = new Random(seed);
     screen = json ? Screen.stderr() : Screen.stdout();
     folder = RunFolder.create(spec, directory);
     screen.line("Seed %d. Logs, traces and packet captures go to %s".formatted(seed, folder));
@@ -115,6 +128,11 @@ public abstract class Demo implements Callable<Integer> {
 
   protected final long seed() {
     return seed;
+  }
+
+  /** For the choices of the thread that runs the demo. */
+  protected final Random random() {
+    return random;
   }
 
   /** Formats numbers in the same way in every locale. */
