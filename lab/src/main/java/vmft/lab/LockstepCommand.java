@@ -1,9 +1,10 @@
 package vmft.lab;
 
+import static vmft.demo.scenario.Demo.text;
+
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
-import java.util.Locale;
 import picocli.CommandLine.Command;
 import vmft.cli.ExitStatus;
 import vmft.cli.ReplayCommand;
@@ -45,8 +46,10 @@ final class LockstepCommand extends RecordingCommand {
     }
     PrintWriter out = spec.commandLine().getOut();
     if (result.same()) {
-      String line = "Identical: %,d instructions, compared at %,d points.%n";
-      out.printf(Locale.ROOT, line, result.count(), result.digests());
+      out.println(
+          text(
+              "Identical: %,d instructions, compared at %,d points.",
+              result.count(), result.digests()));
     } else {
       ReplayCommand.explain(machine, other, reader, result, out);
     }
