@@ -58,7 +58,7 @@ final class OpenConnections implements AutoCloseable {
             found.length < expected.length
                 ? "the end"
                 : "'" + new String(found, US_ASCII).strip() + "'";
-        throw new IOException("%s: expected line %d, found %s".formatted(name, number, text));
+        throw new IOException("expected line %d, found %s".formatted(number, text));
       }
       arrivals.add(System.nanoTime());
     }
@@ -117,7 +117,15 @@ final class OpenConnections implements AutoCloseable {
 
   private Lines listen(String name, int lineBytes, InputStream in) {
     Lines lines = new Lines(name, lineBytes, new BufferedInputStream(in), new AnswerTimes());
-    threads.start(Integer.MAX_VALUE, lines::readNext);
+    threads.start(
+        Integer.MAX_VALUE,
+        () -> {
+          try {
+            lines.readNext();
+          } catch (IOException e) {
+            throw new IOException(name + ": " + e.getMessage(), e);
+          }
+        });
     return lines;
   }
 

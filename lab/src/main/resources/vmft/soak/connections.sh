@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2016  # busybox sh has read -t; the servers expand their own variables
-# The guest's servers for `vmft soak connections`, run through ssh. Each sends numbered lines; see NumberedLines.
+# The guest's servers for `vmft soak connections`, run through ssh. Each sends numbered lines; see OpenConnections.
 export PATH=$PATH:/usr/lib/busybox
 
 # Five lines a second. The client sends nothing, so read waits like sleep, but starts no process.

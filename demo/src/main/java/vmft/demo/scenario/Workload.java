@@ -35,7 +35,7 @@ public abstract class Workload implements ClientThreads.Connection {
   /** Called before a frozen primary is thawed. */
   public void beforeThaw(LiveView view) throws IOException, InterruptedException {}
 
-  /** Lets the clients finish and checks what they saw. */
+  /** Lets the clients finish and checks what they saw, unless their caller does that. */
   public void finish(Incident incident, Proof proof) throws IOException, InterruptedException {}
 
   /** More to show on the status line. */

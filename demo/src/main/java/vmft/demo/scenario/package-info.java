@@ -8,7 +8,7 @@
  *   <li>{@link vmft.demo.scenario.Scenario} runs both on a {@link vmft.cluster.Pair} and returns a
  *       timeline and a {@link vmft.demo.scenario.Proof}: checks made from outside, from what
  *       clients saw and from the frames that the switch captured.
- *   <li>{@link vmft.demo.scenario.Demo} is the command around it: options, start-up, output.
+ *   <li>{@link vmft.demo.scenario.FailoverDemo} is the command around it: options and output.
  * </ul>
  *
  * <p>Scenarios run on the thread that calls them. Clients have their own threads and hand over
