@@ -50,6 +50,7 @@ import vmft.store.LogRecord;
 import vmft.store.Recovery;
 import vmft.store.RestoredChain;
 import vmft.store.Store;
+import vmft.store.StoreEnd;
 import vmft.store.StoreException;
 import vmft.store.StoreFolder;
 import vmft.store.StoreLimits;
@@ -185,6 +186,18 @@ class StoreTest {
         }
       }
     }
+  }
+
+  @Test
+  void endIsFoundAlthoughOldLogFilesHaveAGap() throws Exception {
+    recordLongLog(true);
+    Catalog catalog = Catalog.of(files());
+    List<Catalog.LogName> needed = catalog.logsFrom(catalog.newest().position());
+    long end = StoreEnd.count(files());
+
+    files().delete(catalog.logs().get(catalog.logs().indexOf(needed.get(0)) - 1).toString());
+
+    assertThat(StoreEnd.count(files())).isPositive().isEqualTo(end);
   }
 
   /** Stores a machine whose checkpoint is large enough to be read ahead, and returns its name. */

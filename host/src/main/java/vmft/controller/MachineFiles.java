@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import vmft.core.VmftException;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Copies;
@@ -105,6 +106,10 @@ public interface MachineFiles {
     Inventory local = inventory(seen.blueprint(), ownDisk);
     Copies copies = seen.machine().copies();
     Optional<Copy> own = copies.on(host());
+    Optional<Copy> disk = local.currentCopy(seen.machine());
+    if (disk.isPresent() && isTorn(seen.blueprint(), disk.get())) {
+      local = new Inventory(host(), Set.of(), local.savedBy(), local.hasGuest());
+    }
     boolean rests =
         seen.description().wanted() != Description.Wanted.RUNNING
             || seen.machine().phase() == Holder.Phase.OFF;
@@ -115,6 +120,12 @@ public interface MachineFiles {
     }
     Item item = copies.areStores() ? Item.STORE : Item.COPY;
     return local.with(progress(seen.blueprint(), item, own.get().id()));
+  }
+
+  /** Whether a current copy has come back from a backup that was made while it was copied. */
+  private boolean isTorn(Blueprint blueprint, Copy copy) throws IOException {
+    return isIncomplete(blueprint, copy)
+        && progress(blueprint, Item.COPY, copy.id()).equals(Progress.NONE);
   }
 
   /** What this host has of each life, if that is more than the guest. */

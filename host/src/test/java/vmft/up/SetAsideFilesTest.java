@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -12,8 +13,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.controller.MachineFiles.Item;
+import vmft.controller.Observation;
 import vmft.fleet.Blueprint;
+import vmft.fleet.Copy;
+import vmft.fleet.Description;
+import vmft.fleet.Holder;
 import vmft.fleet.KeptCopy;
+import vmft.fleet.MachineRecord;
 import vmft.fleet.Progress;
 import vmft.fleet.Setting;
 import vmft.fleet.Situation;
@@ -61,6 +67,29 @@ class SetAsideFilesTest {
     folder.remember(BANK.withLife("next"));
 
     assertThat(folder.keptCopies()).extracting(KeptCopy::blueprint).containsExactly(BANK);
+  }
+
+  @Test
+  void currentCopyThatIsRestoredFromTheTimeOfItsJoinCannotStart() throws IOException {
+    Copy joined = folder.recycleCopy(BANK);
+    MachineRecord machine =
+        new MachineRecord(
+            "bank",
+            Optional.of(new Description(1, Description.Wanted.RUNNING, true, BANK)),
+            2,
+            Holder.running("replica", "a", Optional.of(joined), false),
+            Optional.empty(),
+            Duration.ZERO,
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of());
+    Observation seen = new Observation(null, machine, Optional.empty(), null, null);
+    assertThat(folder.inventory(seen, Optional.empty()).currentCopy(machine)).isEmpty();
+
+    folder.markComplete(BANK, joined);
+
+    assertThat(folder.inventory(seen, Optional.empty()).currentCopy(machine)).contains(joined);
   }
 
   @Test

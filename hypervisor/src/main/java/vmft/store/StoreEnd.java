@@ -15,9 +15,12 @@ public final class StoreEnd {
    */
   public static long count(StoreFiles files) {
     Catalog catalog = Catalog.of(files);
-    List<LogName> logs = catalog.logs();
+    // Of the files before this, a power cut may bring back some that were deleted.
+    long first = catalog.newest().position();
+    List<LogName> logs = catalog.logsFrom(first);
     for (int last = logs.size() - 1; last >= 0; last--) {
-      OptionalLong horizon = lastHorizon(files, catalog, logs.get(last).position());
+      OptionalLong horizon =
+          lastHorizon(files, catalog, Math.max(first, logs.get(last).position()));
       if (horizon.isPresent()) {
         logs.subList(last, logs.size()).forEach(it -> files.sync(it.toString()));
         return horizon.getAsLong();

@@ -266,10 +266,13 @@ final class Inspector {
   }
 
   private boolean canBoot(Node node, MachineRecord machine, Blueprint blueprint) {
-    Inventory here = world.folder(node, machine.name()).inventory(blueprint, Optional.empty());
+    Folder folder = world.folder(node, machine.name());
+    Inventory here = folder.inventory(blueprint, Optional.empty());
     return here.hasGuest()
         && (blueprint.storage() == Storage.COPIES
-            ? here.currentCopy(machine).isPresent()
+            ? here.currentCopy(machine)
+                .filter(it -> !folder.isIncomplete(blueprint, it))
+                .isPresent()
             : !node.witness);
   }
 }
