@@ -23,7 +23,9 @@ import vmft.fleet.MachineRecord;
 import vmft.fleet.Progress;
 import vmft.fleet.Setting;
 import vmft.fleet.Situation;
+import vmft.machine.MachineConfig;
 import vmft.run.ProgressFile;
+import vmft.setup.Engine;
 
 /** What the real files of a machine say about themselves, and how they are set aside. */
 class SetAsideFilesTest {
@@ -71,11 +73,14 @@ class SetAsideFilesTest {
 
   @Test
   void currentCopyThatIsRestoredFromTheTimeOfItsJoinCannotStart() throws IOException {
+    Map<Setting, String> settings = Blueprints.settings(MachineConfig.DEFAULT, Engine.JIT);
+    settings.putAll(Map.of(Setting.VOLUME, "/data:1G", Setting.GUEST, "0".repeat(64)));
+    Blueprint complete = Situation.blueprint(settings);
     Copy joined = folder.recycleCopy(BANK);
     MachineRecord machine =
         new MachineRecord(
             "bank",
-            Optional.of(new Description(1, Description.Wanted.RUNNING, true, BANK)),
+            Optional.of(new Description(1, Description.Wanted.RUNNING, true, complete)),
             2,
             Holder.running("replica", "a", Optional.of(joined), false),
             Optional.empty(),
