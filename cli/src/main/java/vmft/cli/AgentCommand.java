@@ -18,10 +18,8 @@ abstract class AgentCommand extends PairCommand {
 
   /** Returns the exit code. */
   final int runAgent(Registry registry, Agent.Assignment assignment) throws InterruptedException {
-    ReplicaSetup setup =
-        setup(isVerbose(), () -> Ports.forService(ThisHost.address(registry.hosts())));
-    Agent agent =
-        new Agent(registry, new ProtectedRun(setup, settings(), (replica, sink) -> {}), assignment);
+    ReplicaSetup setup = setup(() -> Ports.forService(ThisHost.address(registry.hosts())));
+    Agent agent = new Agent(registry, new ProtectedRun(setup, settings()), assignment);
     AtomicInteger signalled = new AtomicInteger();
     SIGNALS.forEach(
         (name, number) ->

@@ -60,12 +60,9 @@ abstract class ChangeCommand implements Callable<Integer> {
 
   /** Machines that one computer starts may differ only in their hashes. */
   final String nameOf(ReplicaReport replica) {
-    String plain = MachineId.displayName(replica.machine());
     boolean listed =
-        ThisHost.list(tls.settings())
-            .filter(it -> it.machine(plain).name().equals(replica.machine()))
-            .isPresent();
-    return listed ? plain : replica.machine();
+        ThisHost.list(tls.settings()).filter(it -> ListedMachines.isOf(it, replica)).isPresent();
+    return listed ? MachineId.displayName(replica.machine()) : replica.machine();
   }
 
   /** Says what has changed, in one line. */
@@ -145,13 +142,7 @@ abstract class ChangeCommand implements Callable<Integer> {
     return StatusCommand.findAll(spec).stream()
         .filter(it -> it.status().state().isLive() && it.machine().startsWith(name))
         .noneMatch(
-            it ->
-                kind != Kind.SNAPSHOT
-                    || it.reach() == null
-                    || !hosts
-                        .machine(MachineId.displayName(it.machine()))
-                        .name()
-                        .equals(it.machine()));
+            it -> kind != Kind.SNAPSHOT || it.reach() == null || !ListedMachines.isOf(hosts, it));
   }
 
   private ReplicaReport order(ReplicaReport live, MachineId machine, Path file) throws IOException {

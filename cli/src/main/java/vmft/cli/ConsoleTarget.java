@@ -68,12 +68,7 @@ final class ConsoleTarget implements AutoCloseable {
 
   /** A new backup takes the address of the replica that it replaces. */
   private static List<HostAndPort> onThisComputer(String name, CommandSpec command) {
-    List<HostAndPort> consoles =
-        StatusCommand.findOne(name, command).stream()
-            .map(ReplicaReport::console)
-            .filter(Objects::nonNull)
-            .map(HostAndPort::parse)
-            .toList();
+    List<HostAndPort> consoles = consoles(StatusCommand.findOne(name, command).stream());
     if (consoles.isEmpty()) {
       throw VmftException.badInput(
           "the console of %s is the terminal of its command; start that with --console-listen 127.0.0.1:0",
@@ -83,7 +78,11 @@ final class ConsoleTarget implements AutoCloseable {
   }
 
   static List<HostAndPort> consoles(Checkup machine) {
-    return Stream.concat(machine.holder().stream(), machine.backup().stream())
+    return consoles(Stream.concat(machine.holder().stream(), machine.backup().stream()));
+  }
+
+  private static List<HostAndPort> consoles(Stream<ReplicaReport> replicas) {
+    return replicas
         .map(ReplicaReport::console)
         .filter(Objects::nonNull)
         .map(HostAndPort::parse)
@@ -111,7 +110,7 @@ final class ConsoleTarget implements AutoCloseable {
       while (true) {
         TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
         try {
-          Checkup now = Checkup.of(registry, registry.read(first.name()), first.name(), tls);
+          Checkup now = Checkup.of(registry, registry.read(first.name()), first.name());
           Holder holder = now.machine().holder();
           if (now.machine().phase() != Holder.Phase.RUNNING
               || (holder.booted() && !holder.replica().equals(first.holder().replica()))) {

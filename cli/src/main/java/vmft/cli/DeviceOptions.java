@@ -111,10 +111,12 @@ final class DeviceOptions {
     }
   }
 
+  /** Lets the guest use this export in the place of the image that it comes with. */
   void useServer(String uri) {
     disk = uri;
   }
 
+  /** See {@link TlsOptions#useHostsIn}. */
   void useHostsIn(Path folder) {
     tls.useHostsIn(folder);
   }

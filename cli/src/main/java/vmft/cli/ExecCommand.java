@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -26,6 +27,7 @@ import vmft.local.LocalMachine;
 import vmft.mail.GuestCommand;
 import vmft.mail.ServicesReport;
 import vmft.tls.TlsSettings;
+import vmft.up.Checkup;
 import vmft.up.ListedRoute;
 
 /** Runs a command in a service of a running machine. */
@@ -83,10 +85,6 @@ final class ExecCommand implements Callable<Integer> {
   @Mixin private TlsOptions tls;
   @Spec private CommandSpec spec;
 
-  private interface Look {
-    ReplicaReport live();
-  }
-
   @Override
   public Integer call() throws InterruptedException {
     if (outside && (service != null || user != null)) {
@@ -98,22 +96,18 @@ final class ExecCommand implements Callable<Integer> {
     String plain = MachineId.displayName(name);
     if (listed.checkups().stream()
         .anyMatch(it -> it.machine().name().equals(name) || it.machine().name().equals(plain))) {
+      Checkup checkup = listed.one(name);
+      boolean hasServices =
+          checkup.machine().described().filter(it -> it.blueprint().hasServices()).isPresent();
       List<String> words =
           words(
-              listed
-                  .one(name)
-                  .machine()
-                  .described()
-                  .filter(it -> it.blueprint().hasServices())
-                  .isPresent(),
-              ListedMachines.live(listed.one(name)),
+              hasServices,
+              ListedMachines.live(checkup),
               () -> ListedMachines.live(ListedMachines.ask(settings, name).one(name)));
       return ListedHosts.with(
-          settings,
-          registry ->
-              run(new ListedRoute(registry, settings, listed.one(name).machine().name()), words));
+          settings, registry -> run(new ListedRoute(registry, checkup.machine().name()), words));
     }
-    Look local =
+    Supplier<ReplicaReport> local =
         () ->
             LocalRoute.replicas(name, spec).stream()
                 .findFirst()
@@ -125,19 +119,20 @@ final class ExecCommand implements Callable<Integer> {
                           "no machine named '%s' runs on this computer; see ./vmft status", name);
                     });
     boolean hasVolume = LocalMachine.named(plain).volume().exists();
-    return run(new LocalRoute(name, spec), words(hasVolume, local.live(), local));
+    return run(new LocalRoute(name, spec), words(hasVolume, local.get(), local));
   }
 
   /**
    * @param hasServices as far as is known without a report
    */
-  private List<String> words(boolean hasServices, ReplicaReport first, Look again)
+  private List<String> words(
+      boolean hasServices, ReplicaReport first, Supplier<ReplicaReport> again)
       throws InterruptedException {
     ServicesReport report = first.services();
     for (long end = System.nanoTime() + REPORT.toNanos();
         report == null && hasServices && System.nanoTime() < end; ) {
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
-      report = again.live().services();
+      report = again.get().services();
     }
     if (report == null) {
       throw hasServices

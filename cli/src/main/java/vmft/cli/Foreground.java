@@ -21,7 +21,6 @@ import vmft.fleet.Holder.Phase;
 import vmft.fleet.MachineRecord;
 import vmft.local.EmbeddedHosts;
 import vmft.local.LocalMachine;
-import vmft.tls.TlsSettings;
 import vmft.up.Checkup;
 
 /**
@@ -41,7 +40,6 @@ final class Foreground {
 
   private final LocalMachine machine;
   private final EmbeddedHosts hosts;
-  private final TlsSettings tls;
   private final PrintWriter err;
   private final Notes gaps = new Notes(System::nanoTime, this::print);
   private final Set<Long> reportedFailures = new HashSet<>();
@@ -58,10 +56,9 @@ final class Foreground {
   /** The processes that were last reported as protected; empty while it is not. */
   private List<Long> pair = List.of();
 
-  Foreground(LocalMachine machine, EmbeddedHosts hosts, TlsSettings tls, PrintWriter err) {
+  Foreground(LocalMachine machine, EmbeddedHosts hosts, PrintWriter err) {
     this.machine = machine;
     this.hosts = hosts;
-    this.tls = tls;
     this.err = err;
   }
 
@@ -87,7 +84,7 @@ final class Foreground {
       print(
           (hasServices ? "Stopping the services." : "Saving the machine.")
               + " Ctrl-C again is like a power cut.");
-      print(LifecycleCommand.Stop.stop(hosts.registry(), tls, machine.name(), true, this::print));
+      print(LifecycleCommand.Stop.stop(hosts.registry(), machine.name(), true, this::print));
     }
     awaitHosts();
     return requestedCode;
@@ -107,7 +104,7 @@ final class Foreground {
     Registry registry = hosts.registry();
     Checkup now;
     try {
-      now = Checkup.of(registry, registry.read(machine.name()), machine.name(), tls);
+      now = Checkup.of(registry, registry.read(machine.name()), machine.name());
     } catch (IOException e) {
       print(
           "NOT PROTECTED: its hosts do not answer. Check that their disk has room: "
@@ -184,7 +181,9 @@ final class Foreground {
       console.close();
     }
     boot = now.machine().holder().replica();
-    console = ConsoleClient.attach(ConsoleTarget.sockets(ConsoleTarget.consoles(now)), tls, screen);
+    console =
+        ConsoleClient.attach(
+            ConsoleTarget.sockets(ConsoleTarget.consoles(now)), hosts.registry().tls(), screen);
     if (first && !hasServices) {
       Daemon.start(
           "console-input",

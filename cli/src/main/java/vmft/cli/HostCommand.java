@@ -8,13 +8,16 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
+import vmft.channel.HostAndPort;
 import vmft.core.UserFolders;
+import vmft.host.Alarms;
 import vmft.host.Drain;
 import vmft.host.ExportArgument;
 import vmft.host.HostService;
@@ -70,11 +73,38 @@ final class HostCommand implements Callable<Integer> {
       description = "Port of the disk server (default ${DEFAULT-VALUE}).")
   private int diskPort;
 
+  @Option(
+      names = "--http",
+      paramLabel = "[HOST:]PORT",
+      converter = LocalPort.class,
+      description =
+          "Show on a web page whether the machines of all hosts are protected. Prometheus reads"
+              + " /metrics, other monitoring /health. HOST is an address of this host (default:"
+              + " 127.0.0.1).")
+  private HostAndPort http;
+
+  @Option(
+      names = "--on-event",
+      paramLabel = "COMMAND",
+      description =
+          "Run this in a shell when something happens to a machine, and once for each at the start."
+              + " $$VMFT_EVENT is protected, unprotected, moved, restarted, silent, off, stopped or"
+              + " unknown, $$VMFT_MACHINE the machine, and $$VMFT_TEXT says what happened and why.")
+  private String onEvent;
+
   @Mixin private ProtocolOptions protocol;
-  @Mixin private WatchOptions watching;
   @Mixin private EventOptions events;
   @Mixin private TlsOptions tls;
   @Spec private CommandSpec spec;
+
+  /** A port without an address is for this host only. */
+  static final class LocalPort implements ITypeConverter<HostAndPort> {
+    @Override
+    public HostAndPort convert(String text) {
+      return new Main.Parser<>(HostAndPort::parse)
+          .convert(text.contains(":") ? text : "127.0.0.1:" + text);
+    }
+  }
 
   @Override
   public Integer call() throws InterruptedException {
@@ -86,7 +116,7 @@ final class HostCommand implements Callable<Integer> {
             offersNetworks,
             disks,
             diskPort,
-            watching.alarms(),
+            new Alarms(http, onEvent),
             witness,
             silenceLimit,
             ReplicaOfHostCommand.launcher(replicaOptions(spec), Optional.empty()))

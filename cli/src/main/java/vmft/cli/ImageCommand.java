@@ -54,11 +54,7 @@ final class ImageCommand implements Callable<Integer> {
       description = "The memory of its machines (default: 256 MiB, and 256 for each service).")
   private Integer memory;
 
-  @Option(
-      names = "--volume",
-      paramLabel = "PATH:SIZE",
-      converter = WishOptions.VolumeConverter.class,
-      description = "The volume of its machines.")
+  @Option(names = "--volume", paramLabel = "PATH:SIZE", description = "The volume of its machines.")
   private VolumeSetting volume;
 
   @Option(

@@ -26,7 +26,6 @@ import vmft.local.LocalMachine;
 import vmft.local.LocalMachine.Owner;
 import vmft.local.LocalMachine.State;
 import vmft.mail.GuestCommand;
-import vmft.tls.TlsSettings;
 import vmft.up.Operator;
 import vmft.up.Outcome;
 import vmft.up.ServiceOperator;
@@ -40,7 +39,7 @@ abstract class LifecycleCommand implements Callable<Integer> {
   @Spec private CommandSpec spec;
 
   /** Changes the description, waits for the hosts, and returns one line. */
-  abstract String change(Registry registry, TlsSettings tls, String machine, Consumer<String> notes)
+  abstract String change(Registry registry, String machine, Consumer<String> notes)
       throws IOException, InterruptedException;
 
   /** The same for a machine of this computer, whose hosts run only while it does. */
@@ -67,20 +66,20 @@ abstract class LifecycleCommand implements Callable<Integer> {
           Spelling.didYouMean(machine, names),
           names.isEmpty() ? "none" : String.join(", ", names));
     } else {
-      line = changeAt(tls.settings(), machine);
+      line = ListedHosts.with(tls.settings(), registry -> changeAt(registry, machine));
     }
     spec.commandLine().getOut().println(line);
     return ExitStatus.OK.code();
   }
 
-  private String changeAt(TlsSettings hosts, String machine) throws InterruptedException {
-    return ListedHosts.with(
-        hosts, registry -> change(registry, hosts, machine, EventSink.human(System.err)::note));
+  private String changeAt(Registry registry, String machine)
+      throws IOException, InterruptedException {
+    return change(registry, machine, EventSink.human(System.err)::note);
   }
 
   final String changeAtHostsOf(LocalMachine machine) throws InterruptedException {
     return LocalHostsCommand.withHosts(
-        machine, LocalHostOptions.of(machine), hosts -> changeAt(hosts, machine.name()));
+        machine, LocalHostOptions.of(machine), registry -> changeAt(registry, machine.name()));
   }
 
   final CommandSpec spec() {
@@ -107,22 +106,21 @@ abstract class LifecycleCommand implements Callable<Integer> {
     private boolean forces;
 
     @Override
-    String change(Registry registry, TlsSettings tls, String machine, Consumer<String> notes)
+    String change(Registry registry, String machine, Consumer<String> notes)
         throws IOException, InterruptedException {
-      return stop(registry, tls, machine, forces, notes);
+      return stop(registry, machine, forces, notes);
     }
 
-    static String stop(
-        Registry registry, TlsSettings tls, String machine, boolean forced, Consumer<String> notes)
+    static String stop(Registry registry, String machine, boolean forced, Consumer<String> notes)
         throws IOException, InterruptedException {
-      if (!new ServiceOperator(registry, tls, machine, notes).powerOff()) {
+      if (!new ServiceOperator(registry, machine, notes).powerOff()) {
         notes.accept(
             "WARNING: the services of %s have not ended. If it runs, it is saved with its memory"
                 .formatted(machine));
       }
-      new Operator(registry, tls, machine, notes)
+      new Operator(registry, machine, notes)
           .change(seen -> Change.stop(seen.fleet(), seen.machine(), forced));
-      return new Outcome(registry, tls, machine, notes).stop();
+      return new Outcome(registry, machine, notes).stop();
     }
 
     @Override
@@ -177,16 +175,16 @@ abstract class LifecycleCommand implements Callable<Integer> {
     private boolean detached;
 
     @Override
-    String change(Registry registry, TlsSettings tls, String machine, Consumer<String> notes)
+    String change(Registry registry, String machine, Consumer<String> notes)
         throws IOException, InterruptedException {
-      new Operator(registry, tls, machine, notes)
+      new Operator(registry, machine, notes)
           .change(
               seen -> {
                 detached = seen.description().detached();
                 return Change.start(seen.machine(), seen.holder().isPresent());
               });
       return detached
-          ? UpCommand.awaitProtection(registry, tls, machine, notes)
+          ? UpCommand.awaitProtection(registry, machine, notes)
           : "%s starts where ./vmft up %1$s runs. To leave it to the hosts: ./vmft up %1$s --detach"
               .formatted(machine);
     }
@@ -221,9 +219,9 @@ abstract class LifecycleCommand implements Callable<Integer> {
     private boolean discardsMemory;
 
     @Override
-    String change(Registry registry, TlsSettings tls, String machine, Consumer<String> notes)
+    String change(Registry registry, String machine, Consumer<String> notes)
         throws InterruptedException {
-      new Operator(registry, tls, machine, notes)
+      new Operator(registry, machine, notes)
           .recover(new Adoption.Request(Optional.ofNullable(copy), discardsMemory));
       return "%s continues from the files on %s; see ./vmft status %1$s"
           .formatted(machine, registry.hosts().self());
@@ -246,9 +244,9 @@ abstract class LifecycleCommand implements Callable<Integer> {
     private boolean discards;
 
     @Override
-    String change(Registry registry, TlsSettings tls, String machine, Consumer<String> notes)
+    String change(Registry registry, String machine, Consumer<String> notes)
         throws InterruptedException {
-      new Operator(registry, tls, machine, notes)
+      new Operator(registry, machine, notes)
           .change(seen -> Change.remove(seen.machine(), seen.holder().isPresent(), discards));
       return machine + " was removed.";
     }

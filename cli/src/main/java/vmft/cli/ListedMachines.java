@@ -19,7 +19,6 @@ import vmft.core.MachineId;
 import vmft.core.VmftException;
 import vmft.fleet.Fleet;
 import vmft.fleet.MachineRecord;
-import vmft.host.HostService;
 import vmft.json.Json;
 import vmft.local.LocalMachine;
 import vmft.tls.Hosts;
@@ -32,14 +31,13 @@ import vmft.up.FlightRecorder;
  *
  * @param hosts empty on a computer without a list
  * @param fleet empty without a list or a majority
+ * @param failure why the arbiter did not answer
  */
 record ListedMachines(
     Optional<Hosts> hosts,
     Optional<Fleet> fleet,
     List<Checkup> checkups,
-    Optional<Outage> failure) {
-  /** Why the arbiter did not answer. */
-  record Outage(String text) {}
+    Optional<String> failure) {
 
   /**
    * @param name of a machine, with or without its hash, or its beginning; empty for all
@@ -58,10 +56,9 @@ record ListedMachines(
                   .filter(it -> hosts.get().machine(it).name().startsWith(name))
                   .toList();
       return new ListedMachines(
-          hosts, Optional.of(fleet), Checkup.ofAll(registry, fleet, names, tls), Optional.empty());
+          hosts, Optional.of(fleet), Checkup.ofAll(registry, fleet, names), Optional.empty());
     } catch (IOException e) {
-      return new ListedMachines(
-          hosts, Optional.empty(), List.of(), Optional.of(new Outage(e.getMessage())));
+      return new ListedMachines(hosts, Optional.empty(), List.of(), Optional.of(e.getMessage()));
     }
   }
 
@@ -82,13 +79,11 @@ record ListedMachines(
 
   /** Whether a replica on this host runs a machine of the list. */
   boolean isOfHosts(ReplicaReport replica) {
-    return hosts
-        .filter(
-            it ->
-                it.machine(MachineId.displayName(replica.machine()))
-                    .name()
-                    .equals(replica.machine()))
-        .isPresent();
+    return hosts.filter(it -> isOf(it, replica)).isPresent();
+  }
+
+  static boolean isOf(Hosts hosts, ReplicaReport replica) {
+    return hosts.machine(MachineId.displayName(replica.machine())).name().equals(replica.machine());
   }
 
   /** Whether the arbiter knows the replica's machine. */
@@ -99,14 +94,10 @@ record ListedMachines(
             .isPresent();
   }
 
-  String places(Checkup checkup) {
-    return checkup.places(fleet.orElseThrow());
-  }
-
   /** Explains why no machine has a name; does nothing without a list. */
   void refuseUnknown(String name) {
     if (failure.isPresent()) {
-      throw new VmftException(Failure.UNREACHABLE, failure.get().text());
+      throw new VmftException(Failure.UNREACHABLE, failure.get());
     }
     if (fleet.isPresent()) {
       throw MachineCommand.noSuchMachine(name, fleet.get().names());
@@ -205,9 +196,7 @@ record ListedMachines(
     try {
       MachineRecord record =
           machine.hasRunningHosts()
-              ? ListedHosts.with(
-                  LocalHostOptions.tlsOn(HostService.FIRST_LOCAL, machine),
-                  registry -> registry.read(machine.name()).machine(machine.name()))
+              ? LocalHostOptions.read(machine)
               : LocalHostOptions.inspect(machine);
       Hosts hosts = ThisHost.hosts(LocalHostOptions.tlsAtData(record, machine));
       return FlightRecorder.find(hosts, machine.name(), it -> Optional.of(record))

@@ -11,6 +11,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import vmft.fleet.Copy;
 import vmft.fleet.MachineRecord;
+import vmft.host.HostService;
 import vmft.local.EmbeddedHosts;
 import vmft.local.LocalMachine;
 import vmft.tls.TlsSettings;
@@ -43,8 +44,12 @@ final class LocalHostOptions {
     return typed;
   }
 
-  /** How a command reaches the hosts of a machine, as if it were typed on one of them. */
-  static TlsSettings tlsOn(String host, LocalMachine machine) {
+  /** How a command reaches the hosts of a machine, as if it were typed on the first of them. */
+  static TlsSettings tlsOf(LocalMachine machine) {
+    return tlsOn(HostService.FIRST_LOCAL, machine);
+  }
+
+  private static TlsSettings tlsOn(String host, LocalMachine machine) {
     return of(machine).tls.settings().withHostsIn(machine.folderOf(host));
   }
 
@@ -72,6 +77,12 @@ final class LocalHostOptions {
         lock,
         new EmbeddedHosts.Settings(
             typed, tls.settings(), protocol.settings().silence().limit(), logs, launcher));
+  }
+
+  /** Asks the running hosts of a machine. */
+  static MachineRecord read(LocalMachine machine) throws InterruptedException {
+    return ListedHosts.with(
+        tlsOf(machine), registry -> registry.read(machine.name()).machine(machine.name()));
   }
 
   /** Asks the hosts of a machine that does not run. They start no replica, and end again. */

@@ -19,11 +19,9 @@ import picocli.CommandLine.Parameters;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.fleet.MachineRecord;
-import vmft.host.HostService;
 import vmft.local.EmbeddedHosts;
 import vmft.local.LocalMachine;
 import vmft.local.LocalMachine.Owner;
-import vmft.tls.TlsSettings;
 import vmft.up.FolderLock;
 
 /** The process that runs the hosts of a detached {@link LocalMachine}, until it is stopped. */
@@ -80,25 +78,17 @@ final class LocalHostsCommand implements Callable<Integer> {
     }
   }
 
-  /** What a command does at the hosts. */
-  @FunctionalInterface
-  interface Action<T> {
-    T run(TlsSettings tls) throws InterruptedException;
-  }
-
   /**
    * Runs a command on the host that has the machine's data. Starts the hosts in the background
    * unless they run.
    */
-  static <T> T withHosts(LocalMachine machine, LocalHostOptions options, Action<T> action)
+  static <T> T withHosts(
+      LocalMachine machine, LocalHostOptions options, ListedHosts.Action<T> action)
       throws InterruptedException {
     try (FileChannel kept = machine.keepHosts()) {
       awaitHosts(machine, options);
-      MachineRecord record =
-          ListedHosts.with(
-              LocalHostOptions.tlsOn(HostService.FIRST_LOCAL, machine),
-              registry -> registry.read(machine.name()).machine(machine.name()));
-      return action.run(LocalHostOptions.tlsAtData(record, machine));
+      MachineRecord record = LocalHostOptions.read(machine);
+      return ListedHosts.with(LocalHostOptions.tlsAtData(record, machine), action);
     } catch (IOException e) {
       throw machine.failure(e);
     }

@@ -16,7 +16,6 @@ import vmft.core.VmftException;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Holder;
 import vmft.fleet.Wish;
-import vmft.host.HostService;
 import vmft.local.EmbeddedHosts;
 import vmft.local.LocalMachine;
 import vmft.local.LocalMachine.Owner;
@@ -83,12 +82,9 @@ record LocalUp(UpCommand command, WishOptions wishes, Optional<Path> logs) {
         LocalHostsCommand.withHosts(
             machine,
             LocalHostOptions.of(machine),
-            tls ->
-                ListedHosts.with(
-                    tls,
-                    registry ->
-                        new ServiceOperator(registry, tls, machine.name(), this::print)
-                            .makeWayFor(order.wish(), order.sources())));
+            registry ->
+                new ServiceOperator(registry, machine.name(), this::print)
+                    .makeWayFor(order.wish(), order.sources()));
     if (next.equals(order.wish())) {
       throw VmftException.badInput(
           "%s is running, in process %s. To see it: ./vmft console %1$s; to end it: ./vmft stop %1$s; for a second machine, add --name",
@@ -114,13 +110,10 @@ record LocalUp(UpCommand command, WishOptions wishes, Optional<Path> logs) {
         LocalHostsCommand.withHosts(
             machine,
             options,
-            tls ->
-                ListedHosts.with(
-                    tls,
-                    registry -> {
-                      describe(registry, tls, machine, order);
-                      return UpCommand.awaitProtection(registry, tls, machine.name(), this::print);
-                    }));
+            registry -> {
+              describe(registry, machine, order);
+              return UpCommand.awaitProtection(registry, machine.name(), this::print);
+            });
     if (wishes.detaches()) {
       command.spec().commandLine().getOut().println(protection);
       print(LIMIT);
@@ -151,7 +144,7 @@ record LocalUp(UpCommand command, WishOptions wishes, Optional<Path> logs) {
               ? Optional.ofNullable(guest.files().disk())
                   .map(it -> new EmbeddedHosts.Image(it, FreePorts.next()))
               : Optional.empty();
-      image.ifPresent(it -> guest.useServer(it.uri()));
+      image.ifPresent(it -> guest.devices().useServer(it.uri()));
       WishOptions.Order order = command.order(true);
       if (!machine.hasReplicas()) {
         requireFreePorts(order);
@@ -169,18 +162,13 @@ record LocalUp(UpCommand command, WishOptions wishes, Optional<Path> logs) {
           image);
       TlsSettings tls = LocalHostOptions.tlsAtData(hosts.read(), machine);
       try {
-        ListedHosts.with(tls, registry -> describe(registry, tls, machine, order));
+        ListedHosts.with(tls, registry -> describe(registry, machine, order));
       } catch (VmftException e) {
         var unused = hosts.closeIfIdle();
         throw e;
       }
       machine.announce(Owner.Kind.FOREGROUND);
-      return new Foreground(
-              machine,
-              hosts,
-              LocalHostOptions.tlsOn(HostService.FIRST_LOCAL, machine),
-              command.spec().commandLine().getErr())
-          .run();
+      return new Foreground(machine, hosts, command.spec().commandLine().getErr()).run();
     }
   }
 
@@ -194,12 +182,11 @@ record LocalUp(UpCommand command, WishOptions wishes, Optional<Path> logs) {
   }
 
   /** A machine that is off boots without {@code --new}: no other host can be about to do that. */
-  private Wish describe(
-      Registry registry, TlsSettings tls, LocalMachine machine, WishOptions.Order order)
+  private Wish describe(Registry registry, LocalMachine machine, WishOptions.Order order)
       throws IOException, InterruptedException {
     boolean off = registry.read(machine.name()).machine(machine.name()).phase() == Holder.Phase.OFF;
     Wish wish = off ? order.wish().booting(Set.of()) : order.wish();
-    command.describe(registry, tls, machine.name(), new WishOptions.Order(wish, order.sources()));
+    command.describe(registry, machine.name(), new WishOptions.Order(wish, order.sources()));
     return wish;
   }
 

@@ -6,7 +6,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import picocli.CommandLine.Mixin;
@@ -18,7 +17,6 @@ import vmft.core.MachineId;
 import vmft.core.Term;
 import vmft.core.VmftException;
 import vmft.engine.CpuEngine;
-import vmft.fleet.Setting;
 import vmft.image.GuestFiles;
 import vmft.image.GuestImage;
 import vmft.log.MachineIdentity;
@@ -135,19 +133,8 @@ public final class MachineOptions {
     append = bootArguments() + " " + more;
   }
 
-  /** Lets the guest change this image, unless an option names a disk. */
-  void useDisk(Path image) {
-    devices.useDisk(image);
-  }
-
-  /** Lets the guest use this export in the place of the image that it comes with. */
-  void useServer(String uri) {
-    devices.useServer(uri);
-  }
-
-  /** See {@link TlsOptions#useHostsIn}. */
-  void useHostsIn(Path folder) {
-    devices.useHostsIn(folder);
+  DeviceOptions devices() {
+    return devices;
   }
 
   /** Whether an option describes the machine, which keeps it for life. */
@@ -235,11 +222,6 @@ public final class MachineOptions {
     return inside;
   }
 
-  /** The settings for a disk on a server; empty without one. */
-  Map<Setting, String> outsideDisk() {
-    return devices.outsideDisk();
-  }
-
   /** This host's disk, if each replica has its own server. */
   Optional<RemoteDiskArgument> separateDisk() {
     return devices.server().filter(it -> it.mode() == RemoteDiskArgument.Mode.SEPARATE);
@@ -254,11 +236,6 @@ public final class MachineOptions {
               + " says so in its guest.properties: understands=%2$s",
           guest, argument);
     }
-  }
-
-  /** Only the image that {@code --disk} names, if any. */
-  GuestFiles diskFiles() {
-    return GuestFiles.NONE.withDisk(devices.diskPath());
   }
 
   /** Whether the command names a guest of vmft's, and no file. That word also names a machine. */

@@ -23,6 +23,8 @@ import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 import vmft.channel.HostAndPort;
+import vmft.fleet.TimeSpan;
+import vmft.fleet.VolumeSetting;
 import vmft.host.ExportArgument;
 import vmft.inspect.SlicedReplay.Slice;
 import vmft.log.EntryType;
@@ -133,6 +135,8 @@ public final class Main implements Callable<Integer> {
         .registerConverter(EntryType.class, new Parser<>(EntryType::parse))
         .registerConverter(ExportArgument.class, new Parser<>(ExportArgument::parse))
         .registerConverter(Publication.class, new Parser<>(Publication::parse))
+        .registerConverter(VolumeSetting.class, new Parser<>(VolumeSetting::parse))
+        .registerConverter(TimeSpan.class, new Parser<>(TimeSpan::parse))
         .registerConverter(Moment.class, new Parser<>(Moment::parse))
         .registerConverter(Seeds.class, new Parser<>(Seeds::parse))
         .registerConverter(Slice.class, new Parser<>(Slice::parse))

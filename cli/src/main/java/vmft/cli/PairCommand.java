@@ -4,15 +4,17 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import vmft.cli.terminal.InterruptGuard;
-import vmft.event.EventSink;
 import vmft.protocol.ProtocolSettings;
 import vmft.replica.runtime.RunningReplica;
 import vmft.run.MachineOffer.Services;
 import vmft.run.ProtectedRun;
+import vmft.run.ReplicaSetup;
+import vmft.run.ReplicaSetup.Audience;
+import vmft.run.ReplicaSetup.Surroundings;
 import vmft.tas.raft.ArbiterGroup;
 
 /** Runs one replica of a protected machine. Primary and backup differ in how they start. */
-abstract class PairCommand extends ReplicaCommand {
+abstract class PairCommand extends ReplicaCommand implements ReplicaSetup.Steps {
 
   private static final String TAS = "--tas";
   private static final String TAS_SYNTAX = "ID=HOST:PORT,…";
@@ -39,18 +41,15 @@ abstract class PairCommand extends ReplicaCommand {
   /** Runs a replica until it ends, and returns the exit code. */
   final int run(ProtectedRun.Role role) throws InterruptedException {
     watchStdin();
-    return exitCode(
-        new ProtectedRun(setup(verbose), settings(), this::guardOnlyCopy).run(servers(), role));
-  }
-
-  private String servers() {
-    return group == null ? arbiter() : group.toString();
+    ProtectedRun run = new ProtectedRun(setup(), settings());
+    return exitCode(run.run(group == null ? arbiter() : group.toString(), role));
   }
 
   /** Asks before Ctrl-C ends the only copy of a machine. */
-  private void guardOnlyCopy(RunningReplica replica, EventSink sink) {
+  @Override
+  public final void started(RunningReplica replica, Surroundings with) {
     if (!events().json()) {
-      InterruptGuard.install(() -> replica.status().state().isUnprotected(), sink::note);
+      InterruptGuard.install(() -> replica.status().state().isUnprotected(), with.events()::note);
     }
   }
 
@@ -59,8 +58,9 @@ abstract class PairCommand extends ReplicaCommand {
     return isGiven("--switch") || isGiven("--bridge") ? services() : Services.NONE;
   }
 
-  final boolean isVerbose() {
-    return verbose;
+  @Override
+  Audience humanAudience() {
+    return verbose ? Audience.VERBOSE_OPERATOR : Audience.OPERATOR;
   }
 
   ProtocolSettings settings() {

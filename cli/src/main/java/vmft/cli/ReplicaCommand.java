@@ -25,7 +25,6 @@ import vmft.run.ReplicaSetup.Audience;
 abstract class ReplicaCommand implements Callable<Integer> {
   @Spec private CommandSpec spec;
   @Mixin private MachineOptions options;
-  @Mixin private NetworkOptions networkOptions;
   @Mixin private ConsoleOptions consoleOptions;
   @Mixin private EventOptions events;
 
@@ -37,30 +36,41 @@ abstract class ReplicaCommand implements Callable<Integer> {
               + " larger than the guest's memory.")
   private Path trace;
 
-  /**
-   * @param verbose whether people see every step of a failover
-   */
-  final ReplicaSetup setup(boolean verbose) {
-    return setup(verbose, () -> null);
+  @Option(
+      names = "--switch",
+      paramLabel = "HOST:PORT",
+      description = "Connect the guest's network card to the vmft switch at this address.")
+  private HostAndPort switchAddress;
+
+  @Option(
+      names = "--bridge",
+      paramLabel = "NAME",
+      description =
+          "Connect the guest's network card to this bridge of the host, such as br0, instead of a"
+              + " switch. Needs root, or an interface created for this user.")
+  private String bridge;
+
+  final ReplicaSetup setup() {
+    return setup(() -> null);
   }
 
   /**
    * @param console where remote consoles attach unless an option says so; supplies null for nowhere
    */
-  final ReplicaSetup setup(boolean verbose, Supplier<HostAndPort> console) {
+  final ReplicaSetup setup(Supplier<HostAndPort> console) {
     OutputFiles.requireOwn(spec.commandLine().getParseResult());
     return new ReplicaSetup(
         options.tls(),
         events.sink(),
-        events.json() ? Audience.PROGRAM : humanAudience(verbose),
+        events.json() ? Audience.PROGRAM : humanAudience(),
         trace,
         sink -> consoleOptions.open(options.tls(), events.json(), sink, console),
         connectionOptions(spec.commandLine().getParseResult()));
   }
 
   /** Who reads the events without {@code --json}. */
-  Audience humanAudience(boolean verbose) {
-    return verbose ? Audience.VERBOSE_OPERATOR : Audience.OPERATOR;
+  Audience humanAudience() {
+    return Audience.OPERATOR;
   }
 
   /** A new backup needs them too. */
@@ -85,9 +95,7 @@ abstract class ReplicaCommand implements Callable<Integer> {
   final Services services() {
     String disk = spec.commandLine().getParseResult().matchedOptionValue("--disk", "");
     return new Services(
-        NbdUri.looksLikeOne(disk) ? disk : null,
-        Objects.toString(networkOptions.switchAddress(), null),
-        networkOptions.bridge());
+        NbdUri.looksLikeOne(disk) ? disk : null, Objects.toString(switchAddress, null), bridge);
   }
 
   /** The options for the machine. */

@@ -54,7 +54,7 @@ final class ReplicaOfHostCommand extends AgentCommand {
   }
 
   @Override
-  Audience humanAudience(boolean verbose) {
+  Audience humanAudience() {
     return Audience.HOST;
   }
 
@@ -68,7 +68,7 @@ final class ReplicaOfHostCommand extends AgentCommand {
   public Integer call() throws InterruptedException {
     TlsSettings.ignoreSystemAuthorities();
     if (localHost != null) {
-      options().useHostsIn(localHost);
+      options().devices().useHostsIn(localHost);
     }
     watchStdin();
     Agent.Assignment assignment =

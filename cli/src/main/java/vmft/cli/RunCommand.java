@@ -75,7 +75,6 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
   @Option(
       names = "--volume",
       paramLabel = "PATH:SIZE",
-      converter = WishOptions.VolumeConverter.class,
       description =
           "Keep this folder of a service, such as /data:2G, for later commands with its name.")
   private VolumeSetting volume;
@@ -193,7 +192,7 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
       kept.prepare(used);
       machine.announce(LocalMachine.Owner.Kind.OTHER);
       options().addBootArguments("vmft.once vmft.volume=" + used.path());
-      options().useDisk(kept.image());
+      options().devices().useDisk(kept.image());
       return runMachine();
     } catch (IOException e) {
       throw machine.failure(e);
@@ -227,7 +226,7 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
     writePidFile();
     int code;
     try {
-      code = exitCode(setup(false).run(from == null ? described(null) : restored(), this));
+      code = exitCode(setup().run(from == null ? described(null) : restored(), this, this::start));
     } finally {
       OutputFiles.unlock(traceLock);
     }
@@ -249,8 +248,7 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
     }
   }
 
-  @Override
-  public RunningReplica start(Surroundings with) throws InterruptedException {
+  private RunningReplica start(Surroundings with) throws InterruptedException {
     if (listen != null && needsThisProcess(with)) {
       throw VmftException.badInput(
           "--listen cannot be combined with --passt, --publish, --tap or a disk with mode=rw: a"

@@ -35,7 +35,6 @@ import vmft.fleet.Health;
 import vmft.fleet.HostDisk;
 import vmft.fleet.HostRecord;
 import vmft.fleet.Setting;
-import vmft.host.HostService;
 import vmft.json.Json;
 import vmft.local.LocalMachine;
 import vmft.mail.ServicesReport;
@@ -84,7 +83,7 @@ final class StatusCommand implements Callable<Integer> {
     List<LocalMachine> withoutHosts = new ArrayList<>();
     for (LocalMachine machine : own) {
       if (machine.hasRunningHosts()) {
-        lists.add(ListedMachines.ask(LocalHostOptions.tlsOn(HostService.FIRST_LOCAL, machine), ""));
+        lists.add(ListedMachines.ask(LocalHostOptions.tlsOf(machine), ""));
       } else if (machine.owner().isEmpty()) {
         withoutHosts.add(machine);
       }
@@ -188,12 +187,11 @@ final class StatusCommand implements Callable<Integer> {
       ListedMachines listed, List<ReplicaReport> here, Map<Long, Long> logRates, PrintWriter out) {
     listed
         .failure()
-        .ifPresent(
-            why -> out.println("The machines of the hosts are UNKNOWN: " + why.text() + "."));
+        .ifPresent(why -> out.println("The machines of the hosts are UNKNOWN: " + why + "."));
     for (Checkup checkup : listed.checkups()) {
       out.println(checkup.sentence());
       if (checkup.holder().isPresent()) {
-        out.println("  " + listed.places(checkup));
+        out.println("  " + checkup.places(listed.fleet().orElseThrow()));
       } else if (checkup.health().level() == Health.Level.SILENT) {
         listed
             .hosts()
@@ -230,14 +228,8 @@ final class StatusCommand implements Callable<Integer> {
   }
 
   /**
-   * Finds the replicas of machines on this host.
-   *
    * @param name the machine's name or its beginning; empty for all machines
    */
-  static List<ReplicaReport> find(String name, CommandSpec command) {
-    return select(name, findAll(command));
-  }
-
   private static List<ReplicaReport> select(String name, List<ReplicaReport> all) {
     List<ReplicaReport> exact = all.stream().filter(it -> it.machine().equals(name)).toList();
     List<ReplicaReport> found =
@@ -265,7 +257,7 @@ final class StatusCommand implements Callable<Integer> {
       throw VmftException.badInput(
           "the name of the machine is empty. Running: " + names(findAll(command)));
     }
-    List<ReplicaReport> found = find(name, command);
+    List<ReplicaReport> found = select(name, findAll(command));
     if (found.stream().map(ReplicaReport::machine).distinct().count() > 1) {
       throw VmftException.badInput(
           "several machines have names that begin with '%s'; choose one of %s", name, names(found));
@@ -375,14 +367,9 @@ final class StatusCommand implements Callable<Integer> {
               ? "To turn protection on again: ./vmft reprotect " + replica.machine()
               : "It gets a new backup soon.");
     }
-    List<String> lines = new ArrayList<>();
-    if (replica.protect() != null) {
-      lines.add("To protect it, start a new backup:");
-      lines.add("  " + replica.protect());
-    } else {
-      lines.add("It was started without a way to add a backup; see ./vmft protect --help");
-    }
-    return lines;
+    return replica.protect() == null
+        ? List.of("It was started without a way to add a backup; see ./vmft protect --help")
+        : List.of("To protect it, start a new backup:", "  " + replica.protect());
   }
 
   /** A primary knows only the IP address of a backup that has joined it, and not its name. */

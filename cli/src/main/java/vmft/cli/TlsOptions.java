@@ -8,7 +8,6 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import picocli.CommandLine.Option;
 import vmft.core.UserFolders;
-import vmft.host.HostService;
 import vmft.local.LocalMachine;
 import vmft.tls.TlsSettings;
 
@@ -79,7 +78,7 @@ public final class TlsOptions {
                     ? Optional.of(running.get(0))
                     : Optional.empty())
         .filter(it -> ListedMachines.ask(settings(), name).checkups().isEmpty())
-        .ifPresent(it -> settings = LocalHostOptions.tlsOn(HostService.FIRST_LOCAL, it));
+        .ifPresent(it -> settings = LocalHostOptions.tlsOf(it));
   }
 
   private TlsSettings choose() {

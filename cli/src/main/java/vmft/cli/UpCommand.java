@@ -17,7 +17,6 @@ import vmft.core.VmftException;
 import vmft.fleet.Wish;
 import vmft.host.HostService;
 import vmft.local.LocalMachine;
-import vmft.tls.TlsSettings;
 import vmft.up.Agent;
 import vmft.up.Blueprints;
 import vmft.up.Operator;
@@ -88,15 +87,12 @@ class UpCommand extends AgentCommand {
     if (wishes.detaches()) {
       HostService.requireRunning(registry.hosts());
     }
-    describe(registry, options().tls(), name, order);
+    describe(registry, name, order);
     if (!wishes.detaches()) {
       return runAgent(
           registry, new Agent.Assignment(name, true, order.sources().ownDisk(), givenNetwork()));
     }
-    spec()
-        .commandLine()
-        .getOut()
-        .println(awaitProtection(registry, options().tls(), name, events().sink()::note));
+    spec().commandLine().getOut().println(awaitProtection(registry, name, events().sink()::note));
     return ExitStatus.OK.code();
   }
 
@@ -105,20 +101,19 @@ class UpCommand extends AgentCommand {
   }
 
   /** Makes the machine's description at the arbiter fit the options. */
-  final void describe(Registry registry, TlsSettings tls, String name, WishOptions.Order order)
+  final void describe(Registry registry, String name, WishOptions.Order order)
       throws InterruptedException {
     Consumer<String> notes = events().sink()::note;
     Wish wish =
-        new ServiceOperator(registry, tls, name, notes).makeWayFor(order.wish(), order.sources());
-    new Operator(registry, tls, name, notes).up(wish, order.sources(), !wish.detach());
+        new ServiceOperator(registry, name, notes).makeWayFor(order.wish(), order.sources());
+    new Operator(registry, name, notes).up(wish, order.sources(), !wish.detach());
   }
 
   /** Returns one line, when the machine is protected and its services have started. */
-  static String awaitProtection(
-      Registry registry, TlsSettings tls, String name, Consumer<String> notes)
+  static String awaitProtection(Registry registry, String name, Consumer<String> notes)
       throws IOException, InterruptedException {
-    String protection = new Outcome(registry, tls, name, notes).protection();
-    new ServiceOperator(registry, tls, name, notes).awaitServices();
+    String protection = new Outcome(registry, name, notes).protection();
+    new ServiceOperator(registry, name, notes).awaitServices();
     return protection;
   }
 

@@ -37,7 +37,7 @@ final class WarmUpHost {
       for (int term = 1; term <= 2; term++) {
         Thread up = start("up", GUEST, "--durable", "--console=/dev/null");
         long end = System.nanoTime() + PATIENCE.toNanos();
-        while (up.isAlive() && System.nanoTime() < end && !runs(registry, tls, term)) {
+        while (up.isAlive() && System.nanoTime() < end && !runs(registry, term)) {
           TimeUnit.MILLISECONDS.sleep(100);
         }
         stop(up);
@@ -49,8 +49,8 @@ final class WarmUpHost {
     }
   }
 
-  private static boolean runs(Registry registry, TlsSettings tls, int term) throws IOException {
-    return RemoteCluster.observe(registry, tls, GUEST, false, Duration.ofMillis(100))
+  private static boolean runs(Registry registry, int term) throws IOException {
+    return RemoteCluster.observe(registry, GUEST, false, Duration.ofMillis(100))
         .holder()
         .filter(it -> it.status().term() >= term)
         .isPresent();

@@ -85,7 +85,6 @@ final class WishOptions {
   @Option(
       names = "--volume",
       paramLabel = "PATH:SIZE",
-      converter = VolumeConverter.class,
       description =
           "Add a disk that is a file on the host of each replica, such as /data:2G. A small Linux"
               + " guest mounts it at PATH. A Debian guest boots from its volume; /:8G enlarges that. A machine with services always has one: /volume:4G.")
@@ -112,7 +111,6 @@ final class WishOptions {
   @Option(
       names = "--keep",
       paramLabel = "TIME",
-      converter = TimeConverter.class,
       description =
           "With --durable, keep so much of the past for 'replay NAME' and 'snapshot --at' (default "
               + Blueprint.DEFAULT_KEEP
@@ -159,20 +157,6 @@ final class WishOptions {
         ? parsed
         : new Publication(
             Publication.ALL_ADDRESSES, parsed.port(), parsed.guestPort(), parsed.protocol());
-  }
-
-  static final class VolumeConverter implements ITypeConverter<VolumeSetting> {
-    @Override
-    public VolumeSetting convert(String text) {
-      return new Main.Parser<>(VolumeSetting::parse).convert(text);
-    }
-  }
-
-  static final class TimeConverter implements ITypeConverter<TimeSpan> {
-    @Override
-    public TimeSpan convert(String text) {
-      return new Main.Parser<>(TimeSpan::parse).convert(text);
-    }
   }
 
   /** A wish, and the files that belong to it. */
@@ -230,7 +214,7 @@ final class WishOptions {
 
     Map<Setting, String> settings =
         Blueprints.settings(machine.configWithoutOutsideDisk(), machine.engine());
-    settings.putAll(machine.outsideDisk());
+    settings.putAll(machine.devices().outsideDisk());
     putIfGiven(settings, Setting.VOLUME, volume);
     putIfGiven(settings, Setting.SWITCH, network.network());
     putIfGiven(settings, Setting.BRIDGE, network.bridge());
@@ -255,8 +239,10 @@ final class WishOptions {
     if (isGiven.test(Setting.DISK_READS.option()) && !given.containsKey(Setting.DISK_READS)) {
       throw VmftException.badInput("--disk-reads needs a shared disk; name it with --disk");
     }
+    Path diskImage = machine.devices().diskPath();
     if (!machine.hasGuest()) {
-      return order(given, Optional.empty(), machine.diskFiles(), content, local, machine);
+      return order(
+          given, Optional.empty(), GuestFiles.NONE.withDisk(diskImage), content, local, machine);
     }
     GuestFiles files = machine.files();
     Path image = content;
@@ -287,13 +273,7 @@ final class WishOptions {
     String names = files.withDisk(null).map(Path::toAbsolutePath).text();
     Blueprint guest =
         new Blueprint(MachineFolder.newId(), List.of(), names, settings, given.keySet());
-    return order(
-        given,
-        Optional.of(guest),
-        files.withDisk(machine.diskFiles().disk()),
-        image,
-        local,
-        machine);
+    return order(given, Optional.of(guest), files.withDisk(diskImage), image, local, machine);
   }
 
   private Order order(

@@ -97,7 +97,7 @@ class JoinedMachineTest {
     GuestImage loaded = GuestImage.load(image, CONFIG.imageRange());
     try (Machine machine = new Machine(CONFIG, loaded, TestGuests.ENGINE);
         Machine copy = new Machine(CONFIG, loaded, TestGuests.ENGINE);
-        Tracing tracing = Tracing.to(trace, event -> {});
+        Tracing tracing = new Tracing(trace, event -> {});
         RunningReplica live = start(machine)) {
       await(() -> liveConsole.text().equals("echo: type\n"));
       type(live, "before\n");

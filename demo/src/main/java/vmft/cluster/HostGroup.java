@@ -338,7 +338,7 @@ public final class HostGroup implements AutoCloseable {
     return Await.success(
         () -> {
           Fleet fleet = registry.read();
-          List<Checkup> machines = Checkup.ofAll(registry, fleet, fleet.names(), tls);
+          List<Checkup> machines = Checkup.ofAll(registry, fleet, fleet.names());
           for (Checkup machine : machines) {
             if (!wanted.test(machine)) {
               throw new IOException(machine.sentence());

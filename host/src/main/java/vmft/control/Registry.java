@@ -64,6 +64,11 @@ public final class Registry implements AutoCloseable {
     return hosts;
   }
 
+  /** For the arbiter, and for the replicas of these hosts. */
+  public TlsSettings tls() {
+    return tls;
+  }
+
   public Records records() {
     return records;
   }

@@ -25,7 +25,6 @@ import vmft.net.Publication;
 import vmft.net.netty.SwitchServer;
 import vmft.net.passt.PasstUplink;
 import vmft.tas.TestAndSet.Winner;
-import vmft.tls.TlsSettings;
 
 /**
  * The switches of machines that an older release has started: one host publishes their ports, and
@@ -42,7 +41,6 @@ public final class SingleSwitches implements AutoCloseable {
   private static final int EXPECTED_RECORDS = LAST_PORT - FIRST_PORT;
 
   private final Registry registry;
-  private final TlsSettings tls;
   private final Consumer<String> notes;
   private final Map<String, Open> open = new HashMap<>();
 
@@ -55,9 +53,8 @@ public final class SingleSwitches implements AutoCloseable {
     static final Entry NONE = new Entry(0, "", "");
   }
 
-  public SingleSwitches(Registry registry, TlsSettings tls, Consumer<String> notes) {
+  public SingleSwitches(Registry registry, Consumer<String> notes) {
     this.registry = registry;
-    this.tls = tls;
     this.notes = notes;
   }
 
@@ -147,7 +144,8 @@ public final class SingleSwitches implements AutoCloseable {
 
   private Open open(HostAndPort address, String ports) throws IOException, InterruptedException {
     List<Publication> publications = Stream.of(ports.split(" ")).map(Publication::parse).toList();
-    SwitchServer server = SwitchServer.start(address.toListenAddress(), tls, Optional.empty());
+    SwitchServer server =
+        SwitchServer.start(address.toListenAddress(), registry.tls(), Optional.empty());
     try {
       return new Open(
           server, PasstUplink.start(PasstUplink.program(), publications, server, notes), ports);

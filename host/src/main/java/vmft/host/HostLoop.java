@@ -23,7 +23,6 @@ import vmft.core.Daemon;
 import vmft.fleet.Fleet;
 import vmft.fleet.HostFacts;
 import vmft.tas.raft.HostArbiter;
-import vmft.tls.TlsSettings;
 import vmft.up.MachineFolder;
 import vmft.up.RemoteCluster;
 import vmft.up.SetAsideCopy;
@@ -65,12 +64,7 @@ final class HostLoop implements HostController.Host, AutoCloseable {
   /**
    * @throws IOException with one line if the gateways cannot listen
    */
-  HostLoop(
-      Registry registry,
-      TlsSettings tls,
-      HostService service,
-      HostArbiter arbiter,
-      Consumer<String> notes)
+  HostLoop(Registry registry, HostService service, HostArbiter arbiter, Consumer<String> notes)
       throws IOException {
     this.registry = registry;
     this.witness = service.witness();
@@ -78,19 +72,19 @@ final class HostLoop implements HostController.Host, AutoCloseable {
     this.disk = new DiskWatch(MachineFolder.ofHost(registry.hosts()), threads, System::nanoTime);
     this.gateways =
         service.publishes(registry.hosts())
-            ? Optional.of(new Gateways(registry.hosts(), tls, notes))
+            ? Optional.of(new Gateways(registry.hosts(), registry.tls(), notes))
             : Optional.empty();
     Supervisor.Host processes = new ReplicaProcesses(registry.hosts(), service.launcher());
-    threads.execute(() -> run(tls, processes, notes));
+    threads.execute(() -> run(processes, notes));
     Optional<SingleSwitches> switches =
         service.offersNetworks()
-            ? Optional.of(new SingleSwitches(registry, tls, notes))
+            ? Optional.of(new SingleSwitches(registry, notes))
             : Optional.empty();
     threads.execute(() -> serve(switches));
   }
 
   /** After a bug the controllers start afresh. Replicas, ports and the arbiter do not notice. */
-  private void run(TlsSettings tls, Supervisor.Host processes, Consumer<String> notes) {
+  private void run(Supervisor.Host processes, Consumer<String> notes) {
     try {
       while (true) {
         try (ThreadLoop loop = new ThreadLoop("host-loop");
@@ -100,8 +94,8 @@ final class HostLoop implements HostController.Host, AutoCloseable {
                     Executors.newFixedThreadPool(
                         SUPERVISOR_THREADS, Daemon.threads("supervisor")))) {
           Supervisor supervisor =
-              new Supervisor(new RemoteCluster(limited, registry, tls).context(notes), processes);
-          Context context = new RemoteCluster(loop, registry, tls).context(notes);
+              new Supervisor(new RemoteCluster(limited, registry).context(notes), processes);
+          Context context = new RemoteCluster(loop, registry).context(notes);
           loop.after(Duration.ZERO, new HostController(context, this, supervisor)::poll);
           loop.await(Promise<Void>::new);
         } catch (IOException | RuntimeException | AssertionError e) {

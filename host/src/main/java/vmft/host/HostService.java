@@ -134,7 +134,7 @@ public record HostService(
                 sink::note,
                 members -> save(members, settings, sink));
         AutoCloseable watch = alarms.start(settings, Optional.of(registry), sink);
-        HostLoop loop = new HostLoop(registry, settings, this, arbiter, sink::note);
+        HostLoop loop = new HostLoop(registry, this, arbiter, sink::note);
         AutoCloseable server = disks.isEmpty() ? () -> {} : serveDisks(hosts, settings, sink)) {
       while (!arbiter.awaitReady(Duration.ofSeconds(1))) {
         // The arbiter says why it waits.

@@ -33,8 +33,11 @@ public interface DiskAttachment extends AutoCloseable {
     return Optional.empty();
   }
 
-  /** Why the disk does not serve the guest now; for any thread. */
-  default Optional<Fault> fault() {
+  /**
+   * One line on why the disk does not serve the guest now, such as a full file system; for any
+   * thread.
+   */
+  default Optional<String> fault() {
     return Optional.empty();
   }
 
@@ -45,13 +48,6 @@ public interface DiskAttachment extends AutoCloseable {
    */
   @Override
   default void close() {}
-
-  /**
-   * A stalled server or a full file system, for example.
-   *
-   * @param text one line
-   */
-  record Fault(String text) {}
 
   /** An image file that the guest changes. */
   record ChangingFile(FileDiskLink link) implements DiskAttachment {
@@ -67,8 +63,8 @@ public interface DiskAttachment extends AutoCloseable {
     }
 
     @Override
-    public Optional<Fault> fault() {
-      return link.fault().map(Fault::new);
+    public Optional<String> fault() {
+      return link.fault();
     }
 
     @Override

@@ -243,8 +243,8 @@ public final class DiskConnection implements DiskAttachment {
   }
 
   @Override
-  public Optional<Fault> fault() {
-    return link.fault().map(Fault::new);
+  public Optional<String> fault() {
+    return link.fault();
   }
 
   @Override

@@ -31,9 +31,7 @@ public record Network(FrameSink cable, Runnable unplug, Supplier<List<Reach.Gate
 
   Reach reach(DiskAttachment disk) {
     return new Reach(
-        cable != null && cable.isConnected(),
-        gateways.get(),
-        disk.fault().map(DiskAttachment.Fault::text).orElse(null));
+        cable != null && cable.isConnected(), gateways.get(), disk.fault().orElse(null));
   }
 
   World world(GuestConsole console, Mailbox mail) {

@@ -4,47 +4,29 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.UUID;
-import java.util.function.BiConsumer;
 import java.util.function.Function;
 import vmft.channel.HostAndPort;
 import vmft.core.Failure;
 import vmft.core.VmftException;
-import vmft.event.EventSink;
 import vmft.protocol.ProtocolSettings;
-import vmft.replica.runtime.NetworkInput;
 import vmft.replica.runtime.RunningReplica;
 import vmft.replica.runtime.TermClaimer;
-import vmft.run.MachineOffer.Services;
 import vmft.run.ReplicaSetup.Surroundings;
-import vmft.tls.TlsSettings;
 
-/**
- * Runs one replica of a protected machine.
- *
- * @param onStart receives the started replica and its event sink
- */
-public record ProtectedRun(
-    ReplicaSetup setup, ProtocolSettings settings, BiConsumer<RunningReplica, EventSink> onStart) {
+/** Runs one replica of a protected machine. */
+public record ProtectedRun(ReplicaSetup setup, ProtocolSettings settings) {
   /** How a primary and a backup differ. */
-  public interface Role {
+  public interface Role extends ReplicaSetup.Steps {
     /** The machine that the replica starts or follows. */
     PreparedMachine prepare();
 
     /** Where the replica waits for another one. */
     HostAndPort listen();
 
-    /** Connects the machine's network card. */
-    default Network connect(Services services, NetworkInput input, TlsSettings tls) {
-      return Network.attach(services, input, tls);
-    }
-
     /** Precedes the first claim of a replica that starts a machine; false ends it. */
     default boolean winsStart(String claimant) {
       return true;
     }
-
-    /** Called once the replica answers questions and takes input. */
-    default void started(RunningReplica replica, Surroundings with) {}
 
     /** See {@link RunningReplica.Parts#claimant}. */
     default String claimant() {
@@ -70,25 +52,7 @@ public record ProtectedRun(
     // The arbiter's client takes longest to load, so it starts first.
     try (TermClaimer claimer = arbiters.apply(arbiter)) {
       claimer.beforeStart(role::winsStart);
-      return setup.run(
-          role.prepare(),
-          new ReplicaSetup.Steps() {
-            @Override
-            public RunningReplica start(Surroundings with) {
-              return ProtectedRun.this.start(role, with, arbiter, claimer, arbiters);
-            }
-
-            @Override
-            public Network connect(
-                Services services, NetworkInput input, TlsSettings tls, EventSink sink) {
-              return role.connect(services, input, tls);
-            }
-
-            @Override
-            public void started(RunningReplica replica, Surroundings with) {
-              role.started(replica, with);
-            }
-          });
+      return setup.run(role.prepare(), role, with -> start(role, with, arbiter, claimer, arbiters));
     }
   }
 
@@ -107,8 +71,7 @@ public record ProtectedRun(
             trace,
             setup.console(),
             setup.connectionOptions()),
-        settings,
-        onStart);
+        settings);
   }
 
   private RunningReplica start(
@@ -139,9 +102,7 @@ public record ProtectedRun(
             role.claimant(),
             with.watch());
     try {
-      RunningReplica replica = role.start(parts, with);
-      onStart.accept(replica, with.events());
-      return replica;
+      return role.start(parts, with);
     } catch (IOException e) {
       throw new VmftException(Failure.UNREACHABLE, e.getMessage(), e);
     }

@@ -54,9 +54,14 @@ public record ReplicaSetup(
     }
   }
 
-  /** The steps in which kinds of replica differ. */
-  public interface Steps {
+  /** Starts a replica of one kind. */
+  @FunctionalInterface
+  public interface Starter {
     RunningReplica start(Surroundings with) throws InterruptedException;
+  }
+
+  /** The steps before and after the start in which kinds of replica differ. */
+  public interface Steps {
 
     /** Connects the machine's network card. */
     default Network connect(Services services, NetworkInput input, TlsSettings tls, EventSink sink)
@@ -76,7 +81,8 @@ public record ReplicaSetup(
    *
    * @param prepared closed afterwards
    */
-  public ReplicaEnd run(PreparedMachine prepared, Steps steps) throws InterruptedException {
+  public ReplicaEnd run(PreparedMachine prepared, Steps steps, Starter starter)
+      throws InterruptedException {
     NetworkInput input = new NetworkInput(Mailbox::isForged);
     Mailbox mail = new Mailbox(input::fromHost);
     boolean supervised = audience == Audience.PROGRAM || audience == Audience.HOST;
@@ -87,13 +93,13 @@ public record ReplicaSetup(
         DiskAttachment disk = prepared.disk().tell(watch.sink());
         Network network = steps.connect(prepared.services(), input, tls, watch.sink());
         ReplicaConsole opened = console.apply(watch.sink());
-        Tracing tracing = Tracing.to(trace, watch.sink());
+        Tracing tracing = new Tracing(trace, watch.sink());
         ReplicaControl control =
             new ReplicaControl(prepared, connectionOptions, watch, supervised, mail)) {
       control.describe(() -> network.reach(disk), opened.address());
       World world = disk.addTo(network.world(opened, mail)).answering(control);
       Surroundings with = new Surroundings(prepared, world, input, opened, tracing, control, watch);
-      try (RunningReplica replica = steps.start(with);
+      try (RunningReplica replica = starter.start(with);
           ControlSocket socket = control.serve(replica)) {
         opened.readInto(replica);
         watch.protectWith(control::protectionCommand);

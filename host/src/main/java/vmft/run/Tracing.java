@@ -39,16 +39,12 @@ public final class Tracing implements AutoCloseable {
   /** Writes the state with which the trace starts; null if it starts at power-on. */
   private volatile Thread originWriter;
 
-  private Tracing(Path path, EventSink events) {
-    this.path = path;
-    this.events = events;
-  }
-
   /**
    * @param path null for no trace
    */
-  public static Tracing to(Path path, EventSink events) {
-    return new Tracing(path, events);
+  public Tracing(Path path, EventSink events) {
+    this.path = path;
+    this.events = events;
   }
 
   /**

@@ -195,8 +195,8 @@ public final class Volume implements DiskAttachment {
   }
 
   @Override
-  public Optional<Fault> fault() {
-    return link.fault().map(Fault::new);
+  public Optional<String> fault() {
+    return link.fault();
   }
 
   /**

@@ -63,7 +63,7 @@ public final class Agent implements MachineController.Runner {
     this.assignment = assignment;
     this.folder = MachineFolder.of(registry.hosts(), assignment.name());
     this.tls = run.setup().tls();
-    Context context = new RemoteCluster(loop, registry, tls).context(run.setup().events()::note);
+    Context context = new RemoteCluster(loop, registry).context(run.setup().events()::note);
     this.controller =
         new MachineController(context, assignment.name(), folder, this, assignment.invited());
   }

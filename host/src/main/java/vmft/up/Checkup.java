@@ -31,7 +31,6 @@ import vmft.fleet.Reach;
 import vmft.fleet.Setting;
 import vmft.net.Publication;
 import vmft.run.OfferedMachine;
-import vmft.tls.Hosts;
 import vmft.tls.TlsException;
 import vmft.tls.TlsSettings;
 
@@ -51,14 +50,15 @@ public record Checkup(
   /**
    * @param fleet just read
    */
-  public static Checkup of(Registry registry, Fleet fleet, String name, TlsSettings tls) {
-    return ofAll(registry, fleet, List.of(name), tls).get(0);
+  public static Checkup of(Registry registry, Fleet fleet, String name) {
+    return ofAll(registry, fleet, List.of(name)).get(0);
   }
 
   private static Checkup of(
-      Hosts hosts, Fleet fleet, Supplier<Set<String>> voting, String name, TlsSettings tls) {
+      Registry registry, Fleet fleet, Supplier<Set<String>> voting, String name) {
     MachineRecord machine = fleet.machine(name);
-    MachineId id = hosts.machine(name);
+    MachineId id = registry.hosts().machine(name);
+    TlsSettings tls = registry.tls();
     Optional<ReplicaReport> holder = machine.holder().address().flatMap(at -> ask(at, id, tls));
     Optional<ReplicaReport> backup =
         machine.backup().flatMap(Backup::address).flatMap(at -> ask(at, id, tls));
@@ -85,8 +85,7 @@ public record Checkup(
   }
 
   /** Checks many machines at once, because each silent host costs seconds. */
-  public static List<Checkup> ofAll(
-      Registry registry, Fleet fleet, List<String> names, TlsSettings tls) {
+  public static List<Checkup> ofAll(Registry registry, Fleet fleet, List<String> names) {
     ExecutorService threads = Executors.newFixedThreadPool(THREADS, Daemon.threads("checkup"));
     try {
       CompletableFuture<Set<String>> voting =
@@ -96,7 +95,7 @@ public record Checkup(
           .map(
               name ->
                   CompletableFuture.supplyAsync(
-                      () -> of(registry.hosts(), fleet, voting::join, name, tls), threads))
+                      () -> of(registry, fleet, voting::join, name), threads))
           .toList()
           .stream()
           .map(CompletableFuture::join)

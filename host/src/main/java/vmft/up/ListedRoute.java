@@ -7,20 +7,17 @@ import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.mail.GuestCommand;
 import vmft.run.Orders;
-import vmft.tls.TlsSettings;
 
 /** The way to the guest of a machine of the list, wherever it runs. Thread-safe. */
 public final class ListedRoute implements GuestCommand.Route {
   private final Registry registry;
-  private final TlsSettings tls;
   private final String name;
 
   /** Null after a failure. */
   private volatile HostAndPort live;
 
-  public ListedRoute(Registry registry, TlsSettings tls, String name) {
+  public ListedRoute(Registry registry, String name) {
     this.registry = registry;
-    this.tls = tls;
     this.name = name;
   }
 
@@ -38,7 +35,8 @@ public final class ListedRoute implements GuestCommand.Route {
     }
     live = null;
     byte[] answer =
-        Orders.send(replica, tls, registry.hosts().machine(name), Orders.Errand.MAIL, request);
+        Orders.send(
+            replica, registry.tls(), registry.hosts().machine(name), Orders.Errand.MAIL, request);
     live = replica;
     return answer;
   }

@@ -19,6 +19,7 @@ import vmft.core.Failure;
 import vmft.core.MachineId;
 import vmft.core.Term;
 import vmft.core.VmftException;
+import vmft.event.EventSink;
 import vmft.fleet.Advice;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Copy;
@@ -200,7 +201,8 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
   // ---- starting --------------------------------------------------------------------------------
 
   @Override
-  public Network connect(Services services, NetworkInput input, TlsSettings settings) {
+  public Network connect(
+      Services services, NetworkInput input, TlsSettings settings, EventSink sink) {
     if (!services.published()) {
       return Network.attach(
           assignment.network().hasNetwork() ? assignment.network() : services, input, settings);

@@ -1,6 +1,7 @@
 package vmft.up;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Optional;
@@ -14,6 +15,8 @@ import vmft.controller.MachineCommand;
 import vmft.controller.Observation;
 import vmft.controller.Promise;
 import vmft.core.Failure;
+import vmft.core.MachineId;
+import vmft.core.UserFolders;
 import vmft.core.VmftException;
 import vmft.fleet.Adoption;
 import vmft.fleet.Blueprint;
@@ -25,14 +28,13 @@ import vmft.image.GuestFiles;
 import vmft.run.MachineOffer;
 import vmft.run.RemoteDiskArgument;
 import vmft.tls.Hosts;
-import vmft.tls.TlsSettings;
 
 /**
  * Runs a {@link MachineCommand} on this host.
  *
  * @param log receives one line when the command has to wait
  */
-public record Operator(Registry registry, TlsSettings tls, String name, Consumer<String> log) {
+public record Operator(Registry registry, String name, Consumer<String> log) {
   /**
    * The files on this host that a wish names.
    *
@@ -62,7 +64,7 @@ public record Operator(Registry registry, TlsSettings tls, String name, Consumer
       throws InterruptedException {
     MachineFolder folder = MachineFolder.of(registry.hosts(), name);
     try (ThreadLoop loop = new ThreadLoop("command")) {
-      Context context = new RemoteCluster(loop, registry, tls).context(log);
+      Context context = new RemoteCluster(loop, registry).context(log);
       MachineCommand command =
           new MachineCommand(context, name, folder, new LocalInputs(folder, sources));
       var unused = loop.await(() -> verb.apply(command));
@@ -73,11 +75,20 @@ public record Operator(Registry registry, TlsSettings tls, String name, Consumer
 
   /** The separate disk that an older release has used on this host. */
   static Optional<String> formerDisk(Hosts hosts, String name) {
-    return KnownMachines.ofUser(System.getenv())
-        .find(hosts.machine(name))
+    return formerOffer(hosts.machine(name))
         .filter(offer -> offer.separateDisk().isPresent())
         .map(offer -> offer.services().disk())
         .map(disk -> RemoteDiskArgument.parse(disk).uri().toString());
+  }
+
+  /** Older releases kept a file with the settings of each machine that this host had run. */
+  private static Optional<MachineOffer> formerOffer(MachineId id) {
+    Path folder = UserFolders.data(System.getenv()).resolve("machines");
+    try {
+      return Optional.of(MachineOffer.parse(Files.readString(folder.resolve(id.name() + ".json"))));
+    } catch (IOException | IllegalArgumentException e) { // also of a newer release
+      return Optional.empty();
+    }
   }
 
   private final class LocalInputs implements MachineCommand.Inputs {
@@ -103,8 +114,10 @@ public record Operator(Registry registry, TlsSettings tls, String name, Consumer
           seen.holder().isPresent()
               ? Optional.of(
                   MachineOffer.ask(
-                      seen.machine().holder().address().orElseThrow(), tls, ClusterClient.PATIENCE))
-              : KnownMachines.ofUser(System.getenv()).find(registry.hosts().machine(name));
+                      seen.machine().holder().address().orElseThrow(),
+                      registry.tls(),
+                      ClusterClient.PATIENCE))
+              : formerOffer(registry.hosts().machine(name));
       try {
         return offer.isEmpty()
             ? Optional.empty()
@@ -116,7 +129,8 @@ public record Operator(Registry registry, TlsSettings tls, String name, Consumer
 
     @Override
     public Optional<Copy> seed(Change.Boot boot, Inventory local) {
-      return new Seeding(folder, tls, boot.next().blueprint(), sources).prepare(boot.seed(), local);
+      return new Seeding(folder, registry.tls(), boot.next().blueprint(), sources)
+          .prepare(boot.seed(), local);
     }
 
     @Override

@@ -16,10 +16,9 @@ import vmft.fleet.Health;
 import vmft.fleet.Holder;
 import vmft.fleet.MachineRecord;
 import vmft.protocol.ReplicaState;
-import vmft.tls.TlsSettings;
 
 /** Waits until the hosts have done what a command has asked for, and says how that went. */
-public record Outcome(Registry registry, TlsSettings tls, String name, Consumer<String> progress) {
+public record Outcome(Registry registry, String name, Consumer<String> progress) {
   private static final long POLL_MILLIS = 500;
 
   /** A busy host needs this long to start a replica, and the next one in turn to try instead. */
@@ -40,7 +39,7 @@ public record Outcome(Registry registry, TlsSettings tls, String name, Consumer<
     long since = System.nanoTime();
     while (true) {
       Fleet fleet = read(notes);
-      Checkup now = Checkup.of(registry, fleet, name, tls);
+      Checkup now = Checkup.of(registry, fleet, name);
       Health health = now.health();
       if (health.level() == Health.Level.PROTECTED) {
         return "%s is PROTECTED: %s".formatted(name, now.places(fleet));

@@ -22,11 +22,9 @@ import vmft.fleet.Records.Write;
 import vmft.run.OfferedMachine;
 import vmft.run.Orders;
 import vmft.tas.TestAndSet.Verdict;
-import vmft.tls.TlsSettings;
 
 /** The real arbiter and the real replicas. Each request is a job of the loop. */
-public record RemoteCluster(EventLoop loop, Registry registry, TlsSettings tls)
-    implements ClusterClient {
+public record RemoteCluster(EventLoop loop, Registry registry) implements ClusterClient {
 
   public Context context(Consumer<String> log) {
     return new Context(loop, this, Decisions.REAL, log);
@@ -38,10 +36,9 @@ public record RemoteCluster(EventLoop loop, Registry registry, TlsSettings tls)
    * @throws IOException with one line if no majority of the hosts answers
    */
   public static Observation observe(
-      Registry registry, TlsSettings tls, String name, boolean everything, Duration patience)
-      throws IOException {
+      Registry registry, String name, boolean everything, Duration patience) throws IOException {
     try (ThreadLoop loop = new ThreadLoop("observer")) {
-      Context context = new RemoteCluster(loop, registry, tls).context(line -> {});
+      Context context = new RemoteCluster(loop, registry).context(line -> {});
       return loop.await(() -> new Observer(context, name, false).observe(everything, patience));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -86,13 +83,15 @@ public record RemoteCluster(EventLoop loop, Registry registry, TlsSettings tls)
 
   @Override
   public Promise<ReplicaReport> status(HostAndPort replica, Duration patience) {
-    return loop.call(() -> OfferedMachine.status(replica, tls, patience));
+    return loop.call(() -> OfferedMachine.status(replica, registry.tls(), patience));
   }
 
   @Override
   public Promise<ReplicaReport> order(
       HostAndPort replica, String machine, Kind kind, Duration patience) {
     return loop.call(
-        () -> Orders.give(replica, tls, registry.hosts().machine(machine), kind, patience));
+        () ->
+            Orders.give(
+                replica, registry.tls(), registry.hosts().machine(machine), kind, patience));
   }
 }

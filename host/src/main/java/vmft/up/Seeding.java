@@ -2,7 +2,6 @@ package vmft.up;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import vmft.controller.MachineFiles;
@@ -82,15 +81,7 @@ record Seeding(MachineFolder folder, TlsSettings tls, Blueprint blueprint, Sourc
 
   /** Copies, because the originals change when a guest is built again. */
   private void stockGuest() throws IOException {
-    List<Path> originals = new ArrayList<>();
-    var unused =
-        sources
-            .guest()
-            .map(
-                path -> {
-                  originals.add(path);
-                  return path;
-                });
+    List<Path> originals = sources.guest().parts();
     GuestCache shelf = new GuestCache(folder.guest(blueprint), Long.MAX_VALUE);
     for (GuestFile file : Blueprints.guestFiles(blueprint)) {
       Optional<Path> original = originals.stream().filter(file::equalsContentOf).findFirst();

@@ -35,7 +35,6 @@ import vmft.mail.GuestCommand;
 import vmft.mail.ServicesReport;
 import vmft.mail.ServicesReport.Service;
 import vmft.run.GuestFile;
-import vmft.tls.TlsSettings;
 
 /**
  * What {@code up}, {@code start} and {@code stop} do in addition for a machine with services. To
@@ -44,8 +43,7 @@ import vmft.tls.TlsSettings;
  *
  * @param progress receives lines for the operator
  */
-public record ServiceOperator(
-    Registry registry, TlsSettings tls, String name, Consumer<String> progress) {
+public record ServiceOperator(Registry registry, String name, Consumer<String> progress) {
   private static final long POLL_MILLIS = 250;
 
   /** A guest that boots on a busy host reports its services within this time. */
@@ -66,7 +64,7 @@ public record ServiceOperator(
   public Wish makeWayFor(Wish wish, Operator.Sources sources) throws InterruptedException {
     Observation seen;
     try {
-      seen = RemoteCluster.observe(registry, tls, name, true, ClusterClient.PATIENCE);
+      seen = RemoteCluster.observe(registry, name, true, ClusterClient.PATIENCE);
     } catch (IOException e) {
       return wish; // the operator waits for a majority
     }
@@ -135,7 +133,7 @@ public record ServiceOperator(
               : name + " cannot be replaced now; repeat the command");
     }
     Blueprint next = boot.next().blueprint();
-    new Seeding(folder, tls, next, sources).checkSettings();
+    new Seeding(folder, registry.tls(), next, sources).checkSettings();
     String what =
         wish.differences(old).stream()
             .map(it -> it == Setting.GUEST ? "its program" : it.option())
@@ -182,7 +180,7 @@ public record ServiceOperator(
               replica.getValue(),
               registry.hosts().machine(name),
               ThisHost.address(registry.hosts()),
-              tls);
+              registry.tls());
           stocked.add(replica.getKey());
         } catch (IOException e) {
           if (replica.getKey().equals(machine.holder().host())) {
@@ -202,7 +200,7 @@ public record ServiceOperator(
    */
   public boolean powerOff() throws IOException, InterruptedException {
     Notes notes = new Notes(System::nanoTime, progress);
-    ListedRoute route = new ListedRoute(registry, tls, name);
+    ListedRoute route = new ListedRoute(registry, name);
     long deadline = System.nanoTime() + BOOT.toNanos();
     boolean obeys = false;
     while (true) {
@@ -240,7 +238,7 @@ public record ServiceOperator(
     long began = System.nanoTime();
     long pendingAt = began;
     while (System.nanoTime() - pendingAt < SETTLED.toNanos()) {
-      Observation seen = RemoteCluster.observe(registry, tls, name, false, ClusterClient.PATIENCE);
+      Observation seen = RemoteCluster.observe(registry, name, false, ClusterClient.PATIENCE);
       if (seen.machine().described().filter(it -> it.blueprint().hasServices()).isEmpty()) {
         return;
       }

@@ -19,12 +19,7 @@ import vmft.tls.TlsSettings;
  *
  * @param nanos how long that has taken
  */
-record StoredMachine(
-    StoreFolder store,
-    OfferedMachine offered,
-    Machine machine,
-    RestoredChain restored,
-    long nanos) {
+record StoredMachine(OfferedMachine offered, Machine machine, RestoredChain restored, long nanos) {
   /**
    * @param wanted see {@link RestoredChain#of}
    * @throws StoreException with one line if the store is damaged
@@ -43,7 +38,7 @@ record StoredMachine(
     Machine machine = offered.toRestore();
     try {
       RestoredChain restored = RestoredChain.of(store, machine, wanted);
-      return new StoredMachine(store, offered, machine, restored, System.nanoTime() - start);
+      return new StoredMachine(offered, machine, restored, System.nanoTime() - start);
     } catch (RuntimeException e) {
       machine.close();
       throw e;

@@ -174,7 +174,7 @@ class VolumeTest {
       Files.write(image, new byte[0]);
       assertThat(ask(volume, read)).isEqualTo(false);
       assertThat(ask(volume, write(2))).isEqualTo(true);
-      assertThat(volume.fault().orElseThrow().text()).contains("truncated");
+      assertThat(volume.fault().orElseThrow()).contains("truncated");
       assertThat(ask(volume, read)).isEqualTo(true);
       assertThat(volume.fault()).isEmpty();
     }

@@ -78,7 +78,7 @@ abstract class RecordingCommand implements Callable<Integer> {
     String note = "recording to %s with seed %d until the guest switches off, for at most %d s";
     events.note(note.formatted(trace, seed, timeout.toSeconds()) + "; see --seconds");
     try (Machine machine = options.machine();
-        Tracing tracing = Tracing.to(trace, events)) {
+        Tracing tracing = new Tracing(trace, events)) {
       if (machine.hasRemoteDisk()) {
         throw VmftException.badInput(
             "--disk must be an image file here; for a remote disk, use 'vmft run --trace FILE' and"
