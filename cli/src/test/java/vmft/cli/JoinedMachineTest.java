@@ -11,11 +11,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -63,7 +61,6 @@ import vmft.run.PreparedMachine;
 import vmft.run.Tracing;
 import vmft.setup.TestGuests;
 import vmft.tas.TestAndSet;
-import vmft.tas.TestAndSet.Claim;
 import vmft.tls.CertificateAuthority;
 import vmft.tls.Newcomers;
 import vmft.tls.TlsSettings;
@@ -490,19 +487,6 @@ class JoinedMachineTest {
     @Override
     public CompletionStage<Boolean> reachable(Duration timeout) {
       return CompletableFuture.completedStage(true);
-    }
-
-    @Override
-    public CompletionStage<Optional<List<Winner>>> winners(String machine, Duration timeout) {
-      return CompletableFuture.completedStage(
-          Optional.of(
-              winners.entrySet().stream()
-                  .map(won -> new Claim(won.getKey(), won.getValue()))
-                  .filter(won -> machine.equals(won.term().machine().name()))
-                  .max(Comparator.comparing(won -> won.term().number()))
-                  .map(won -> new Winner(won, Duration.ZERO))
-                  .stream()
-                  .toList()));
     }
 
     @Override

@@ -100,27 +100,9 @@ final class HartRegisters {
           it -> it.hart.f(number),
           (state, value) -> set(state, state.f(), number, value));
     }
-    add(
-        Feature.FPU,
-        "fflags",
-        32,
-        "int",
-        it -> it.csr(0x001),
-        (state, value) -> bits(state, FCSR, 31, value));
-    add(
-        Feature.FPU,
-        "frm",
-        32,
-        "int",
-        it -> it.csr(0x002),
-        (state, value) -> bits(state, FCSR, 7 << 5, value << 5));
-    add(
-        Feature.FPU,
-        "fcsr",
-        32,
-        "int",
-        it -> it.csr(FCSR),
-        (state, value) -> bits(state, FCSR, 255, value));
+    partOfFcsr("fflags", 0x001, 31, 0);
+    partOfFcsr("frm", 0x002, 7, 5);
+    partOfFcsr("fcsr", FCSR, 255, 0);
     add(
         Feature.VIRTUAL,
         "priv",
@@ -186,6 +168,11 @@ final class HartRegisters {
       ToLongFunction<Subject> value,
       Setter setter) {
     registers.add(new Register(feature, name, bits, type, value, setter));
+  }
+
+  private void partOfFcsr(String name, int address, int mask, int shift) {
+    Setter setter = (state, value) -> bits(state, FCSR, mask << shift, value << shift);
+    add(Feature.FPU, name, 32, "int", it -> it.csr(address), setter);
   }
 
   private void csr(String name, ToLongFunction<Subject> value, Setter setter) {

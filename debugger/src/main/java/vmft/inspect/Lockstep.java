@@ -13,7 +13,6 @@ import vmft.inspect.Narrowing.ReplayStarter;
 import vmft.machine.GuestAddresses;
 import vmft.machine.Machine;
 import vmft.playback.OfflineReplay;
-import vmft.replay.DivergenceException;
 
 /**
  * Two replays of a trace on different engines, and the first instruction that gives them different
@@ -37,8 +36,8 @@ public record Lockstep(ReplayStarter one, ReplayStarter other) {
     }
     try (OfflineReplay first = one.start();
         OfflineReplay second = other.start()) {
-      reach(first, found.get().lastEqual());
-      reach(second, found.get().lastEqual());
+      Narrowing.advance(first, found.get().lastEqual());
+      Narrowing.advance(second, found.get().lastEqual());
       HartState before;
       do {
         before = first.machine().hart();
@@ -49,14 +48,6 @@ public record Lockstep(ReplayStarter one, ReplayStarter other) {
         }
       } while (same(first.machine(), second.machine()));
       return Optional.of(report(before, first.machine(), second.machine()));
-    }
-  }
-
-  private static void reach(OfflineReplay replay, long count) throws IOException {
-    try {
-      replay.runTo(count);
-    } catch (DivergenceException e) {
-      // It stays where it is, and the report shows the state there.
     }
   }
 
@@ -74,7 +65,7 @@ public record Lockstep(ReplayStarter one, ReplayStarter other) {
     if (instruction.op().isBranch() && instruction.imm() > 0) {
       breakAt(hart.pc() + instruction.imm(), hart, memory, replaced);
     }
-    reach(replay, hart.count() + 1);
+    Narrowing.advance(replay, hart.count() + 1);
     replaced.forEach(memory::putShort);
   }
 

@@ -82,7 +82,7 @@ public record Narrowing(ReplayStarter one, ReplayStarter other) {
   }
 
   /** A replay that diverges from its log stays where it is. The other may get further. */
-  private static boolean advance(OfflineReplay replay, long count) throws IOException {
+  static boolean advance(OfflineReplay replay, long count) throws IOException {
     try {
       return replay.runTo(count);
     } catch (DivergenceException e) {

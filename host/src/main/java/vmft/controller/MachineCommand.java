@@ -195,29 +195,24 @@ public final class MachineCommand {
    * if the change is refused.
    */
   public Promise<Change> change(Function<Observation, Change> decision) {
-    return Promise.repeat(
-        () ->
-            observer
-                .observe(true, ClusterClient.PATIENCE)
-                .then(
-                    seen -> {
-                      if (seen.machine().described().isEmpty()) {
-                        throw unknown(seen.fleet());
-                      }
-                      Change change = decision.apply(seen);
-                      return make(change, seen.machine(), Inventory.empty(files.host()));
-                    }));
+    return untilMade(
+        seen -> {
+          if (seen.machine().described().isEmpty()) {
+            throw unknown(seen.fleet());
+          }
+          return make(decision.apply(seen), seen.machine(), Inventory.empty(files.host()));
+        });
   }
 
   /** Continues the machine from files on this host. Fails if the request is refused. */
   public Promise<Change> recover(Adoption.Request request) {
-    return Promise.repeat(
-        () ->
-            observer
-                .observe(true, ClusterClient.PATIENCE)
-                .then(
-                    seen ->
-                        loop.call(files::keptCopies).then(it -> tryRecover(seen, it, request))));
+    return untilMade(
+        seen -> loop.call(files::keptCopies).then(it -> tryRecover(seen, it, request)));
+  }
+
+  /** Repeats an attempt, each time with a new observation. */
+  private Promise<Change> untilMade(Function<Observation, Promise<Optional<Change>>> attempt) {
+    return Promise.repeat(() -> observer.observe(true, ClusterClient.PATIENCE).then(attempt));
   }
 
   private Promise<Optional<Change>> tryRecover(

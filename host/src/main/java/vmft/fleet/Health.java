@@ -85,11 +85,6 @@ public record Health(Level level, List<Gap> gaps) {
       Optional<Sighting> holder,
       Optional<Sighting> backup) {}
 
-  /** Whether nothing needs an operator. */
-  public boolean isWell() {
-    return level == Level.PROTECTED || level == Level.STOPPED;
-  }
-
   /**
    * The level and all gaps, in one line.
    *

@@ -31,15 +31,6 @@ public record HostFacts(
   /** A host that has missed about three repetitions counts as dead. */
   public static final Duration DEAD = Duration.ofSeconds(7);
 
-  public HostFacts(
-      boolean votes,
-      boolean witness,
-      boolean draining,
-      long freeMiB,
-      Optional<HostAndPort> gateway) {
-    this(votes, witness, draining, freeMiB, gateway, 0, Optional.empty(), false);
-  }
-
   String text() {
     Fields fields =
         Fields.of("host")

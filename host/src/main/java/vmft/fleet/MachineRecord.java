@@ -36,9 +36,14 @@ public record MachineRecord(
   public static final Duration LOST = Duration.ofSeconds(15);
 
   public static MachineRecord unknown(String name) {
+    return unclaimed(name, Optional.empty());
+  }
+
+  /** A machine that has no term yet. */
+  public static MachineRecord unclaimed(String name, Optional<Description> description) {
     return new MachineRecord(
         name,
-        Optional.empty(),
+        description,
         0,
         Holder.NOBODY,
         Optional.empty(),
@@ -56,17 +61,7 @@ public record MachineRecord(
 
   /** The same machine after a claim of this process has won. */
   public MachineRecord claimed(long won, Holder claim) {
-    return new MachineRecord(
-        name,
-        description,
-        won,
-        claim,
-        Optional.empty(),
-        Duration.ZERO,
-        knownCopies,
-        storeRecords,
-        progress,
-        forks);
+    return with(won, claim, Optional.empty(), Duration.ZERO);
   }
 
   /** 0 without a description. */
@@ -155,18 +150,20 @@ public record MachineRecord(
    * silence, so a host believes only what it has watched without a gap.
    */
   public MachineRecord watchedFor(Duration time) {
-    return time.compareTo(silence) < 0
-        ? new MachineRecord(
-            name,
-            description,
-            term,
-            holder,
-            backup,
-            time,
-            knownCopies,
-            storeRecords,
-            progress,
-            forks)
-        : this;
+    return time.compareTo(silence) < 0 ? with(term, holder, backup, time) : this;
+  }
+
+  private MachineRecord with(long term, Holder holder, Optional<Backup> backup, Duration silence) {
+    return new MachineRecord(
+        name,
+        description,
+        term,
+        holder,
+        backup,
+        silence,
+        knownCopies,
+        storeRecords,
+        progress,
+        forks);
   }
 }

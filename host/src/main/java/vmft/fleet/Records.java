@@ -272,17 +272,7 @@ public final class Records {
         Optional.ofNullable(byKey.get(name + WANT)).flatMap(it -> description(it, blueprints));
     Winner held = byKey.get(name);
     if (held == null) {
-      return new MachineRecord(
-          name,
-          description,
-          0,
-          Holder.NOBODY,
-          Optional.empty(),
-          Duration.ZERO,
-          List.of(),
-          List.of(),
-          List.of(),
-          List.of());
+      return MachineRecord.unclaimed(name, description);
     }
     Optional<Winner> backup =
         Optional.ofNullable(byKey.get(name + BACKUP)).filter(it -> numberOf(it) == numberOf(held));

@@ -31,7 +31,6 @@ class HealthTest {
 
   private static void assertGap(Health health, Health.Level level, String text) {
     assertThat(health.level()).isEqualTo(level);
-    assertThat(health.isWell()).isFalse();
     assertThat(health.sentence(Situation.NAME, "noon")).contains(text);
   }
 

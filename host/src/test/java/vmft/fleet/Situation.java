@@ -104,7 +104,7 @@ public final class Situation {
     return write(
         records.host(
             fleet().host(host).orElseThrow(),
-            new HostFacts(true, false, true, 1024, Optional.empty())));
+            new HostFacts(true, false, true, 1024, Optional.empty(), 0, Optional.empty(), false)));
   }
 
   static HostAndPort at(String host) {
@@ -120,7 +120,11 @@ public final class Situation {
     seconds += time;
     for (HostRecord host : fleet().hosts()) {
       boolean witness = host.name().equals("w");
-      write(records.host(host, new HostFacts(true, witness, false, 1024, Optional.empty())));
+      write(
+          records.host(
+              host,
+              new HostFacts(
+                  true, witness, false, 1024, Optional.empty(), 0, Optional.empty(), false)));
     }
     return this;
   }

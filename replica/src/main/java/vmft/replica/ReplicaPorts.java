@@ -62,11 +62,18 @@ public interface ReplicaPorts {
   /** No further output is released for now. */
   default void flushOutputs() {}
 
-  /** Bytes of console output that have left this replica or its primary since power-on. */
-  long consoleWritten();
+  /**
+   * Bytes of console output that have left this replica or its primary since power-on. The defaults
+   * of this method and the next three are for a host without a console.
+   */
+  default long consoleWritten() {
+    return 0;
+  }
 
   /** The last of these bytes, for a console that is attached later. */
-  byte[] consoleOutput();
+  default byte[] consoleOutput() {
+    return new byte[0];
+  }
 
   /**
    * This replica joins a running machine.
@@ -74,10 +81,10 @@ public interface ReplicaPorts {
    * @param written bytes of console output since power-on
    * @param output the last of them
    */
-  void continueConsole(long written, byte[] output);
+  default void continueConsole(long written, byte[] output) {}
 
   /** An output of the machine has left the primary, before any that leaves here. */
-  void transmittedByPrimary(Output output);
+  default void transmittedByPrimary(Output output) {}
 
   /** Whether frames reach the switch now; false for a machine without a network. */
   boolean networkConnected();

@@ -82,22 +82,6 @@ public final class RecordedPorts implements ReplicaPorts {
   public void showTerm(Term term) {}
 
   @Override
-  public void transmittedByPrimary(Output output) {}
-
-  @Override
-  public long consoleWritten() {
-    return 0;
-  }
-
-  @Override
-  public byte[] consoleOutput() {
-    return new byte[0];
-  }
-
-  @Override
-  public void continueConsole(long written, byte[] output) {}
-
-  @Override
   public void announceAddress(byte[] gratuitousArp) {}
 
   @Override

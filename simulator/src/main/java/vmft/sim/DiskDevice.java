@@ -24,18 +24,11 @@ final class DiskDevice {
 
   /** Follows what the guest requests and sees. */
   interface Observer {
-    void requested(DiskRequest request);
+    Observer NONE = new Observer() {};
 
-    void completed(Completion completion);
+    default void requested(DiskRequest request) {}
 
-    Observer NONE =
-        new Observer() {
-          @Override
-          public void requested(DiskRequest request) {}
-
-          @Override
-          public void completed(Completion completion) {}
-        };
+    default void completed(Completion completion) {}
   }
 
   /** How the guest sees a request end. */

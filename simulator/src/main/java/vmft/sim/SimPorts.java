@@ -109,23 +109,6 @@ class SimPorts implements ReplicaPorts {
         });
   }
 
-  /** No simulated console follows both replicas. */
-  @Override
-  public void transmittedByPrimary(Output output) {}
-
-  @Override
-  public long consoleWritten() {
-    return 0;
-  }
-
-  @Override
-  public byte[] consoleOutput() {
-    return new byte[0];
-  }
-
-  @Override
-  public void continueConsole(long written, byte[] output) {}
-
   @Override
   public boolean networkConnected() {
     return world.faults.reachesClients(role);

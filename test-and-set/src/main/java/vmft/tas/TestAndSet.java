@@ -1,8 +1,6 @@
 package vmft.tas;
 
 import java.time.Duration;
-import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import vmft.core.Term;
 
@@ -30,15 +28,6 @@ public interface TestAndSet extends AutoCloseable {
    * @return always completes normally, at the latest soon after the timeout
    */
   CompletionStage<Boolean> reachable(Duration timeout);
-
-  /**
-   * Reads who won last. The answer contains every claim that was won before this call.
-   *
-   * @param machine the name of a machine; empty for all machines, sorted by name
-   * @return the newest won claim of each. Always completes normally, at the latest soon after the
-   *     timeout, with {@code Optional.empty()} if no majority answered
-   */
-  CompletionStage<Optional<List<Winner>>> winners(String machine, Duration timeout);
 
   @Override
   void close();

@@ -8,7 +8,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -289,11 +288,6 @@ final class LocalBank implements AutoCloseable {
     @Override
     public CompletionStage<Boolean> reachable(Duration timeout) {
       return CompletableFuture.completedStage(answers);
-    }
-
-    @Override
-    public CompletionStage<Optional<List<Winner>>> winners(String machine, Duration timeout) {
-      throw new UnsupportedOperationException("replicas do not ask for winners");
     }
 
     @Override

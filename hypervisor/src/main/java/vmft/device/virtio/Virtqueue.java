@@ -171,12 +171,7 @@ final class Virtqueue {
     return chainFrom(memory.getShort(availableRing + RING_OFFSET + 2L * slot));
   }
 
-  /** The oldest available chain, which stays in the queue. */
-  Optional<Chain> peek() throws MalformedQueueException {
-    return available() == 0 ? Optional.empty() : Optional.of(peek(0));
-  }
-
-  /** Like {@link #peek}, for a device that only fills buffers. */
+  /** The oldest available chain, which stays in the queue, for a device that only fills buffers. */
   Optional<Chain> peekWritable() throws MalformedQueueException {
     return available() == 0 ? Optional.empty() : Optional.of(peekWritable(0));
   }

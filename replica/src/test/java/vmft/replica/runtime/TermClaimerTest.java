@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import java.time.Duration;
-import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
@@ -28,11 +26,6 @@ final class TermClaimerTest {
     @Override
     public CompletionStage<Boolean> reachable(Duration timeout) {
       return completedStage(false);
-    }
-
-    @Override
-    public CompletionStage<Optional<List<Winner>>> winners(String machine, Duration timeout) {
-      return completedStage(Optional.empty());
     }
 
     @Override

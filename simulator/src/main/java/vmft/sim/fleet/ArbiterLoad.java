@@ -18,7 +18,6 @@ import vmft.fleet.Blueprint;
 import vmft.fleet.Copy;
 import vmft.fleet.Description;
 import vmft.fleet.Fleet;
-import vmft.fleet.Holder;
 import vmft.fleet.KnownCopy;
 import vmft.fleet.MachineRecord;
 import vmft.fleet.NextStep;
@@ -91,18 +90,7 @@ public record ArbiterLoad(int machines, int hosts, long entries, long claims, lo
     world.arbiter.store(blueprint);
     Consumer<Write> commit = write -> world.arbiter.commit(write, key -> {});
     commit.accept(records.describe(MachineRecord.unknown(name), description, Reliance.NOTHING));
-    MachineRecord machine =
-        new MachineRecord(
-            name,
-            Optional.of(description),
-            0,
-            Holder.NOBODY,
-            Optional.empty(),
-            Duration.ZERO,
-            List.of(),
-            List.of(),
-            List.of(),
-            List.of());
+    MachineRecord machine = MachineRecord.unclaimed(name, Optional.of(description));
     Fleet fleet = new Fleet(List.of(), Map.of(name, machine));
     Observation seen =
         new Observation(fleet, machine, Optional.empty(), Duration.ZERO, Duration.ZERO);

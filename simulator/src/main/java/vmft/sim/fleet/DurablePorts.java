@@ -229,22 +229,6 @@ final class DurablePorts implements ReplicaPorts {
   }
 
   @Override
-  public long consoleWritten() {
-    return 0;
-  }
-
-  @Override
-  public byte[] consoleOutput() {
-    return new byte[0];
-  }
-
-  @Override
-  public void continueConsole(long written, byte[] output) {}
-
-  @Override
-  public void transmittedByPrimary(Output output) {}
-
-  @Override
   public void showTerm(Term term) {}
 
   @Override

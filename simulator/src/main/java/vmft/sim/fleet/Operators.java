@@ -9,6 +9,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import vmft.controller.Observation;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Change;
 import vmft.fleet.Setting;
@@ -125,27 +127,24 @@ final class Operators {
   }
 
   private void stop(String name) {
-    on(
-        node ->
-            CommandProcess.change(
-                world,
-                node,
-                "stop",
-                name,
-                false,
-                it -> Change.stop(it.fleet(), it.machine(), false)));
+    change("stop", name, false, it -> Change.stop(it.fleet(), it.machine(), false));
+  }
+
+  private void start(String name) {
+    change("start", name, false, it -> Change.start(it.machine(), it.holder().isPresent()));
   }
 
   private void remove(String name, boolean discards) {
-    on(
-        node ->
-            CommandProcess.change(
-                world,
-                node,
-                "remove",
-                name,
-                discards,
-                it -> Change.remove(it.machine(), it.holder().isPresent(), discards)));
+    change(
+        "remove",
+        name,
+        discards,
+        it -> Change.remove(it.machine(), it.holder().isPresent(), discards));
+  }
+
+  private void change(
+      String verb, String name, boolean discards, Function<Observation, Change> decision) {
+    on(node -> CommandProcess.change(world, node, verb, name, discards, decision));
   }
 
   private void later(Runnable command) {
@@ -170,16 +169,7 @@ final class Operators {
   private void any(String name) {
     switch (random.below(11)) {
       case 0 -> stop(name);
-      case 1, 2 ->
-          on(
-              node ->
-                  CommandProcess.change(
-                      world,
-                      node,
-                      "start",
-                      name,
-                      false,
-                      it -> Change.start(it.machine(), it.holder().isPresent())));
+      case 1, 2 -> start(name);
       case 3 -> remove(name, random.chance(50));
       case 6 -> on(node -> CommandProcess.recover(world, node, name, random.chance(30)));
       case 4, 5 -> on(node -> plainUp(node, name));

@@ -161,37 +161,14 @@ public final class RaftTestAndSet implements TestAndSet {
         .minimalCompletionStage();
   }
 
-  @Override
-  public CompletionStage<Optional<List<Winner>>> winners(String machine, Duration timeout) {
-    if (machine.isEmpty()) {
-      return winners(Command.Read.MAX, timeout).minimalCompletionStage();
-    }
-    return send(new Command.Read(machine, 1), false, timeout)
-        .thenApply(
-            answer ->
-                answer.map(
-                    found ->
-                        found.claims().stream()
-                            .filter(winner -> nameOf(winner).equals(machine))
-                            .toList()))
-        .minimalCompletionStage();
-  }
-
   /**
-   * All of them.
-   *
-   * @param atOnce how many to read at once, at least 2
-   */
-  CompletableFuture<Optional<List<Winner>>> winners(int atOnce, Duration timeout) {
-    return addWinners(new ArrayList<>(), "", null, atOnce, System.nanoTime() + timeout.toNanos());
-  }
-
-  /**
-   * The winners of all machines whose names lie in a range; otherwise like {@link #winners(String,
-   * Duration)}.
+   * Reads the newest won claim of each machine whose name lies in a range, sorted by name. The
+   * answer contains every claim that was won before this call.
    *
    * @param end exclusive
    * @param expected about how many there are
+   * @return always completes normally, at the latest soon after the timeout, with {@code
+   *     Optional.empty()} if no majority answered
    */
   public CompletionStage<Optional<List<Winner>>> winners(
       String from, String end, int expected, Duration timeout) {
@@ -211,7 +188,7 @@ public final class RaftTestAndSet implements TestAndSet {
               }
               List<Winner> next =
                   answer.get().claims().stream()
-                      .filter(it -> end == null || nameOf(it).compareTo(end) < 0)
+                      .filter(it -> nameOf(it).compareTo(end) < 0)
                       .toList();
               claims.addAll(next);
               if (next.size() < atOnce) {

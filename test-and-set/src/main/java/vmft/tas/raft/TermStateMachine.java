@@ -116,16 +116,10 @@ final class TermStateMachine extends BaseStateMachine {
   /**
    * Replicas must all do the same, so a malformed entry is answered rather than thrown.
    *
+   * @param asked whether a client waits here. A follower or a restart need not repeat reads.
    * @return a {@link Reply} and what belongs to it
    */
-  byte[] apply(byte[] encoded) {
-    return apply(encoded, true);
-  }
-
-  /**
-   * @param asked whether a client waits here. A follower or a restart need not repeat reads.
-   */
-  private byte[] apply(byte[] encoded, boolean asked) {
+  byte[] apply(byte[] encoded, boolean asked) {
     try {
       Command command = Command.decode(encoded);
       if (command instanceof Command.Read read) {

@@ -139,7 +139,7 @@ class ChangingClusterTest {
     Claim next = new Claim(new Term("m" + won.size(), 1), "claimant " + won.size());
     assertThat(claim(client, next.term(), next.claimant())).isEqualTo(WON);
     won.add(next);
-    assertThat(client.winners("", LONG).toCompletableFuture().join().orElseThrow())
+    assertThat(client.winners("", "~", 10, LONG).toCompletableFuture().join().orElseThrow())
         .extracting(Winner::claim)
         .isEqualTo(won);
   }
@@ -358,7 +358,7 @@ class ChangingClusterTest {
       await(() -> running.values().stream().allMatch(HostArbiter::votes));
       awaitMembers("a", "b", "c");
       kill("a");
-      assertThat(replicaOnB.winners("", LONG).toCompletableFuture().join().orElseThrow())
+      assertThat(replicaOnB.winners("", "~", 10, LONG).toCompletableFuture().join().orElseThrow())
           .extracting(Winner::claim)
           .containsExactly(new Claim(current, "survivor"));
       replicaOnB.keepTerms(false);

@@ -66,16 +66,13 @@ class SnapshotsInTheGroupTest {
     start("t1", "t2", "t3");
     assertThat(claim(client, TERM, "b")).isEqualTo(LOST);
     assertThat(claim(client, TERM, "a")).isEqualTo(WON);
-    assertThat(winners("m")).containsExactly(new Claim(TERM, "a"));
-    assertThat(winners("l")).isEmpty();
-    assertThat(winners("")).hasSize(101).isEqualTo(claims(client.winners(9, PATIENT)));
+    assertThat(winners("m", "n", 1)).containsExactly(new Claim(TERM, "a"));
+    assertThat(winners("l", "m", 1)).isEmpty();
+    assertThat(winners("", "~", 101)).hasSize(101).isEqualTo(winners("", "~", 7));
   }
 
-  private List<Claim> winners(String machine) {
-    return claims(client.winners(machine, PATIENT));
-  }
-
-  private static List<Claim> claims(CompletionStage<Optional<List<Winner>>> answer) {
+  private List<Claim> winners(String from, String end, int expected) {
+    CompletionStage<Optional<List<Winner>>> answer = client.winners(from, end, expected, PATIENT);
     return answer.toCompletableFuture().join().orElseThrow().stream().map(Winner::claim).toList();
   }
 

@@ -26,21 +26,21 @@ class TermStateMachineTest {
 
   @Test
   void answersCommandsFromTable() {
-    assertThat(machine.apply(CLAIM_BY_A)).isEqualTo(Reply.WON.bytes());
-    assertThat(machine.apply(claimBy("b"))).isEqualTo(Reply.LOST.bytes());
-    assertThat(machine.apply(Command.Probe.create().encode())).isEqualTo(Reply.ALIVE.bytes());
+    assertThat(machine.apply(CLAIM_BY_A, true)).isEqualTo(Reply.WON.bytes());
+    assertThat(machine.apply(claimBy("b"), true)).isEqualTo(Reply.LOST.bytes());
+    assertThat(machine.apply(Command.Probe.create().encode(), true)).isEqualTo(Reply.ALIVE.bytes());
   }
 
   @Test
   void refusesNoiseWithoutEffect() {
     Random random = new Random(11);
-    machine.apply(CLAIM_BY_A);
+    machine.apply(CLAIM_BY_A, true);
     for (int i = 0; i < 10_000; i++) {
       byte[] noise = new byte[random.nextInt(64)];
       random.nextBytes(noise);
-      assertThat(machine.apply(noise)).isEqualTo(Reply.REFUSED.bytes());
+      assertThat(machine.apply(noise, true)).isEqualTo(Reply.REFUSED.bytes());
     }
-    assertThat(machine.apply(CLAIM_BY_A)).isEqualTo(Reply.WON.bytes());
+    assertThat(machine.apply(CLAIM_BY_A, true)).isEqualTo(Reply.WON.bytes());
   }
 
   @Test
