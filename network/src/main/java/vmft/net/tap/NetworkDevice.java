@@ -100,7 +100,7 @@ record NetworkDevice(String name) {
    */
   void prepare(NetworkDevice port) {
     Memory address = ask(Linux.SIOCGIFHWADDR, request(port.name, 0));
-    address.setByte(VALUE + 2, (byte) 0xFE);
+    address.write(VALUE + 2, new byte[] {(byte) 0xFE, (byte) 0xFF, (byte) 0xFF}, 0, 3);
     ask(Linux.SIOCSIFHWADDR, address);
     ask(Linux.SIOCSIFMTU, request(port.name, get(Linux.SIOCGIFMTU)));
   }

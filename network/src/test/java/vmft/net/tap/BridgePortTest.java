@@ -142,7 +142,7 @@ class BridgePortTest {
 
   @Test
   void leavesTheAddressAndMtuOfTheBridgeAlone() throws Exception {
-    ip(host, "link set uplink mtu 4000");
+    ip(host, "link set uplink mtu 4000 address fe:ff:f0:00:00:01");
     String before = output(host, "ip", "-brief", "link", "show", "br0");
     open();
     assertThat(output(host, "ip", "-brief", "link", "show", "br0")).isEqualTo(before);
