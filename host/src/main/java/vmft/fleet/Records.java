@@ -8,7 +8,6 @@ import java.util.Base64;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -23,11 +22,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import vmft.core.Checksum;
 import vmft.core.MachineId;
-import vmft.core.Sha256;
 import vmft.core.Term;
 import vmft.json.Json;
 import vmft.tas.Condition;
 import vmft.tas.TestAndSet.Winner;
+import vmft.tas.Texts;
 import vmft.tls.Hosts;
 import vmft.tls.Hosts.Host;
 
@@ -62,9 +61,7 @@ public final class Records {
   private static final String HAS = "+has/";
   private static final String FORK = "+fork/";
   private static final String WANT = "+want";
-  private static final String TEXT = "~~text/";
   private static final int PART_CHARACTERS = 250;
-  private static final int DIGEST_DIGITS = 32;
 
   /** Leaves room for a host's name and address in a claim. */
   public static final Pattern MACHINE_NAME = Pattern.compile("[\\w.-]{1,100}");
@@ -122,7 +119,7 @@ public final class Records {
     Fields text =
         Fields.of(next.wanted().name().toLowerCase(Locale.ROOT))
             .put("detached", next.detached())
-            .put("blueprint", digest(encode(next.blueprint())));
+            .put("blueprint", Texts.digest(encode(next.blueprint())));
     return new Write(
         new Term(key(seen.name() + WANT), next.version()),
         text.toString(),
@@ -146,7 +143,7 @@ public final class Records {
     String text = encode(blueprint);
     List<Write> parts = new ArrayList<>();
     for (int at = 0; at < text.length(); at += PART_CHARACTERS) {
-      String name = "%s%s/%03d".formatted(TEXT, digest(text), parts.size());
+      String name = "%s%03d".formatted(Texts.from(Texts.digest(text)), parts.size());
       String part = text.substring(at, Math.min(at + PART_CHARACTERS, text.length()));
       parts.add(new Write(new Term(key(name), 1), part, List.of()));
     }
@@ -194,24 +191,19 @@ public final class Records {
     return Base64.getEncoder().encodeToString(Json.line(blueprint).getBytes(UTF_8));
   }
 
-  private static String digest(String text) {
-    byte[] digest = Sha256.create().digest(text.getBytes(UTF_8));
-    return HexFormat.of().formatHex(digest).substring(0, DIGEST_DIGITS);
-  }
-
   // ---- reads -----------------------------------------------------------------------------------
 
   /** The digests of the blueprints that these records name. */
   public static Set<String> digests(List<Winner> records) {
     return records.stream()
         .filter(record -> keyOf(record).endsWith(WANT))
-        .map(record -> Fields.parse(record.claim().claimant()).get("blueprint"))
+        .flatMap(record -> Texts.namedBy(record.claim().claimant()).stream())
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
   /** Where the parts of a blueprint are. */
   public static Range partsOf(String digest) {
-    return new Range(TEXT + digest + "/", TEXT + digest + "0");
+    return new Range(Texts.from(digest), Texts.end(digest));
   }
 
   /** Empty if the parts are damaged, or a newer release has written settings that are unknown. */
@@ -219,7 +211,7 @@ public final class Records {
     String text = parts.stream().map(it -> it.claim().claimant()).collect(Collectors.joining());
     try {
       return Optional.of(text)
-          .filter(it -> digest(it).equals(digest))
+          .filter(it -> Texts.digest(it).equals(digest))
           .flatMap(it -> Blueprint.parse(new String(Base64.getDecoder().decode(it), UTF_8)));
     } catch (IllegalArgumentException e) {
       return Optional.empty();

@@ -43,7 +43,7 @@ public final class ArbiterServer implements AutoCloseable {
   private final CompletableFuture<String> stopped = new CompletableFuture<>();
   private final CompletableFuture<Void> removed = new CompletableFuture<>();
   private final ScheduledExecutorService timer =
-      Executors.newScheduledThreadPool(2, Daemon.threads("test-and-set-timer"));
+      Executors.newScheduledThreadPool(3, Daemon.threads("test-and-set-timer"));
 
   /** A replica cannot start; the message tells the operator why, in one line. */
   public static final class StartException extends IOException {
@@ -98,7 +98,7 @@ public final class ArbiterServer implements AutoCloseable {
     return Membership.remove(cluster, tls, id);
   }
 
-  private ArbiterServer(
+  ArbiterServer(
       ArbiterGroup group,
       TlsSettings tls,
       String id,
@@ -173,6 +173,7 @@ public final class ArbiterServer implements AutoCloseable {
                 group, member, tls, server, storage, rivals, notes, changes, ready, removed);
     if (membership != null) {
       repeat(membership::check);
+      repeat(new Sweeper(server, group, tls, limits.textGrace())::check);
     }
   }
 

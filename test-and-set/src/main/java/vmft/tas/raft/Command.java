@@ -6,11 +6,15 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
 import vmft.core.MachineId;
 import vmft.core.MachineId.Reader;
 import vmft.core.Term;
 import vmft.tas.TestAndSet.Claim;
+import vmft.tas.Texts;
 
 /**
  * An entry of the Raft log. Encoded big-endian as
@@ -18,6 +22,7 @@ import vmft.tas.TestAndSet.Claim;
  * <pre>
  * command:  version u8 = 1 | kind u8 = 1 or 2 | claim
  *           version u8 = 1 | kind u8 = 3 | machine name | most u16
+ *           version u8 = 1 | kind u8 = 4 | count u8 | count × digest
  * claim:    machine name | number of the term - 1, i64 | claimant name
  * name:     length u8 | UTF-8
  * </pre>
@@ -73,6 +78,17 @@ sealed interface Command {
     }
   }
 
+  /**
+   * Deletes those of these {@link Texts} that no claim names. Only the leader writes it; see {@link
+   * Sweeper}.
+   */
+  record Free(List<String> digests) implements Command {
+    static final byte KIND = 4;
+
+    /** So many fit into {@link #MAX_BYTES}. */
+    static final int MAX = 32;
+  }
+
   /** The first byte of an answer. */
   enum Reply {
     WON(1),
@@ -114,6 +130,9 @@ sealed interface Command {
     if (this instanceof Read read) {
       putName(out.put(Read.KIND), "machine", read.from, 0);
       out.putShort((short) read.most);
+    } else if (this instanceof Free free) {
+      out.put(Free.KIND).put((byte) free.digests.size());
+      free.digests.forEach(digest -> out.put(HexFormat.of().parseHex(digest)));
     } else {
       Claim claim = this instanceof Probe probe ? probe.claim : ((Set) this).claim;
       out.put(this instanceof Probe ? Probe.KIND : Set.KIND);
@@ -138,9 +157,9 @@ sealed interface Command {
             case Set.KIND -> new Set(getClaim(in));
             case Probe.KIND -> new Probe(getClaim(in));
             case Read.KIND -> getRead(in);
+            case Free.KIND -> getFree(in);
             default ->
-                throw new MalformedCommandException(
-                    "expected command kind 1, 2 or 3, found " + kind);
+                throw new MalformedCommandException("expected command kind 1 to 4, found " + kind);
           };
       if (in.hasRemaining()) {
         throw new MalformedCommandException(
@@ -172,6 +191,21 @@ sealed interface Command {
     return new Read(from, most);
   }
 
+  private static Free getFree(ByteBuffer in) throws MalformedCommandException {
+    int count = Byte.toUnsignedInt(in.get());
+    if (count > Free.MAX) {
+      throw new MalformedCommandException(
+          "expected at most " + Free.MAX + " texts to free, found " + count);
+    }
+    List<String> digests = new ArrayList<>();
+    byte[] digest = new byte[Texts.DIGEST_BYTES];
+    while (digests.size() < count) {
+      in.get(digest);
+      digests.add(HexFormat.of().formatHex(digest));
+    }
+    return new Free(digests);
+  }
+
   default byte[] encodeRequest() {
     byte[] command = encode();
     return ByteBuffer.allocate(command.length + MachineId.KEY_BYTES)
@@ -190,6 +224,9 @@ sealed interface Command {
           "expected a command and a key, found " + request.length + " bytes");
     }
     Command command = decode(Arrays.copyOf(request, length));
+    if (command instanceof Free) {
+      throw new MalformedCommandException("only the leader frees texts");
+    }
     byte[] key = Arrays.copyOfRange(request, length, request.length);
     MachineId.verified(command.machine().name(), key, Reader.ARBITER);
     return command;

@@ -48,15 +48,16 @@ final class RaftSettings {
   }
 
   /**
-   * How much log a replica keeps.
+   * How much of the past a replica keeps.
    *
    * @param snapshotEveryEntries entries between snapshots; a snapshot allows older log files to be
    *     deleted
    * @param segmentBytes size of a log file
+   * @param textGrace see {@link TermTable#unusedTexts}
    */
-  record LogLimits(int snapshotEveryEntries, int segmentBytes) {
+  record LogLimits(int snapshotEveryEntries, int segmentBytes, Duration textGrace) {
     /** Some minutes of reads and probes between snapshots, so that a restart has little to read. */
-    static final LogLimits DEFAULT = new LogLimits(1024, 1 << 20);
+    static final LogLimits DEFAULT = new LogLimits(1024, 1 << 20, Duration.ofMinutes(10));
   }
 
   /** The least and usual time that a leader may be silent. */

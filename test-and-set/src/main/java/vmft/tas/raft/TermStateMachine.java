@@ -3,6 +3,7 @@ package vmft.tas.raft;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -45,6 +46,7 @@ final class TermStateMachine extends BaseStateMachine {
   private final Questions questions;
   private volatile TermTable table = new TermTable();
   private volatile boolean leaderKnown;
+  private volatile boolean freedSinceSnapshot;
 
   /** Null if there is none. The storage would list its folder for each entry to find that out. */
   private volatile SnapshotInfo latest;
@@ -53,6 +55,14 @@ final class TermStateMachine extends BaseStateMachine {
   interface Questions {
     byte[] answer(ByteBuffer question, boolean hasMachines)
         throws IOException, MalformedCommandException;
+  }
+
+  /** The leader's own request to free texts. No bytes from a client become one. */
+  record Sweep(Duration grace) implements Message {
+    @Override
+    public ByteString getContent() {
+      return ByteString.EMPTY;
+    }
   }
 
   /**
@@ -81,7 +91,10 @@ final class TermStateMachine extends BaseStateMachine {
     TransactionContext.Builder transaction =
         TransactionContext.newBuilder().setStateMachine(this).setClientRequest(request);
     try {
-      Command command = admitted(request.getMessage().getContent().toByteArray());
+      Command command =
+          request.getMessage() instanceof Sweep sweep
+              ? table.condemn(sweep.grace())
+              : admitted(request.getMessage().getContent().toByteArray());
       return transaction.setLogData(ByteString.copyFrom(command.encode())).build();
     } catch (MalformedCommandException | SecurityException e) {
       TransactionContext refused = transaction.build();
@@ -98,7 +111,8 @@ final class TermStateMachine extends BaseStateMachine {
     ConditionalClaim request = ConditionalClaim.decode(bytes);
     Command command = Command.decodeRequest(request.request());
     return command instanceof Command.Set set
-            && !table.admits(set.claim().term(), request.conditions())
+            && !(table.admits(set.claim().term(), request.conditions())
+                && table.admitsText(set.claim()))
         ? new Command.Probe(set.claim())
         : command;
   }
@@ -132,6 +146,10 @@ final class TermStateMachine extends BaseStateMachine {
           case UNKNOWN -> Reply.FULL.bytes();
         };
       }
+      if (command instanceof Command.Free free) {
+        table.free(free.digests());
+        freedSinceSnapshot = true;
+      }
       return Reply.ALIVE.bytes();
     } catch (MalformedCommandException e) {
       return Reply.REFUSED.bytes();
@@ -146,6 +164,14 @@ final class TermStateMachine extends BaseStateMachine {
     } catch (IOException | MalformedCommandException e) {
       return CompletableFuture.failedFuture(new StateMachineException(e.getMessage()));
     }
+  }
+
+  boolean hasUnusedTexts(Duration grace) {
+    return !table.unusedTexts(grace).isEmpty();
+  }
+
+  boolean hasFreedSinceSnapshot() {
+    return freedSinceSnapshot;
   }
 
   /** Also searches the log, which a replica without a leader has not applied. */
@@ -191,6 +217,7 @@ final class TermStateMachine extends BaseStateMachine {
     table.save(file);
     FileInfo info = new FileInfo(file, MD5FileUtil.computeAndSaveMd5ForFile(file.toFile()));
     latest = storage.updateLatestSnapshot(new SingleFileSnapshotInfo(info, applied));
+    freedSinceSnapshot = false;
     return applied.getIndex();
   }
 
@@ -218,6 +245,7 @@ final class TermStateMachine extends BaseStateMachine {
   @Override
   public void notifyLeaderChanged(RaftGroupMemberId member, RaftPeerId leader) {
     leaderKnown = leader != null;
+    table.onNewLeader();
     checkReady();
   }
 

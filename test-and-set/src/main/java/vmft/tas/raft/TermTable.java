@@ -8,12 +8,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 import vmft.core.Checksum;
 import vmft.core.DurableFile;
 import vmft.core.Term;
@@ -21,6 +25,7 @@ import vmft.tas.Condition;
 import vmft.tas.TestAndSet.Claim;
 import vmft.tas.TestAndSet.Verdict;
 import vmft.tas.TestAndSet.Winner;
+import vmft.tas.Texts;
 import vmft.tas.raft.Command.MalformedCommandException;
 import vmft.tas.raft.Command.Read;
 import vmft.tas.raft.Command.Reply;
@@ -28,7 +33,7 @@ import vmft.tas.raft.Command.Reply;
 /**
  * Who won which term: the state the group replicates. Only the newest term of each machine is kept.
  * A claim for an older one loses, because its winner has long heard of its success. Machines are
- * never forgotten. Thread-safe.
+ * never forgotten; only {@link Texts} are. Thread-safe.
  *
  * <p>A snapshot file holds the winning claims, so that loading it means claiming again. Big-endian:
  *
@@ -49,6 +54,9 @@ public final class TermTable {
 
   /** When each claim was last heard, in monotonic nanoseconds. Each replica has its own times. */
   private final Map<String, Long> heardAt = new HashMap<>();
+
+  /** Texts that this replica, as the leader, has proposed to free. */
+  private final Set<String> condemned = new TreeSet<>();
 
   private final LongSupplier clock;
 
@@ -74,6 +82,9 @@ public final class TermTable {
       return Verdict.UNKNOWN;
     }
     if (newest == null || newest.term().number() < term.number()) {
+      if (newest != null) { // a reader of the replaced claim may still ask for its text
+        Texts.namedBy(newest.claimant()).ifPresent(this::touchText);
+      }
       newest = new Claim(term, claimant);
       winners.put(term.machine().name(), newest);
     }
@@ -91,6 +102,77 @@ public final class TermTable {
   public synchronized boolean admits(Term term, List<Condition> conditions) {
     return newestTerm(term.machine().name()) >= term.number()
         || conditions.stream().allMatch(this::holds);
+  }
+
+  /**
+   * Whether a claim may enter the log as far as its text is concerned. A late claim must not name a
+   * text that has been freed since its writer stored it. The writer loses, and stores it again.
+   */
+  synchronized boolean admitsText(Claim claim) {
+    String digest = Texts.namedBy(claim.claimant()).orElse(null);
+    if (digest == null || newestTerm(claim.term().machine().name()) >= claim.term().number()) {
+      return true;
+    }
+    touchText(digest);
+    String text =
+        parts(digest).values().stream().map(Claim::claimant).collect(Collectors.joining());
+    return !condemned.contains(digest) && Texts.digest(text).equals(digest);
+  }
+
+  /**
+   * The digests of the texts that can be freed.
+   *
+   * @param grace for so long, no claim has named them and none has stored a part. This leaves a
+   *     writer time to name its text, and a reader time to fetch it.
+   */
+  synchronized Set<String> unusedTexts(Duration grace) {
+    Set<String> unused = new TreeSet<>();
+    Set<String> used = namedTexts();
+    long now = clock.getAsLong();
+    for (String key : winners.tailMap(Texts.PREFIX).keySet()) {
+      Texts.ofPart(key).ifPresent((now - heardAt.get(key) < grace.toNanos() ? used : unused)::add);
+    }
+    unused.removeAll(used);
+    unused.addAll(condemned);
+    return unused;
+  }
+
+  /** The leader's entry that frees some unused texts. Until it is applied, no claim names them. */
+  synchronized Command.Free condemn(Duration grace) {
+    List<String> digests = unusedTexts(grace).stream().limit(Command.Free.MAX).toList();
+    condemned.addAll(digests);
+    return new Command.Free(digests);
+  }
+
+  /** A new leader has applied every entry of earlier ones that will ever be applied. */
+  synchronized void onNewLeader() {
+    condemned.clear();
+  }
+
+  /** Applies a {@link Command.Free}. The result depends only on the log. */
+  synchronized void free(List<String> digests) {
+    Set<String> named = namedTexts();
+    for (String digest : digests) {
+      condemned.remove(digest);
+      if (!named.contains(digest)) {
+        parts(digest).keySet().forEach(heardAt::remove);
+        parts(digest).clear();
+      }
+    }
+  }
+
+  private Set<String> namedTexts() {
+    Set<String> named = new HashSet<>();
+    winners.values().forEach(claim -> Texts.namedBy(claim.claimant()).ifPresent(named::add));
+    return named;
+  }
+
+  private Map<String, Claim> parts(String digest) {
+    return winners.subMap(Texts.from(digest), Texts.end(digest));
+  }
+
+  private void touchText(String digest) {
+    parts(digest).keySet().forEach(key -> heardAt.put(key, clock.getAsLong()));
   }
 
   private boolean holds(Condition condition) {

@@ -31,7 +31,8 @@ import vmft.tls.TlsSettings;
 /** Snapshots replace the log, and no claim is lost. */
 class SnapshotsInTheGroupTest {
   /** Small enough that a hundred claims with long names cause several snapshots and log files. */
-  private static final RaftSettings.LogLimits SMALL = new RaftSettings.LogLimits(20, 4096);
+  private static final RaftSettings.LogLimits SMALL =
+      new RaftSettings.LogLimits(20, 4096, Duration.ZERO);
 
   private static final Term TERM = new Term("m", 1);
   private static final String LONG_NAME = "n".repeat(200);
