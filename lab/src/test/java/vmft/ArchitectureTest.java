@@ -17,6 +17,8 @@ import java.io.ByteArrayOutputStream;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import vmft.controller.Disposal;
+import vmft.controller.MachineFiles;
 import vmft.core.DurableFile;
 
 /**
@@ -120,6 +122,18 @@ final class ArchitectureTest {
           .orShould()
           .dependOnClassesThat()
           .belongToAnyOf(Thread.class, System.class, java.util.Random.class);
+
+  @ArchTest
+  static final ArchRule onlyDisposalDestroysCopies =
+      noClasses()
+          .that(not(belongToAnyOf(Disposal.class)))
+          .should()
+          .accessTargetWhere(
+              describe(
+                  "a copy is deleted or overwritten",
+                  access ->
+                      access.getTargetOwner().isAssignableTo(MachineFiles.class)
+                          && access.getName().matches("delete.*|recycleCopy")));
 
   @ArchTest
   static final ArchRule coreKnowsNoAdapters =

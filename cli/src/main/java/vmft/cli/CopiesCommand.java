@@ -10,7 +10,9 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 import vmft.control.Registry;
+import vmft.controller.Disposal;
 import vmft.core.VmftException;
+import vmft.fleet.MachineRecord;
 import vmft.up.FolderLock;
 import vmft.up.SetAsideCopy;
 
@@ -61,14 +63,17 @@ final class CopiesCommand implements Callable<Integer> {
                 () ->
                     VmftException.badInput(
                         "this host has set no copy '%s' aside; ./vmft copies lists them", deleted));
+    MachineRecord machine = registry.read(found.machine()).machine(found.machine());
+    if (!found.copy().isSetAside(machine)) {
+      throw VmftException.badInput("%s has just begun to use '%s'", found.machine(), deleted);
+    }
     // The arbiter may have forgotten a machine that still runs.
-    if (FolderLock.isTaken(found.folder().path())
-        && registry.read(found.machine()).machine(found.machine()).description().isEmpty()) {
+    if (FolderLock.isTaken(found.folder().path()) && machine.description().isEmpty()) {
       throw VmftException.badInput(
           "a process on this host uses the files of %s; end it first", found.machine());
     }
     String description = found.describe();
-    found.folder().deleteLife(found.copy().id());
+    Disposal.deleteNamed(found.folder(), found.copy(), machine);
     return description;
   }
 }

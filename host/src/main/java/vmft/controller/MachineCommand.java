@@ -265,9 +265,7 @@ public final class MachineCommand {
     return loop.run(
             () -> {
               files.move(copy.blueprint(), next.blueprint(), moved);
-              if (files.keptCopies().stream().noneMatch(it -> it.id().equals(copy.id()))) {
-                files.deleteLife(copy.id()); // only the guest is left
-              }
+              Disposal.deleteIfEmpty(files, copy.blueprint());
             })
         .then(done -> cluster.store(next.blueprint()))
         .then(done -> persist(describe(machine, next, adopt.reliance())))
@@ -361,21 +359,23 @@ public final class MachineCommand {
   private Promise<Void> undo(Change.Boot boot, MachineRecord machine, Optional<Copy> seed) {
     Blueprint blueprint = boot.next().blueprint();
     // The claim may have won unnoticed, and a later one may have kept its copy.
-    Promise<Boolean> unused =
+    Promise<Void> unseeded =
         boot.seed() == Change.Seed.FRESH
             ? cluster
                 .read(name)
-                .map(it -> !it.machine(name).currentCopies().contains(seed.orElseThrow()))
-            : Promise.of(false);
-    return unused.then(
-        deletes ->
+                .map(it -> it.machine(name).currentCopies())
+                .then(
+                    current ->
+                        loop.run(
+                            () ->
+                                Disposal.deleteSeed(files, blueprint, seed.orElseThrow(), current)))
+            : Promise.done();
+    return unseeded.then(
+        done ->
             loop.run(
                 () -> {
-                  if (deletes) {
-                    files.delete(blueprint, Item.COPY, seed.orElseThrow().id());
-                  }
                   if (machine.described().isEmpty() && files.remembered().isEmpty()) {
-                    files.deleteLife(blueprint.life());
+                    Disposal.deleteIfEmpty(files, blueprint);
                   }
                 }));
   }

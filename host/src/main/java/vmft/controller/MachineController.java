@@ -224,7 +224,8 @@ public final class MachineController {
     if (machine.description().isEmpty()) {
       return Promise.done();
     }
-    Promise<Void> tidy = context.loop().run(() -> files.deleteRemoved(machine.description().get()));
+    Promise<Void> tidy =
+        context.loop().run(() -> Disposal.deleteRemoved(files, machine.description().get()));
     ClusterClient cluster = context.cluster();
     if (step instanceof NextStep.Report report) {
       Write progress = cluster.records().progress(machine.name(), report.record());

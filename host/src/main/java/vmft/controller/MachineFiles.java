@@ -17,8 +17,8 @@ import vmft.fleet.KeptCopy;
 import vmft.fleet.Progress;
 
 /**
- * The files that one host keeps of one machine, and the rules for deleting them. Methods that throw
- * {@link IOException} block, so controllers call them in a job.
+ * The files that one host keeps of one machine. Methods that throw {@link IOException} block, so
+ * controllers call them in a job.
  */
 public interface MachineFiles {
   /** What a folder can hold several of. Each one has an id. */
@@ -83,10 +83,12 @@ public interface MachineFiles {
   void remember(Blueprint blueprint) throws IOException;
 
   /**
-   * Gives the newest copy a new id, durably, so that it can be overwritten. Only the blocks that
-   * differ then have to be copied. The copy is incomplete until it is marked complete.
+   * Gives a copy a new id, durably, so that it can be overwritten. It is incomplete until it is
+   * marked complete. Only {@link Disposal} calls this.
+   *
+   * @param old empty to begin a blank one
    */
-  Copy recycleCopy(Blueprint blueprint) throws IOException;
+  void recycleCopy(Blueprint blueprint, Optional<String> old, String id) throws IOException;
 
   /** Whether a copy may be a mixture of two states of the disk. */
   boolean isIncomplete(Blueprint blueprint, Copy copy) throws IOException;
@@ -96,6 +98,7 @@ public interface MachineFiles {
   /** Turns the memory that a replica has written into an {@link Item#SAVED}, durably. */
   void commitSave(Blueprint blueprint, String replica) throws IOException;
 
+  /** Only {@link Disposal} calls this and the next method. */
   void delete(Blueprint blueprint, Item item, String id) throws IOException;
 
   /** Deletes everything of one {@link Blueprint#life}, and forgets its blueprint. */
@@ -145,27 +148,6 @@ public interface MachineFiles {
       }
     }
     return kept;
-  }
-
-  /**
-   * @param kept empty to delete all
-   */
-  default void deleteOthers(Blueprint blueprint, Item item, String kept) throws IOException {
-    for (String id : list(blueprint, item)) {
-      if (!id.equals(kept)) {
-        delete(blueprint, item, id);
-      }
-    }
-  }
-
-  /** Deletes the files of machines that an operator has removed, and of no other. */
-  default void deleteRemoved(Description description) throws IOException {
-    for (String life : description.blueprint().formerLives()) {
-      deleteLife(life);
-    }
-    if (description.wanted() == Description.Wanted.REMOVED) {
-      deleteLife(description.blueprint().life());
-    }
   }
 
   /**

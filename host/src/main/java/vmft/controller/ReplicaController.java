@@ -58,6 +58,7 @@ final class ReplicaController {
   private final EventLoop loop;
   private final ClusterClient cluster;
   private final MachineFiles files;
+  private final Disposal disposal;
   private final String name;
   private final Blueprint blueprint;
   private final Holder self;
@@ -98,6 +99,7 @@ final class ReplicaController {
   ReplicaController(
       Context context,
       MachineFiles files,
+      Disposal disposal,
       Observation seen,
       Holder self,
       LocalReplica replica,
@@ -106,6 +108,7 @@ final class ReplicaController {
     this.loop = context.loop();
     this.cluster = context.cluster();
     this.files = files;
+    this.disposal = disposal;
     this.name = seen.machine().name();
     this.blueprint = seen.blueprint();
     this.self = self;
@@ -309,9 +312,7 @@ final class ReplicaController {
     tidy = true;
     return changeFiles(
         () -> {
-          files.deleteOthers(blueprint, Item.STORE, self.store());
-          files.deleteOthers(blueprint, Item.SAVED, "");
-          files.deleteOthers(blueprint, Item.COPY, copy.map(Copy::id).orElse(""));
+          disposal.onReplicaRuns();
           replica.pruneGuests();
         });
   }

@@ -78,6 +78,9 @@ public final class ReplicaLifecycle {
   /** What {@link #load} has found wrong with the store, for the arbiter. */
   private Optional<StoreRecord> storeFault = Optional.empty();
 
+  /** Null until the folder is ready for the replica. */
+  private Disposal disposal;
+
   /** Null until the replica runs. */
   private ReplicaController controller;
 
@@ -127,7 +130,7 @@ public final class ReplicaLifecycle {
         .loop()
         .run(
             () -> {
-              SetAside.unlessOlder(context, files, seen, sources());
+              disposal = Disposal.setAsideUnlessOlder(context, files, seen, sources());
               files.remember(blueprint);
             })
         .then(done -> runner.run(this))
@@ -158,16 +161,17 @@ public final class ReplicaLifecycle {
   public void load(Loader loader) throws IOException {
     if (step instanceof Join join) {
       loader.fetch(join.live()); // refuses before the copy loses its id
-      files.deleteOthers(blueprint, Item.STORE, "");
+      disposal.deleteOlder(Item.STORE, "");
       if (blueprint.storage() == Storage.COPIES) {
-        copy = Optional.of(files.recycleCopy(blueprint));
+        copy = Optional.of(new Copy(files.host(), cluster.newId()));
+        disposal.overwriteVolume(copy.get());
       }
       loader.follow(copy);
     } else if (step instanceof Start start) {
       copy = start.copy();
       // The newest store stays, because the claim of the process that wrote it may still win.
       String newest = files.list(blueprint, Item.STORE).stream().findFirst().orElse("");
-      files.deleteOthers(blueprint, Item.STORE, newest);
+      disposal.deleteOlder(Item.STORE, newest);
       Optional<String> savedBy =
           Optional.of(seen.machine().holder().replica()).filter(it -> start.resumes());
       storeFault = loader.start(copy, savedBy).map(why -> storeRecord(State.LAPSED, why));
@@ -248,7 +252,8 @@ public final class ReplicaLifecycle {
   /** The replica answers questions and takes input. */
   public void onStarted(LocalReplica replica) {
     Invariants.check(controller == null, "a replica starts once: id=%s", id);
-    controller = new ReplicaController(context, files, seen, holder(), replica, shuttingDown);
+    controller =
+        new ReplicaController(context, files, disposal, seen, holder(), replica, shuttingDown);
     controller.tick();
   }
 

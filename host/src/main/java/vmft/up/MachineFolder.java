@@ -292,14 +292,13 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
   }
 
   @Override
-  public Copy recycleCopy(Blueprint blueprint) throws IOException {
-    List<String> old = names(blueprint, COPY, "");
-    String id = old.isEmpty() ? newCopy(blueprint).id() : old.get(0);
-    Copy copy = new Copy(host, newId());
-    DurableFile.rename(copy(blueprint, id), copy(blueprint, copy.id()));
-    DurableFile.replace(copy(blueprint, copy.id()).resolve(INCOMPLETE), new byte[0]);
-    Files.deleteIfExists(progress(blueprint, copy.id()));
-    return copy;
+  public void recycleCopy(Blueprint blueprint, Optional<String> old, String id) throws IOException {
+    if (old.filter(it -> Files.exists(copy(blueprint, it))).isPresent()) {
+      DurableFile.rename(copy(blueprint, old.get()), copy(blueprint, id));
+    }
+    DurableFile.createFolders(copy(blueprint, id), DurableFile.PRIVATE_FOLDER);
+    DurableFile.replace(copy(blueprint, id).resolve(INCOMPLETE), new byte[0]);
+    Files.deleteIfExists(progress(blueprint, id));
   }
 
   @Override

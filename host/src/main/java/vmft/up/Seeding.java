@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import vmft.controller.MachineFiles;
+import vmft.controller.Disposal;
 import vmft.core.DurableFile;
 import vmft.core.Failure;
 import vmft.core.VmftException;
@@ -105,7 +105,7 @@ record Seeding(MachineFolder folder, TlsSettings tls, Blueprint blueprint, Sourc
       }
       return copy;
     } catch (IOException | VmftException e) {
-      folder.delete(blueprint, MachineFiles.Item.COPY, copy.id());
+      Disposal.deleteSeed(folder, blueprint, copy, List.of());
       throw e;
     }
   }

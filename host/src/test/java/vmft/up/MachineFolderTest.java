@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.fleet.Blueprint;
@@ -24,7 +25,8 @@ class MachineFolderTest {
     Files.writeString(folder.volume(blueprint, first.id()), "blocks");
     assertThat(folder.isIncomplete(blueprint, first)).isFalse();
 
-    Copy second = folder.recycleCopy(blueprint);
+    Copy second = new Copy("a", "second");
+    folder.recycleCopy(blueprint, Optional.of(first.id()), second.id());
     assertThat(folder.volume(blueprint, second.id())).hasContent("blocks");
     assertThat(folder.isIncomplete(blueprint, second)).isTrue();
     folder.markComplete(blueprint, second);

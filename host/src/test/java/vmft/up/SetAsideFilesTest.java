@@ -76,7 +76,8 @@ class SetAsideFilesTest {
     Map<Setting, String> settings = Blueprints.settings(MachineConfig.DEFAULT, Engine.JIT);
     settings.putAll(Map.of(Setting.VOLUME, "/data:1G", Setting.GUEST, "0".repeat(64)));
     Blueprint complete = Situation.blueprint(settings);
-    Copy joined = folder.recycleCopy(BANK);
+    Copy joined = new Copy("a", "joined");
+    folder.recycleCopy(BANK, Optional.of(copy), joined.id());
     MachineRecord machine =
         new MachineRecord(
             "bank",
@@ -99,9 +100,9 @@ class SetAsideFilesTest {
 
   @Test
   void copyThatIsOverwrittenHasNoProgressAndIsNoVolume() throws IOException {
-    String recycled = folder.recycleCopy(BANK).id();
+    folder.recycleCopy(BANK, Optional.of(copy), "next");
 
-    assertThat(folder.progress(BANK, Item.COPY, recycled)).isEqualTo(Progress.NONE);
+    assertThat(folder.progress(BANK, Item.COPY, "next")).isEqualTo(Progress.NONE);
     assertThat(folder.keptCopies().get(0).disk()).isEmpty();
   }
 }

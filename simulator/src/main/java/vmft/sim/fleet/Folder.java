@@ -176,9 +176,7 @@ final class Folder implements MachineFiles {
 
   Copy addCopy(Blueprint blueprint, Disk disk) {
     Copy copy = new Copy(node.name, "c" + world.nextNumber());
-    Map<String, Disk> copies = change(blueprint.life()).copies;
-    copies.values().remove(disk);
-    copies.put(copy.id(), disk);
+    change(blueprint.life()).copies.put(copy.id(), disk);
     return copy;
   }
 
@@ -325,15 +323,12 @@ final class Folder implements MachineFiles {
   }
 
   @Override
-  public Copy recycleCopy(Blueprint blueprint) {
-    Disk disk =
-        life(blueprint).copies.values().stream()
-            .reduce((older, newer) -> newer)
-            .orElseGet(Disk::new);
-    Copy copy = addCopy(blueprint, disk);
+  public void recycleCopy(Blueprint blueprint, Optional<String> old, String id) {
+    Map<String, Disk> copies = change(blueprint.life()).copies;
+    Disk disk = old.map(copies::remove).orElseGet(Disk::new);
+    copies.put(id, disk);
     disk.markedIncomplete = true;
     disk.progress = Progress.NONE;
-    return copy;
   }
 
   @Override
