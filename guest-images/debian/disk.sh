@@ -31,6 +31,7 @@ unpack_disk() {
   mkdir "$work/unpacked"
   write_settings "$work/settings"
   add_own_files_to "$work/settings/usr/lib/vmft"
+  add_follow_clock "$work/settings" "$work/tree/usr/share/vmft/follow-clock"
   while read -r name version; do
     if [[ $name == "$KERNEL_PACKAGE" ]]; then
       kernel=$(package_file "$name" "$version")
@@ -61,6 +62,15 @@ write_settings() {
     "$PUBLIC_MIRROR" "$LINUX_SUITE $LINUX_SUITE-updates" "$PUBLIC_SECURITY_MIRROR" "$LINUX_SUITE-security" \
     >"$etc/apt/sources.list.d/debian.sources"
   [[ -z $IMAGE_KEYS ]] || install -m 600 /dev/stdin "$1/root/.ssh/authorized_keys" <<<"$IMAGE_KEYS"
+}
+
+# add_follow_clock SETTINGS PROGRAM
+add_follow_clock() {
+  local units=$1/etc/systemd/system
+  install -D -m 755 "$2" "$1/usr/local/sbin/follow-clock"
+  install -D -m 644 "$DEBIAN/follow-clock.service" "$units/follow-clock.service"
+  mkdir "$units/sysinit.target.wants"
+  ln -s ../follow-clock.service "$units/sysinit.target.wants/"
 }
 
 # --- --copy and --unit ---

@@ -13,7 +13,7 @@ LDFLAGS := $(ARCH) -nostdlib -nostartfiles -static -no-pie -T link.ld -Wl,--buil
 
 .PHONY: all install
 .DELETE_ON_ERROR:
-PROGRAMS := jit counters records churn blocks mail scatter
+PROGRAMS := jit counters records churn blocks mail scatter follow-clock
 all: $(PROGRAMS:%=$(BUILD)/%)
 
 shared := $(BUILD)/start.o $(BUILD)/io.o

@@ -66,7 +66,8 @@ public final class TraceCommand implements Runnable {
               split = ",",
               description =
                   "Print only these types: timer, clock, seed, console, frame, random, control,"
-                      + " output, digest, disk-data, disk-data-omitted, disk-done, power-off.")
+                      + " output, digest, disk-data, disk-data-omitted, disk-done, wall-clock,"
+                      + " power-off.")
           Set<EntryType> types,
       @Option(names = "--json", description = "Print one JSON object per line.") boolean json)
       throws InterruptedException {

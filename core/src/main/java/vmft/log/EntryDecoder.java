@@ -93,6 +93,7 @@ public final class EntryDecoder {
               EntryCodec.EDIT_KINDS.get(flags),
               getVarint(Long.MAX_VALUE, "place of an edit"),
               getBytes(EntryCodec.MAX_EDIT_BYTES, "edit"));
+      case WALL_CLOCK -> new LogEntry.WallClockSet(count, getFixed(Long.BYTES, "wall clock"));
       case POWER_OFF -> new PoweredOff(count);
       case DISK_DATA ->
           new DiskData(

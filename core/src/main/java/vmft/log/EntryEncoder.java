@@ -119,6 +119,7 @@ public final class EntryEncoder {
         putVarint(edit.where());
         putBytes(edit.bytes(), EntryCodec.MAX_EDIT_BYTES);
       }
+      case WALL_CLOCK -> putFixed(((LogEntry.WallClockSet) entry).epochNanos(), Long.BYTES);
       case TIMER, CONTROL, POWER_OFF -> {}
     }
   }

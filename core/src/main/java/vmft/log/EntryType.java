@@ -26,7 +26,8 @@ public enum EntryType {
   DISK_DATA(11, "disk-data", LogEntry.DiskData.class),
   DISK_DATA_OMITTED(12, "disk-data-omitted", LogEntry.DiskDataOmitted.class),
   DISK_DONE(13, "disk-done", LogEntry.DiskDone.class),
-  EDIT(14, "edit", LogEntry.Edit.class);
+  EDIT(14, "edit", LogEntry.Edit.class),
+  WALL_CLOCK(15, "wall-clock", LogEntry.WallClockSet.class);
 
   private static final EntryType[] BY_CODE = new EntryType[16];
   private static final Map<Class<?>, EntryType> BY_CLASS = new HashMap<>();

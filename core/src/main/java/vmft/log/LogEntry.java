@@ -35,6 +35,13 @@ public sealed interface LogEntry {
   /** The clock reached {@code mtimecmp}: the timer interrupt is pending. */
   record TimerExpired(long count) implements Event {}
 
+  /**
+   * The real-time clock is set to the host's time. Guest time does not change.
+   *
+   * @param epochNanos wall clock at guest time 0, in nanoseconds since 1970 UTC
+   */
+  record WallClockSet(long count, long epochNanos) implements Event {}
+
   /** A byte was typed at the console; 0 to 255. */
   record ConsoleInput(long count, int value) implements Event {
     public ConsoleInput {

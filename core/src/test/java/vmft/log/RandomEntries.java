@@ -64,6 +64,7 @@ public final class RandomEntries {
               oneOf(LogEntry.EditKind.values()),
               random.nextLong() >>> 1 + random.nextInt(62),
               bytes(EntryCodec.MAX_EDIT_BYTES));
+      case WALL_CLOCK -> new LogEntry.WallClockSet(count, random.nextLong());
       case POWER_OFF -> new PoweredOff(count);
       case DISK_DATA ->
           new DiskData(

@@ -125,6 +125,9 @@ public final class TraceDump {
     return switch (EntryType.of(entry)) {
       case TIMER, POWER_OFF -> "";
       case CLOCK -> ((ClockRead) entry).ticks() + " ticks";
+      case WALL_CLOCK ->
+          "guest time 0 is "
+              + Instant.EPOCH.plusNanos(((LogEntry.WallClockSet) entry).epochNanos());
       case SEED -> String.format("0x%04x", ((SeedRead) entry).bits());
       case CONSOLE -> {
         int value = ((ConsoleInput) entry).value();
@@ -194,6 +197,7 @@ public final class TraceDump {
     switch (EntryType.of(entry)) {
       case TIMER, POWER_OFF -> {}
       case CLOCK -> fields.put("ticks", ((ClockRead) entry).ticks());
+      case WALL_CLOCK -> fields.put("epochNanos", ((LogEntry.WallClockSet) entry).epochNanos());
       case SEED -> fields.put("bits", ((SeedRead) entry).bits());
       case CONSOLE -> fields.put("value", ((ConsoleInput) entry).value());
       case FRAME -> {

@@ -7,10 +7,12 @@ import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Properties;
 import java.util.Random;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -160,6 +162,35 @@ class LinuxGuestTest {
   private String runWithVolume(Path disk, String arguments) throws Exception {
     String all = properties.getProperty("append") + " vmft.volume=/srv/redis" + arguments;
     return vmft("run", GUEST.toString(), "--disk", disk + ",mode=rw", "--append", all);
+  }
+
+  /**
+   * The guest's clock starts far ahead, and later lacks the time in which the machine was saved.
+   */
+  @Test
+  void dateFollowsTheHostAfterAStop() throws Exception {
+    String name = "clock" + ProcessHandle.current().pid();
+    String saved = folder.resolve("saved.vm").toString();
+    String arguments =
+        argumentsToRun("date -s @4000000000; while sleep 0.2; do date +at=%s=; done");
+    Path guest = Files.createSymbolicLink(folder.resolve(name), GUEST.toAbsolutePath());
+    try (UserCommand run = UserCommand.start(folder, "run", "" + guest, "--append", arguments)) {
+      TestCluster.await("the date is set back", () -> showsPresentTime(run));
+      vmft("suspend", name, saved);
+      assertThat(run.await()).isZero();
+    }
+    Instant stoppedUntil = Instant.now().plusSeconds(3);
+    TestCluster.await("the guest's clock lags", () -> Instant.now().isAfter(stoppedUntil));
+    try (UserCommand run = UserCommand.start(folder, "run", "--from", saved)) {
+      TestCluster.await("the date is set forward", () -> showsPresentTime(run));
+    }
+  }
+
+  private static boolean showsPresentTime(UserCommand run) {
+    return Pattern.compile("at=(\\d+)=")
+        .matcher(run.out())
+        .results()
+        .anyMatch(it -> Math.abs(Long.parseLong(it.group(1)) - Instant.now().getEpochSecond()) < 2);
   }
 
   private static void resize(Path disk, long bytes) throws Exception {

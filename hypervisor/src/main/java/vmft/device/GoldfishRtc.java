@@ -4,9 +4,10 @@ import java.nio.ByteBuffer;
 import java.util.function.LongSupplier;
 
 /**
- * The goldfish real-time clock: nanoseconds since 1970 UTC, derived from recorded guest time.
- * Reading the low word latches the high word. The guest may set the clock, and an alarm. Like the
- * timers of {@link Clint}, the alarm expires by a recorded event.
+ * The goldfish real-time clock: nanoseconds since 1970 UTC, derived from recorded guest time and a
+ * recorded {@linkplain #setEpoch epoch}. Reading the low word latches the high word. The guest may
+ * set the clock, and an alarm. Like the timers of {@link Clint}, the alarm expires by a recorded
+ * event.
  */
 public final class GoldfishRtc implements Device {
   private static final int TIME_LOW = 0x00;
@@ -64,6 +65,17 @@ public final class GoldfishRtc implements Device {
   public void powerOn(long nanos) {
     powerOnEpochNanos = nanos;
     epochNanos = nanos;
+  }
+
+  /** The host's wall clock at guest time 0, in nanoseconds since 1970 UTC. */
+  public long epoch() {
+    return powerOnEpochNanos;
+  }
+
+  /** Moves the clock with the host's. If the guest has set it, it keeps its distance. */
+  public void setEpoch(long nanos) {
+    epochNanos += nanos - powerOnEpochNanos;
+    powerOnEpochNanos = nanos;
   }
 
   @Override

@@ -225,6 +225,11 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
   }
 
   @Override
+  public long epochNanos() {
+    return board.rtc.epoch();
+  }
+
+  @Override
   public long count() {
     return engine.count();
   }
@@ -378,6 +383,8 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
     atCheckpoint = false;
     if (event instanceof LogEntry.TimerExpired) {
       board.expireTimers();
+    } else if (event instanceof LogEntry.WallClockSet set) {
+      board.rtc.setEpoch(set.epochNanos());
     } else if (event instanceof LogEntry.ConsoleInput input) {
       board.consoleInput.receive(input.value());
     } else if (event instanceof LogEntry.FrameReceived received) {

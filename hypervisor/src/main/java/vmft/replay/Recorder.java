@@ -3,6 +3,7 @@ package vmft.replay;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.IntFunction;
 import vmft.engine.Answers;
 import vmft.engine.GuestClock;
@@ -35,6 +36,9 @@ public final class Recorder implements EventSource {
    */
   private static final int MIN_EVENT_BYTES = 64;
 
+  /** How far the real-time clock may be from the host's. Two hosts differ by less. */
+  private static final long WALL_CLOCK_TOLERANCE_NANOS = 20_000_000;
+
   private final InputQueue inputs;
   private final GuestClock clock;
   private final IntFunction<byte[]> randomness;
@@ -43,6 +47,9 @@ public final class Recorder implements EventSource {
   private final Deque<Output> unrecordedOutputs = new ArrayDeque<>();
   private final BufferWait bufferWait = new BufferWait();
   private int bytesAtThisStop;
+
+  /** The epoch with which the real-time clock shows the host's time; empty to leave it alone. */
+  private OptionalLong hostEpoch = OptionalLong.empty();
 
   /** Where a timer expires that is due on the host, but not yet for the guest. */
   private long timerCount = Long.MAX_VALUE;
@@ -79,6 +86,18 @@ public final class Recorder implements EventSource {
     if (!digests.schedule.equals(schedule)) {
       digests = new Digests(schedule, count);
     }
+  }
+
+  /**
+   * Sets the real-time clock before the guest runs on, if it differs from the host's. Guest time
+   * stands still while a machine is stopped, and each takeover loses a little of it.
+   *
+   * @param wallNanos the host's wall clock at {@code now}, since 1970 UTC; empty to set nothing
+   */
+  public void followWallClock(OptionalLong wallNanos, long now) {
+    long sinceEpoch = clock.ticksAt(now) * GuestClock.NANOS_PER_TICK;
+    hostEpoch =
+        wallNanos.isEmpty() ? wallNanos : OptionalLong.of(wallNanos.getAsLong() - sinceEpoch);
   }
 
   /** The machine has been set back to this count. */
@@ -135,6 +154,10 @@ public final class Recorder implements EventSource {
     Command command = inputs.commands.poll();
     if (command != null) {
       return new Control(count, command);
+    }
+    if (hostEpoch.isPresent()
+        && Math.abs(hostEpoch.getAsLong() - machine.epochNanos()) > WALL_CLOCK_TOLERANCE_NANOS) {
+      return new LogEntry.WallClockSet(count, hostEpoch.getAsLong());
     }
     if (timerExpired) {
       return new TimerExpired(count);

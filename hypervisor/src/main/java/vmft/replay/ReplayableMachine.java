@@ -31,6 +31,11 @@ public interface ReplayableMachine {
    */
   void powerOn(long epochNanos);
 
+  /**
+   * Wall clock at guest time 0, as {@link #powerOn} or {@link LogEntry.WallClockSet} has set it.
+   */
+  long epochNanos();
+
   /** Instructions retired since power-on. */
   long count();
 

@@ -38,6 +38,17 @@ class GoldfishRtcTest {
   }
 
   @Test
+  void clockThatGuestHasSetMovesWithTheHosts() {
+    setTime(5);
+    setAlarm(1_005);
+    rtc.setEpoch(EPOCH + 700);
+    assertThat(time()).isEqualTo(705);
+    assertThat(rtc.deadline()).isEqualTo(3);
+    rtc.reset();
+    assertThat(time()).isEqualTo(EPOCH + 700);
+  }
+
+  @Test
   void resetDiscardsGuestTime() {
     setTime(5);
     rtc.reset();

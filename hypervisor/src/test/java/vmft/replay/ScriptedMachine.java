@@ -48,6 +48,7 @@ public final class ScriptedMachine implements ReplayableMachine {
   private long diskRequestsMade;
   private List<Output> outputs = new ArrayList<>();
   private long count;
+  private long epochNanos;
   private long budget = Long.MAX_VALUE;
   private long liveTicks = -1;
   private boolean waiting;
@@ -184,6 +185,10 @@ public final class ScriptedMachine implements ReplayableMachine {
       throw new IllegalStateException("expected a machine that is on, at count " + event.count());
     }
     applied.add(event);
+    if (event instanceof LogEntry.WallClockSet set) {
+      epochNanos = set.epochNanos();
+      return;
+    }
     waiting = false;
     timerDeadline = event instanceof LogEntry.TimerExpired ? -1 : timerDeadline;
     if (event instanceof LogEntry.DiskDone done) {
@@ -194,7 +199,14 @@ public final class ScriptedMachine implements ReplayableMachine {
   }
 
   @Override
-  public void powerOn(long epochNanos) {}
+  public void powerOn(long epoch) {
+    epochNanos = epoch;
+  }
+
+  @Override
+  public long epochNanos() {
+    return epochNanos;
+  }
 
   @Override
   public long count() {

@@ -63,11 +63,12 @@ public sealed interface Message {
    * The backup has the same initial state and is ready to replay.
    *
    * @param silenceCap as in {@link Hello}: the lower cap of both replicas
+   * @param knowsWallClock whether it can replay {@link vmft.log.LogEntry.WallClockSet}
    */
-  record Welcome(long silenceCap) implements Message {
+  record Welcome(long silenceCap, boolean knowsWallClock) implements Message {
     /** Without a cap. */
     public Welcome() {
-      this(0);
+      this(0, true);
     }
   }
 

@@ -70,7 +70,10 @@ public final class MessageCodec {
           .setSilenceCap(hello.silenceCap())
           .setMachineKey(ByteString.copyFrom(hello.identity().machine().keyFor(Reader.REPLICA)));
     } else if (message instanceof Welcome welcome) {
-      envelope.setWelcome(ChannelProto.Welcome.newBuilder().setSilenceCap(welcome.silenceCap()));
+      envelope
+          .getWelcomeBuilder()
+          .setSilenceCap(welcome.silenceCap())
+          .setKnowsWallClock(welcome.knowsWallClock());
     } else if (message instanceof Refusal refusal) {
       envelope.getRefusalBuilder().setReason(refusal.reason());
     } else if (message instanceof Join join) {
@@ -104,7 +107,8 @@ public final class MessageCodec {
       case HELLO -> decode(envelope.getHello(), envelope.getTerm());
       case WELCOME -> {
         checkRange(envelope.getWelcome().getSilenceCap(), Long.MAX_VALUE, "welcome: silence cap");
-        yield new Welcome(envelope.getWelcome().getSilenceCap());
+        yield new Welcome(
+            envelope.getWelcome().getSilenceCap(), envelope.getWelcome().getKnowsWallClock());
       }
       case REFUSAL -> new Refusal(oneLine(envelope.getRefusal().getReason()));
       case BATCH -> decode(envelope.getBatch());

@@ -36,7 +36,7 @@ public final class RandomMessages {
               "t1=host:" + random.nextInt(9_999),
               random.nextBoolean(),
               anyLong());
-      case 1 -> new Welcome(anyLong());
+      case 1 -> new Welcome(anyLong(), random.nextBoolean());
       case 2 -> new Refusal("reason " + random.nextInt());
       case 3 ->
           new Acknowledgement(

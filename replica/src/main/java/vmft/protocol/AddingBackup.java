@@ -42,6 +42,7 @@ final class AddingBackup extends WithBackup {
       super.onMessage(message, now);
     } else if (message instanceof Welcome welcome) {
       backupsCap = welcome.silenceCap();
+      backup.onWelcome(welcome);
       live.act(new Action.TakeSnapshot(false));
     } else if (message instanceof Refusal refusal) {
       suspect("the backup refused to pair: " + refusal.reason());

@@ -8,6 +8,7 @@ import java.util.concurrent.TimeUnit;
 import vmft.channel.Heartbeat;
 import vmft.channel.Message.Acknowledgement;
 import vmft.channel.Message.Batch;
+import vmft.channel.Message.Welcome;
 import vmft.engine.GuestClock;
 import vmft.log.EntryEncoder;
 import vmft.log.Invariants;
@@ -83,6 +84,7 @@ final class BackupLink {
 
   private final EntryEncoder unsent = new EntryEncoder();
   private final Deque<Unacknowledged> unacknowledged = new ArrayDeque<>();
+  private boolean knowsWallClock;
   private int snapshots;
   private long snapshotAt;
 
@@ -147,6 +149,14 @@ final class BackupLink {
   }
 
   // ---- pairing ---------------------------------------------------------------------------------
+
+  void onWelcome(Welcome welcome) {
+    knowsWallClock = welcome.knowsWallClock();
+  }
+
+  boolean knowsWallClock() {
+    return knowsWallClock;
+  }
 
   /**
    * The backup gets the machine's state and the log from there on.

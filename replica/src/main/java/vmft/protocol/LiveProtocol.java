@@ -206,6 +206,11 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
     return current instanceof AddingBackup adding && adding.backup.takesOver();
   }
 
+  /** Whether the log may have a {@link LogEntry.WallClockSet}, which older backups cannot read. */
+  public boolean maySetWallClock() {
+    return !(current instanceof WithBackup paired) || paired.backup.knowsWallClock();
+  }
+
   /** The next part of the captured state. */
   public void onSnapshotPart(byte[] data) {
     act(new Action.Send(new SnapshotPart(data)));

@@ -50,7 +50,7 @@ abstract sealed class Unpaired extends FollowerState permits Waiting, Asking {
         Partner.primary(follower.identity, shared.settings().silence(), shared.patience(), now);
     primary.setJoining(true);
     follower.newestTicksAt = now;
-    follower.act(new Action.Send(new Welcome(shared.patience().cap())));
+    follower.act(new Action.Send(new Welcome(shared.patience().cap(), true)));
     follower.enter(new Joining(follower, primary, now), "receives the machine's state");
   }
 

@@ -3,6 +3,7 @@ package vmft.replica;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
@@ -585,6 +586,9 @@ public final class LiveReplica extends Replica {
   private boolean runGuest(long now) {
     long deadline = Math.min(protocol.runDeadline(now), recorder.timerDue(machine));
     ports.stopGuestAt(Math.min(deadline, announceAt));
+    boolean debugged = state() == ReplicaState.UNPROTECTED && ports.tether().keepsMachine();
+    boolean follows = protocol.maySetWallClock() && !debugged;
+    recorder.followWallClock(follows ? ports.wallClockAt(now) : OptionalLong.empty(), now);
     RunLoop.Turn turn = loop.turn(now, Long.MAX_VALUE);
     disk.submitNew();
     if (disk.takeFlushRequested()) {

@@ -1,5 +1,6 @@
 package vmft.replica;
 
+import java.util.OptionalLong;
 import vmft.channel.Heartbeat;
 import vmft.channel.Message;
 import vmft.core.Term;
@@ -128,6 +129,14 @@ public interface ReplicaPorts {
    * order. An unreachable disk server is waited for.
    */
   void submit(DiskRequest request);
+
+  /**
+   * The host's wall clock at a moment of its monotonic clock, in nanoseconds since 1970 UTC. Empty
+   * if the machine's real-time clock shall only count guest time.
+   */
+  default OptionalLong wallClockAt(long now) {
+    return OptionalLong.empty();
+  }
 
   /** Random bytes for the guest. */
   byte[] randomBytes(int count);

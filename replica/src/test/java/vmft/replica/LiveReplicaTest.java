@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import vmft.channel.Message.Acknowledgement;
 import vmft.channel.Message.Welcome;
 import vmft.core.Term;
@@ -12,15 +14,24 @@ import vmft.device.disk.DiskAnswer;
 import vmft.device.disk.DiskRequest;
 import vmft.device.disk.DiskRequest.Operation;
 import vmft.device.disk.RemoteDisk.Use;
+import vmft.engine.GuestClock;
+import vmft.log.LogEntry;
+import vmft.log.LogEntry.WallClockSet;
 import vmft.log.LogPosition;
 import vmft.log.MachineIdentity;
 import vmft.protocol.ProtocolSettings;
 import vmft.protocol.ReplicaState;
 import vmft.replay.DigestSchedule;
 import vmft.replay.ScriptedMachine;
+import vmft.snapshot.Checkpoint;
 
 class LiveReplicaTest {
+  private static final long SECOND = 1_000_000_000;
+  private static final MachineIdentity IDENTITY =
+      new MachineIdentity(new Term("machine", 1), "image", "memory=1", "engine", 0);
+
   private final RecordedPorts ports = new RecordedPorts();
+  private final List<LogEntry> log = new ArrayList<>();
 
   /** As the flush after a write, or the next part of a large read. */
   @Test
@@ -100,15 +111,61 @@ class LiveReplicaTest {
     assertThat(replica.needsTurn(12)).isTrue();
   }
 
+  @Test
+  void realTimeClockSkipsTheTimeInWhichMachineWasStopped() {
+    long guestTicks = 7 * SECOND / GuestClock.NANOS_PER_TICK;
+    ports.wallClock = 60 * SECOND;
+    LiveReplica replica =
+        LiveReplica.electedFrom(
+            new Checkpoint(0, guestTicks, 0),
+            new ScriptedMachine().withDisk(Use.SEPARATE).waits(1),
+            IDENTITY,
+            "",
+            ProtocolSettings.defaults(),
+            ports,
+            log::add,
+            0);
+    replica.turn(100);
+    replica.turn(SECOND);
+    assertThat(log).containsExactly(new WallClockSet(0, 53 * SECOND));
+  }
+
+  @Test
+  void realTimeClockFollowsTheHostOnceTheyDifferNoticeably() {
+    ScriptedMachine machine = new ScriptedMachine().withDisk(Use.SEPARATE).waits(1);
+    LiveReplica replica =
+        LiveReplica.unprotected(machine, 60 * SECOND, ports, log::add, DigestSchedule.OFF, 0);
+    for (long millis : new long[] {60_010, 60_030, 60_040, 50_000}) {
+      ports.wallClock = millis * 1_000_000;
+      replica.turn(100);
+    }
+    assertThat(log)
+        .extracting(entry -> ((WallClockSet) entry).epochNanos() / 1_000_000)
+        .containsExactly(60_030L, 50_000L);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void logSetsTheClockOnlyIfBackupCanReplayThat(boolean backupCan) {
+    LiveReplica replica = primary(new Welcome(0, backupCan));
+    replica.onDiskOpened(5);
+    ports.wallClock = 60 * SECOND;
+    replica.turn(100);
+    assertThat(replica.state()).isEqualTo(ReplicaState.PRIMARY);
+    assertThat(log.stream().anyMatch(WallClockSet.class::isInstance)).isEqualTo(backupCan);
+  }
+
   private LiveReplica primary() {
-    MachineIdentity identity =
-        new MachineIdentity(new Term("machine", 1), "image", "memory=1", "engine", 0);
+    return primary(new Welcome());
+  }
+
+  private LiveReplica primary(Welcome welcome) {
     ScriptedMachine machine = new ScriptedMachine().withDisk(Use.SHARED).waits(1);
     LiveReplica replica =
         LiveReplica.elected(
-            true, machine, identity, "", ProtocolSettings.defaults(), ports, entry -> {}, 0);
+            true, machine, IDENTITY, "", ProtocolSettings.defaults(), ports, log::add, 0);
     replica.turn(1);
-    replica.onMessage(new Welcome(), 2);
+    replica.onMessage(welcome, 2);
     replica.onMessage(new Acknowledgement(LogPosition.START, 0, true), 3);
     replica.turn(4);
     return replica;

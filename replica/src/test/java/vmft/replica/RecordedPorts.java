@@ -2,6 +2,7 @@ package vmft.replica;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import vmft.channel.Heartbeat;
 import vmft.channel.Message;
 import vmft.core.Term;
@@ -16,6 +17,9 @@ public final class RecordedPorts implements ReplicaPorts {
   boolean keepsUp = true;
   boolean channelWritable = true;
   boolean diskReachable = true;
+
+  /** The host's wall clock at monotonic time 0; null if it has none. */
+  Long wallClock;
 
   /** Numbers of the requests submitted since the last call. */
   List<Long> takeSubmitted() {
@@ -83,6 +87,11 @@ public final class RecordedPorts implements ReplicaPorts {
 
   @Override
   public void announceAddress(byte[] gratuitousArp) {}
+
+  @Override
+  public OptionalLong wallClockAt(long now) {
+    return wallClock == null ? OptionalLong.empty() : OptionalLong.of(wallClock + now);
+  }
 
   @Override
   public byte[] randomBytes(int count) {

@@ -53,6 +53,7 @@ class SimMachine implements ReplayableMachine {
   private boolean poweredOff;
   private boolean stopRequested;
   private long count;
+  private long epochNanos;
   private long blockEnd;
   private long stopCount = Long.MAX_VALUE;
   private long eventsApplied;
@@ -220,6 +221,8 @@ class SimMachine implements ReplayableMachine {
       require(timerDeadline >= 0, "an armed timer");
       timerDeadline = -1;
       timerPending = true;
+    } else if (event instanceof LogEntry.WallClockSet set) {
+      epochNanos = set.epochNanos();
     } else if (event instanceof LogEntry.FrameReceived received) {
       require(acceptsFrame(), "room for a frame");
       frames.add(received.frame());
@@ -250,6 +253,11 @@ class SimMachine implements ReplayableMachine {
 
   @Override
   public void powerOn(long epochNanos) {}
+
+  @Override
+  public long epochNanos() {
+    return epochNanos;
+  }
 
   @Override
   public long count() {
@@ -397,7 +405,7 @@ class SimMachine implements ReplayableMachine {
   }
 
   private long deviceHash() {
-    long hash = count;
+    long hash = count + epochNanos;
     hash = hash * 31 + timerDeadline;
     hash = hash * 31 + randomBytesWanted;
     hash = hash * 31 + frames.size();

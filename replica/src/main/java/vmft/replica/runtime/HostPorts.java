@@ -1,6 +1,8 @@
 package vmft.replica.runtime;
 
 import java.security.SecureRandom;
+import java.time.Instant;
+import java.util.OptionalLong;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import vmft.channel.Heartbeat;
@@ -33,6 +35,7 @@ final class HostPorts implements ReplicaPorts, AutoCloseable {
   private volatile boolean diskCurrent;
 
   private final SecureRandom random = new SecureRandom();
+  private final WallClock wallClock = new WallClock(System::nanoTime, Instant::now);
 
   /**
    * @param alarm stops the running guest
@@ -217,6 +220,11 @@ final class HostPorts implements ReplicaPorts, AutoCloseable {
 
   private DiskLink disk() {
     return world.disk().orElseThrow(() -> new IllegalStateException("no remote disk"));
+  }
+
+  @Override
+  public OptionalLong wallClockAt(long now) {
+    return wallClock.at(now);
   }
 
   @Override
