@@ -1,6 +1,8 @@
 package vmft.channel;
 
+import java.util.List;
 import java.util.Objects;
+import vmft.core.ByteRange;
 import vmft.log.LogPosition;
 import vmft.log.MachineIdentity;
 
@@ -86,6 +88,7 @@ public sealed interface Message {
    * @param consoleWritten console bytes that it has written since power-on
    * @param announcement a gratuitous ARP for the machine; empty if it has not used an address yet
    * @param consoleOutput the last of the bytes written
+   * @param changedOnDisk where a separate disk has changed since the snapshot before this one
    */
   record Snapshot(
       LogPosition logEnd,
@@ -94,12 +97,17 @@ public sealed interface Message {
       long consoleTaken,
       long consoleWritten,
       byte[] announcement,
-      byte[] consoleOutput)
+      byte[] consoleOutput,
+      List<ByteRange> changedOnDisk)
       implements Message {
+    /** So that the message fits into a frame. */
+    public static final int MAX_DISK_RANGES = 8192;
+
     public Snapshot {
       Objects.requireNonNull(logEnd, "logEnd");
       Objects.requireNonNull(announcement, "announcement");
       Objects.requireNonNull(consoleOutput, "consoleOutput");
+      changedOnDisk = List.copyOf(changedOnDisk);
     }
 
     @Override

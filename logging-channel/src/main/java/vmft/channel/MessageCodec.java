@@ -2,6 +2,8 @@ package vmft.channel;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import java.util.ArrayList;
+import java.util.List;
 import vmft.channel.Message.Acknowledgement;
 import vmft.channel.Message.Batch;
 import vmft.channel.Message.Begin;
@@ -14,6 +16,7 @@ import vmft.channel.Message.SnapshotPart;
 import vmft.channel.Message.Welcome;
 import vmft.channel.wire.ChannelProto;
 import vmft.channel.wire.ChannelProto.Envelope;
+import vmft.core.ByteRange;
 import vmft.core.MachineId;
 import vmft.core.MachineId.Reader;
 import vmft.log.IdentityCodec;
@@ -92,6 +95,12 @@ public final class MessageCodec {
           .setConsoleWritten(snapshot.consoleWritten())
           .setAnnouncement(UnsafeByteOperations.unsafeWrap(snapshot.announcement()))
           .setConsoleOutput(UnsafeByteOperations.unsafeWrap(snapshot.consoleOutput()));
+      for (ByteRange range : snapshot.changedOnDisk()) {
+        envelope
+            .getSnapshotBuilder()
+            .addChangedOnDisk(range.offset())
+            .addChangedOnDisk(range.end());
+      }
     } else if (message instanceof SnapshotPart part) {
       envelope.getSnapshotPartBuilder().setData(UnsafeByteOperations.unsafeWrap(part.data()));
     } else if (message instanceof Begin begin) {
@@ -193,7 +202,20 @@ public final class MessageCodec {
         snapshot.getConsoleTaken(),
         snapshot.getConsoleWritten(),
         snapshot.getAnnouncement().toByteArray(),
-        snapshot.getConsoleOutput().toByteArray());
+        snapshot.getConsoleOutput().toByteArray(),
+        ranges(snapshot.getChangedOnDiskList()));
+  }
+
+  private static List<ByteRange> ranges(List<Long> bounds) throws MalformedDataException {
+    checkRange(bounds.size(), 2 * Snapshot.MAX_DISK_RANGES, "snapshot: bounds of changed ranges");
+    List<ByteRange> ranges = new ArrayList<>();
+    for (int i = 0; i < bounds.size(); i += 2) {
+      if (i + 1 == bounds.size() || bounds.get(i) < 0 || bounds.get(i + 1) <= bounds.get(i)) {
+        throw new MalformedDataException("snapshot: expected an end after each changed offset");
+      }
+      ranges.add(new ByteRange(bounds.get(i), bounds.get(i + 1)));
+    }
+    return ranges;
   }
 
   private static Join decode(ChannelProto.Join join) throws MalformedDataException {

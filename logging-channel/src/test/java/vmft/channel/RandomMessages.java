@@ -13,6 +13,7 @@ import vmft.channel.Message.Refusal;
 import vmft.channel.Message.Snapshot;
 import vmft.channel.Message.SnapshotPart;
 import vmft.channel.Message.Welcome;
+import vmft.core.ByteRange;
 import vmft.core.Term;
 import vmft.log.EntryCodec;
 import vmft.log.LogPosition;
@@ -85,7 +86,11 @@ public final class RandomMessages {
         anyLong(),
         100 + anyLong() / 2,
         bytes(42),
-        bytes(random.nextInt(100)));
+        bytes(random.nextInt(100)),
+        random
+            .longs(random.nextInt(4), 0, 1L << 50)
+            .mapToObj(it -> new ByteRange(it, 2 * it + 1))
+            .toList());
   }
 
   private byte[] bytes(int count) {

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.function.IntConsumer;
+import vmft.core.ByteRange;
 
 /**
  * The order in which a joining replica copies its disk, chunk by chunk, while it replays. A request
@@ -37,6 +38,17 @@ public final class CopyOrder {
     this.chunks = Math.toIntExact((bytes + chunkBytes - 1) / chunkBytes);
     this.chunkBytes = chunkBytes;
     this.copier = copier;
+  }
+
+  /** Leaves out the chunks that have nothing of these ranges; before {@link #begin}. */
+  public void limitTo(List<ByteRange> ranges) {
+    copied.set(0, chunks);
+    for (ByteRange range : ranges) {
+      long first = Math.min(chunks, range.offset() / chunkBytes);
+      long end = Math.min(chunks, (range.end() - 1) / chunkBytes + 1);
+      copied.clear((int) first, (int) end);
+    }
+    begun.or(copied);
   }
 
   /** Starts to copy. */
@@ -82,6 +94,6 @@ public final class CopyOrder {
   }
 
   public boolean isComplete() {
-    return copied.cardinality() == chunks;
+    return copied.nextClearBit(0) >= chunks;
   }
 }

@@ -2,6 +2,7 @@ package vmft.disk;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
@@ -11,9 +12,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import vmft.core.ByteRange;
 import vmft.core.Daemon;
 import vmft.core.Term;
 import vmft.device.disk.DiskRequest;
+import vmft.nbd.BlockDigest;
 import vmft.nbd.store.BlockStore;
 import vmft.nbd.store.DiskCopy;
 import vmft.replica.runtime.DiskLink;
@@ -25,6 +28,8 @@ import vmft.replica.runtime.DiskLink;
  * the machine's state. The live disk then has at least every write that was complete in that state.
  * The replica repeats all later ones in order, so it does not matter which of them the copy has.
  * The answer to the first request tells it that everything has been copied.
+ *
+ * <p>A newer release repeats no writes. It {@linkplain #copyAgain copies again} what they changed.
  */
 public final class CopyingDiskLink implements DiskLink, AutoCloseable {
   /** Small, because a request may have to wait for it. */
@@ -43,23 +48,13 @@ public final class CopyingDiskLink implements DiskLink, AutoCloseable {
   private final BlockStore disk;
   private final Source source;
   private final Consumer<String> operator;
-  private final ExecutorService threads =
-      Executors.newFixedThreadPool(CopyOrder.MAX_COPYING, Daemon.threads("disk-copy"));
-
-  /** Guarded by this object. */
-  private final CopyOrder order;
-
   private volatile Listener listener;
   private volatile LongConsumer whenCurrent = requests -> {};
 
-  /** Null before the first request, like the next one. */
-  private volatile CompletableFuture<BlockStore> opening;
+  /** The present or last one; null before the first request. */
+  private volatile Pass pass;
 
-  private DiskRequest first;
-
-  private volatile boolean complete;
   private final AtomicBoolean ended = new AtomicBoolean();
-  private volatile long copiedAt;
 
   /**
    * @param link to the replica's own disk
@@ -71,7 +66,6 @@ public final class CopyingDiskLink implements DiskLink, AutoCloseable {
     this.disk = disk;
     this.source = source;
     this.operator = operator;
-    this.order = new CopyOrder(disk.bytes(), CHUNK, this::copyLater);
   }
 
   /**
@@ -105,19 +99,107 @@ public final class CopyingDiskLink implements DiskLink, AutoCloseable {
 
   @Override
   public void submit(DiskRequest request) {
-    if (complete) {
-      link.submit(request);
-      return;
+    if (pass == null) {
+      pass =
+          new Pass(
+              CHUNK,
+              () -> {
+                operator.accept("the disk has been copied from the live replica");
+                link.submit(request);
+              });
+      pass.begin(List.of(new ByteRange(0, Long.MAX_VALUE)));
+    } else {
+      pass.submit(request);
     }
-    synchronized (this) {
-      if (opening == null) {
-        first = request;
-        copiedAt = System.nanoTime();
-        opening = CompletableFuture.supplyAsync(this::openSource, threads);
-        order.begin();
+  }
+
+  @Override
+  public void copyAgain(List<ByteRange> ranges, DiskRequest flush) {
+    pass = new Pass(BlockDigest.BLOCK_BYTES, () -> link.submit(flush));
+    pass.begin(ranges);
+  }
+
+  /** Copies parts of the disk from one view of the live replica's. */
+  private final class Pass {
+    private final int chunkBytes;
+    private final Runnable whenComplete;
+    private final ExecutorService threads =
+        Executors.newFixedThreadPool(CopyOrder.MAX_COPYING, Daemon.threads("disk-copy"));
+    private final CompletableFuture<BlockStore> view =
+        CompletableFuture.supplyAsync(CopyingDiskLink.this::openSource, threads);
+
+    /** Guarded by this object. */
+    private final CopyOrder order;
+
+    private volatile boolean complete;
+    private volatile long copiedAt = System.nanoTime();
+    private final AtomicBoolean closed = new AtomicBoolean();
+
+    Pass(int chunkBytes, Runnable whenComplete) {
+      this.chunkBytes = chunkBytes;
+      this.whenComplete = whenComplete;
+      this.order = new CopyOrder(disk.bytes(), chunkBytes, this::copyLater);
+    }
+
+    synchronized void begin(List<ByteRange> ranges) {
+      order.limitTo(ranges);
+      order.begin();
+      endIfComplete();
+    }
+
+    void submit(DiskRequest request) {
+      if (complete) {
+        link.submit(request);
         return;
       }
-      order.await(request.offset(), request.length(), () -> link.submit(request));
+      synchronized (this) {
+        order.await(request.offset(), request.length(), () -> link.submit(request));
+      }
+    }
+
+    private void copyLater(int chunk) {
+      try {
+        threads.execute(() -> copy(chunk));
+      } catch (RejectedExecutionException e) {
+        // closed or failed
+      }
+    }
+
+    private void copy(int chunk) {
+      try {
+        long offset = (long) chunk * chunkBytes;
+        int length = (int) Math.min(chunkBytes, disk.bytes() - offset);
+        DiskCopy.level(view.join(), disk, offset, length);
+        copiedAt = System.nanoTime();
+        synchronized (this) {
+          order.onCopied(chunk);
+          endIfComplete();
+        }
+      } catch (IOException e) {
+        fail(e.getMessage());
+      } catch (CompletionException e) {
+        fail(e.getCause().getMessage());
+      }
+    }
+
+    private void endIfComplete() {
+      if (order.isComplete()) {
+        complete = true;
+        close();
+        whenComplete.run();
+      }
+    }
+
+    boolean standsStill() {
+      return !complete && System.nanoTime() - copiedAt > TIMEOUT;
+    }
+
+    void close() {
+      if (!closed.getAndSet(true)) {
+        threads.shutdown();
+        // Closing a client takes time. The copy only read from it, so a failure loses nothing.
+        var unused = view.thenAcceptAsync(CopyingDiskLink::closeView);
+      }
     }
   }
 
@@ -126,38 +208,6 @@ public final class CopyingDiskLink implements DiskLink, AutoCloseable {
       return source.open();
     } catch (IOException e) {
       throw new UncheckedIOException(e.getMessage(), e);
-    }
-  }
-
-  private void copyLater(int chunk) {
-    try {
-      threads.execute(() -> copy(chunk));
-    } catch (RejectedExecutionException e) {
-      // closed or failed
-    }
-  }
-
-  private void copy(int chunk) {
-    try {
-      BlockStore from = opening.join();
-      long offset = (long) chunk * CHUNK;
-      DiskCopy.level(from, disk, offset, (int) Math.min(CHUNK, disk.bytes() - offset));
-      copiedAt = System.nanoTime();
-      boolean last;
-      synchronized (this) {
-        order.onCopied(chunk);
-        last = order.isComplete();
-        complete = last;
-      }
-      if (last) {
-        operator.accept("the disk has been copied from the live replica");
-        link.submit(first);
-        close();
-      }
-    } catch (IOException e) {
-      fail(e.getMessage());
-    } catch (CompletionException e) {
-      fail(e.getCause().getMessage());
     }
   }
 
@@ -176,7 +226,7 @@ public final class CopyingDiskLink implements DiskLink, AutoCloseable {
 
   @Override
   public boolean isReachable() {
-    if (!complete && opening != null && System.nanoTime() - copiedAt > TIMEOUT) {
+    if (pass != null && pass.standsStill()) {
       fail("nothing has arrived for 30 s");
     }
     return link.isReachable();
@@ -186,14 +236,12 @@ public final class CopyingDiskLink implements DiskLink, AutoCloseable {
   @Override
   public void close() {
     ended.set(true);
-    threads.shutdown();
-    if (opening != null) {
-      // Closing a client takes time. The copy only read from it, so a failure loses nothing.
-      var unused = opening.thenAcceptAsync(CopyingDiskLink::close);
+    if (pass != null) {
+      pass.close();
     }
   }
 
-  private static void close(BlockStore store) {
+  private static void closeView(BlockStore store) {
     try {
       store.close();
     } catch (IOException e) {

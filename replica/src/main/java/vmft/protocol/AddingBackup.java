@@ -86,7 +86,7 @@ final class AddingBackup extends WithBackup {
     } else if (backup.isLate(JOIN_TIMEOUT, now) && !guestRests) {
       suspect(
           reachesClients()
-              ? "the guest's memory changes faster than the newer release can copy it"
+              ? "the guest's memory or disk changes faster than the newer release can copy it"
               : "the newer release does not reach the clients' network");
     } else if (backup.isStuck() || backup.isUselessFor(JOIN_TIMEOUT, now)) {
       suspect("the new backup could not take over: " + backup.obstacle().text());

@@ -98,7 +98,10 @@ final class BackupLink {
   /** Outputs logged from here on wait for the backup; null before it may take over. */
   private LogPosition protectedFrom;
 
-  /** Whether the backup has the machine's whole state, so that it can replay. */
+  /**
+   * Whether the backup has the machine's whole state, so that it can replay. If it takes the
+   * machine over, that includes the disk.
+   */
   private boolean hasState;
 
   private long unacknowledgedBytes;
@@ -320,7 +323,9 @@ final class BackupLink {
     obstacle = Obstacle.of(ack.obstacle());
     silenceLimit = TimeUnit.MILLISECONDS.toNanos(ack.silenceLimitMillis());
     boolean meansLastSnapshot = !takesOver || ack.receivedEnd().equals(end);
-    boolean restored = meansLastSnapshot && obstacle != Obstacle.STATE_INCOMPLETE;
+    boolean lacksState =
+        obstacle == Obstacle.STATE_INCOMPLETE || (takesOver && obstacle.mayLackDisk());
+    boolean restored = meansLastSnapshot && !lacksState;
     restoredAt = restored && !hasState ? now : restoredAt;
     hasState = restored;
     while (!unacknowledged.isEmpty()

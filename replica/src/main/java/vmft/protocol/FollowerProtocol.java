@@ -144,6 +144,9 @@ public final class FollowerProtocol extends ReplicaProtocol {
    * Whether a separate disk has all data. Until then, this replica must not protect the machine.
    */
   public void onOwnDisk(boolean complete) {
+    if (takesOver && complete && !diskComplete && current instanceof Following following) {
+      following.acknowledgeAtOnce = true; // the guest may be paused for it
+    }
     diskComplete = complete;
     checkInvariants();
   }

@@ -18,7 +18,8 @@ final class Joining extends Following {
 
   @Override
   public void onMessage(Message message, long now) {
-    boolean snapshotDue = hasState ? follower.takesOver : follower.log.horizon() == 0;
+    boolean snapshotDue =
+        hasState ? follower.takesOver && follower.diskComplete : follower.log.horizon() == 0;
     if (message instanceof Snapshot snapshot && snapshotDue) {
       hasState = false;
       follower.log.startAt(snapshot.logEnd(), snapshot.count(), snapshot.guestTicks());
@@ -29,6 +30,7 @@ final class Joining extends Following {
       follower.cannotJoin(refusal.reason());
     } else if (message instanceof Begin begin
         && hasState
+        && (follower.diskComplete || !follower.takesOver)
         && begin.position().equals(follower.log.receivedEnd())) {
       primary.setJoining(false);
       follower.enter(new Backup(follower, this), "has the machine's state and log");

@@ -39,6 +39,11 @@ enum Obstacle {
         || this == STORE_INCOMPLETE;
   }
 
+  /** An unreachable disk hides whether it is complete. */
+  boolean mayLackDisk() {
+    return this == DISK_UNREACHABLE || this == DISK_INCOMPLETE;
+  }
+
   static Obstacle of(String wireText) {
     for (Obstacle obstacle : values()) {
       if (obstacle.wireText.equals(wireText)) {

@@ -13,8 +13,6 @@ public record Rejection(Cause cause, String text) {
     TAKES_NO_BACKUP,
     PROTECTION_OFF,
     HAS_PARTNER,
-    /** A newer release cannot take over a machine with separate disks. */
-    CANNOT_UPGRADE,
     /** The peer names arbiter replicas that this host cannot use. */
     UNUSABLE_ARBITER
   }

@@ -7,10 +7,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import vmft.core.ByteRange;
 import vmft.device.disk.DiskAnswer;
 import vmft.device.disk.DiskRequest;
 import vmft.device.disk.DiskRequest.Operation;
 import vmft.device.disk.RemoteDisk.Use;
+import vmft.log.Invariants;
 import vmft.log.LogEntry.DiskDone;
 import vmft.replay.ReplayDisk;
 import vmft.replay.ReplayableMachine;
@@ -68,11 +70,7 @@ final class FollowerDisk implements ReplayDisk {
     if (use == Use.SHARED) {
       return;
     }
-    if (use == Use.SEPARATE && !begun) {
-      begun = true;
-      unanswered.add(FIRST.number());
-      ports.submit(FIRST);
-    }
+    copyOnce();
     for (DiskRequest request : machine.diskRequestsFrom(next)) {
       if (use == Use.SEPARATE) {
         unanswered.add(request.number());
@@ -83,6 +81,24 @@ final class FollowerDisk implements ReplayDisk {
       }
     }
     next = machine.diskRequestsMade();
+  }
+
+  /** Starts the copy of a separate disk, unless that has been done. */
+  void copyOnce() {
+    if (use == Use.SEPARATE && !begun) {
+      begun = true;
+      unanswered.add(FIRST.number());
+      ports.submit(FIRST);
+    }
+  }
+
+  /** Copies parts of a complete separate disk again, for a replica that gets no log. */
+  void copyAgain(List<ByteRange> changed) {
+    if (use == Use.SEPARATE && begun && !changed.isEmpty()) {
+      Invariants.check(isComplete(), "one copy at a time: unanswered=%s", unanswered);
+      unanswered.add(FIRST.number());
+      ports.copyDiskAgain(changed, FIRST);
+    }
   }
 
   /** Whether this replica could take over with a separate disk; true if it has none. */

@@ -234,7 +234,9 @@ public final class FollowerReplica extends Replica {
       ports.stopGuestAt(protocol.nextDeadline());
       disk.retryIfDue(now);
       RunLoop.Turn turn = loop.turn(now, Long.MAX_VALUE);
-      disk.submitNew();
+      if (!protocol.takesOver()) { // otherwise the successor repeats the outstanding requests
+        disk.submitNew();
+      }
       machine.takeNotes(); // the primary has told its operator
       return turn == RunLoop.Turn.RAN || (machine.poweredOff() && !log.isReplayed(machine));
     } catch (DivergenceException e) {
@@ -318,6 +320,8 @@ public final class FollowerReplica extends Replica {
     ports.continueConsole(snapshot.consoleWritten(), snapshot.consoleOutput());
     startLoop(snapshot.consoleTaken());
     durability.begin();
+    disk.copyAgain(snapshot.changedOnDisk());
+    protocol.onOwnDisk(disk.isComplete());
   }
 
   private void startLoop(long consoleTaken) {
@@ -340,7 +344,9 @@ public final class FollowerReplica extends Replica {
   private void restore(byte[] part) {
     try {
       if (machine.restore(part)) {
-        if (!protocol.takesOver()) {
+        if (protocol.takesOver()) {
+          disk.copyOnce();
+        } else {
           passOrigin();
         }
         durability.onRestored(machine, joinedAt, consoleTail());

@@ -1,5 +1,7 @@
 package vmft.replica;
 
+import java.util.List;
+import vmft.core.ByteRange;
 import vmft.device.disk.DiskRequest;
 import vmft.log.LogEntry;
 import vmft.replay.ReplayableMachine;
@@ -37,6 +39,18 @@ abstract class LiveDisk {
 
   /** The disk has answered a request. */
   void onAnswer(long request) {}
+
+  /**
+   * A newer release gets a snapshot of the machine as it stands.
+   *
+   * @return where its own disk has to be copied again; nothing at the first snapshot
+   */
+  List<ByteRange> onUpgradeSnapshot() {
+    return List.of();
+  }
+
+  /** No newer release is taking the machine over. */
+  void onNoUpgrade() {}
 
   /** The form in which the backup gets a log entry that has not taken effect yet. */
   LogEntry forBackup(LogEntry entry) {

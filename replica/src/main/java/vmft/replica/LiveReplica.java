@@ -11,6 +11,7 @@ import java.util.function.Supplier;
 import vmft.channel.Message;
 import vmft.console.ConsoleState;
 import vmft.console.ConsoleState.Phase;
+import vmft.core.ByteRange;
 import vmft.core.Note;
 import vmft.core.Term;
 import vmft.device.disk.DiskAnswer;
@@ -340,22 +341,11 @@ public final class LiveReplica extends Replica {
 
   // ---- what arrives ----------------------------------------------------------------------------
 
-  /** A newer release gets no log, from which it could repeat writes to a disk of its own. */
   @Override
   public Optional<Rejection> refusalOf(Message first) {
-    if (offReason != null) {
-      return Optional.of(new Rejection(Rejection.Cause.TAKES_NO_BACKUP, offReason));
-    }
-    return super.refusalOf(first)
-        .or(
-            () ->
-                machine.diskUse() == Use.SEPARATE && protocol.isNewerRelease((Message.Join) first)
-                    ? Optional.of(
-                        new Rejection(
-                            Rejection.Cause.CANNOT_UPGRADE,
-                            "each replica has a disk of its own, so the machine cannot move to another"
-                                + " release while it runs"))
-                    : Optional.empty());
+    return offReason == null
+        ? super.refusalOf(first)
+        : Optional.of(new Rejection(Rejection.Cause.TAKES_NO_BACKUP, offReason));
   }
 
   @Override
@@ -669,6 +659,7 @@ public final class LiveReplica extends Replica {
   private boolean sendSnapshot() {
     if (!protocol.sendsSnapshot()) { // perhaps the next backup has said Hello already
       dropSnapshot();
+      disk.onNoUpgrade();
     }
     if (snapshot == null || !snapshot.isReady() || !ports.channelWritable()) {
       return false;
@@ -702,7 +693,9 @@ public final class LiveReplica extends Replica {
     recorder.startDigests(protocol.digests(), machine.count());
     int since = onlyChanges ? snapshotNumber : 0;
     MachineSnapshot taken;
+    List<ByteRange> changedOnDisk = List.of();
     if (protocol.isUpgrading()) {
+      changedOnDisk = disk.onUpgradeSnapshot();
       recorder.recordDigest(machine); // acknowledgements name a snapshot by its place in the log
       taken = machine.snapshotForUpgrade(since);
     } else {
@@ -719,7 +712,8 @@ public final class LiveReplica extends Replica {
             loop.consoleTaken(),
             console.written(),
             address.announcement().orElse(new byte[0]),
-            console.newest(ports.consoleOutput().length)),
+            console.newest(ports.consoleOutput().length),
+            changedOnDisk),
         milestones.now);
   }
 

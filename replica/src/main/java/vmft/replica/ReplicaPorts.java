@@ -1,8 +1,10 @@
 package vmft.replica;
 
+import java.util.List;
 import java.util.OptionalLong;
 import vmft.channel.Heartbeat;
 import vmft.channel.Message;
+import vmft.core.ByteRange;
 import vmft.core.Term;
 import vmft.device.disk.DiskRequest;
 import vmft.protocol.Action.AskArbiter;
@@ -129,6 +131,14 @@ public interface ReplicaPorts {
    * order. An unreachable disk server is waited for.
    */
   void submit(DiskRequest request);
+
+  /**
+   * Makes parts of this replica's separate disk equal to the live replica's again, and then {@link
+   * #submit}s a flush. For a replica that has joined, whose disk has answered all requests.
+   */
+  default void copyDiskAgain(List<ByteRange> ranges, DiskRequest flush) {
+    throw new IllegalStateException("this replica has not copied its disk");
+  }
 
   /**
    * The host's wall clock at a moment of its monotonic clock, in nanoseconds since 1970 UTC. Empty

@@ -2,6 +2,7 @@ package vmft.replica;
 
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import vmft.device.disk.DiskRequest;
 
@@ -19,6 +20,10 @@ final class RequestOrder {
   void add(DiskRequest request) {
     outstanding.put(request, false);
     submitReady();
+  }
+
+  Optional<DiskRequest> find(long number) {
+    return outstanding.keySet().stream().filter(it -> it.number() == number).findFirst();
   }
 
   void onDone(long number) {

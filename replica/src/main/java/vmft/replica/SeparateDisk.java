@@ -3,6 +3,8 @@ package vmft.replica;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import vmft.channel.Message.Snapshot;
+import vmft.core.ByteRange;
 import vmft.device.disk.DiskRequest;
 import vmft.device.disk.DiskRequest.Operation;
 import vmft.log.LogEntry;
@@ -27,6 +29,9 @@ import vmft.replay.ReplayableMachine;
  * <p>A new backup copies the disk while the machine runs. It repeats all requests from the
  * machine's snapshot on, but may find newer data than this replica did. So all data travels in the
  * log until it protects the machine.
+ *
+ * <p>A newer release gets no log. After each further snapshot, it copies again what this disk has
+ * changed since the one before. It repeats the requests that are outstanding in the last one.
  */
 final class SeparateDisk extends LiveDisk {
   /** More than a disk has bad sectors. Beyond that, all its content is in doubt. */
@@ -44,6 +49,9 @@ final class SeparateDisk extends LiveDisk {
   private boolean isProtected = true;
 
   private boolean flushRequested;
+
+  /** Since the last snapshot for a newer release; null if there is no such release. */
+  private ChangedRanges changed;
 
   /** The last two counts at which the guest saw a flush succeed; -1 for never. */
   private long flushedAt = -1;
@@ -110,7 +118,31 @@ final class SeparateDisk extends LiveDisk {
 
   @Override
   void onAnswer(long request) {
+    if (changed != null) {
+      order
+          .find(request)
+          .filter(it -> it.operation().changesDisk() && it.length() > 0)
+          .ifPresent(it -> changed.add(new ByteRange(it.offset(), it.offset() + it.length())));
+    }
     order.onDone(request);
+  }
+
+  @Override
+  List<ByteRange> onUpgradeSnapshot() {
+    flushForCopy();
+    List<ByteRange> ranges = changed == null ? List.of() : changed.toList();
+    changed = new ChangedRanges(Snapshot.MAX_DISK_RANGES);
+    return ranges;
+  }
+
+  @Override
+  void onNoUpgrade() {
+    changed = null;
+  }
+
+  /** A new backup copies the disk only after a flush, which shows that no write is missing. */
+  private void flushForCopy() {
+    ports.submit(new DiskRequest(SNAPSHOT_FLUSH, Operation.FLUSH, 0, 0));
   }
 
   @Override
@@ -125,8 +157,7 @@ final class SeparateDisk extends LiveDisk {
   @Override
   LogEntry forBackup(LogEntry entry) {
     if (entry instanceof Control control && control.command() == Command.CHECKPOINT) {
-      // A new backup copies the disk only after a flush, which shows that no write is missing.
-      ports.submit(new DiskRequest(SNAPSHOT_FLUSH, Operation.FLUSH, 0, 0));
+      flushForCopy();
     }
     if (entry instanceof DiskDone done) {
       machine.diskRequest(done.request()).ifPresent(request -> noteDone(request, done));

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.core.ByteRange;
 import vmft.device.disk.DiskAnswer;
 import vmft.device.disk.DiskRequest;
 import vmft.device.disk.DiskRequest.Operation;
@@ -101,6 +103,29 @@ class CopyingDiskLinkTest {
     assertThat(next()).isEqualTo(-1L);
     ByteBuffer.wrap(live).position(4 << 20).put(written);
     assertThat(Files.readAllBytes(own)).isEqualTo(live);
+  }
+
+  @Test
+  void furtherCopyTakesOnlyTheNamedRanges() throws Exception {
+    connect(this::openLive);
+    liveDiskAnswers.countDown();
+    link.submit(FIRST);
+    assertThat(next()).isEqualTo(-1L);
+    live[(1 << 20) - 1]++;
+    live[1 << 20]++;
+    live[BYTES - 1]++;
+    byte[] expected = live.clone();
+    live[3 << 20]++;
+    Files.write(folder.resolve("live"), live);
+
+    link.copyAgain(
+        List.of(
+            new ByteRange((1 << 20) - 1, (1 << 20) + 1), new ByteRange(BYTES - 1, Long.MAX_VALUE)),
+        FIRST);
+    assertThat(next()).isEqualTo(-1L);
+    link.copyAgain(List.of(new ByteRange(2L * BYTES, 3L * BYTES)), FIRST);
+    assertThat(next()).as("nothing is on the disk").isEqualTo(-1L);
+    assertThat(Files.readAllBytes(own)).isEqualTo(expected);
   }
 
   @Test

@@ -44,7 +44,7 @@ class FollowerProtocolTest {
       new MachineIdentity(new Term("machine", 1), "image", "memory=1", "engine", 0);
 
   private static final Snapshot STATE_AT_POWER_ON =
-      new Snapshot(LogPosition.START, 0, 0, 0, 0, new byte[0], new byte[0]);
+      new Snapshot(LogPosition.START, 0, 0, 0, 0, new byte[0], new byte[0], List.of());
 
   private final Replayer log = new Replayer(LogPosition.START, DigestCheck::strict);
   private final FollowerProtocol backup =

@@ -591,7 +591,7 @@ class JoinTest {
   private boolean perform(Action action) {
     if (action instanceof Action.TakeSnapshot) {
       live.onSnapshotTaken(
-          new Snapshot(live.logEnd(), count, 0, 0, 0, new byte[0], new byte[0]), now);
+          new Snapshot(live.logEnd(), count, 0, 0, 0, new byte[0], new byte[0], List.of()), now);
       return true;
     }
     if (action instanceof Action.Send send) {

@@ -841,7 +841,8 @@ class LiveProtocolTest {
 
   private void pair() {
     deliver(new Welcome());
-    Snapshot atPowerOn = new Snapshot(LogPosition.START, 0, 0, 0, 0, new byte[0], new byte[0]);
+    Snapshot atPowerOn =
+        new Snapshot(LogPosition.START, 0, 0, 0, 0, new byte[0], new byte[0], List.of());
     primary.onSnapshotTaken(atPowerOn, now);
     deliver(new Acknowledgement(LogPosition.START, 0, true));
     turn();

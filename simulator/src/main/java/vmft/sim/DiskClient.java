@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import vmft.core.ByteRange;
 import vmft.device.disk.DiskAnswer;
 import vmft.device.disk.DiskRequest;
 import vmft.nbd.Holder;
@@ -155,6 +156,11 @@ final class DiskClient {
     } else {
       joining.submit(request);
     }
+  }
+
+  void copyAgain(List<ByteRange> ranges, DiskRequest flush) {
+    joining = joining.again(ranges);
+    joining.submit(flush);
   }
 
   void send(DiskRequest request) {

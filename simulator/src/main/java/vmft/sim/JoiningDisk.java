@@ -5,6 +5,7 @@ import static vmft.sim.EventQueue.MILLISECOND;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import vmft.core.ByteRange;
 import vmft.device.disk.DiskRequest;
 import vmft.disk.CopyOrder;
 import vmft.sim.SimStorage.BlockContent;
@@ -39,6 +40,13 @@ final class JoiningDisk {
     this.host = host;
     this.source = source;
     this.client = client;
+  }
+
+  /** A further copy, of these parts only. */
+  JoiningDisk again(List<ByteRange> ranges) {
+    JoiningDisk next = new JoiningDisk(host, source, client);
+    next.order.limitTo(ranges);
+    return next;
   }
 
   void submit(DiskRequest request) {

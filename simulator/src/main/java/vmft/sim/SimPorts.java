@@ -1,7 +1,9 @@
 package vmft.sim;
 
+import java.util.List;
 import vmft.channel.Heartbeat;
 import vmft.channel.Message;
+import vmft.core.ByteRange;
 import vmft.core.Term;
 import vmft.device.disk.DiskRequest;
 import vmft.log.LogEntry.OutputKind;
@@ -107,6 +109,11 @@ class SimPorts implements ReplicaPorts {
           world.checkers.diskRequestSent(role, request);
           host.disk().submit(request);
         });
+  }
+
+  @Override
+  public void copyDiskAgain(List<ByteRange> ranges, DiskRequest flush) {
+    host.act(() -> host.disk().copyAgain(ranges, flush));
   }
 
   @Override

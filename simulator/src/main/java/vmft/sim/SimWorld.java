@@ -239,8 +239,7 @@ final class SimWorld {
       }
     }
     SimMachine machine = machine(host, replacements);
-    boolean upgrades =
-        diskUse != Use.SEPARATE && time.now() % 3 == 0; // no draw: seeds keep their meaning
+    boolean upgrades = time.now() % 3 == 0; // no draw: seeds keep their meaning
     release += upgrades ? 1 : 0;
     FollowerReplica replica = follower(host, machine, replacements);
     host.start(machine, replica);

@@ -14,6 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 import vmft.channel.HostAndPort;
+import vmft.core.ByteRange;
 import vmft.core.Term;
 import vmft.demo.TestCluster;
 import vmft.demo.bank.TransferHistory.Order;
@@ -57,6 +58,9 @@ final class LocalBank implements AutoCloseable {
   private final HostStack network =
       new HostStack(MacAddress.parse("02:00:00:00:00:90"), Ipv4Address.parse("10.0.2.90"));
   private final BankClient client = new BankClient(network, SwitchCapture.GUEST, 1, TIMEOUT);
+
+  /** Replicas that are created from now on pretend to be of a release so many versions later. */
+  int upgrades;
 
   LocalBank() {
     network.plugIn(
@@ -119,7 +123,7 @@ final class LocalBank implements AutoCloseable {
               new MachineIdentity(
                   new Term("bank", term),
                   image.sha256(),
-                  config.canonicalText(),
+                  config.canonicalText().replaceFirst("(?m)(?<=\\d)$", "0".repeat(upgrades)),
                   machine.engineIdentity(),
                   0),
               HostAndPort.parse("localhost:0"),
@@ -202,6 +206,7 @@ final class LocalBank implements AutoCloseable {
     private Predicate<DiskRequest> slow = request -> false;
     private Listener listener;
     private volatile boolean sick;
+    private boolean failsFlushes;
 
     private SlowDisk(DiskLink link) {
       this.link = link;
@@ -231,6 +236,10 @@ final class LocalBank implements AutoCloseable {
       held.clear();
     }
 
+    synchronized void failFlushes() {
+      failsFlushes = true;
+    }
+
     /** From now on it is a volume whose storage fails or hangs. */
     void fallSick() {
       sick = true;
@@ -243,11 +252,18 @@ final class LocalBank implements AutoCloseable {
 
     @Override
     public synchronized void submit(DiskRequest request) {
-      if (slow.test(request)) {
+      if (failsFlushes && request.operation() == DiskRequest.Operation.FLUSH) {
+        listener.onAnswer(DiskAnswer.failed(request.number()));
+      } else if (slow.test(request)) {
         held.add(request);
       } else {
         link.submit(request);
       }
+    }
+
+    @Override
+    public synchronized void copyAgain(List<ByteRange> ranges, DiskRequest flush) {
+      link.copyAgain(ranges, flush);
     }
 
     @Override

@@ -94,6 +94,52 @@ class VolumePairTest {
   }
 
   @Test
+  void newerReleaseTakesTheVolumeOverWhileClientsWrite() throws Exception {
+    Replica first = open(imageA, 1).boot();
+    bank.transfer(20);
+    bank.upgrades++;
+    Replica newer = joining("newer", imageB).startJoining(first);
+    while (!first.running.status().state().isFinal()) {
+      assertThat(newer.running.status().state()).isNotEqualTo(ReplicaState.HALTED);
+      bank.transfer(5);
+    }
+    first.close();
+    bank.transfer(20);
+    assertThat(bank.arbiter.winners.get(new Term("bank", 2))).startsWith("newer ");
+    bank.audit(imageB);
+
+    Replica backup = joining("backup", imageA).join(newer);
+    newer.close();
+    bank.transfer(20);
+    backup.close();
+    bank.audit(imageA);
+  }
+
+  @Test
+  void newerReleaseRepeatsAWriteThatIsOutstanding() throws Exception {
+    Replica first = open(imageA, 1).boot();
+    bank.transfer(1);
+    FutureTask<Void> transfers = transferInBackground(200);
+    first.disk.hold(request -> request.operation() == Operation.WRITE);
+    bank.upgrades++;
+    Replica newer = joining("newer", imageB).join(first);
+    transfers.get();
+    newer.close();
+    bank.audit(imageB);
+  }
+
+  @Test
+  void machineStaysIfTheNewerReleaseCannotFlushItsVolume() throws Exception {
+    Replica first = open(imageA, 1).boot();
+    bank.upgrades++;
+    Replica newer = joining("newer", imageB);
+    newer.disk.failFlushes();
+    assertThat(newer.startJoining(first).running.awaitEnd().reason()).contains("failed a flush");
+    bank.transfer(20);
+    assertThat(bank.arbiter.winners).as("no takeover").hasSize(1);
+  }
+
+  @Test
   void clientsWaitUntilTheBackupHasFlushed() throws Exception {
     Replica first = open(imageA, 1).boot();
     Replica second = joining("second", imageB).join(first);

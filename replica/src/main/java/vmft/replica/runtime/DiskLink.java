@@ -1,5 +1,7 @@
 package vmft.replica.runtime;
 
+import java.util.List;
+import vmft.core.ByteRange;
 import vmft.core.Term;
 import vmft.device.disk.DiskAnswer;
 import vmft.device.disk.DiskRequest;
@@ -27,6 +29,11 @@ public interface DiskLink {
   void open(Term term);
 
   void submit(DiskRequest request);
+
+  /** See {@link vmft.replica.ReplicaPorts#copyDiskAgain}. */
+  default void copyAgain(List<ByteRange> ranges, DiskRequest flush) {
+    throw new IllegalStateException("this disk is no copy");
+  }
 
   /**
    * A backup's separate disk has become current; see {@link

@@ -2,11 +2,13 @@ package vmft.replica.runtime;
 
 import java.security.SecureRandom;
 import java.time.Instant;
+import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import vmft.channel.Heartbeat;
 import vmft.channel.Message;
+import vmft.core.ByteRange;
 import vmft.core.Term;
 import vmft.device.disk.DiskRequest;
 import vmft.log.LogEntry.OutputKind;
@@ -216,6 +218,11 @@ final class HostPorts implements ReplicaPorts, AutoCloseable {
   @Override
   public void submit(DiskRequest request) {
     disk().submit(request);
+  }
+
+  @Override
+  public void copyDiskAgain(List<ByteRange> ranges, DiskRequest flush) {
+    disk().copyAgain(ranges, flush);
   }
 
   private DiskLink disk() {
