@@ -35,4 +35,4 @@ groups:
         expr: vmft_certificate_expiry_timestamp_seconds - time() < 30 * 24 * 3600
         labels: {severity: warning}
         annotations:
-          summary: "The certificate of {{ $labels.instance }} expires within 30 days; renew it, then restart vmft there"
+          summary: "The certificate of {{ $labels.instance }} expires within 30 days; renew it"

@@ -54,6 +54,11 @@ final class Computer implements AutoCloseable {
     commandLine = Computer::thisRelease;
   }
 
+  /** Later commands pretend to be of a release that gives guests other results. */
+  void installLaterRelease() {
+    commandLine = arguments -> JavaCommand.of(List.of("-Dvmft.later=1"), arguments);
+  }
+
   /**
    * Starts a command in the computer's folder.
    *

@@ -7,11 +7,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -39,6 +41,7 @@ class ReleasedFoldersTest {
 
   @TempDir private Path folder;
   private final List<Computer> computers = new ArrayList<>();
+  private final Map<Computer, Computer.Command> services = new HashMap<>();
 
   @BeforeAll
   static void buildRelease() throws Exception {
@@ -89,9 +92,7 @@ class ReleasedFoldersTest {
   /** The guest {@code echo} numbers its lines, which shows whether it has kept its memory. */
   @Test
   void hostsContinueStoppedAndDurableMachines() throws Exception {
-    byte[] content = new byte[8 << 20];
-    new Random(7).nextBytes(content);
-    Path image = Files.write(folder.resolve("content.img"), content);
+    Path image = randomImage();
     createHosts();
     Computer a = computers.get(0);
     Computer c = computers.get(2);
@@ -126,8 +127,77 @@ class ReleasedFoldersTest {
     c.run(2, "remove saved");
     c.run(0, "start saved");
     typeLine(c, "saved", 2);
+    assertVolume(c, "saved", image);
+  }
+
+  @Test
+  @Tag("campaign")
+  void hostsAreUpgradedOneByOneWhileMachinesRun() throws Exception {
+    createHosts();
+    computers.forEach(host -> host.install(RELEASE));
+    startHosts();
+    Computer a = computers.get(0);
+    String up = "up echo --memory 16 --detach --name ";
+    a.run(0, up + "stopped --volume /data:8M");
+    typeLine(a, "stopped", 1);
+    a.run(0, "stop stopped");
+    a.run(0, up + "running --volume /data:8M");
+    a.run(0, up + "durable --durable");
+
+    upgradeOneByOne(Computer::upgrade, List.of("running", "durable"));
+
+    a.run(0, "start stopped");
+    typeLine(a, "stopped", 2);
+  }
+
+  /** Follows the section "Upgrade" of docs/OPERATING.md. The machines keep their memory. */
+  private void upgradeOneByOne(Consumer<Computer> install, List<String> machines) throws Exception {
+    int line = 1;
+    for (String machine : machines) {
+      typeLine(computers.get(0), machine, line);
+    }
+    for (Computer host : computers) {
+      install.accept(host);
+      host.run(0, "host drain");
+      Process service = services.get(host).process();
+      service.destroy();
+      service.waitFor();
+      startHost(host).awaitOutput("\"READY\"");
+      line++;
+      for (String machine : machines) {
+        host.awaitProtected(machine, "PRIMARY");
+        typeLine(host, machine, line);
+      }
+    }
+  }
+
+  @Test
+  @Tag("campaign")
+  void laterReleaseTakesOverADurableMachineWithItsVolume() throws Exception {
+    Path image = randomImage();
+    createHosts();
+    startHosts();
+    Computer a = computers.get(0);
+    a.run(0, "up echo --memory 16 --detach --durable --volume /data:8M --volume-from " + image);
+
+    upgradeOneByOne(Computer::installLaterRelease, List.of("echo"));
+
+    Computer.powerOff(computers);
+    startHosts();
+    a.run(0, "up echo --detach");
+    typeLine(a, "echo", 5);
+    assertVolume(a, "echo", image);
+  }
+
+  private Path randomImage() throws IOException {
+    byte[] content = new byte[8 << 20];
+    new Random(7).nextBytes(content);
+    return Files.write(folder.resolve("content.img"), content);
+  }
+
+  private void assertVolume(Computer host, String machine, Path image) throws Exception {
     Path copy = folder.resolve("copy.img");
-    c.run(0, "disk copy saved", copy.toString());
+    host.run(0, "disk copy " + machine, copy.toString());
     assertThat(Files.mismatch(copy, image)).as("first difference of the volume").isEqualTo(-1);
   }
 
@@ -146,15 +216,19 @@ class ReleasedFoldersTest {
     }
   }
 
-  /** A long silence limit, because a takeover on a busy computer would move the machines. */
   private void startHosts() throws IOException, InterruptedException {
-    List<Computer.Command> services = new ArrayList<>();
     for (Computer host : computers) {
-      services.add(host.start("host --json --silence-limit 5000"));
+      startHost(host);
     }
-    for (Computer.Command service : services) {
+    for (Computer.Command service : services.values()) {
       service.awaitOutput("\"READY\"");
     }
+  }
+
+  /** A long silence limit, because a takeover on a busy computer would move the machines. */
+  private Computer.Command startHost(Computer host) throws IOException {
+    services.put(host, host.start("host --json --silence-limit 5000"));
+    return services.get(host);
   }
 
   private static void typeLine(Computer host, String machine, int expectedNumber)

@@ -184,6 +184,7 @@ class LinuxGuestTest {
     try (UserCommand run = UserCommand.start(folder, "run", "--from", saved)) {
       TestCluster.await("the date is set forward", () -> showsPresentTime(run));
     }
+    Files.delete(guest);
   }
 
   private static boolean showsPresentTime(UserCommand run) {

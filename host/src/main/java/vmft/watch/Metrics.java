@@ -107,7 +107,7 @@ final class Metrics {
             all.metricSnapshot(
                 gauge(
                     "vmft_certificate_expiry_timestamp_seconds",
-                    "When the certificate that this host started with expires, in seconds since 1970.",
+                    "When the certificate that this host uses expires, in seconds since 1970.",
                     Map.of(Labels.EMPTY, (double) end.getEpochSecond()))));
     return text(all.build());
   }

@@ -12,7 +12,9 @@ import vmft.channel.Message.Begin;
 import vmft.channel.Message.HandOver;
 import vmft.channel.Message.Join;
 import vmft.channel.Message.SnapshotPart;
+import vmft.core.ByteRange;
 import vmft.core.Term;
+import vmft.device.disk.DiskRequest;
 import vmft.log.LogEntry.OutputKind;
 import vmft.replay.MachineSnapshot;
 import vmft.replay.Output;
@@ -76,6 +78,21 @@ final class JoinBugs {
               Message early = new Acknowledgement(batch.end(), 0, true);
               BrokenRules.inject(host, () -> host.depositMessage(host.channel(), early, () -> {}));
             }
+          }
+        };
+      }
+    };
+  }
+
+  /** A newer release copies a separate disk only once, although the guest writes on. */
+  static PlantedBug upgradeMissesChangesOfDisk() {
+    return new PlantedBug() {
+      @Override
+      public SimPorts ports(SimHost host, SimRandom random) {
+        return new SimPorts(host, random) {
+          @Override
+          public void copyDiskAgain(List<ByteRange> ranges, DiskRequest flush) {
+            submit(flush);
           }
         };
       }

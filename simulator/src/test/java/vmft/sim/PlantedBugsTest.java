@@ -13,7 +13,8 @@ class PlantedBugsTest {
 
   /** Seeds that show the rarer violations; they are tried first. */
   private static final long[] TELLING_SEEDS = {
-    229, 243, 121, 108, 57, 8, 20, 146, 46, 136, 195, 303, 54, 122, 288, 210, 105, 21, 130, 254, 423
+    229, 243, 121, 108, 57, 8, 20, 146, 46, 136, 195, 303, 54, 122, 288, 210, 105, 21, 130, 254,
+    423, 30
   };
 
   private static final String EARLY_DISK_WRITE =
@@ -152,6 +153,11 @@ class PlantedBugsTest {
   @Test
   void findsNewBackupThatCountsBeforeItHasCopiedTheDisk() {
     assertFinds(SeparateDiskBugs::doesNotAwaitCopyOfDisk, BROKEN_PROMISE);
+  }
+
+  @Test
+  void findsUpgradeThatMissesChangesOfTheDisk() {
+    assertFinds(JoinBugs::upgradeMissesChangesOfDisk, "the disk holds what the log implies");
   }
 
   @Test
