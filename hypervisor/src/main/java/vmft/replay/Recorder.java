@@ -36,8 +36,13 @@ public final class Recorder implements EventSource {
    */
   private static final int MIN_EVENT_BYTES = 64;
 
-  /** How far the real-time clock may be from the host's. Two hosts differ by less. */
-  private static final long WALL_CLOCK_TOLERANCE_NANOS = 20_000_000;
+  /** How far the real-time clock may be behind the host's. */
+  private static final long MAX_LAG_NANOS = 20_000_000;
+
+  /**
+   * It may be further ahead, so that a takeover does not set it back if the hosts differ a little.
+   */
+  private static final long MAX_LEAD_NANOS = 1_000_000_000;
 
   private final InputQueue inputs;
   private final GuestClock clock;
@@ -155,8 +160,8 @@ public final class Recorder implements EventSource {
     if (command != null) {
       return new Control(count, command);
     }
-    if (hostEpoch.isPresent()
-        && Math.abs(hostEpoch.getAsLong() - machine.epochNanos()) > WALL_CLOCK_TOLERANCE_NANOS) {
+    long lag = hostEpoch.isPresent() ? hostEpoch.getAsLong() - machine.epochNanos() : 0;
+    if (lag > MAX_LAG_NANOS || lag < -MAX_LEAD_NANOS) {
       return new LogEntry.WallClockSet(count, hostEpoch.getAsLong());
     }
     if (timerExpired) {

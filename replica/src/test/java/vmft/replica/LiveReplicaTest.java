@@ -135,7 +135,7 @@ class LiveReplicaTest {
     ScriptedMachine machine = new ScriptedMachine().withDisk(Use.SEPARATE).waits(1);
     LiveReplica replica =
         LiveReplica.unprotected(machine, 60 * SECOND, ports, log::add, DigestSchedule.OFF, 0);
-    for (long millis : new long[] {60_010, 60_030, 60_040, 50_000}) {
+    for (long millis : new long[] {60_010, 60_030, 60_040, 59_100, 50_000}) {
       ports.wallClock = millis * 1_000_000;
       replica.turn(100);
     }

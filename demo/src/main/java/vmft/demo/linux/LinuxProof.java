@@ -120,8 +120,10 @@ final class LinuxProof {
    */
   static Optional<Long> lostMicros(List<ClockSample> samples, long faultNanos, long liveNanos) {
     Comparator<ClockSample> byUncertainty = Comparator.comparingLong(ClockSample::uncertaintyNanos);
-    Optional<ClockSample> before =
-        samples.stream().filter(s -> s.answeredNanos() <= faultNanos).min(byUncertainty);
+    List<ClockSample> early =
+        samples.stream().filter(s -> s.answeredNanos() <= faultNanos).toList();
+    // In its first second, the guest still sets its date.
+    Optional<ClockSample> before = early.stream().skip(early.size() / 2).min(byUncertainty);
     Optional<ClockSample> after =
         samples.stream().filter(s -> s.askedNanos() >= liveNanos).min(byUncertainty);
     if (before.isEmpty() || after.isEmpty()) {
