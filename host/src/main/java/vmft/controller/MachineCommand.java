@@ -265,6 +265,8 @@ public final class MachineCommand {
     return loop.run(
             () -> {
               files.move(copy.blueprint(), next.blueprint(), moved);
+              // Until the claim names these files, no other start may take them for older ones.
+              files.setRecordedTerm(next.blueprint(), Long.MAX_VALUE);
               Disposal.deleteIfEmpty(files, copy.blueprint());
             })
         .then(done -> cluster.store(next.blueprint()))

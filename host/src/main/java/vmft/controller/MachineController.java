@@ -243,7 +243,7 @@ public final class MachineController {
     if (!invited && !wait.isPending()) {
       return Promise.of(IDLE);
     }
-    String why = Advice.of(wait.reason(), seen.machine());
+    String why = Advice.of(wait, seen.machine(), local);
     if (wait.reason() == Reason.OFF && seen.machine().holder().phase() == Phase.OFF) {
       context.log().accept(why);
       return Promise.of(IDLE);

@@ -4,8 +4,11 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
 import vmft.core.VmftException;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Copies;
@@ -95,6 +98,15 @@ public interface MachineFiles {
 
   void markComplete(Blueprint blueprint, Copy copy) throws IOException;
 
+  /**
+   * The id of the store or saved memory that fits a volume; "" if none does. The result is empty
+   * for a volume of an older release.
+   */
+  Optional<String> memoryOf(Blueprint blueprint, String copy) throws IOException;
+
+  /** Durable. After a failure, the volume names no memory if its disk allows even that. */
+  void setMemoryOf(Blueprint blueprint, String copy, String memory) throws IOException;
+
   /** Turns the memory that a replica has written into an {@link Item#SAVED}, durably. */
   void commitSave(Blueprint blueprint, String replica) throws IOException;
 
@@ -121,6 +133,11 @@ public interface MachineFiles {
         || (rests && copies.report(own.get()).isPresent())) {
       return local;
     }
+    // A store without its volume must not keep the other host from recovering.
+    if (seen.blueprint().storage() == Blueprint.Storage.COPIES
+        && local.currentCopy(seen.machine()).isEmpty()) {
+      return local.with(Progress.NONE);
+    }
     Item item = copies.areStores() ? Item.STORE : Item.COPY;
     return local.with(progress(seen.blueprint(), item, own.get().id()));
   }
@@ -135,19 +152,31 @@ public interface MachineFiles {
   default List<KeptCopy> keptCopies() throws IOException {
     List<KeptCopy> kept = new ArrayList<>();
     for (Blueprint life : lives()) {
-      Optional<String> disk = list(life, Item.COPY).stream().findFirst();
-      boolean torn = disk.isPresent() && isIncomplete(life, new Copy(host(), disk.get()));
+      Optional<String> disk = furthestVolume(life);
+      Optional<String> memory = disk.isPresent() ? memoryOf(life, disk.get()) : Optional.empty();
+      Predicate<String> fits = id -> memory.map(id::equals).orElse(true);
       KeptCopy copy =
           new KeptCopy(
               life,
-              disk.filter(it -> !torn),
-              list(life, Item.STORE).stream().findFirst(),
-              list(life, Item.SAVED).stream().findFirst());
-      if (torn || !copy.isEmpty()) {
+              disk,
+              list(life, Item.STORE).stream().filter(fits).findFirst(),
+              list(life, Item.SAVED).stream().filter(fits).findFirst());
+      if (!copy.isEmpty() || !list(life, Item.COPY).isEmpty()) {
         kept.add(copy);
       }
     }
     return kept;
+  }
+
+  /** The newest of the complete volumes may be the blank one of a boot that has not come about. */
+  private Optional<String> furthestVolume(Blueprint life) throws IOException {
+    NavigableMap<Progress, String> complete = new TreeMap<>();
+    for (String id : list(life, Item.COPY)) {
+      if (!isIncomplete(life, new Copy(host(), id))) {
+        complete.putIfAbsent(progress(life, Item.COPY, id), id);
+      }
+    }
+    return Optional.ofNullable(complete.lastEntry()).map(Map.Entry::getValue);
   }
 
   /**

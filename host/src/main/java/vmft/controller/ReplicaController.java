@@ -54,11 +54,17 @@ final class ReplicaController {
   /** Each attempt pauses the guest. */
   private static final Duration SAVE_RETRY = Duration.ofSeconds(5);
 
+  /**
+   * Stands for the copy of a machine without one, whose saved memory an arbiter may forget, too.
+   */
+  private static final String ONLY_MEMORY = "memory";
+
   private final Context context;
   private final EventLoop loop;
   private final ClusterClient cluster;
   private final MachineFiles files;
   private final Disposal disposal;
+  private final VolumeLabel label;
   private final String name;
   private final Blueprint blueprint;
   private final Holder self;
@@ -100,6 +106,7 @@ final class ReplicaController {
       Context context,
       MachineFiles files,
       Disposal disposal,
+      VolumeLabel label,
       Observation seen,
       Holder self,
       LocalReplica replica,
@@ -109,6 +116,7 @@ final class ReplicaController {
     this.cluster = context.cluster();
     this.files = files;
     this.disposal = disposal;
+    this.label = label;
     this.name = seen.machine().name();
     this.blueprint = seen.blueprint();
     this.self = self;
@@ -117,7 +125,7 @@ final class ReplicaController {
     this.store =
         Optional.of(new Copy(self.host(), self.store()))
             .filter(it -> blueprint.isDurable())
-            .map(it -> new StoreController(context, files, seen, it, replica));
+            .map(it -> new StoreController(context, files, label, seen, it, replica));
     this.shuttingDown = shuttingDown;
     this.notes = context.notes();
     this.fleet = seen.fleet();
@@ -137,6 +145,7 @@ final class ReplicaController {
     if (!recording.isPending()) {
       recording = keepRecords(status);
     }
+    label.retry();
     store.ifPresent(StoreController::tick);
     if (!acting.isPending() && !endedReplica && !replica.isSaved()) {
       acting = carryOut(duty(status.state()));
@@ -224,7 +233,10 @@ final class ReplicaController {
         .then(
             machine -> {
               Copies copies = machine.copies();
-              Optional<Copy> own = copies.on(files.host());
+              Optional<Copy> own =
+                  copy.isEmpty() && store.isEmpty()
+                      ? Optional.of(new Copy(files.host(), ONLY_MEMORY))
+                      : copies.on(files.host());
               boolean counts =
                   own.isPresent()
                       && machine.term() == term
@@ -289,6 +301,8 @@ final class ReplicaController {
               fleet = latest;
               return loop.run(() -> replica.useGateways(latest));
             })
+        // No host recovers a machine without a description, so the lapse comes first.
+        .then(done -> when(store.isPresent(), () -> store.get().remind(fleet.machine(name))))
         .then(done -> when(true, this::keepDescription));
   }
 

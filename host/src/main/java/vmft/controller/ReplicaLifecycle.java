@@ -81,6 +81,9 @@ public final class ReplicaLifecycle {
   /** Null until the folder is ready for the replica. */
   private Disposal disposal;
 
+  /** Null until the replica is loaded. */
+  private VolumeLabel label;
+
   /** Null until the replica runs. */
   private ReplicaController controller;
 
@@ -179,6 +182,7 @@ public final class ReplicaLifecycle {
       copy = ((Recover) step).copy();
       recover(loader);
     }
+    label = new VolumeLabel(context.loop(), files, blueprint, copy);
   }
 
   private void recover(Loader loader) throws IOException {
@@ -222,6 +226,7 @@ public final class ReplicaLifecycle {
         step);
     Reliance reliance = step instanceof Start start ? start.reliance() : Reliance.DESCRIPTION;
     Write claim = cluster.records().claim(seen.machine(), claimant, reliance);
+    String memory = store.filter(it -> storeFault.isEmpty()).map(Copy::id).orElse("");
     // A fork that loses has been recorded by an earlier attempt.
     Promise<Boolean> forked = Promise.of(true);
     for (Fork fork : seen.machine().copies().forks(files.host())) {
@@ -239,7 +244,8 @@ public final class ReplicaLifecycle {
                 recorded
                     ? Promise.repeat(() -> verdictOn(claim))
                     : Promise.failed(
-                        new IOException("the arbiter has not recorded that the store has failed")));
+                        new IOException("the arbiter has not recorded that the store has failed")))
+        .then(won -> won ? label.set(memory).map(done -> true) : Promise.of(false));
   }
 
   /** Empty while the claim may still win. */
@@ -253,7 +259,8 @@ public final class ReplicaLifecycle {
   public void onStarted(LocalReplica replica) {
     Invariants.check(controller == null, "a replica starts once: id=%s", id);
     controller =
-        new ReplicaController(context, files, disposal, seen, holder(), replica, shuttingDown);
+        new ReplicaController(
+            context, files, disposal, label, seen, holder(), replica, shuttingDown);
     controller.tick();
   }
 
@@ -267,7 +274,7 @@ public final class ReplicaLifecycle {
   // ---- ending ----------------------------------------------------------------------------------
 
   private Promise<Void> stopController() {
-    return controller == null ? Promise.done() : controller.stop();
+    return controller == null ? Promise.done() : controller.stop().then(done -> label.written());
   }
 
   /** The disk is closed by now, so it is durable. */
@@ -275,7 +282,9 @@ public final class ReplicaLifecycle {
     if (controller.hasSaved()) {
       return (controller.savesInStore()
               ? Promise.done()
-              : context.loop().run(() -> files.commitSave(blueprint, id)))
+              : label
+                  .set(id)
+                  .then(done -> context.loop().run(() -> files.commitSave(blueprint, id))))
           .then(
               done -> {
                 context.note("SAVED: %s continues on this host with its next start.", name());

@@ -2,6 +2,7 @@ package vmft.controller;
 
 import java.time.Duration;
 import java.util.function.Function;
+import vmft.control.Registry;
 import vmft.fleet.Copy;
 import vmft.fleet.MachineRecord;
 import vmft.fleet.StoreRecord;
@@ -15,25 +16,36 @@ final class StoreController {
   /** A record that an earlier process has sent for the same store may arrive late. */
   private static final Duration CHECK = Duration.ofMinutes(1);
 
+  /** A disk that takes longer hangs, and then the volume does not change either. */
+  private static final Duration LABEL = Duration.ofSeconds(1);
+
   private final Context context;
   private final ClusterClient cluster;
   private final String name;
   private final Copy store;
   private final String location;
   private final LocalReplica replica;
+  private final VolumeLabel label;
   private Promise<Void> recording = Promise.done();
   private boolean recordedAsKept;
+  private boolean labelled;
   private long checkedAt;
   private boolean stopped;
 
   StoreController(
-      Context context, MachineFiles files, Observation seen, Copy store, LocalReplica replica) {
+      Context context,
+      MachineFiles files,
+      VolumeLabel label,
+      Observation seen,
+      Copy store,
+      LocalReplica replica) {
     this.context = context;
     this.cluster = context.cluster();
     this.name = seen.machine().name();
     this.store = store;
     this.location = files.location(seen.blueprint(), MachineFiles.Item.STORE, store.id());
     this.replica = replica;
+    this.label = label;
     this.recordedAsKept = seen.machine().faultOf(store).isEmpty();
     this.checkedAt = context.loop().now();
   }
@@ -49,14 +61,26 @@ final class StoreController {
       return;
     }
     Durability.Report report = replica.storeReport();
+    if (report.stage() == Stage.KEPT && !labelled) {
+      labelled = true;
+      var unused = label.set(store.id());
+    }
     if (report.stage() == Stage.FAILED) {
       recordedAsKept = false;
-      recording = withRecord(machine -> lapse(machine, report.fault()));
+      recording = unlabel().then(done -> withRecord(machine -> lapse(machine, report.fault())));
     } else if (report.stage() == Stage.KEPT
         && (!recordedAsKept || context.loop().since(checkedAt).compareTo(CHECK) >= 0)) {
       checkedAt = context.loop().now();
       recording = withRecord(this::keep);
     }
+  }
+
+  /** The volume is about to change without the store. */
+  private Promise<Void> unlabel() {
+    labelled = false;
+    Promise<Void> over = context.loop().delay(LABEL);
+    label.set("").listen(over::complete, over::fail);
+    return over;
   }
 
   void stop() {
@@ -103,5 +127,18 @@ final class StoreController {
     return cluster
         .attempt(cluster.records().store(machine, next), ReplicaController.ANSWER)
         .map(verdict -> verdict == Verdict.WON);
+  }
+
+  /**
+   * Repeats the record of a lapse to an arbiter that has lost its data. Fails unless it is there.
+   */
+  Promise<Void> remind(MachineRecord machine) {
+    String fault = replica.storeReport().fault();
+    if (fault == null || machine.faultOf(store).isPresent()) {
+      return Promise.done();
+    }
+    recordedAsKept = false;
+    return write(cluster, name, machine.nextRecord(store, State.LAPSED, fault))
+        .then(won -> won ? Promise.done() : Promise.failed(Registry.noMajority()));
   }
 }

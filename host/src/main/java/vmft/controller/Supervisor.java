@@ -243,7 +243,7 @@ public final class Supervisor {
       if (step instanceof NextStep.Wait wait && wait.lacksFiles(seen.machine(), local)) {
         faults.onceItLasts(
             "WARNING: this host should start %s, but its files are missing in %s: %s"
-                .formatted(name, files.location(), Advice.of(wait.reason(), seen.machine())));
+                .formatted(name, files.location(), Advice.of(wait, seen.machine(), local)));
         return Promise.done();
       }
       return loop.<Optional<? extends MachineFiles.Lock>>call(

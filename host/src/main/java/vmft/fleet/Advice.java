@@ -37,18 +37,36 @@ public final class Advice {
       case OLDER_COPY -> olderCopy(machine);
       case NO_GUEST ->
           ("this host lacks the guest of %s, and waits for one that has it. If that lasts, type"
-                  + " ./vmft recover %1$s on such a host, which sets the copy here aside")
-              .formatted(name);
+                  + " ./vmft recover %1$s on such a host, which sets the copy here aside. %2$s")
+              .formatted(name, withoutGuest(name));
     };
+  }
+
+  /** The same, with what else may help if the arbiter counts on files that this host lacks. */
+  public static String of(NextStep.Wait wait, MachineRecord machine, Inventory here) {
+    String advice = of(wait.reason(), machine);
+    return wait.lacksFiles(machine, here)
+        ? "if a disk of this host is not mounted, mount it. If ./vmft recover %s was cut short, repeat it. Otherwise, %s"
+            .formatted(machine.name(), advice)
+        : advice;
   }
 
   static String off(MachineRecord machine) {
     String name = machine.name();
+    if (machine.isHalfRecovered()) {
+      return "the arbiter does not know which host has %s. Type this on the host that ran it last, or where the command was cut short: ./vmft recover %1$s"
+          .formatted(name);
+    }
     if (machine.described().filter(it -> it.blueprint().hasServices()).isPresent()) {
       return "%s has powered off, as it does during ./vmft stop and during an up that changes it. Repeat that command, or boot it as it was: ./vmft start %1$s"
           .formatted(name);
     }
     return "%s was switched off by its guest. To start it again: ./vmft up %1$s --new"
+        .formatted(name);
+  }
+
+  static String withoutGuest(String name) {
+    return "If no host can start it for lack of its guest, boot it from the guest's files: ./vmft up %s --new --discard-memory"
         .formatted(name);
   }
 
@@ -106,6 +124,18 @@ public final class Advice {
         .formatted(machine.name(), machine.holder().host());
   }
 
+  /** The command that boots a machine without its current copies. */
+  private static String giveUp(MachineRecord machine) {
+    boolean hasMemory = machine.copies().areStores() || machine.phase() == Holder.Phase.SAVED;
+    return "./vmft up %s --new%s%s"
+        .formatted(
+            machine.name(),
+            hasMemory ? " --discard-memory" : "",
+            machine.currentCopies().isEmpty()
+                ? ""
+                : " --discard-disk " + machine.hostsOfCopies(","));
+  }
+
   static String noCurrentCopy(MachineRecord machine) {
     if (machine.currentCopies().isEmpty()) {
       return ("no host is known to have the newest disk of %s. On the host whose disk is to count:"
@@ -118,8 +148,8 @@ public final class Advice {
             : "type on %s, which has the newest of the others"
                 .formatted(machine.olderCopies().get(0).copy().host());
     return ("the newest disk of %s is on %s, so it starts there. If that disk is lost for good, %s:"
-            + " ./vmft up %1$s --new --discard-disk %s")
-        .formatted(machine.name(), machine.hostsOfCopies(" or "), rest, machine.hostsOfCopies(","));
+            + " %s")
+        .formatted(machine.name(), machine.hostsOfCopies(" or "), rest, giveUp(machine));
   }
 
   /**
@@ -144,8 +174,8 @@ public final class Advice {
     if (furthest.isEmpty() || machine.copies().needOperator()) {
       return ("the files of %s on %s are missing or older than they were, as after a restore. Bring"
               + " the newer ones back. To continue from the older ones instead, type on their host:"
-              + " ./vmft recover %1$s")
-          .formatted(machine.name(), hosts(machine.copies().current(), " and "));
+              + " ./vmft recover %1$s. If no host has any: %3$s")
+          .formatted(machine.name(), hosts(machine.copies().current(), " and "), giveUp(machine));
     }
     return ("the copy of %s on %s has come furthest, so it starts there. If that host is lost for"
             + " good, type on the host of the other copy: ./vmft recover %1$s")

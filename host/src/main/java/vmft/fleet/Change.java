@@ -56,6 +56,9 @@ public sealed interface Change {
       blueprint =
           blueprint.with(Setting.SWITCH, null); // every host publishes the ports from now on
     }
+    if (machine.isHalfRecovered()) {
+      return new Refuse(Advice.off(machine));
+    }
     Description next = now.changed(Wanted.RUNNING, now.detached(), blueprint);
     if (machine.phase() == Phase.OFF) {
       return new Boot(next, machine.currentCopies(), Seed.NONE, Reliance.DESCRIPTION);

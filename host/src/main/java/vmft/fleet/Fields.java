@@ -1,7 +1,6 @@
 package vmft.fleet;
 
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -9,7 +8,7 @@ import vmft.channel.HostAndPort;
 
 /** A record's text at the arbiter: a word, then {@code ;name=value} for each field. */
 record Fields(String word, Map<String, String> values) {
-  private static final Pattern CONTROL = Pattern.compile("\\p{Cntrl}");
+
   private static final Pattern NUMBER = Pattern.compile("\\d{1,18}");
 
   static Fields of(String word) {
@@ -18,11 +17,17 @@ record Fields(String word, Map<String, String> values) {
 
   /** Takes any text, because any host can write it. */
   static Fields parse(String text) {
-    List<String> parts = List.of(CONTROL.matcher(text).replaceAll("?").split(";", -1));
-    Fields fields = of(parts.get(0));
-    for (String part : parts.subList(1, parts.size())) {
-      String[] pair = part.split("=", 2);
-      fields.put(pair[0], pair.length == 2 ? pair[1] : "");
+    char[] printable = text.toCharArray();
+    for (int i = 0; i < printable.length; i++) {
+      printable[i] = printable[i] < ' ' || printable[i] == 0x7f ? '?' : printable[i];
+    }
+    String[] parts = new String(printable).split(";", -1);
+    Fields fields = of(parts[0]);
+    for (int i = 1; i < parts.length; i++) {
+      int end = parts[i].indexOf('=');
+      if (end >= 0) {
+        fields.put(parts[i].substring(0, end), parts[i].substring(end + 1));
+      }
     }
     return fields;
   }

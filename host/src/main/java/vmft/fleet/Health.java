@@ -187,10 +187,17 @@ public record Health(Level level, List<Gap> gaps) {
       return new Gap(Kind.REPLICA, able.isEmpty() ? lost : Advice.waitsFor(able, machine));
     }
     if (machine.phase() == Phase.NEW) {
-      return new Gap(Kind.REPLICA, "it waits for a host to boot it");
+      return new Gap(
+          Kind.REPLICA, "it waits for a host to boot it. " + Advice.withoutGuest(machine.name()));
     }
     if (waits && storage.equals(Optional.of(Storage.MEMORY))) {
       return new Gap(Kind.REPLICA, Advice.lost(machine));
+    }
+    if (waits && storage.isPresent()) {
+      return new Gap(
+          Kind.REPLICA,
+          "it ran on %s, and boots on a host that has run it. %s"
+              .formatted(machine.holder().host(), Advice.withoutGuest(machine.name())));
     }
     String next =
         copies

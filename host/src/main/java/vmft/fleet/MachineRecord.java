@@ -76,6 +76,11 @@ public record MachineRecord(
         : holder.phase();
   }
 
+  /** Whether a new arbiter has the machine's description, but does not know yet where it is. */
+  boolean isHalfRecovered() {
+    return term == 0 && described().isPresent();
+  }
+
   /** Whether the holder or its backup is on a host, if they are alive. */
   boolean hasReplicaOn(String host) {
     return phase() == Holder.Phase.RUNNING

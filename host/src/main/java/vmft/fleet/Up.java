@@ -131,6 +131,9 @@ public record Up(
     if (running && !machine.isLost(Duration.ZERO)) {
       return new Wait(Advice.noAnswer(machine));
     }
+    if (machine.isHalfRecovered()) {
+      return new Refuse(Advice.off(machine));
+    }
     return boot(now.blueprint(), wish.detach() || now.detached());
   }
 

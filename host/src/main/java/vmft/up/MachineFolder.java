@@ -19,6 +19,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import vmft.controller.MachineFiles;
+import vmft.controller.MachineFiles.Item;
 import vmft.core.DurableFile;
 import vmft.core.Folders;
 import vmft.core.UserFolders;
@@ -49,6 +50,7 @@ import vmft.tls.Hosts;
  * LIFE/guest/SHA256       the guest's files
  * LIFE/copy-ID/disk.img   the volume; for a separate disk, the file "server" has its address
  * LIFE/copy-ID/progress   how far the volume has come
+ * LIFE/copy-ID/memory     the id of the store or saved memory that fits the volume
  * LIFE/copy-ID/incomplete while a new backup overwrites the copy
  * LIFE/store-ID/          the store of a durable machine
  * LIFE/saved-REPLICA.vm   the memory of a stopped machine
@@ -62,6 +64,7 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
   private static final String SNAPSHOT = ".vm";
   private static final String SERVER = "server";
   private static final String INCOMPLETE = "incomplete";
+  private static final String MEMORY = "memory";
   private static final String BLUEPRINT = "blueprint.json";
   private static final String ERROR = "vmft: ";
   private static final long MAX_LOG_BYTES = 1 << 20;
@@ -288,6 +291,7 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
   Copy newCopy(Blueprint blueprint) throws IOException {
     Copy copy = new Copy(host, newId());
     DurableFile.createFolders(copy(blueprint, copy.id()), DurableFile.PRIVATE_FOLDER);
+    setMemoryOf(blueprint, copy.id(), "");
     return copy;
   }
 
@@ -299,6 +303,7 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
     DurableFile.createFolders(copy(blueprint, id), DurableFile.PRIVATE_FOLDER);
     DurableFile.replace(copy(blueprint, id).resolve(INCOMPLETE), new byte[0]);
     Files.deleteIfExists(progress(blueprint, id));
+    setMemoryOf(blueprint, id, "");
   }
 
   @Override
@@ -309,6 +314,30 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
   @Override
   public void markComplete(Blueprint blueprint, Copy copy) throws IOException {
     Files.deleteIfExists(copy(blueprint, copy.id()).resolve(INCOMPLETE));
+  }
+
+  @Override
+  public Optional<String> memoryOf(Blueprint blueprint, String copy) throws IOException {
+    try {
+      return Optional.of(
+          new String(Files.readAllBytes(copy(blueprint, copy).resolve(MEMORY)), UTF_8));
+    } catch (NoSuchFileException e) {
+      return Optional.empty();
+    }
+  }
+
+  @Override
+  public void setMemoryOf(Blueprint blueprint, String copy, String memory) throws IOException {
+    if (memoryOf(blueprint, copy).equals(Optional.of(memory))) {
+      return;
+    }
+    Path file = copy(blueprint, copy).resolve(MEMORY);
+    try {
+      DurableFile.replace(file, memory.getBytes(UTF_8));
+    } catch (IOException e) {
+      DurableFile.resize(file, 0); // needs no room
+      throw e;
+    }
   }
 
   // ---- saved memory ----------------------------------------------------------------------------

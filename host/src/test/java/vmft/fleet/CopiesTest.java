@@ -66,7 +66,9 @@ class CopiesTest {
     hosts.passes(600);
 
     assertThat(step("a", 10)).isEqualTo(new Wait(Reason.OLDER_COPY));
-    assertThat(status()).contains("older than they were").endsWith("./vmft recover bank");
+    assertThat(status())
+        .containsSubsequence("older than they were", "./vmft recover bank", "If no host has any")
+        .endsWith("./vmft up bank --new --discard-disk a");
 
     reports("a", 500); // the newer files are back
     assertThat(step("a", 500)).isInstanceOf(NextStep.Start.class);

@@ -105,4 +105,26 @@ class SetAsideFilesTest {
     assertThat(folder.progress(BANK, Item.COPY, "next")).isEqualTo(Progress.NONE);
     assertThat(folder.keptCopies().get(0).disk()).isEmpty();
   }
+
+  @Test
+  void recoverIsOfferedOnlyTheStoreThatTheVolumeNames() throws IOException {
+    Files.createDirectories(folder.store(BANK, "lapsed").path());
+    assertThat(folder.keptCopies().get(0).store()).isEmpty();
+
+    Files.createDirectories(folder.store(BANK, "kept").path());
+    folder.setMemoryOf(BANK, copy, "kept");
+    Files.writeString(folder.volume(BANK, folder.newCopy(BANK).id()), "blank");
+
+    assertThat(folder.keptCopies())
+        .containsExactly(
+            new KeptCopy(BANK, Optional.of(copy), Optional.of("kept"), Optional.empty()));
+  }
+
+  @Test
+  void volumeOfAnOlderReleaseGoesWithTheNewestStore() throws IOException {
+    Files.delete(folder.volume(BANK, copy).resolveSibling("memory"));
+    Files.createDirectories(folder.store(BANK, "old").path());
+
+    assertThat(folder.keptCopies().get(0).store()).contains("old");
+  }
 }

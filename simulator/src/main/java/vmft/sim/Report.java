@@ -60,7 +60,11 @@ public record Report(
     /** Stores that were given up, because their disk was full or slow. */
     LAPSES,
     /** Stores that a recovery refused. */
-    DAMAGE_FOUND;
+    DAMAGE_FOUND,
+    /** Arbiters that began anew after the loss of the majority. */
+    FOUNDINGS,
+    /** Commands that an operator typed because vmft advised them. */
+    ADVICE;
 
     @Override
     public String toString() {

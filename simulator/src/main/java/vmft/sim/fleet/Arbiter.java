@@ -6,8 +6,11 @@ import static vmft.sim.EventQueue.SECOND;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import vmft.control.Registry;
 import vmft.controller.Promise;
@@ -40,8 +43,10 @@ final class Arbiter {
           MachineRecord.LOST.plus(NextStep.TURN),
           MachineRecord.LOST.multipliedBy(4));
 
+  private static final String HOSTS = "~";
+
   final Records records;
-  final TermTable table = new TermTable(this::clock);
+  TermTable table = new TermTable(this::clock);
 
   /** Of every hundred answers. */
   int lostAnswers;
@@ -64,12 +69,57 @@ final class Arbiter {
   private Fleet decoded;
 
   private long decodedAt;
-  private long decodedSilences;
+
+  /** By machine, and by {@link #HOSTS}. */
+  private final Map<String, Part> parts = new TreeMap<>();
+
+  /** The records of one machine, or those of all hosts. */
+  private static final class Part {
+    /** The keys whose silence matters. */
+    final Set<MachineId> renewed = new LinkedHashSet<>();
+
+    /** Null after a change. */
+    Fleet decoded;
+
+    long silences;
+  }
 
   Arbiter(World world) {
     this.world = world;
-    world.nodes.forEach(node -> members.add(new Hosts.Host(node.name, node.name)));
+    world.nodes.forEach(this::add);
     this.records = new Records(Hosts.create(members.get(0).name(), members));
+  }
+
+  /** The same data, for the hosts of another world. */
+  Arbiter(World world, Arbiter old) {
+    this.world = world;
+    this.records = old.records;
+    members.addAll(old.members);
+    blueprints.putAll(old.blueprints);
+    terms.putAll(old.terms);
+    onMembersChanged();
+    for (Winner winner : old.winners()) {
+      Term term = winner.claim().term();
+      var unused = apply(term, winner.claim().claimant());
+      onChanged(term.machine(), MachineId.displayName(term.machine().name()));
+    }
+  }
+
+  /** The remaining hosts begin without data, and with only each other as members. */
+  void foundAnew() {
+    table = new TermTable(this::clock);
+    terms.clear();
+    parts.clear();
+    heardAt.clear();
+    members.clear();
+    world.nodes.forEach(this::add);
+    leader = null;
+    world.foundedAt = world.now();
+  }
+
+  void add(Node node) {
+    members.add(new Hosts.Host(node.name, node.name));
+    onMembersChanged();
   }
 
   private long clock() {
@@ -78,7 +128,7 @@ final class Arbiter {
 
   void remove(Node node) {
     members.removeIf(member -> member.name().equals(node.name));
-    decoded = null;
+    onMembersChanged();
   }
 
   // ---- the majority ----------------------------------------------------------------------------
@@ -96,7 +146,7 @@ final class Arbiter {
     for (Node voter : world.nodes) {
       votes += voter.votes() && voter.reaches(node) ? 1 : 0;
     }
-    return node.votes() && votes > world.nodes.size() / 2;
+    return node.votes() && votes > members.size() / 2;
   }
 
   private void elect() {
@@ -153,21 +203,47 @@ final class Arbiter {
     if (decoded != null && world.now() - decodedAt < SECOND) {
       return decoded;
     }
-    List<Winner> winners = winners();
+    decodedAt = world.now();
+    parts.forEach(this::refresh);
+    if (decoded == null) {
+      Map<String, MachineRecord> machines = new TreeMap<>();
+      parts.values().forEach(it -> machines.putAll(it.decoded.machines()));
+      decoded = new Fleet(parts.get(HOSTS).decoded.hosts(), machines);
+    }
+    return decoded;
+  }
+
+  private void refresh(String name, Part part) {
     long silences = 0;
-    for (Winner winner : winners) {
-      String key = winner.claim().term().machine().name();
-      int matter = key.startsWith("~") ? 1 : key.contains("+want") ? 0 : SILENCES.size();
-      for (Duration limit : SILENCES.subList(0, matter)) {
-        silences = 31 * silences + (winner.silence().compareTo(limit) >= 0 ? 1 : 0);
+    for (MachineId key : part.renewed) {
+      long silence = clock() - heardAt.get(key);
+      for (Duration limit : SILENCES) {
+        silences = 31 * silences + (silence >= limit.toNanos() ? 1 : 0);
       }
     }
-    if (decoded == null || silences != decodedSilences) {
-      decoded = records.fleet(winners, members, blueprints);
+    if (part.decoded == null || silences != part.silences) {
+      Records.Range keys = name.equals(HOSTS) ? Records.HOSTS : Records.of(name);
+      part.decoded = records.fleet(table.winners(keys.from(), keys.end()), members, blueprints);
+      part.silences = silences;
+      decoded = null;
     }
-    decodedAt = world.now();
-    decodedSilences = silences;
-    return decoded;
+  }
+
+  private void onChanged(MachineId id, String key) {
+    int plus = key.indexOf('+');
+    String name = key.startsWith(HOSTS) ? HOSTS : plus < 0 ? key : key.substring(0, plus);
+    Part part = parts.computeIfAbsent(name, it -> new Part());
+    if (plus < 0 || key.endsWith("+backup")) {
+      part.renewed.add(id);
+    }
+    part.decoded = null;
+    decoded = null;
+  }
+
+  private void onMembersChanged() {
+    parts.putIfAbsent(HOSTS, new Part());
+    parts.values().forEach(it -> it.decoded = null);
+    decoded = null;
   }
 
   // ---- writes ----------------------------------------------------------------------------------
@@ -202,11 +278,16 @@ final class Arbiter {
       return;
     }
     claims++;
+    TermTable asked = table;
     boolean admitted = table.admits(write.term(), write.conditions());
     appliedAt = Math.max(appliedAt, world.now() + world.random.between(1, 20) * MILLISECOND);
     world.queue.at(
         appliedAt,
         () -> {
+          if (asked != table) {
+            writer.after(retryPause(), retry);
+            return;
+          }
           Verdict verdict = admitted ? commit(write, key -> onWon(writer, key)) : Verdict.LOST;
           if (world.random.chance(lostAnswers)) {
             writer.after(retryPause(), retry);
@@ -221,8 +302,7 @@ final class Arbiter {
     if (truth != null && key.equals(truth.name)) {
       truth.onTerm(writer, fleet().machine(key).holder());
     } else if (truth != null) {
-      truth.onDescribed(
-          (CommandProcess) writer, fleet().machine(truth.name).description().orElseThrow());
+      truth.onDescribed(writer, fleet().machine(truth.name).description().orElseThrow());
     }
   }
 
@@ -236,8 +316,8 @@ final class Arbiter {
     Verdict verdict = apply(term, write.text());
     if (verdict == Verdict.WON && terms.getOrDefault(term.machine(), 0L) < term.number()) {
       terms.put(term.machine(), term.number());
-      decoded = null;
       String key = MachineId.displayName(term.machine().name());
+      onChanged(term.machine(), key);
       world.tell("arbiter", key, term.number(), write.text());
       effect.accept(key);
     }

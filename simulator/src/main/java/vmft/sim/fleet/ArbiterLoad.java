@@ -120,18 +120,18 @@ public record ArbiterLoad(int machines, int hosts, long entries, long claims, lo
     ReplicaProcess process = new ReplicaProcess(world, node, seen.machine().name(), false);
     world.running = process;
     process.folder.owner = process;
-    Optional<Copy> copy = Optional.of(process.folder.addCopy(seen.blueprint(), new Disk()));
-    NextStep start = new NextStep.Start(copy, false, Reliance.NOTHING);
-    ModelReplica replica =
-        new ModelReplica(
-            process,
-            new ReplicaLifecycle(process.context, process.folder, seen, start, () -> false));
     try {
+      Optional<Copy> copy = Optional.of(process.folder.addCopy(seen.blueprint(), new Disk()));
+      NextStep start = new NextStep.Start(copy, false, Reliance.NOTHING);
+      ModelReplica replica =
+          new ModelReplica(
+              process,
+              new ReplicaLifecycle(process.context, process.folder, seen, start, () -> false));
       replica.load();
+      return replica;
     } catch (IOException e) {
       throw new IllegalStateException(e);
     }
-    return replica;
   }
 
   /** The arbiter answers with full pages, which reach beyond the end of the range. */

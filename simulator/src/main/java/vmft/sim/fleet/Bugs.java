@@ -21,6 +21,11 @@ interface Bugs extends Decisions {
     return fleet.published();
   }
 
+  /** What the operator reads of a line that vmft prints. */
+  default String advice(String line) {
+    return line;
+  }
+
   default StoreBug ofStores() {
     return StoreBug.NONE;
   }

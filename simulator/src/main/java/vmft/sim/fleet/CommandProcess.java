@@ -27,6 +27,10 @@ final class CommandProcess extends Task implements MachineCommand.Inputs {
   Disk seed;
 
   boolean recovers;
+  boolean hasChanged;
+
+  /** The last line that it has printed. */
+  String lastWords = "";
 
   private final Folder folder;
   private final MachineCommand command;
@@ -38,9 +42,9 @@ final class CommandProcess extends Task implements MachineCommand.Inputs {
     this.command = new MachineCommand(context, machine, folder, this);
   }
 
-  static void up(World world, Node node, String machine, Wish wish) {
+  static CommandProcess up(World world, Node node, String machine, Wish wish) {
     world.tell(node, "types: up", machine, wish);
-    new CommandProcess(world, node, machine, wish)
+    return new CommandProcess(world, node, machine, wish)
         .run(
             it -> it.up(wish, !wish.detach()),
             () -> {
@@ -53,7 +57,7 @@ final class CommandProcess extends Task implements MachineCommand.Inputs {
   /**
    * @param discards whether the operator agrees to lose the machine's data
    */
-  static void change(
+  static CommandProcess change(
       World world,
       Node node,
       String verb,
@@ -62,28 +66,36 @@ final class CommandProcess extends Task implements MachineCommand.Inputs {
       Function<Observation, Change> decision) {
     world.tell(node, "types:", verb, machine, discards ? "--discard" : "");
     Wish consent = new Wish(Map.of(), Optional.empty(), false, false, discards, Set.of(), false);
-    new CommandProcess(world, node, machine, consent).run(it -> it.change(decision), () -> {});
+    return new CommandProcess(world, node, machine, consent)
+        .run(it -> it.change(decision), () -> {});
   }
 
-  static void recover(World world, Node node, String machine, boolean discardsMemory) {
-    world.tell(node, "types: recover", machine, discardsMemory ? "--discard-memory" : "");
-    Wish consent = new Wish(Map.of(), Optional.empty(), false, false, true, Set.of(), false);
+  static CommandProcess recover(World world, Node node, String machine, Adoption.Request request) {
+    world.tell(node, "types: recover", machine, request);
+    Wish consent = new Wish(Map.of(), Optional.empty(), false, false, false, Set.of(), false);
     CommandProcess process = new CommandProcess(world, node, machine, consent);
     process.recovers = true;
-    Adoption.Request request = new Adoption.Request(Optional.empty(), discardsMemory);
-    process.run(it -> it.recover(request), () -> {});
+    return process.run(it -> it.recover(request), () -> {});
   }
 
-  private void run(Function<MachineCommand, Promise<Change>> verb, Runnable then) {
+  private CommandProcess run(Function<MachineCommand, Promise<Change>> verb, Runnable then) {
     afterMillis(1, 40)
         .then(started -> verb.apply(command))
         .listen(
             change -> {
               world.tell(this, "is done:", change);
+              hasChanged = !(change instanceof Change.None);
               exit(0);
               then.run();
             },
             this::fail);
+    return this;
+  }
+
+  @Override
+  void say(String line) {
+    super.say(line);
+    lastWords = line;
   }
 
   @Override

@@ -82,7 +82,8 @@ final class DurablePorts implements ReplicaPorts {
     this.own = own;
     this.world = own.world;
     this.random = random;
-    requests = new Stream(world.queue, own.process::runs);
+    requests =
+        new Stream(world.queue, () -> own.process.runs() && !own.node.holdsVolumes(world.now()));
   }
 
   private long delay() {

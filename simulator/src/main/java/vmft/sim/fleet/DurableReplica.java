@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 import vmft.control.ControlSocket.Request.Kind;
@@ -18,6 +19,7 @@ import vmft.controller.ReplicaLifecycle;
 import vmft.core.Term;
 import vmft.device.disk.DiskRequest;
 import vmft.fleet.Copy;
+import vmft.fleet.HostDisk;
 import vmft.log.LogEntry;
 import vmft.log.MachineIdentity;
 import vmft.log.MalformedDataException;
@@ -151,15 +153,20 @@ final class DurableReplica extends SimReplica {
 
   @Override
   public boolean fallBack(StoreException damage) {
-    if (files == null || world.now() < node.fullUntil) {
+    if (files == null || refusesWrites()) {
       return files != null && Recovery.fallBack(files);
     }
     Violation.unless(
-        files.damaged || truth.chosen || node.wasRestored,
+        files.damaged || truth.wasChosen || node.wasRestored,
         "a store that is not damaged can be recovered",
         damage::getMessage);
     world.log.count(Figure.DAMAGE_FOUND);
     return Recovery.fallBack(files);
+  }
+
+  private boolean refusesWrites() {
+    HostDisk.State health = node.disk(world.now());
+    return health == HostDisk.State.FULL || health == HostDisk.State.FAILS;
   }
 
   private void openVolume(Optional<Copy> copy) throws IOException {
@@ -169,13 +176,9 @@ final class DurableReplica extends SimReplica {
     }
   }
 
-  private Stored newStore(GuestRun of) {
+  private Stored newStore(GuestRun of) throws IOException {
     SimFiles empty =
-        new SimFiles(
-            random.fork(),
-            node::onDiskAccess,
-            () -> world.now() < node.fullUntil,
-            world.bugs.ofStores());
+        new SimFiles(random.fork(), node::onDiskAccess, this::refusesWrites, world.bugs.ofStores());
     Stored stored = new Stored(empty, of);
     process.folder.change(blueprint.life()).stores.put(storeId, stored);
     return stored;
@@ -206,7 +209,9 @@ final class DurableReplica extends SimReplica {
   }
 
   private Store.Worker worker(long longest) {
-    Stream jobs = new Stream(world.queue, process::runs);
+    Stream jobs =
+        new Stream(
+            world.queue, () -> process.runs() && node.disk(world.now()) != HostDisk.State.HANGS);
     workers.add(jobs);
     return job -> {
       long stall = Math.max(0, node.slowUntil - world.now());
@@ -308,6 +313,15 @@ final class DurableReplica extends SimReplica {
     return super.hasMemoryOnDisk()
         || (storeReport().stage() == Stage.KEPT
             && world.folder(node, truth.name).life(blueprint).stores.containsKey(storeId));
+  }
+
+  @Override
+  Set<String> memoryIds() {
+    Set<String> ids = super.memoryIds();
+    if (copied && storeReport().stage() == Stage.KEPT) {
+      ids.add(storeId);
+    }
+    return ids;
   }
 
   // ---- the replica's thread --------------------------------------------------------------------
@@ -442,8 +456,7 @@ final class DurableReplica extends SimReplica {
     for (byte[] part = snapshot.nextPart(); part != null; part = snapshot.nextPart()) {
       content.add(part);
     }
-    writeMemory(new Image(run, at, content));
-    return true;
+    return writeMemory(new Image(run, at, content));
   }
 
   @Override

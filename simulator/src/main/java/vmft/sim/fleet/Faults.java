@@ -3,7 +3,6 @@ package vmft.sim.fleet;
 import static vmft.sim.EventQueue.SECOND;
 
 import java.util.List;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 import vmft.sim.Report;
 import vmft.sim.SimFiles;
@@ -19,18 +18,27 @@ final class Faults {
 
   private final World world;
   private final SimRandom random;
+  private final FolderFaults folders;
+  private final MajorityLoss majority;
   private boolean healed;
 
   Faults(World world) {
     this.world = world;
     this.random = world.random;
+    this.folders = new FolderFaults(world, this);
+    this.majority = new MajorityLoss(world, this);
   }
 
-  private long aWhile() {
+  /** Whether a fault that was planned for this host may still strike. */
+  boolean mayStrike(Node node) {
+    return !healed && world.nodes.contains(node);
+  }
+
+  long aWhile() {
     return random.between(SECOND / 2, random.chance(50) ? 8 * SECOND : 45 * SECOND);
   }
 
-  private void begin(Object who, Object... what) {
+  void begin(Object who, Object... what) {
     world.disturbedAt = world.now();
     world.log.count(Report.Figure.FAULTS);
     world.tell(who, what);
@@ -38,7 +46,7 @@ final class Faults {
 
   void strike() {
     Node node = world.nodes.get(random.below(world.nodes.size()));
-    switch (random.below(19)) {
+    switch (random.below(24)) {
       case 0, 1 -> cutPower(node);
       case 2 -> everyHost(3 * SECOND, this::cutPower);
       case 3 -> shutDown(node);
@@ -49,10 +57,13 @@ final class Faults {
       case 8 -> freeze(node);
       case 9, 10, 11 -> strikeProcess(node);
       case 12 -> drain(node);
-      case 13 -> reinstall(node);
+      case 13 -> folders.wipe(node);
       case 14 -> remove(node);
-      case 15 -> backUp(node);
-      case 16, 17 -> restoreAfterBlackout(node);
+      case 15 -> folders.backUp(node);
+      case 16, 17 -> folders.restore(node);
+      case 18 -> folders.unmount(node);
+      case 19, 20 -> folders.sicken(node, aWhile());
+      case 21, 22 -> majority.strike();
       default -> {
         begin(node, "gets another build of the guest");
         node.guest = "g2";
@@ -64,7 +75,7 @@ final class Faults {
   void strikeDisk() {
     Node node = world.nodes.get(random.below(world.nodes.size()));
     long duration = random.between(SECOND / 2, 15 * SECOND);
-    int kind = random.below(15);
+    int kind = random.below(18);
     switch (kind) {
       case 0 -> blackout();
       case 1 -> world.onNextOutput = this::blackoutThatOutlastsTurns;
@@ -73,10 +84,7 @@ final class Faults {
       case 6 -> crashInWrite(node, () -> world.queue.after(aWhile(), () -> start(node)));
       case 7 -> strikeProcess(node);
       case 8 -> cutPower(node);
-      case 9 -> {
-        begin(node, "has a full disk");
-        node.fullUntil = world.now() + 3 * duration;
-      }
+      case 9, 14 -> folders.sicken(node, 3 * duration);
       case 10 -> {
         begin(node, "has a slow disk");
         node.slowUntil = world.now() + duration;
@@ -86,7 +94,9 @@ final class Faults {
         node.folders.values().stream().flatMap(Folder::stores).forEach(SimFiles::damage);
       }
       case 12 -> everyHost(1, it -> partition(it, 100));
-      case 13 -> restoreAfterBlackout(node);
+      case 13 -> folders.restore(node);
+      case 15 -> folders.unmount(node);
+      case 16 -> majority.strike();
       default -> drain(node);
     }
     if (kind >= 6 && random.chance(40)) { // in the middle of the takeover or the lapse
@@ -117,7 +127,7 @@ final class Faults {
   }
 
   /** All hosts lose power at the same moment. */
-  private void blackout() {
+  void blackout() {
     if (!healed) {
       world.log.count(Report.Figure.POWER_FAILURES);
       world.nodes.forEach(this::cutPower);
@@ -126,7 +136,7 @@ final class Faults {
 
   /** One host returns so late that another one continues its machines. */
   private void blackoutThatOutlastsTurns(Node late) {
-    if (!healed && late.powered) {
+    if (mayStrike(late) && late.powered) {
       cutPower(late, 60 * SECOND);
       blackout();
     }
@@ -137,14 +147,14 @@ final class Faults {
       world.queue.after(
           random.between(0, within),
           () -> {
-            if (!healed && world.nodes.contains(node)) {
+            if (mayStrike(node)) {
               fault.accept(node);
             }
           });
     }
   }
 
-  private void cutPower(Node node) {
+  void cutPower(Node node) {
     cutPower(node, aWhile() * (random.chance(25) ? 3 : 1));
   }
 
@@ -157,7 +167,7 @@ final class Faults {
   }
 
   /** Powers a host on, and starts its service. */
-  private void start(Node node) {
+  void start(Node node) {
     if (world.nodes.contains(node)
         && !node.shuttingDown
         && (node.service == null || !node.service.isAlive())) {
@@ -264,40 +274,6 @@ final class Faults {
     world.queue.after(aWhile(), () -> node.draining = node.shuttingDown);
   }
 
-  private void reinstall(Node node) {
-    cutPower(node);
-    begin(node, "loses its files");
-    node.folders.clear();
-    node.wasWiped = true;
-    world.machines.values().forEach(Truth::afterWipe);
-  }
-
-  private void backUp(Node node) {
-    world.tell(node, "is backed up");
-    node.backup = new TreeMap<>();
-    node.folders.forEach((name, folder) -> node.backup.put(name, folder.copy()));
-  }
-
-  private void restoreAfterBlackout(Node node) {
-    if (node.backup == null) {
-      backUp(node);
-    }
-    world.queue.after(
-        aWhile(),
-        () -> {
-          if (!healed && world.nodes.contains(node) && node.backup != null) {
-            blackout();
-            begin(node, "is restored from its backup");
-            node.folders.clear();
-            node.folders.putAll(node.backup);
-            node.backup = null;
-            node.wasWiped = true;
-            node.wasRestored = true;
-            world.machines.values().forEach(Truth::afterWipe);
-          }
-        });
-  }
-
   /** {@code vmft host remove}, after which the host is switched off for good. */
   private void remove(Node node) {
     List<String> members = world.nodes.stream().map(it -> it.name).toList();
@@ -306,7 +282,9 @@ final class Faults {
             .filter(it -> it.votes() && world.arbiter.answers(it))
             .map(it -> it.name)
             .toList();
-    if (members.size() > FEWEST_HOSTS && Majority.of(members, up).removing(node.name).exists()) {
+    if (world.givenUp.isEmpty()
+        && members.size() > FEWEST_HOSTS
+        && Majority.of(members, up).removing(node.name).exists()) {
       begin(node, "is removed");
       node.cutPower();
       world.nodes.remove(node);
@@ -323,7 +301,7 @@ final class Faults {
     for (Node node : world.nodes) {
       node.cutFrom.clear();
       node.fuse = 0;
-      node.fullUntil = 0;
+      node.sickUntil = Math.min(node.sickUntil, world.now());
       node.slowUntil = 0;
       node.draining = node.shuttingDown;
       start(node);
@@ -333,14 +311,17 @@ final class Faults {
 
   /** Whether every host runs, and nothing is frozen or about to end. */
   boolean areOver() {
-    return world.nodes.stream()
-        .allMatch(
-            node ->
-                node.votes()
-                    && !node.shuttingDown
-                    && node.tasks.stream()
-                        .allMatch(
-                            it ->
-                                it.runs() && !(it instanceof ReplicaProcess a && a.shuttingDown)));
+    return world.givenUp.isEmpty()
+        && world.nodes.stream()
+            .allMatch(
+                node ->
+                    node.votes()
+                        && node.unmounted == null
+                        && !node.shuttingDown
+                        && node.tasks.stream()
+                            .allMatch(
+                                it ->
+                                    it.runs()
+                                        && !(it instanceof ReplicaProcess a && a.shuttingDown)));
   }
 }

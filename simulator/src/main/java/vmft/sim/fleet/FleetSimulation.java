@@ -8,7 +8,6 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import vmft.fleet.Description;
 import vmft.sim.Report;
 import vmft.sim.SimRandom;
 import vmft.sim.Violation;
@@ -101,25 +100,29 @@ public final class FleetSimulation {
   private void recover() {
     operators.done = true;
     faults.heal();
+    world.runFor(4 * SECOND);
     await(
         END_OF_FAULTS, () -> Optional.of("a process does not end").filter(it -> !faults.areOver()));
-    for (Truth truth : world.machines.values()) {
-      if (truth.exists()
-          && truth.description.wanted() == Description.Wanted.RUNNING
-          && !truth.description.detached()) {
-        world.nodes.forEach(node -> operators.plainUp(node, truth.name));
-      }
-    }
+    await(RECOVERY, inspector::undescribed);
+    world.machines.values().forEach(operators::upEverywhere);
+    world.runFor(4 * SECOND);
     await(RECOVERY, inspector::unrecovered);
+    boolean advised = false;
+    for (Truth truth : List.copyOf(world.machines.values())) {
+      advised |= new Adviser(world, operators, inspector, truth).bringBack();
+    }
+    if (advised) {
+      await(RECOVERY, inspector::unrecovered);
+    }
   }
 
   private void await(long patience, Supplier<Optional<String>> obstacle) {
     long deadline = world.now() + patience;
-    Optional<String> left;
-    do {
-      world.runFor(4 * SECOND);
+    Optional<String> left = obstacle.get();
+    while (left.isPresent() && world.now() < deadline) {
+      world.runFor(2 * SECOND);
       left = obstacle.get();
-    } while (left.isPresent() && world.now() < deadline);
+    }
     if (left.isPresent()) {
       throw new Violation(Inspector.RECOVERY, left.get());
     }

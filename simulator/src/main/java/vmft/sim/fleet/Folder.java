@@ -1,6 +1,7 @@
 package vmft.sim.fleet;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -14,9 +15,12 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import vmft.controller.MachineFiles;
+import vmft.controller.MachineFiles.Item;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Copy;
+import vmft.fleet.HostDisk;
 import vmft.fleet.Inventory;
+import vmft.fleet.KeptCopy;
 import vmft.fleet.Progress;
 import vmft.fleet.Setting;
 import vmft.sim.GuestRun;
@@ -54,6 +58,9 @@ final class Folder implements MachineFiles {
     boolean synced = true;
     boolean markedIncomplete;
 
+    /** The id of the store or saved memory that fits it. */
+    String memory = "";
+
     /** What a durable machine has written; null before one has opened it. */
     SimVolume blocks;
 
@@ -63,6 +70,7 @@ final class Folder implements MachineFiles {
       copy.content = synced ? content : TORN;
       copy.progress = progress;
       copy.markedIncomplete = markedIncomplete;
+      copy.memory = memory;
       copy.blocks = blocks == null ? null : blocks.copy();
       return copy;
     }
@@ -136,8 +144,8 @@ final class Folder implements MachineFiles {
   }
 
   /** What a backup of the host has. */
-  Folder copy() {
-    Folder copy = new Folder(world, node, truth);
+  Folder copy(World into) {
+    Folder copy = new Folder(into, node, into.truth(truth.name));
     lives.forEach((name, life) -> copy.lives.put(name, life.copy()));
     copy.exists = exists;
     copy.hasLog = hasLog;
@@ -152,7 +160,32 @@ final class Folder implements MachineFiles {
 
   /** Empty if there are no such files. */
   Life life(Blueprint blueprint) {
-    return lives.getOrDefault(blueprint.life(), new Life());
+    awaitDisk();
+    Life life = lives.get(blueprint.life());
+    return life == null ? new Life() : life;
+  }
+
+  private void awaitDisk() {
+    if (world.inJob && node.disk(world.now()) == HostDisk.State.HANGS) {
+      throw new Node.Hang();
+    }
+  }
+
+  /** Precedes a change that needs no room. */
+  void requireWritable() throws IOException {
+    awaitDisk();
+    if (node.disk(world.now()) == HostDisk.State.FAILS) {
+      throw new IOException("Input/output error");
+    }
+  }
+
+  /** Precedes a change that needs room. */
+  private Life grow(String life) throws IOException {
+    requireWritable();
+    if (node.disk(world.now()) == HostDisk.State.FULL) {
+      throw new IOException("No space left on device");
+    }
+    return change(life);
   }
 
   /** Precedes every change. A command takes no lock, because it writes only what is new. */
@@ -161,26 +194,30 @@ final class Folder implements MachineFiles {
         world.running == owner || world.running instanceof CommandProcess,
         LOCKED,
         () -> "%s changes those of %s".formatted(world.running, truth.name));
+    awaitDisk();
     node.onDiskAccess();
     exists = true;
     return lives.computeIfAbsent(life, it -> new Life());
   }
 
-  void addGuest(Blueprint blueprint) {
-    change(blueprint.life()).guests.add(guestOf(blueprint));
+  void addGuest(Blueprint blueprint) throws IOException {
+    if (!life(blueprint).guests.contains(guestOf(blueprint))) {
+      grow(blueprint.life()).guests.add(guestOf(blueprint));
+    }
   }
 
   static String guestOf(Blueprint blueprint) {
     return blueprint.settings().get(Setting.GUEST);
   }
 
-  Copy addCopy(Blueprint blueprint, Disk disk) {
+  Copy addCopy(Blueprint blueprint, Disk disk) throws IOException {
     Copy copy = new Copy(node.name, "c" + world.nextNumber());
-    change(blueprint.life()).copies.put(copy.id(), disk);
+    grow(blueprint.life()).copies.put(copy.id(), disk);
     return copy;
   }
 
-  void startLog() {
+  void startLog() throws IOException {
+    requireWritable();
     exists = true;
     hasLog = true;
   }
@@ -197,6 +234,23 @@ final class Folder implements MachineFiles {
     return lives.values().stream()
         .flatMap(life -> life.stores.values().stream())
         .map(Stored::files);
+  }
+
+  boolean hasMemory(Set<String> ids) {
+    return lives.values().stream()
+        .anyMatch(
+            life ->
+                ids.stream()
+                    .anyMatch(id -> life.saved.containsKey(id) || life.stores.containsKey(id)));
+  }
+
+  /** For checkers, which read a disk in any state. */
+  List<KeptCopy> kept() {
+    try {
+      return keptCopies();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   void loseUnsynced() {
@@ -232,6 +286,7 @@ final class Folder implements MachineFiles {
 
   @Override
   public boolean exists() {
+    awaitDisk();
     return exists;
   }
 
@@ -241,7 +296,8 @@ final class Folder implements MachineFiles {
   }
 
   @Override
-  public Optional<Lock> lock() {
+  public Optional<Lock> lock() throws IOException {
+    requireWritable();
     if (isLocked() && world.bugs.locksAreExclusive()) {
       return Optional.empty();
     }
@@ -273,9 +329,12 @@ final class Folder implements MachineFiles {
   }
 
   @Override
-  public void remember(Blueprint blueprint) {
-    remembered = Optional.of(blueprint);
-    lives.computeIfAbsent(blueprint.life(), it -> new Life()).blueprint = blueprint;
+  public void remember(Blueprint blueprint) throws IOException {
+    if (!blueprint.equals(life(blueprint).blueprint)
+        || !remembered.equals(Optional.of(blueprint))) {
+      grow(blueprint.life()).blueprint = blueprint;
+      remembered = Optional.of(blueprint);
+    }
   }
 
   @Override
@@ -299,8 +358,8 @@ final class Folder implements MachineFiles {
   }
 
   @Override
-  public void setRecordedTerm(Blueprint blueprint, long term) {
-    change(blueprint.life()).recordedTerm = term;
+  public void setRecordedTerm(Blueprint blueprint, long term) throws IOException {
+    grow(blueprint.life()).recordedTerm = term;
   }
 
   @Override
@@ -314,7 +373,7 @@ final class Folder implements MachineFiles {
     if (Stream.of(Item.values()).anyMatch(it -> !old.of(it).keySet().containsAll(moved.get(it)))) {
       throw new IOException("another command has moved the files");
     }
-    Life next = change(to.life());
+    Life next = grow(to.life());
     next.blueprint = to;
     next.guests.addAll(old.guests);
     moved.get(Item.COPY).forEach(id -> next.copies.put(id, old.copies.remove(id)));
@@ -323,11 +382,14 @@ final class Folder implements MachineFiles {
   }
 
   @Override
-  public void recycleCopy(Blueprint blueprint, Optional<String> old, String id) {
-    Map<String, Disk> copies = change(blueprint.life()).copies;
-    Disk disk = old.map(copies::remove).orElseGet(Disk::new);
+  public void recycleCopy(Blueprint blueprint, Optional<String> old, String id) throws IOException {
+    Map<String, Disk> copies = grow(blueprint.life()).copies;
+    Disk disk = old.map(copies::get).orElseGet(Disk::new);
+    truth.destroy(this, () -> old.ifPresent(copies::remove));
+    disk.content = Disk.TORN;
     copies.put(id, disk);
     disk.markedIncomplete = true;
+    disk.memory = "";
     disk.progress = Progress.NONE;
   }
 
@@ -345,7 +407,23 @@ final class Folder implements MachineFiles {
   }
 
   @Override
+  public Optional<String> memoryOf(Blueprint blueprint, String copy) {
+    return Optional.ofNullable(life(blueprint).copies.get(copy)).map(it -> it.memory);
+  }
+
+  @Override
+  public void setMemoryOf(Blueprint blueprint, String copy, String memory) throws IOException {
+    Disk disk = life(blueprint).copies.get(copy);
+    if (disk != null && !disk.memory.equals(memory)) {
+      requireWritable();
+      disk.memory = node.disk(world.now()) == HostDisk.State.FULL ? "" : disk.memory;
+      grow(blueprint.life()).copies.get(copy).memory = memory;
+    }
+  }
+
+  @Override
   public void commitSave(Blueprint blueprint, String replica) throws IOException {
+    requireWritable();
     Life life = change(blueprint.life());
     if (life.unfinished == null) {
       throw new IOException("no memory was written");
@@ -355,18 +433,18 @@ final class Folder implements MachineFiles {
   }
 
   @Override
-  public void delete(Blueprint blueprint, Item item, String id) {
+  public void delete(Blueprint blueprint, Item item, String id) throws IOException {
     if (life(blueprint).of(item).containsKey(id)) {
-      change(blueprint.life()).of(item).remove(id);
-      truth.afterDeletion(this);
+      requireWritable();
+      truth.destroy(this, () -> change(blueprint.life()).of(item).remove(id));
     }
   }
 
   @Override
-  public void deleteLife(String life) {
+  public void deleteLife(String life) throws IOException {
     if (lives.containsKey(life)) {
-      lives.remove(life, change(life));
-      truth.afterDeletion(this);
+      requireWritable();
+      truth.destroy(this, life, () -> lives.remove(life, change(life)));
     }
     remembered = remembered.filter(it -> !it.life().equals(life));
   }

@@ -1,5 +1,7 @@
 package vmft.sim.fleet;
 
+import static vmft.sim.EventQueue.SECOND;
+
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -13,6 +15,11 @@ import vmft.fleet.HostFacts;
 
 /** {@code vmft host}: runs a {@link HostController} and a {@link Supervisor}. */
 final class HostProcess extends Task implements HostController.Host, Supervisor.Host {
+  /** A host needs this long to notice a sick disk. */
+  private static final long DISK_CHECK = 2 * SECOND;
+
+  private static final HostDisk HEALTHY = new HostDisk("/", HostDisk.State.WORKS, 8192);
+
   final long startedAt;
 
   /** Whether its gateway has learned which ports to publish. */
@@ -35,13 +42,25 @@ final class HostProcess extends Task implements HostController.Host, Supervisor.
   }
 
   @Override
+  void say(String line) {
+    super.say(line);
+    if (line.startsWith("WARNING")) {
+      world.machines.keySet().stream()
+          .filter(it -> line.contains(" " + it))
+          .forEach(it -> node.lastWords.put(it, line));
+    }
+  }
+
+  @Override
   public HostFacts facts() {
     Optional<HostAndPort> gateway =
         Optional.of(new HostAndPort(node.name, 7100)).filter(it -> !node.witness);
+    HostDisk.State state =
+        world.now() < node.sickSince + DISK_CHECK ? HostDisk.State.WORKS : node.disk(world.now());
     HostDisk disk =
-        world.now() < node.fullUntil
-            ? new HostDisk("/", HostDisk.State.FULL, 0)
-            : new HostDisk("/", HostDisk.State.WORKS, 8192);
+        state == HostDisk.State.WORKS
+            ? HEALTHY
+            : new HostDisk("/", state, state == HostDisk.State.FULL ? 0 : HEALTHY.roomMiB());
     return new HostFacts(
         true, node.witness, node.draining, freeMiB, gateway, 0, Optional.of(disk), false);
   }

@@ -102,7 +102,7 @@ final class Inspector {
   // ---- PROTECTED -------------------------------------------------------------------------------
 
   /** Gathers the evidence as {@link vmft.up.Checkup} does. */
-  private Health health(String name, Node observer) {
+  Health health(String name, Node observer) {
     Fleet fleet = world.arbiter.fleet();
     MachineRecord machine = fleet.machine(name);
     Function<HostAndPort, Optional<Health.Sighting>> ask =
@@ -158,9 +158,8 @@ final class Inspector {
     if (pair.size() < 2 || !pair.get(0).node.reaches(pair.get(1).node)) {
       return Optional.of("it has no two replicas");
     }
-    if (pair.stream()
-        .anyMatch(it -> it.blueprint.needsHostDisk() && world.now() < it.node.fullUntil)) {
-      return Optional.of("a replica has a full disk");
+    if (pair.stream().anyMatch(it -> it.blueprint.needsHostDisk() && it.hasSickDisk())) {
+      return Optional.of("a replica has a sick disk");
     }
     List<String> members = world.nodes.stream().map(it -> it.name).toList();
     List<String> voters = world.nodes.stream().filter(Node::votes).map(it -> it.name).toList();
@@ -180,6 +179,14 @@ final class Inspector {
   }
 
   // ---- recovery --------------------------------------------------------------------------------
+
+  /** A machine that runs, and has not yet told a new arbiter of itself. */
+  Optional<String> undescribed() {
+    return world.machines.values().stream()
+        .filter(it -> it.description == null && !world.replicas(it.name).isEmpty())
+        .map(it -> it.name + " runs without a description")
+        .findFirst();
+  }
 
   /** What is still wrong that no operator should have to mend; all hosts are well. */
   Optional<String> unrecovered() {
@@ -212,11 +219,14 @@ final class Inspector {
         .anyMatch(it -> world.folder(it, truth.name).lives.containsKey(life));
   }
 
+  boolean sharesPort(Blueprint blueprint) {
+    return blueprint.ports().stream().anyMatch(port -> ownersOf(port).size() > 1);
+  }
+
   private boolean needsOperator(Truth truth) {
     MachineRecord machine = world.arbiter.fleet().machine(truth.name);
     Blueprint blueprint = truth.description.blueprint();
-    if (machine.phase() == Phase.OFF
-        || blueprint.ports().stream().anyMatch(port -> ownersOf(port).size() > 1)) {
+    if (machine.phase() == Phase.OFF || sharesPort(blueprint)) {
       return true;
     }
     if (!truth.survivors().isEmpty()) {
@@ -256,9 +266,9 @@ final class Inspector {
     Folder folder = world.folder(node, machine.name());
     // A backup or an operator may have taken a store that was still being created.
     boolean mayBePartial = node.wasRestored || world.truth(machine.name()).chosen;
-    return folder
-        .inventory(blueprint, Optional.empty())
-        .currentStore(machine)
+    Inventory here = folder.inventory(blueprint, Optional.empty());
+    return here.currentStore(machine)
+        .filter(it -> !node.wasWiped || hasGuestAndVolume(node, machine, blueprint))
         .filter(it -> !mayBePartial || machine.faultOf(it).isEmpty())
         .map(it -> Optional.ofNullable(folder.life(blueprint).stores.get(it.id())))
         .filter(it -> it.map(store -> !store.files().damaged).orElse(!node.wasWiped))
@@ -266,13 +276,17 @@ final class Inspector {
   }
 
   private boolean canBoot(Node node, MachineRecord machine, Blueprint blueprint) {
+    return hasGuestAndVolume(node, machine, blueprint)
+        && (blueprint.storage() == Storage.COPIES || !node.witness);
+  }
+
+  private boolean hasGuestAndVolume(Node node, MachineRecord machine, Blueprint blueprint) {
     Folder folder = world.folder(node, machine.name());
     Inventory here = folder.inventory(blueprint, Optional.empty());
     return here.hasGuest()
-        && (blueprint.storage() == Storage.COPIES
-            ? here.currentCopy(machine)
+        && (blueprint.storage() != Storage.COPIES
+            || here.currentCopy(machine)
                 .filter(it -> !folder.isIncomplete(blueprint, it))
-                .isPresent()
-            : !node.witness);
+                .isPresent());
   }
 }

@@ -8,6 +8,7 @@ import java.util.Optional;
 import vmft.control.ControlSocket.Request.Kind;
 import vmft.controller.Promise;
 import vmft.controller.ReplicaLifecycle;
+import vmft.fleet.Blueprint.Storage;
 import vmft.fleet.Copy;
 import vmft.protocol.ReplicaState;
 import vmft.replica.Durability;
@@ -81,11 +82,21 @@ final class ModelReplica extends SimReplica {
     if (partner != null && !state.isClaiming() && !isPaired()) {
       onPartnerLost();
     }
+    if (hasSickVolume(this) && status().isProtected() && isPaired() && !hasSickVolume(partner)) {
+      finish(ReplicaState.HALTED);
+      return;
+    }
     if (state.isLive()) {
-      acknowledge();
+      if (!hasSickVolume(this) && !(state == ReplicaState.PRIMARY && hasSickVolume(partner))) {
+        acknowledge();
+      }
       renew();
     }
     process.after(world.random.between(300, 1200) * MILLISECOND, this::tick);
+  }
+
+  private static boolean hasSickVolume(SimReplica replica) {
+    return replica.hasSickDisk() && replica.blueprint.storage() == Storage.COPIES;
   }
 
   private void onPartnerLost() {
@@ -155,7 +166,7 @@ final class ModelReplica extends SimReplica {
   }
 
   private void finishJoin() {
-    if (state == ReplicaState.JOINING && isPaired()) {
+    if (state == ReplicaState.JOINING && isPaired() && !hasSickVolume(this)) {
       become(ReplicaState.BACKUP);
       partner.become(ReplicaState.PRIMARY);
       onCopied();
@@ -191,8 +202,8 @@ final class ModelReplica extends SimReplica {
 
   @Override
   public Promise<Boolean> save(boolean inStore) {
-    if (state.isUnprotected() || state == ReplicaState.CLAIMING_TO_STAY_LIVE || isWeak()) {
-      writeMemory(null);
+    boolean may = state.isUnprotected() || state == ReplicaState.CLAIMING_TO_STAY_LIVE || isWeak();
+    if (may && writeMemory(null)) {
       finish(ReplicaState.HALTED);
     }
     return Promise.of(state.isFinal());

@@ -1,11 +1,15 @@
 package vmft.sim.fleet;
 
+import static vmft.sim.EventQueue.SECOND;
+
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import vmft.fleet.HostDisk;
 
 /** A host: its processes, its files, and what has befallen it. */
 final class Node {
@@ -18,6 +22,15 @@ final class Node {
     Crash(Runnable fault) {
       super(null, null, false, false);
       this.fault = fault;
+    }
+  }
+
+  /** Unwinds a job at its first access to a disk that hangs. The job is repeated later. */
+  static final class Hang extends Error {
+    private static final long serialVersionUID = 1L;
+
+    Hang() {
+      super(null, null, false, false);
     }
   }
 
@@ -41,10 +54,15 @@ final class Node {
   /** Last night's copy of its folders; null if there is none. */
   Map<String, Folder> backup;
 
+  /** The folders on a disk that is not mounted; null while it is. */
+  Map<String, Folder> unmounted;
+
   boolean wasRestored;
 
   // Its disk
-  long fullUntil;
+  HostDisk.State sickness = HostDisk.State.WORKS;
+  long sickSince;
+  long sickUntil;
   long slowUntil;
 
   /** Accesses to the disk before {@link #crash}; 0 if none is due. */
@@ -58,6 +76,9 @@ final class Node {
   /** Since when all its processes run and reach the arbiter. */
   long wellSince;
 
+  /** By machine, the last line about it that this host has logged. */
+  final Map<String, String> lastWords = new HashMap<>();
+
   Node(String name, boolean witness) {
     this.name = name;
     this.witness = witness;
@@ -69,6 +90,17 @@ final class Node {
 
   boolean votes() {
     return service != null && service.runs();
+  }
+
+  HostDisk.State disk(long now) {
+    return now < sickUntil ? sickness : HostDisk.State.WORKS;
+  }
+
+  /** A volume of a durable machine waits instead of failing, and resumes after the other files. */
+  boolean holdsVolumes(long now) {
+    return sickness != HostDisk.State.FULL
+        && sickness != HostDisk.State.WORKS
+        && now < sickUntil + 3 * SECOND;
   }
 
   /** Precedes each change of a file. */

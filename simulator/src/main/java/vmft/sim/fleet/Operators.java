@@ -11,8 +11,10 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import vmft.controller.Observation;
+import vmft.fleet.Adoption;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Change;
+import vmft.fleet.Description;
 import vmft.fleet.Setting;
 import vmft.fleet.Wish;
 import vmft.sim.SimRandom;
@@ -65,8 +67,23 @@ final class Operators {
     }
   }
 
-  void plainUp(Node node, String name) {
-    if (node.powered && !node.shuttingDown) {
+  /** Has every host take part in a machine that is not detached. */
+  void upEverywhere(Truth truth) {
+    if (truth.exists()
+        && truth.description.wanted() == Description.Wanted.RUNNING
+        && !truth.description.detached()) {
+      world.nodes.stream()
+          .filter(
+              node ->
+                  node.tasks.stream()
+                      .noneMatch(
+                          it -> it instanceof ReplicaProcess process && process.truth == truth))
+          .forEach(node -> plainUp(node, truth.name));
+    }
+  }
+
+  private void plainUp(Node node, String name) {
+    if (world.nodes.contains(node) && node.powered && !node.shuttingDown) {
       CommandProcess.up(world, node, name, wish(node, Map.of(), false, false, false, Set.of()));
     }
   }
@@ -81,6 +98,17 @@ final class Operators {
 
   private static String port(int index) {
     return "0.0.0.0:" + (8000 + index) + ":80/tcp";
+  }
+
+  /** What an advice says, word for word. */
+  Wish wish(
+      Node node,
+      Map<Setting, String> given,
+      boolean anew,
+      boolean discardsMemory,
+      Set<String> disks) {
+    Wish any = wish(node, given, false, anew, discardsMemory, disks);
+    return new Wish(given, any.guest(), false, anew, discardsMemory, disks, false);
   }
 
   private Wish wish(
@@ -171,10 +199,22 @@ final class Operators {
       case 0 -> stop(name);
       case 1, 2 -> start(name);
       case 3 -> remove(name, random.chance(50));
-      case 6 -> on(node -> CommandProcess.recover(world, node, name, random.chance(30)));
+      case 6 ->
+          on(
+              node ->
+                  CommandProcess.recover(
+                      world,
+                      node,
+                      name,
+                      new Adoption.Request(anyCopy(node, name), random.chance(30))));
       case 4, 5 -> on(node -> plainUp(node, name));
       default -> anyUp(name, random.chance(80), Map.of());
     }
+  }
+
+  private Optional<String> anyCopy(Node node, String name) {
+    List<String> lives = List.copyOf(world.folder(node, name).lives.keySet());
+    return lives.isEmpty() || random.chance(70) ? Optional.empty() : Optional.of(oneOf(lives));
   }
 
   private void anyUp(String name, boolean anew, Map<Setting, String> fixed) {

@@ -42,6 +42,12 @@ final class ReplicaProcess extends Task implements MachineController.Runner, Sup
   }
 
   @Override
+  void say(String line) {
+    super.say(line);
+    node.lastWords.put(truth.name, line);
+  }
+
+  @Override
   void kill() {
     super.kill();
     if (replica != null) {
@@ -68,10 +74,10 @@ final class ReplicaProcess extends Task implements MachineController.Runner, Sup
   public Promise<Boolean> standBy(HostAndPort live, Blueprint blueprint, boolean hasGuest) {
     return status(live, PATIENCE)
         .then(
-            report -> {
-              folder.addGuest(blueprint);
-              return delay(Duration.ofSeconds(1)).map(over -> report.status().isProtected());
-            });
+            report ->
+                run(() -> folder.addGuest(blueprint))
+                    .then(done -> delay(Duration.ofSeconds(1)))
+                    .map(over -> report.status().isProtected()));
   }
 
   @Override

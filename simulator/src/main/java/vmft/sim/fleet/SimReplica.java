@@ -2,6 +2,7 @@ package vmft.sim.fleet;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -16,6 +17,7 @@ import vmft.fleet.Blueprint;
 import vmft.fleet.Blueprint.Storage;
 import vmft.fleet.Copy;
 import vmft.fleet.Fleet;
+import vmft.fleet.HostDisk;
 import vmft.fleet.NextStep;
 import vmft.fleet.Progress;
 import vmft.fleet.Reach;
@@ -183,10 +185,28 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
         .orElseThrow(() -> new IOException(id + " is missing"));
   }
 
-  final void writeMemory(DurableReplica.Image image) {
+  /** Returns whether the disk has taken it. */
+  final boolean writeMemory(DurableReplica.Image image) {
+    if (hasSickDisk()) {
+      return false;
+    }
     Folder.Life life = process.folder.change(blueprint.life());
     saved = new Saved(memory, image);
     life.unfinished = saved;
+    return true;
+  }
+
+  final boolean hasSickDisk() {
+    return node.disk(world.now()) != HostDisk.State.WORKS;
+  }
+
+  /** The ids of its files that have the machine's memory. */
+  Set<String> memoryIds() {
+    Set<String> ids = new HashSet<>();
+    if (saved != null) {
+      ids.add(lifecycle.holder().replica());
+    }
+    return ids;
   }
 
   /** Whether the machine can continue from this host's files. */
@@ -196,7 +216,8 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
   }
 
   @Override
-  public final void markDisk(long current) {
+  public final void markDisk(long current) throws IOException {
+    process.folder.requireWritable();
     if (disk.progress.term() < current) {
       disk.progress = new Progress(current, disk.progress.count());
     }
@@ -216,9 +237,7 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
     term = live.term;
     ledger = live.ledger;
     if (blueprint.storage() == Storage.COPIES) {
-      disk.content = Disk.TORN;
       disk.synced = false;
-      truth.afterDeletion(process.folder);
     }
   }
 

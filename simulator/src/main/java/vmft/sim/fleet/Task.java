@@ -41,8 +41,13 @@ abstract class Task implements EventLoop, ClusterClient {
   Task(World world, Node node) {
     this.world = world;
     this.node = node;
-    this.context = new Context(this, this, world.bugs, line -> world.tell(this, line));
+    this.context = new Context(this, this, world.bugs, this::say);
     node.tasks.add(this);
+  }
+
+  /** Prints a line for the operator. */
+  void say(String line) {
+    world.tell(this, line);
   }
 
   final boolean isAlive() {
@@ -60,7 +65,7 @@ abstract class Task implements EventLoop, ClusterClient {
 
   /** Exits with 1, as after an error that the operator reads. */
   final void fail(Exception cause) {
-    world.tell(this, "fails:", cause.getMessage());
+    say("fails: " + cause.getMessage());
     exit(1);
   }
 
@@ -129,11 +134,16 @@ abstract class Task implements EventLoop, ClusterClient {
             .then(value -> afterMillis(0, 100).map(over -> value));
   }
 
-  private static <T> Promise<T> execute(Job<T> job) {
+  private <T> Promise<T> execute(Job<T> job) {
+    world.inJob = true;
     try {
       return Promise.of(job.call());
     } catch (IOException | InterruptedException | VmftException e) {
       return Promise.failed(e);
+    } catch (Node.Hang hang) {
+      return delay(Duration.ofSeconds(1)).then(over -> execute(job));
+    } finally {
+      world.inJob = false;
     }
   }
 

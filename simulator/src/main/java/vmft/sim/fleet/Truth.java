@@ -1,9 +1,12 @@
 package vmft.sim.fleet;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -26,6 +29,8 @@ import vmft.sim.fleet.Folder.Ledger;
 final class Truth {
   static final String OLD_COPY = "no start from an old copy";
   static final String OVERWRITTEN = "no data is given up unless the operator names it";
+  static final String LAST_COPY =
+      "the last copy of confirmed data is destroyed only by a command that names it";
   static final String FURTHER = "no start from an older copy while a further one answers";
   static final String RESTART = "no restart while a replica could continue";
   static final String ORDERLY = "an orderly stop loses no memory";
@@ -53,6 +58,14 @@ final class Truth {
   /** Of volumes that a start has left behind, because their hosts were silent. */
   private final List<Ledger> abandoned = new ArrayList<>();
 
+  /** The same for memories; each is the ids of the files that have it. */
+  private final List<Set<String>> abandonedMemories = new ArrayList<>();
+
+  private final Set<String> removedLives = new HashSet<>();
+
+  /** Whether the arbiter has lost its data, and no replica or boot has won a term since. */
+  private boolean forgotten;
+
   /** The winner of the newest term; null if that is no replica. */
   private SimReplica holder;
 
@@ -66,6 +79,9 @@ final class Truth {
 
   /** Whether an operator has chosen the files that start next. */
   boolean chosen;
+
+  /** Whether an operator has ever chosen files; they may include a store that is not complete. */
+  boolean wasChosen;
 
   Truth(World world, String name) {
     this.world = world;
@@ -136,12 +152,11 @@ final class Truth {
   }
 
   private void onStart(SimReplica replica, boolean boots) {
-    if (chosen && replica.blueprint.life().equals(life())) {
+    if (replica.decidedAt < world.foundedAt) {
+      continueOtherHistory(replica);
+    } else if (chosen && replica.blueprint.life().equals(life())) {
       chosen = false;
-      startLedger(replica);
-      if (replica instanceof DurableReplica durable) {
-        durable.run.rewind();
-      }
+      continueOtherHistory(replica);
     } else if (boots) {
       checkEndOfRun(replica.node, false);
     } else if (replica instanceof DurableReplica durable) {
@@ -160,6 +175,22 @@ final class Truth {
       checkDisk(replica);
     }
     hold(replica);
+  }
+
+  /** An operator has chosen the replica's files, or a new arbiter cannot know of newer ones. */
+  private void continueOtherHistory(SimReplica replica) {
+    abandonMemory();
+    Set<String> sources = replica.memoryIds();
+    sources.add(replica.lifecycle.seen().machine().holder().replica());
+    abandonedMemories.removeIf(it -> !Collections.disjoint(it, sources));
+    startLedger(replica);
+    if (replica instanceof DurableReplica durable) {
+      durable.run.rewind();
+    }
+  }
+
+  private void abandonMemory() {
+    abandonedMemories.add(memoryOnDisks());
   }
 
   private void checkDisk(SimReplica replica) {
@@ -232,11 +263,17 @@ final class Truth {
   }
 
   private void onTakeover(SimReplica replica) {
+    boolean isStale = replica.memory < memory || (replica != holder && replica.partner != holder);
+    if (replica.decidedAt < world.foundedAt && isStale) {
+      continueOtherHistory(replica);
+      hold(replica);
+    }
     require(replica.memory >= memory, OLD_COPY, replica.node, "continues with old memory");
     hold(replica);
   }
 
   private void hold(SimReplica replica) {
+    forgotten = false;
     holder = replica;
     memory = replica == null ? 0 : replica.memory;
     booter = null;
@@ -260,13 +297,23 @@ final class Truth {
         && holder.hasMemoryOnDisk();
   }
 
+  /** Whether the saved memory is in its place, together with the volume that it needs. */
+  boolean canResume() {
+    return isSaved()
+        && holder.saved != null
+        && holder.blueprint.life().equals(life())
+        && (holder.blueprint.storage() != Storage.COPIES
+            || (ledger != null && hasCurrentCopy(holder.node)));
+  }
+
   /** A replica ends because its host shuts down or drains. */
   void onOrderlyEnd(SimReplica replica) {
     boolean struck = replica.partner != null && replica.partner.crashed;
     // Its partner saves the machine, or has done so. Only a failure can take that file.
     boolean saving =
         holder != null && holder != replica && (holder.process.isAlive() || holder.isSaved());
-    if (exists() && !struck && !saving && replica.blueprint.life().equals(life())) {
+    boolean couldSave = replica.node.sickUntil <= replica.decidedAt;
+    if (exists() && couldSave && !struck && !saving && replica.blueprint.life().equals(life())) {
       require(
           !survivors().equals(List.of(replica)) || replica.hasMemoryOnDisk(),
           ORDERLY,
@@ -309,7 +356,19 @@ final class Truth {
     Node by = command.node;
     Wish typed = command.typed;
     Disk seed = command.seed;
-    checkEndOfRun(by, typed.discardsMemory());
+    if (forgotten) {
+      abandonMemory();
+      ledger = seed != null && ledger != null && seed.hasAllOf(ledger) ? null : ledger;
+      abandonLedger();
+    } else {
+      checkEndOfRun(by, typed.discardsMemory());
+    }
+    if (typed.discardsMemory()) {
+      abandonedMemories.clear();
+    }
+    for (Node node : world.nodes) {
+      abandoned.removeIf(it -> typed.discardedDisks().contains(node.name) && hasAllOf(node, it));
+    }
     require(seed == null || seed.synced, OLD_COPY, by, "boots from a half-written copy");
     hold(null);
     booter = command;
@@ -330,15 +389,21 @@ final class Truth {
     }
   }
 
-  void onDescribed(CommandProcess command, Description next) {
+  void onDescribed(Task writer, Description next) {
+    if (!(writer instanceof CommandProcess command)) {
+      description = next; // a replica tells a new arbiter
+      return;
+    }
     Wish typed = command.typed;
-    if (next.wanted() == Description.Wanted.REMOVED || !typed.discardedDisks().isEmpty()) {
-      abandoned.clear();
+    if (next.wanted() == Description.Wanted.REMOVED) {
+      removedLives.add(next.blueprint().life());
     }
     if (command.recovers) {
       checkEndOfRun(command.node, true);
+      abandonMemory();
       abandonLedger();
       chosen = true;
+      wasChosen = true;
       mishaps += 2; // it may be cut short
     }
     if (command == booter) {
@@ -353,6 +418,30 @@ final class Truth {
       }
     }
     description = next;
+  }
+
+  // ---- a lost majority -------------------------------------------------------------------------
+
+  void onForgotten() {
+    description = null;
+    forgotten = true;
+    saveRecorded = false;
+    mishaps += 2;
+  }
+
+  /** Makes this the truth of the given-up hosts, which continue from what they have. */
+  void branchFrom(Truth other) {
+    description = other.description;
+    removedLives.addAll(other.removedLives);
+    wasChosen = true;
+    chosen = true;
+  }
+
+  /** The given-up hosts bring along what they have confirmed meanwhile. */
+  void onMeeting(Truth other) {
+    other.abandonLedger();
+    abandoned.addAll(other.abandoned);
+    abandonedMemories.add(other.memoryOnDisks());
   }
 
   // ---- files -----------------------------------------------------------------------------------
@@ -374,26 +463,85 @@ final class Truth {
     return world.nodes.stream().anyMatch(it -> hasAllOf(it, writes));
   }
 
-  /** vmft has deleted or overwritten files. */
-  void afterDeletion(Folder folder) {
-    require(
-        !hasData() || world.nodes.stream().anyMatch(this::hasCurrentCopy),
-        OVERWRITTEN,
-        folder.node,
-        "has destroyed the last current copy");
-    require(
-        abandoned.stream().allMatch(this::exists),
-        OVERWRITTEN,
-        folder.node,
-        "has destroyed the last copy of writes that the machine lacks");
+  /** The ids of the files from which the present run can continue. */
+  private Set<String> memoryOnDisks() {
+    Set<String> ids = holder == null ? new HashSet<>() : holder.memoryIds();
+    SimReplica backup = holder == null ? null : holder.partner;
+    if (backup != null && backup.partner == holder && backup.term == holder.term) {
+      ids.addAll(backup.memoryIds());
+    }
+    return ids;
   }
 
-  /** A host has lost its files, or has been removed. */
+  private boolean exists(Set<String> memory) {
+    return world.nodes.stream()
+        .map(it -> it.folders.get(name))
+        .anyMatch(it -> it != null && it.hasMemory(memory));
+  }
+
+  /** Whether a host has every write to the volume that a client has been told of. */
+  boolean hasIntactVolume() {
+    return hasData() && exists(ledger);
+  }
+
+  /** vmft deletes everything of one life. */
+  void destroy(Folder folder, String life, Runnable deletion) {
+    if (removedLives.contains(life)) {
+      deletion.run();
+      afterLoss();
+    } else {
+      destroy(folder, deletion);
+    }
+  }
+
+  /** vmft deletes or overwrites files. */
+  void destroy(Folder folder, Runnable deletion) {
+    boolean hadVolume = hasIntactVolume();
+    List<Ledger> volumes = abandoned.stream().filter(this::exists).toList();
+    List<Set<String>> memories =
+        Stream.concat(
+                abandonedMemories.stream(),
+                Stream.of(memoryOnDisks()).filter(it -> survivors().isEmpty()))
+            .filter(this::exists)
+            .toList();
+    deletion.run();
+    require(!hadVolume || exists(ledger), LAST_COPY, folder.node, "destroys the current volume");
+    require(
+        volumes.stream().allMatch(this::exists),
+        LAST_COPY,
+        folder.node,
+        "destroys writes that the machine lacks");
+    require(
+        memories.stream().allMatch(this::exists),
+        LAST_COPY,
+        folder.node,
+        "destroys the memory in one of",
+        memories);
+  }
+
+  /** A host has lost its files, or has gone. */
   void afterWipe() {
     mishaps++;
-    abandoned.removeIf(it -> !exists(it));
-    if (ledger != null && world.nodes.stream().noneMatch(this::hasCurrentCopy)) {
+    afterLoss();
+  }
+
+  private void afterLoss() {
+    abandoned.removeIf(it -> !mayReturn(it));
+    abandonedMemories.removeIf(it -> allFolders().noneMatch(folder -> folder.hasMemory(it)));
+    if (ledger != null && !mayReturn(ledger)) {
       ledger.hosts.clear();
     }
+  }
+
+  private boolean mayReturn(Ledger writes) {
+    return allFolders().flatMap(Folder::disks).anyMatch(it -> it.hasAllOf(writes));
+  }
+
+  /** With those that are out of reach for a while. */
+  private Stream<Folder> allFolders() {
+    return Stream.concat(world.nodes.stream(), world.givenUp.stream())
+        .flatMap(it -> Stream.of(it.folders, it.unmounted))
+        .filter(it -> it != null && it.containsKey(name))
+        .map(it -> it.get(name));
   }
 }

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -19,7 +20,7 @@ import vmft.sim.SimRandom;
 final class World {
   private static final int FIRST_PORT = 7200;
 
-  final EventQueue queue = new EventQueue();
+  final EventQueue queue;
   final SimRandom random;
   final Bugs bugs;
   final EventLog log;
@@ -28,15 +29,24 @@ final class World {
   /** Why every question to a replica fails; one stack trace serves the whole run. */
   final IOException silence = new IOException("the replica does not answer");
 
-  /** The members; a removed host is switched off for good. */
+  /** The hosts that can be reached; a removed one is switched off for good. */
   final List<Node> nodes = new ArrayList<>();
+
+  /** The hosts that were lost with the majority, and may return. */
+  final List<Node> givenUp = new ArrayList<>();
 
   final Map<String, Truth> machines = new TreeMap<>();
   final Arbiter arbiter;
 
   private final Map<String, Node> byName = new HashMap<>();
   private final Map<HostAndPort, SimReplica> listeners = new HashMap<>();
-  private long counter;
+  private final AtomicLong counter;
+
+  /** When the arbiter has last begun without data; 0 if only at the start. */
+  long foundedAt;
+
+  /** Whether the running process is in a job, which may wait for a disk. */
+  boolean inJob;
 
   /** When the last fault has begun. */
   long disturbedAt;
@@ -51,6 +61,8 @@ final class World {
    * @param story receives every event; null if nobody reads it
    */
   World(SimRandom random, List<Node> hosts, Bugs bugs, Consumer<String> story) {
+    this.queue = new EventQueue();
+    this.counter = new AtomicLong();
     this.random = random;
     this.bugs = bugs;
     this.log = new EventLog(queue, story);
@@ -58,6 +70,27 @@ final class World {
     nodes.addAll(hosts);
     hosts.forEach(node -> byName.put(node.name, node));
     this.arbiter = new Arbiter(this);
+  }
+
+  /** The given-up hosts of another world, which reach only each other and the old arbiter. */
+  World(World other) {
+    queue = other.queue;
+    counter = other.counter;
+    random = other.random;
+    bugs = other.bugs;
+    log = other.log;
+    durables = other.durables;
+    byName.putAll(other.byName);
+    nodes.addAll(other.givenUp);
+    arbiter = new Arbiter(this, other.arbiter);
+    other.machines.forEach((name, truth) -> truth(name).branchFrom(truth));
+    nodes.forEach(node -> node.folders.replaceAll((name, folder) -> folder.copy(this)));
+  }
+
+  void add(Node node) {
+    nodes.add(node);
+    byName.put(node.name, node);
+    arbiter.add(node);
   }
 
   long now() {
@@ -74,7 +107,7 @@ final class World {
 
   /** Greater than every number before it. */
   long nextNumber() {
-    return ++counter;
+    return counter.incrementAndGet();
   }
 
   Truth truth(String machine) {

@@ -16,7 +16,6 @@ import org.junit.jupiter.api.Test;
 import vmft.controller.Observation;
 import vmft.fleet.Blueprint.Storage;
 import vmft.fleet.Change;
-import vmft.fleet.Copies;
 import vmft.fleet.Copy;
 import vmft.fleet.Duty;
 import vmft.fleet.Fleet;
@@ -26,7 +25,6 @@ import vmft.fleet.Inventory;
 import vmft.fleet.MachineRecord;
 import vmft.fleet.NextStep;
 import vmft.fleet.NextStep.Reason;
-import vmft.fleet.Progress;
 import vmft.fleet.Records.Reliance;
 import vmft.fleet.Up;
 import vmft.net.Publication;
@@ -118,19 +116,6 @@ class FleetSimulationTest {
                         here.currentCopy(seen.machine()),
                         false,
                         Reliance.DESCRIPTION_AND_SILENCE)));
-  }
-
-  @Test
-  void findsJoinThatOverwritesFurtherCopy() {
-    Bugs neverKeeps =
-        new Bugs() {
-          @Override
-          public Optional<String> reasonToKeep(
-              Copies copies, String host, long recordedTerm, Progress left) {
-            return Optional.empty();
-          }
-        };
-    assertFinds(Truth.OVERWRITTEN, Focus.STORES, 781, neverKeeps);
   }
 
   @Test

@@ -41,7 +41,9 @@ class StoreSimulationTest {
             Figure.LAPSES,
             Figure.DAMAGE_FOUND,
             Figure.TAKEOVERS,
-            Figure.BACKUPS)) {
+            Figure.BACKUPS,
+            Figure.FOUNDINGS,
+            Figure.ADVICE)) {
       assertThat(reports).as(figure.toString()).anyMatch(it -> it.count(figure) > 0);
     }
   }

@@ -1,0 +1,341 @@
+package vmft.sim.fleet;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static vmft.sim.EventQueue.MILLISECOND;
+import static vmft.sim.EventQueue.SECOND;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import vmft.fleet.Adoption;
+import vmft.fleet.Change;
+import vmft.fleet.Copies;
+import vmft.fleet.Holder;
+import vmft.fleet.HostDisk;
+import vmft.fleet.KeptCopy;
+import vmft.fleet.MachineRecord;
+import vmft.fleet.Progress;
+import vmft.fleet.Setting;
+import vmft.fleet.Wish;
+import vmft.sim.SimRandom;
+
+/**
+ * Faults and commands in a fixed order, on the real loops and under all checkers. The seed decides
+ * only the timing.
+ */
+class RecoveryStoriesTest {
+  private static final String NAME = "bank";
+  private static final Map<Setting, String> VOLUME = Map.of(Setting.VOLUME, "/data:1G");
+  private static final Map<Setting, String> DURABLE =
+      Map.of(Setting.VOLUME, "/data:1G", Setting.DURABLE, Setting.YES);
+  private static final Adoption.Request USUAL_FILES = new Adoption.Request(Optional.empty(), false);
+
+  private static final Bugs NEVER_SETS_ASIDE =
+      new Bugs() {
+        @Override
+        public Optional<String> reasonToKeep(
+            Copies copies, String host, long recordedTerm, Progress left) {
+          return Optional.empty();
+        }
+      };
+
+  private World world;
+  private Faults faults;
+  private MajorityLoss majority;
+  private Operators operators;
+  private Inspector inspector;
+  private Truth truth;
+  private Node primary;
+  private Node backup;
+  private Node spare;
+
+  private void protect(Map<Setting, String> settings, Bugs bugs) {
+    List<Node> nodes = Stream.of("a", "b", "c").map(it -> new Node(it, false)).toList();
+    world = new World(new SimRandom(1), nodes, bugs, null);
+    faults = new Faults(world);
+    majority = new MajorityLoss(world, faults);
+    operators = new Operators(world, List.of(NAME));
+    inspector = new Inspector(world);
+    truth = world.truth(NAME);
+    faults.startAll();
+    primary = nodes.get(0);
+    Wish wish = operators.wish(primary, settings, false, false, Set.of());
+    CommandProcess.up(
+        world,
+        primary,
+        NAME,
+        new Wish(settings, wish.guest(), true, false, false, Set.of(), false));
+    awaitProtection();
+    world.runFor(30 * SECOND);
+    backup = truth.survivors().get(1).node;
+    spare = nodes.get(3 - nodes.indexOf(backup));
+  }
+
+  private void await(BooleanSupplier condition) {
+    long deadline = world.now() + 300 * SECOND;
+    while (!condition.getAsBoolean()) {
+      assertThat(world.now()).as("the story goes on").isLessThan(deadline);
+      world.runFor(MILLISECOND);
+    }
+  }
+
+  private void awaitProtection() {
+    await(() -> truth.survivors().size() == 2);
+  }
+
+  private MachineRecord machine() {
+    return world.arbiter.fleet().machine(NAME);
+  }
+
+  private Folder.Life filesOn(Node node) {
+    return world.folder(node, NAME).life(truth.description.blueprint());
+  }
+
+  private void stop() {
+    CommandProcess.change(
+        world, primary, "stop", NAME, false, it -> Change.stop(it.fleet(), it.machine(), false));
+    await(() -> machine().phase() == Holder.Phase.SAVED);
+    world.runFor(10 * SECOND);
+  }
+
+  private void followAdvice() {
+    assertThat(new Adviser(world, operators, inspector, truth).bringBack()).isTrue();
+    awaitProtection();
+  }
+
+  private boolean hasBooted() {
+    return machine().holder().booted();
+  }
+
+  // ---- memory and volume belong together -------------------------------------------------------
+
+  /** A boot that another command has overtaken leaves such a volume. */
+  @Test
+  void recoverContinuesTheStoreWithItsVolumeAndNotWithANewerBlankOne() {
+    protect(DURABLE, Bugs.NONE);
+    stop();
+    Folder.Disk written = filesOn(primary).copies.values().iterator().next();
+    filesOn(primary).copies.put("blank", new Folder.Disk());
+
+    CommandProcess.recover(world, primary, NAME, USUAL_FILES);
+    awaitProtection();
+
+    assertThat(hasBooted()).isFalse();
+    assertThat(filesOn(primary).copies.values()).containsExactly(written);
+  }
+
+  @Test
+  void recoverIsOfferedNoStoreThatHasLapsedUntilANewOneIsKept() {
+    protect(DURABLE, Bugs.NONE);
+    spare.draining = true;
+    Folder folder = world.folder(primary, NAME);
+    assertThat(folder.kept()).singleElement().matches(KeptCopy::hasMemory);
+
+    primary.sickness = HostDisk.State.FULL;
+    primary.sickUntil = Long.MAX_VALUE / 2;
+    await(() -> machine().currentStores().size() == 1);
+    assertThat(folder.kept()).singleElement().matches(it -> !it.hasMemory());
+
+    primary.sickUntil = world.now();
+    await(() -> folder.kept().get(0).hasMemory());
+  }
+
+  @Test
+  void newArbiterLearnsOfALapseBeforeItLearnsOfTheMachine() {
+    protect(DURABLE, Bugs.NONE);
+    primary.slowUntil = world.now() + 200 * SECOND;
+    await(() -> machine().currentStores().size() == 1);
+    majority.lose(backup);
+    majority.lose(spare);
+
+    majority.foundAnew(false);
+    await(() -> truth.exists() && machine().term() > 0);
+
+    assertThat(machine().stores()).hasSize(1);
+    assertThat(machine().currentStores()).isEmpty();
+  }
+
+  @Test
+  void storeWithoutItsVolumeDoesNotKeepTheOtherHostFromRecovering() {
+    protect(DURABLE, Bugs.NONE);
+    backup.cutPower();
+    world.runFor(2 * SECOND); // the primary's store gets ahead, and nothing leaves
+    world.nodes.forEach(Node::cutPower);
+    filesOn(primary).copies.clear();
+    primary.wasWiped = true;
+    truth.afterWipe();
+
+    faults.startAll();
+
+    await(() -> truth.survivors().size() == 1);
+    assertThat(hasBooted()).isFalse();
+    assertThat(machine().holder().host()).isEqualTo(backup.name);
+  }
+
+  // ---- advice ----------------------------------------------------------------------------------
+
+  private void loseEveryCopy(Bugs bugs) {
+    protect(DURABLE, bugs);
+    world.nodes.forEach(Node::cutPower);
+    world.nodes.forEach(new FolderFaults(world, faults)::wipe);
+    faults.startAll();
+    world.runFor(10 * SECOND);
+  }
+
+  @Test
+  void adviceBootsAMachineWhoseHostsHaveLostEveryCopy() {
+    loseEveryCopy(Bugs.NONE);
+
+    followAdvice();
+
+    assertThat(hasBooted()).isTrue();
+  }
+
+  @Test
+  void findsAdviceThatLeadsNowhere() {
+    loseEveryCopy(
+        new Bugs() {
+          @Override
+          public String advice(String line) {
+            return line.replaceAll(" --discard-disk [\\w,]+", "");
+          }
+        });
+
+    assertThatThrownBy(this::followAdvice).hasMessageStartingWith(Adviser.DEAD_END);
+  }
+
+  /** The command ends between its two writes to a new arbiter. */
+  private void interruptRecover(Bugs bugs) {
+    protect(VOLUME, bugs);
+    stop();
+    majority.lose(backup);
+    majority.lose(spare);
+    majority.foundAnew(false);
+    majority.end(it -> false);
+    CommandProcess recover = CommandProcess.recover(world, primary, NAME, USUAL_FILES);
+    await(truth::exists);
+    recover.kill();
+    world.runFor(5 * SECOND);
+    assertThat(machine().term()).isZero();
+  }
+
+  @Test
+  void adviceAfterAnInterruptedRecoverContinuesTheSavedMemory() {
+    interruptRecover(Bugs.NONE);
+
+    followAdvice();
+
+    assertThat(hasBooted()).isFalse();
+  }
+
+  @Test
+  void newIsRefusedAfterAnInterruptedRecover() {
+    interruptRecover(Bugs.NONE);
+
+    CommandProcess up =
+        CommandProcess.up(
+            world, primary, NAME, operators.wish(primary, Map.of(), true, false, Set.of()));
+    await(() -> !up.isAlive());
+
+    assertThat(up.lastWords).startsWith("fails").endsWith("./vmft recover bank");
+    assertThat(filesOn(primary).saved).hasSize(1);
+  }
+
+  @Test
+  void findsAdviceThatGivesUpAnIntactVolume() {
+    protect(
+        VOLUME,
+        new Bugs() {
+          @Override
+          public String advice(String line) {
+            return "./vmft up bank --new --discard-disk a,b,c";
+          }
+        });
+    primary.draining = true;
+    backup.draining = true;
+    spare.draining = true;
+    await(() -> machine().phase() == Holder.Phase.SAVED);
+
+    assertThatThrownBy(this::followAdvice).hasMessageStartingWith(Adviser.LOSS);
+  }
+
+  // ---- given-up hosts --------------------------------------------------------------------------
+
+  /** The machine is saved on one host, and boots anew on the only host that remains. */
+  private void returnWithSavedMemory(Bugs bugs) {
+    protect(Map.of(), bugs);
+    primary.cutFrom.add(backup);
+    backup.cutFrom.add(primary);
+    spare.draining = true;
+    await(() -> world.replicas(NAME).size() == 1 && truth.survivors().size() == 1);
+    Node winner = truth.survivors().get(0).node;
+    Node loser = winner == primary ? backup : primary;
+    world.runFor(10 * SECOND);
+    primary = winner;
+    stop();
+    world.nodes.forEach(it -> it.cutFrom.clear());
+    majority.lose(winner);
+    majority.lose(spare);
+    majority.foundAnew(false);
+    CommandProcess.up(
+        world,
+        loser,
+        NAME,
+        new Wish(Map.of(), Optional.empty(), true, true, false, Set.of(), false));
+    await(() -> truth.survivors().size() == 1);
+    majority.end(it -> true);
+    spare.draining = true;
+    awaitProtection();
+    world.runFor(10 * SECOND);
+  }
+
+  @Test
+  void givenUpHostSetsItsSavedMemoryAside() {
+    returnWithSavedMemory(Bugs.NONE);
+
+    assertThat(world.folder(primary, NAME).kept())
+        .singleElement()
+        .matches(it -> it.savedBy().isPresent() && it.isSetAside(machine()));
+  }
+
+  @Test
+  void findsGivenUpHostThatDeletesItsSavedMemory() {
+    assertThatThrownBy(() -> returnWithSavedMemory(NEVER_SETS_ASIDE))
+        .hasMessageStartingWith(Truth.LAST_COPY)
+        .hasMessageContaining("memory");
+  }
+
+  /** Each of two arbiters runs the machine for a while. */
+  private void meetAfterRunningTwice(Bugs bugs) {
+    protect(VOLUME, bugs);
+    majority.lose(backup);
+    majority.lose(spare);
+    majority.foundAnew(true);
+    world.runFor(60 * SECOND);
+    majority.end(it -> true);
+    for (Node first : List.of(backup, spare)) {
+      backup.draining = first != backup;
+      spare.draining = first != spare;
+      await(() -> truth.survivors().stream().anyMatch(it -> it.node == first));
+    }
+  }
+
+  @Test
+  void whatTheGivenUpHostsHaveConfirmedIsSetAside() {
+    meetAfterRunningTwice(Bugs.NONE);
+
+    assertThat(world.folder(backup, NAME).kept()).anyMatch(it -> it.isSetAside(machine()));
+  }
+
+  @Test
+  void findsJoinThatOverwritesWhatTheGivenUpHostsHaveConfirmed() {
+    assertThatThrownBy(() -> meetAfterRunningTwice(NEVER_SETS_ASIDE))
+        .hasMessageStartingWith(Truth.LAST_COPY)
+        .hasMessageContaining("writes that the machine lacks");
+  }
+}
