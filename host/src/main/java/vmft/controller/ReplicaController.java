@@ -81,7 +81,7 @@ final class ReplicaController {
 
   private Fleet fleet;
 
-  /** The last one that the arbiter had. */
+  /** The last one of this replica's life that the arbiter had. */
   private Description description;
 
   private boolean hasNews = true;
@@ -308,16 +308,21 @@ final class ReplicaController {
 
   private Promise<Void> keepDescription() {
     MachineRecord machine = fleet.machine(name);
-    description = machine.description().orElse(description);
-    if (machine.description().isPresent() || !replica.status().state().isLive()) {
+    description =
+        machine
+            .description()
+            .filter(it -> it.blueprint().life().equals(blueprint.life()))
+            .orElse(description);
+    Optional<Description> next =
+        Duty.descriptionToRestore(machine, description, self.replica())
+            .filter(it -> replica.status().state().isLive());
+    if (next.isEmpty()) {
       return Promise.done();
     }
-    // The arbiter has lost its data.
+    Reliance reliance = machine.description().isEmpty() ? Reliance.NOTHING : Reliance.DESCRIPTION;
     return cluster
         .store(description.blueprint())
-        .then(
-            done ->
-                cluster.write(cluster.records().describe(machine, description, Reliance.NOTHING)))
+        .then(done -> cluster.write(cluster.records().describe(machine, next.get(), reliance)))
         .map(won -> null);
   }
 

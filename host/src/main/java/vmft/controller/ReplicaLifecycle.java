@@ -131,11 +131,7 @@ public final class ReplicaLifecycle {
   Promise<ReplicaEnd> runWith(MachineController.Runner runner) {
     return context
         .loop()
-        .run(
-            () -> {
-              disposal = Disposal.setAsideUnlessOlder(context, files, seen, sources());
-              files.remember(blueprint);
-            })
+        .run(this::prepareFolder)
         .then(done -> runner.run(this))
         .handle(
             end -> stopController().then(done -> finish(end)),
@@ -144,6 +140,12 @@ public final class ReplicaLifecycle {
   }
 
   // ---- starting --------------------------------------------------------------------------------
+
+  /** Precedes {@link #load}. Blocks. */
+  public void prepareFolder() throws IOException {
+    disposal = Disposal.setAsideUnlessOlder(context, files, seen, sources());
+    files.remember(blueprint);
+  }
 
   /** The ids of the files that the replica starts from. */
   private Set<String> sources() {

@@ -85,6 +85,28 @@ public enum Duty {
     };
   }
 
+  /**
+   * What a live replica tells an arbiter that has lost its data, or that describes another machine
+   * of this name although the replica holds the newest term. That one's files are then set aside.
+   *
+   * @param own the last description that the replica has read of its own machine
+   */
+  public static Optional<Description> descriptionToRestore(
+      MachineRecord machine, Description own, String replica) {
+    if (machine.description().isEmpty()) {
+      return Optional.of(own);
+    }
+    String life = own.blueprint().life();
+    return machine
+        .described()
+        .filter(it -> !it.blueprint().life().equals(life) && !isRemoved(it, life))
+        .filter(
+            it ->
+                machine.phase() == Holder.Phase.RUNNING
+                    && machine.holder().replica().equals(replica))
+        .map(it -> it.changed(it.wanted(), own.detached(), own.blueprint()));
+  }
+
   private static boolean isRemoved(Description description, String life) {
     Blueprint blueprint = description.blueprint();
     return blueprint.formerLives().contains(life)

@@ -127,6 +127,7 @@ public record ArbiterLoad(int machines, int hosts, long entries, long claims, lo
           new ModelReplica(
               process,
               new ReplicaLifecycle(process.context, process.folder, seen, start, () -> false));
+      replica.lifecycle.prepareFolder();
       replica.load();
       return replica;
     } catch (IOException e) {

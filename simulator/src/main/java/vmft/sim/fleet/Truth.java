@@ -391,7 +391,10 @@ final class Truth {
 
   void onDescribed(Task writer, Description next) {
     if (!(writer instanceof CommandProcess command)) {
-      description = next; // a replica tells a new arbiter
+      description = next;
+      if (holder != null && holder.process == writer) {
+        keepHistoryOfHolder();
+      }
       return;
     }
     Wish typed = command.typed;
@@ -418,6 +421,17 @@ final class Truth {
       }
     }
     description = next;
+  }
+
+  /** The running replica has described its machine again, perhaps over an operator's choice. */
+  private void keepHistoryOfHolder() {
+    chosen = false;
+    abandonedMemories.removeIf(it -> !Collections.disjoint(it, holder.memoryIds()));
+    if (holder.blueprint.storage() == Storage.COPIES && ledger != holder.ledger) {
+      abandonLedger();
+      ledger = holder.ledger;
+      abandoned.remove(ledger);
+    }
   }
 
   // ---- a lost majority -------------------------------------------------------------------------

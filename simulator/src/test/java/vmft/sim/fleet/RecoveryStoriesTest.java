@@ -266,6 +266,28 @@ class RecoveryStoriesTest {
 
   // ---- given-up hosts --------------------------------------------------------------------------
 
+  @Test
+  void machineThatStillRunsReplacesOneThatANewArbiterHasCreatedMeanwhile() {
+    protect(VOLUME, Bugs.NONE);
+    String life = truth.description.blueprint().life();
+    majority.lose(backup);
+    majority.lose(spare);
+    truth.survivors().get(0).process.frozenUntil = world.now() + 30 * SECOND;
+    majority.foundAnew(false);
+    majority.end(it -> false);
+    Node fresh = world.nodes.get(1);
+    Wish wish = operators.wish(fresh, VOLUME, false, false, Set.of());
+    CommandProcess.up(
+        world, fresh, NAME, new Wish(VOLUME, wish.guest(), true, false, false, Set.of(), false));
+    awaitProtection();
+
+    await(() -> truth.description.blueprint().life().equals(life));
+    awaitProtection();
+
+    assertThat(machine().holder().host()).isEqualTo(primary.name);
+    assertThat(world.folder(fresh, NAME).kept()).anyMatch(it -> it.isSetAside(machine()));
+  }
+
   /** The machine is saved on one host, and boots anew on the only host that remains. */
   private void returnWithSavedMemory(Bugs bugs) {
     protect(Map.of(), bugs);
