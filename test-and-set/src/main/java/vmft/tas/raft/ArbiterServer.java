@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -11,9 +13,11 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
+import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.slf4j.Logger;
@@ -42,6 +46,7 @@ public final class ArbiterServer implements AutoCloseable {
   private final CompletableFuture<Void> ready = new CompletableFuture<>();
   private final CompletableFuture<String> stopped = new CompletableFuture<>();
   private final CompletableFuture<Void> removed = new CompletableFuture<>();
+  private final AtomicBoolean closed = new AtomicBoolean();
   private final ScheduledExecutorService timer =
       Executors.newScheduledThreadPool(3, Daemon.threads("test-and-set-timer"));
 
@@ -130,6 +135,7 @@ public final class ArbiterServer implements AutoCloseable {
               : arrivals.limit(builder).intercept(new MembersOnly(group));
         });
     try {
+      storage.lastVote().restoreIn(storage.raft());
       if (group.cluster().isPresent()) { // a host without data never votes, so this is safe
         storage
             .setAsideIfDamaged()
@@ -295,12 +301,31 @@ public final class ArbiterServer implements AutoCloseable {
     return removed.minimalCompletionStage();
   }
 
+  private void closeRatis() throws IOException {
+    if (closed.getAndSet(true)) {
+      return; // a successor may own the folder
+    }
+    List<RaftStorage> groups = new ArrayList<>();
+    try {
+      for (RaftGroupId group : server.getGroupIds()) {
+        groups.add(server.getDivision(group).getRaftStorage());
+      }
+    } finally {
+      server.close();
+    }
+    for (RaftStorage group : groups) {
+      storage
+          .lastVote()
+          .save(group.getStorageDir().getRoot().toPath(), group.getMetadataFile().getMetadata());
+    }
+  }
+
   /** Stops the replica. Its claims stay in the directory. */
   @Override
   public void close() {
     timer.shutdownNow();
     try {
-      server.close();
+      closeRatis();
     } catch (IOException e) {
       // Nothing is lost: a majority had every answered command on disk.
     } finally {

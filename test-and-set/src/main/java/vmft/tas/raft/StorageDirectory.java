@@ -30,6 +30,7 @@ import vmft.core.DurableFile;
  * replica.txt   which replica of which group the directory belongs to
  * lock          locked by the running process
  * raft/         log, votes and snapshots, managed by Ratis
+ * last-vote     see {@link LastVote}
  * damaged-TIME/ a former raft/
  * set-aside-TIME/ a former raft/, of a group that the host has left for another one
  * probe         exists for a moment while the disk is tested
@@ -76,13 +77,27 @@ final class StorageDirectory implements AutoCloseable {
     return directory.resolve("raft");
   }
 
+  LastVote lastVote() {
+    return new LastVote(directory.resolve("last-vote"));
+  }
+
   /**
-   * Starts without data if the newest snapshot is damaged. A power failure can do that to one that
-   * the leader has just sent.
+   * Starts without data if the last vote is lost, or the newest snapshot is damaged. A power
+   * failure can do that to one that the leader has just sent.
    *
    * @return where the old data is now; empty if it is intact
    */
   Optional<Path> setAsideIfDamaged() throws IOException {
+    if (LastVote.lostIn(raft()).isEmpty() && isSnapshotIntact()) {
+      return Optional.empty();
+    }
+    Path aside = directory.resolve("damaged-" + System.currentTimeMillis());
+    DurableFile.rename(raft(), aside);
+    DurableFile.createFolders(raft());
+    return Optional.of(aside);
+  }
+
+  private boolean isSnapshotIntact() throws IOException {
     Optional<Path> newest;
     try (Stream<Path> files = Files.find(raft(), 3, (file, is) -> indexOf(file) >= 0)) {
       newest = files.max(Comparator.comparingLong(StorageDirectory::indexOf));
@@ -91,12 +106,9 @@ final class StorageDirectory implements AutoCloseable {
       if (newest.isPresent()) {
         var unused = TermTable.decode(ByteBuffer.wrap(Files.readAllBytes(newest.get())));
       }
-      return Optional.empty();
+      return true;
     } catch (Command.MalformedCommandException e) {
-      Path aside = directory.resolve("damaged-" + System.currentTimeMillis());
-      DurableFile.rename(raft(), aside);
-      DurableFile.createFolders(raft());
-      return Optional.of(aside);
+      return false;
     }
   }
 

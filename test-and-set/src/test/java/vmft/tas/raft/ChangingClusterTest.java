@@ -218,6 +218,30 @@ class ChangingClusterTest {
     assertThat(folder.resolve("data-c")).isDirectoryContaining("glob:**/damaged-*");
   }
 
+  @Test
+  void hostsWhoseDisksWereFullDuringAnElectionVoteAgain() throws Exception {
+    startWithAClaim();
+    for (String host : List.of("a", "b", "c")) {
+      kill(host);
+      emptyFileOfVotes(host);
+    }
+    Files.delete(data("c").resolve("last-vote")); // as if its process had been killed
+
+    start("c", "a", "b");
+
+    awaitReady("a", "b", "c");
+    checkClaims();
+    assertThat(data("a")).isDirectoryNotContaining("glob:**/damaged-*");
+    assertThat(data("c")).isDirectoryContaining("glob:**/damaged-*");
+  }
+
+  private void emptyFileOfVotes(String host) throws IOException {
+    try (Stream<Path> files = Files.walk(data(host))) {
+      Files.write(
+          files.filter(it -> it.endsWith("raft-meta")).findFirst().orElseThrow(), new byte[0]);
+    }
+  }
+
   /** What a power cut leaves of a snapshot that has just arrived. */
   private void tearSnapshot(String host) throws IOException {
     try (Stream<Path> files = Files.walk(folder.resolve("data-" + host))) {
