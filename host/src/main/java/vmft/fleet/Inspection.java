@@ -143,6 +143,11 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
           Kind.SPARE_VOTE,
           "%s does not vote until the disk of its arbiter has room and works, so no further host may fail",
           sick.get().name());
+    } else if (!majority.exists()) {
+      add(
+          Kind.SPARE_VOTE,
+          "%s did not answer in time, so it is unknown whether a takeover would find a majority. The hosts may be overloaded",
+          String.join(" and ", silent));
     } else if (silent.isEmpty()) {
       add(Kind.SPARE_VOTE, "a takeover needs the votes of three hosts; add one with ./vmft certs");
     } else {

@@ -48,6 +48,14 @@ class HealthTest {
   }
 
   @Test
+  void slowHostsAreNotAdvisedAway() {
+    Health health = of(Situation.protectedWith(Map.of()), true, Set.of());
+
+    assertGap(health, Health.Level.NOT_PROTECTED, "it is unknown whether a takeover");
+    assertThat(health.sentence("m", "")).doesNotContain("host remove");
+  }
+
+  @Test
   void notKnowingIsNotHealthy() {
     assertGap(
         of(Situation.protectedWith(Map.of()), false, ALL),
