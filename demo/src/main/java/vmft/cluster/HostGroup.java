@@ -333,6 +333,11 @@ public final class HostGroup implements AutoCloseable {
         problem);
   }
 
+  /** What {@code vmft status} says about a machine of a fleet that has just been read. */
+  public Checkup status(Fleet fleet, String name) {
+    return Checkup.of(registry, fleet, name);
+  }
+
   /** Waits until every machine's status is as wanted, and returns the first one. */
   public Checkup awaitStatus(Predicate<Checkup> wanted) throws InterruptedException {
     return Await.success(

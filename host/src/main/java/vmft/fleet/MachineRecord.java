@@ -82,7 +82,7 @@ public record MachineRecord(
   }
 
   /** Whether the holder or its backup is on a host, if they are alive. */
-  boolean hasReplicaOn(String host) {
+  public boolean hasReplicaOn(String host) {
     return phase() == Holder.Phase.RUNNING
         && (holder.host().equals(host) || backup.map(Backup::host).equals(Optional.of(host)));
   }

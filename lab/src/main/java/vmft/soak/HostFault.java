@@ -25,7 +25,13 @@ enum HostFault {
   NO_CLIENTS("is cut off from the clients"),
   NO_ARBITER("is cut off from the arbiter"),
   NO_ARBITER_AND_KILL("is cut off from the arbiter, and the other replica is killed"),
-  KILL("loses its replica");
+  KILL("loses its replica"),
+  DISK_FULL("has a full disk"),
+  DISK_FAILS("has a disk that fails"),
+  DISK_HANGS("has a disk that hangs");
+
+  static final List<HostFault> OUTAGES = List.of(POWER, FREEZE, CUT);
+  static final List<HostFault> SICK_DISKS = List.of(DISK_FULL, DISK_FAILS, DISK_HANGS);
 
   /** Completes a sentence about the host. */
   final String text;
@@ -70,6 +76,9 @@ enum HostFault {
         kill(isPrimary ? machine.backup() : machine.holder());
       }
       case KILL -> kill(isPrimary ? machine.holder() : machine.backup());
+      case DISK_FULL -> Lab.run("spoil", host, "full");
+      case DISK_FAILS -> Lab.run("spoil", host, "fails");
+      case DISK_HANGS -> Lab.run("spoil", host, "hangs");
     }
   }
 
@@ -82,6 +91,7 @@ enum HostFault {
     switch (this) {
       case POWER -> hosts.boot(host);
       case FREEZE -> Lab.run("thaw", host);
+      case DISK_FULL, DISK_FAILS, DISK_HANGS -> Lab.run("heal", host);
       default -> Lab.run("mend", host);
     }
   }

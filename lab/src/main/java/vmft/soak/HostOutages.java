@@ -1,6 +1,7 @@
 package vmft.soak;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -14,6 +15,10 @@ import vmft.cluster.HostGroup;
 import vmft.demo.scenario.AnswerTimes;
 import vmft.demo.scenario.FaultLoop;
 import vmft.demo.scenario.Proof;
+import vmft.fleet.Health;
+import vmft.fleet.HostDisk;
+import vmft.fleet.HostRecord;
+import vmft.fleet.MachineRecord;
 import vmft.protocol.ReplicaState;
 import vmft.up.Checkup;
 
@@ -27,6 +32,9 @@ final class HostOutages implements FaultLoop.Clients, FaultLoop.Faults {
 
   /** Replicas connect to a host that is back with their next probe. Until then it votes slowly. */
   private static final long BETWEEN_FAULTS_SECONDS = 5;
+
+  /** A host notices a disk that hangs after 13 s at most, and then tells the arbiter. */
+  private static final Duration TO_NOTICE_A_DISK = Duration.ofSeconds(20);
 
   /**
    * One fault. Its times are those of the clients whose connections have to survive, until the next
@@ -57,18 +65,26 @@ final class HostOutages implements FaultLoop.Clients, FaultLoop.Faults {
   private final List<String> addresses;
   private final Random random;
 
+  /** The first status that has hidden a sick disk; empty if there was none. */
+  private String falseStatus = "";
+
   /**
    * @param addresses the hosts that publish the port, or the machine's own address
    * @param times that each host meets each fault
    */
   HostOutages(
-      HostGroup hosts, Database database, List<String> addresses, int times, Random random) {
+      HostGroup hosts,
+      Database database,
+      List<String> addresses,
+      List<HostFault> faults,
+      int times,
+      Random random) {
     this.hosts = hosts;
     this.database = database;
     this.addresses = addresses;
     this.random = random;
     for (String host : HostGroup.NAMES) {
-      for (HostFault fault : List.of(HostFault.POWER, HostFault.FREEZE, HostFault.CUT)) {
+      for (HostFault fault : faults) {
         plan.addAll(Collections.nCopies(times, Map.entry(host, fault)));
       }
     }
@@ -103,23 +119,53 @@ final class HostOutages implements FaultLoop.Clients, FaultLoop.Faults {
     long now = System.currentTimeMillis() * 1_000_000;
     strikes.add(new Strike(host, fault, role, now, List.copyOf(clients.values())));
     fault.strike(hosts, host, before, random);
-    if (role.equals("spare")) {
-      TimeUnit.MILLISECONDS.sleep(SPARE_OUTAGE_MILLIS);
-    } else {
-      hosts.awaitHolder(
-          Database.NAME,
-          "no new backup joined the machine",
-          it -> it.term() > before.machine().term() && it.state() != ReplicaState.UNPROTECTED);
+    try {
+      if (HostFault.SICK_DISKS.contains(fault)) {
+        watchStatus(host);
+      }
+      if (role.equals("spare")) {
+        TimeUnit.MILLISECONDS.sleep(SPARE_OUTAGE_MILLIS);
+      } else {
+        hosts.awaitHolder(
+            Database.NAME,
+            "no new backup joined the machine",
+            it -> it.term() > before.machine().term() && it.state() != ReplicaState.UNPROTECTED);
+      }
+      for (Pgbench others : clients.values()) {
+        others.awaitCommits(); // while the host is still gone
+      }
+    } finally {
+      fault.repair(hosts, host);
     }
-    for (Pgbench others : clients.values()) {
-      others.awaitCommits(); // while the host is still gone
-    }
-    fault.repair(hosts, host);
     TimeUnit.SECONDS.sleep(BETWEEN_FAULTS_SECONDS);
     if (through != null) {
       through.stop();
     }
     return "%s (%s) %s".formatted(host, role, fault.text);
+  }
+
+  /** Follows the status until it knows of the sick disk, and both replicas are on other hosts. */
+  private void watchStatus(String host) throws InterruptedException {
+    long noticed = System.nanoTime() + TO_NOTICE_A_DISK.toNanos();
+    hosts.awaitFleet(
+        "the machine did not leave the sick disk of " + host,
+        fleet -> {
+          boolean late = System.nanoTime() > noticed;
+          Checkup status = hosts.status(fleet, Database.NAME);
+          MachineRecord machine = status.machine();
+          boolean left = !machine.hasReplicaOn(host);
+          boolean known =
+              fleet.host(host).flatMap(HostRecord::disk).filter(HostDisk::isSick).isPresent();
+          boolean isTrue =
+              status.health().level() == Health.Level.PROTECTED
+                  ? left
+                  : status.health().gaps().stream()
+                      .anyMatch(it -> it.kind() == Health.Kind.HOST_DISK);
+          if ((late || known) && !isTrue && falseStatus.isEmpty()) {
+            falseStatus = status.sentence();
+          }
+          return known && left && machine.backup().isPresent();
+        });
   }
 
   private String broken() {
@@ -134,6 +180,9 @@ final class HostOutages implements FaultLoop.Clients, FaultLoop.Faults {
   public void check(Proof proof) {
     String which = addresses.size() == 1 ? "no connection" : "no connection through another host";
     proof.checkNo(broken(), which + " broke", strikes.size() + " faults");
+    if (HostFault.SICK_DISKS.contains(plan.get(0).getValue())) {
+      proof.checkNo(falseStatus, "status named each sick disk", strikes.size() + " faults");
+    }
   }
 
   @Override

@@ -38,7 +38,7 @@ public final class SoakHostsCommand extends Demo {
       names = "--times",
       paramLabel = "N",
       description =
-          "How often each host meets each fault (default 10); with --all, the number of power cuts (default 50).")
+          "How often each host meets each fault (default 10, with --disks 5); with --all, the number of power cuts (default 50).")
   private Integer times;
 
   @Option(
@@ -48,6 +48,11 @@ public final class SoakHostsCommand extends Demo {
 
   @Option(names = "--all", description = "Cut the power of all hosts instead, at random moments.")
   private boolean all;
+
+  @Option(
+      names = "--disks",
+      description = "Let the disk of each host in turn be full, fail and hang instead.")
+  private boolean disks;
 
   @Option(
       names = "--bank",
@@ -68,7 +73,7 @@ public final class SoakHostsCommand extends Demo {
   @Override
   protected void checkOptions() {
     if (times == null) {
-      times = all ? 50 : 10;
+      times = all ? 50 : disks ? 5 : 10;
     }
     Ranges.require("--times", times, 1, 100_000);
     if (maxSilence != null) {
@@ -76,6 +81,9 @@ public final class SoakHostsCommand extends Demo {
     }
     if (bank && (bridge || !all)) {
       throw VmftException.badInput("--bank needs --all, and cannot be combined with --bridge");
+    }
+    if (disks && all) {
+      throw VmftException.badInput("--disks and --all are different faults; choose one");
     }
     Lab.require("--fast ./vmft soak hosts");
     guest = bank ? Path.of("bank") : Database.requireGuest();
@@ -96,7 +104,9 @@ public final class SoakHostsCommand extends Demo {
           maxSilence == null ? new String[0] : new String[] {"--max-silence=" + maxSilence});
       screen().line(hosts.up("a", machine()));
       if (!all) {
-        return failEach(new HostOutages(hosts, Database.on(hosts, any), addresses, times, random));
+        List<HostFault> faults = disks ? HostFault.SICK_DISKS : HostFault.OUTAGES;
+        return failEach(
+            new HostOutages(hosts, Database.on(hosts, any), addresses, faults, times, random));
       }
       GuestService service = bank ? new Bank(any) : Database.on(hosts, any);
       PowerCuts.Totals cuts =
@@ -126,7 +136,7 @@ public final class SoakHostsCommand extends Demo {
       double pause = round.pauseMillis() / 1e3;
       screen()
           .progress(
-              "%-7s %-6s %5.2f s %5.2f s",
+              "%-7s %-10s %5.2f s %5.2f s",
               round.role(), round.fault(), pause, round.waitMillis() / 1e3);
       longest = Math.max(longest, pause);
     }
