@@ -77,7 +77,7 @@ class LinuxImageTest {
 
   private static final String MAKE =
       """
-      for word in "$@"; do case $word in BUILD=*) mkdir -p "${word#*=}" ;; TO=*) touch "${word#*=}/jit" ;; esac; done
+      for word in "$@"; do case $word in BUILD=*) mkdir -p "${word#*=}" ;; TO=*) touch "${word#*=}"/{jit,follow-clock} ;; esac; done
       case $* in *BUILD=*) exit ;; esac
       """
           + FakeMachine.MAKE_THAT_BUILDS;
