@@ -112,7 +112,7 @@ final class DiskClientOptions {
         .orElseThrow(
             () ->
                 VmftException.badInput(
-                    "%s does not run, so only %s has its volume; type this command there",
+                    "%s does not run, so its volume is only on %s; type this command there",
                     machine.name(), machine.hostsOfCopies(" and ")));
   }
 }

@@ -21,7 +21,11 @@ import vmft.core.Spelling;
 import vmft.core.VmftException;
 import vmft.event.EventSink;
 import vmft.fleet.Adoption;
+import vmft.fleet.Blueprint;
 import vmft.fleet.Change;
+import vmft.fleet.Description;
+import vmft.fleet.Holder;
+import vmft.fleet.MachineRecord;
 import vmft.local.LocalMachine;
 import vmft.local.LocalMachine.Owner;
 import vmft.local.LocalMachine.State;
@@ -89,9 +93,9 @@ abstract class LifecycleCommand implements Callable<Integer> {
   @Command(
       name = "stop",
       description = {
-        "Save a machine on its host, with its memory, and end its replicas.",
+        "Save a machine on two hosts, with its memory, and end its replicas.",
         "",
-        "A machine with services lets them end, and powers off instead."
+        "A machine with services lets them end and powers off instead, unless it is durable."
       },
       mixinStandardHelpOptions = true)
   static final class Stop extends LifecycleCommand {
@@ -105,12 +109,43 @@ abstract class LifecycleCommand implements Callable<Integer> {
         description = "Try it even if the disk may lack room for the memory.")
     private boolean forces;
 
+    @Option(
+        names = "--power-off",
+        description = "Let the services of a durable machine end, and power it off.")
+    private boolean powersOff;
+
     @Override
     String change(Registry registry, String machine, Consumer<String> notes)
         throws IOException, InterruptedException {
-      return stop(registry, machine, forces, notes);
+      MachineRecord now = registry.read(machine).machine(machine);
+      Optional<Blueprint> blueprint = now.described().map(Description::blueprint);
+      if (powersOff && blueprint.isPresent()) {
+        requireServices(now, blueprint.get());
+      }
+      boolean keepsMemory = !powersOff && blueprint.filter(Blueprint::isDurable).isPresent();
+      return keepsMemory
+          ? save(registry, machine, forces, notes)
+          : stop(registry, machine, forces, notes);
     }
 
+    private static void requireServices(MachineRecord machine, Blueprint blueprint) {
+      if (!blueprint.hasServices()) {
+        throw VmftException.badInput(
+            "--power-off needs a machine with services; power %s off in its console, or leave the option out",
+            machine.name());
+      }
+      if (machine.phase() == Holder.Phase.SAVED) {
+        throw isSaved(machine.name());
+      }
+    }
+
+    private static VmftException isSaved(String machine) {
+      return VmftException.badInput(
+          "%s is saved with its memory, so its services cannot end; first: ./vmft start %1$s",
+          machine);
+    }
+
+    /** Powers a machine with services off, and saves any other. */
     static String stop(Registry registry, String machine, boolean forced, Consumer<String> notes)
         throws IOException, InterruptedException {
       if (!new ServiceOperator(registry, machine, notes).powerOff()) {
@@ -118,6 +153,12 @@ abstract class LifecycleCommand implements Callable<Integer> {
             "WARNING: the services of %s have not ended. If it runs, it is saved with its memory"
                 .formatted(machine));
       }
+      return save(registry, machine, forced, notes);
+    }
+
+    private static String save(
+        Registry registry, String machine, boolean forced, Consumer<String> notes)
+        throws IOException, InterruptedException {
       new Operator(registry, machine, notes)
           .change(seen -> Change.stop(seen.fleet(), seen.machine(), forced));
       return new Outcome(registry, machine, notes).stop();
@@ -138,6 +179,9 @@ abstract class LifecycleCommand implements Callable<Integer> {
         return line;
       } else if (machine.state().equals(Optional.of(State.STARTED))) {
         var unused = LocalHostOptions.inspect(machine); // all its processes were killed
+      }
+      if (powersOff && machine.state().filter(it -> it != State.OFF).isPresent()) {
+        throw isSaved(machine.name());
       }
       return machine.keepsHosts()
           ? "%s is stopped. To start it again: ./vmft start %1$s".formatted(machine.name())

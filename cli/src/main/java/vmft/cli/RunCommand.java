@@ -209,7 +209,7 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
     if (machine.state().filter(it -> it != LocalMachine.State.OFF).isPresent()) {
       lock.close();
       throw VmftException.badInput(
-          "%s still has its memory, which belongs to its volume. To let its services end: ./vmft start %1$s && ./vmft stop %1$s",
+          "%s still has its memory, which belongs to its volume. To let its services end: ./vmft start %1$s && ./vmft stop %1$s --power-off",
           machine.name());
     }
     return lock;

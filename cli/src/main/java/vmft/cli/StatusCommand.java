@@ -192,7 +192,13 @@ final class StatusCommand implements Callable<Integer> {
       out.println(checkup.sentence());
       if (checkup.holder().isPresent()) {
         out.println("  " + checkup.places(listed.fleet().orElseThrow()));
-      } else if (checkup.health().level() == Health.Level.SILENT) {
+      } else if (checkup.health().level() != Health.Level.SILENT) {
+        listed
+            .fleet()
+            .filter(it -> listed.hosts().flatMap(Hosts::localFolder).isEmpty())
+            .flatMap(it -> it.keepers(checkup.machine()).sentence())
+            .ifPresent(it -> out.println("  " + it));
+      } else {
         listed
             .hosts()
             .flatMap(it -> MachineFolder.lastError(it, checkup.machine().name(), Instant.EPOCH))

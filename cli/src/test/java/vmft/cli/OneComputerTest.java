@@ -96,6 +96,11 @@ class OneComputerTest {
 
     computer.run(0, "stop web");
     assertThat(computer.run(0, "status web")).contains("web is STOPPED");
+    computer.run(2, "stop web --power-off");
+    computer.run(0, "start web");
+    assertThat(exec("cat /proc/sys/kernel/random/boot_id")).as("its memory").isEqualTo(boot);
+
+    computer.run(0, "stop web --power-off");
     computer
         .start("run " + service + " --volume /volume:64M -- true")
         .awaitMessage("write --volume /data:64M")

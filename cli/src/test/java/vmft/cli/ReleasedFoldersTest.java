@@ -123,6 +123,13 @@ class ReleasedFoldersTest {
     typeLine(c, "stored", 2);
     c.run(0, "stop stored");
 
+    a.run(0, "host drain");
+    assertThat(c.run(0, "status").lines().filter(it -> it.contains("It has 2 copies")))
+        .hasSize(3)
+        .noneMatch(it -> it.matches(".* (on|and) a\\b.*"));
+    c.run(0, "start stored");
+    typeLine(c, "stored", 3);
+
     c.run(2, "up saved --memory 32 --detach");
     c.run(2, "remove saved");
     c.run(0, "start saved");

@@ -85,7 +85,7 @@ final class UpCommandTest {
 
       assertThat(TestHosts.run(List.of("stop", "traced", certs))).isZero();
       assertThat(TestHosts.output(List.of("status", certs)))
-          .contains("traced is STOPPED")
+          .contains("traced is STOPPED", "It has 2 copies")
           .doesNotContain("To start one");
       assertThat(TestHosts.run(List.of("up", "traced", "--new", certs)))
           .as("it would lose the memory")

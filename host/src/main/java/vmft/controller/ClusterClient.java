@@ -7,6 +7,7 @@ import vmft.control.Registry;
 import vmft.control.ReplicaReport;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Fleet;
+import vmft.fleet.KeptCopy;
 import vmft.fleet.Records;
 import vmft.fleet.Records.Write;
 import vmft.tas.TestAndSet.Verdict;
@@ -51,6 +52,9 @@ public interface ClusterClient {
 
   /** Asks the replica at an address, whichever machine it runs. */
   Promise<ReplicaReport> status(HostAndPort replica, Duration patience);
+
+  /** Asks {@code vmft host} at an address for these files. Fails if it lacks any. */
+  Promise<Original> original(HostAndPort host, String machine, KeptCopy files);
 
   /** A replica of another machine refuses the order. */
   Promise<ReplicaReport> order(HostAndPort replica, String machine, Kind kind, Duration patience);

@@ -17,6 +17,7 @@ import vmft.fleet.MachineRecord;
 import vmft.fleet.Progress;
 import vmft.fleet.StoreRecord;
 import vmft.log.Invariants;
+import vmft.run.Clearance;
 
 /**
  * The only class that deletes or overwrites a host's volumes, stores and saved memories. Each
@@ -35,6 +36,8 @@ public final class Disposal {
   /** The ids of the files that a replica starts from. */
   private final Set<String> used;
 
+  private Clearance pending = Clearance.NONE;
+
   private Disposal(
       MachineFiles files, Blueprint blueprint, Map<Item, List<String>> older, Set<String> used) {
     this.files = files;
@@ -52,6 +55,33 @@ public final class Disposal {
    */
   static Disposal setAsideUnlessOlder(
       Context context, MachineFiles files, Observation seen, Set<String> used) throws IOException {
+    return setAsideUnlessOlder(context, files, seen, used, Optional.empty());
+  }
+
+  /**
+   * The same before this host fetches a copy. No guest changes the volumes, so they compare.
+   *
+   * @param original the progress of the volume that it fetches
+   */
+  static Disposal setAsideUnlessOlder(
+      Context context, MachineFiles files, Observation seen, Progress original) throws IOException {
+    Optional<String> reason = Optional.empty();
+    for (String id : files.list(seen.blueprint(), Item.COPY)) {
+      if (seen.blueprint().volume().isPresent()
+          && original.isBehind(files.progress(seen.blueprint(), Item.COPY, id))) {
+        reason = Optional.of("it has come further than the copy of the stopped machine");
+      }
+    }
+    return setAsideUnlessOlder(context, files, seen, Set.of(), reason);
+  }
+
+  private static Disposal setAsideUnlessOlder(
+      Context context,
+      MachineFiles files,
+      Observation seen,
+      Set<String> used,
+      Optional<String> doubt)
+      throws IOException {
     Blueprint blueprint = seen.blueprint();
     Copies copies = seen.machine().copies();
     Optional<Copy> forked = copies.forkOn(files.host()).map(Fork::left);
@@ -73,7 +103,10 @@ public final class Disposal {
       }
     }
     Optional<String> reason =
-        context.decisions().reasonToKeep(copies, files.host(), files.recordedTerm(blueprint), left);
+        context
+            .decisions()
+            .reasonToKeep(copies, files.host(), files.recordedTerm(blueprint), left)
+            .or(() -> doubt);
     if (reason.isPresent()) {
       setAside(context, files, seen, doubtful, reason.get());
       older.replaceAll(
@@ -127,13 +160,33 @@ public final class Disposal {
     }
   }
 
-  /** Gives up the newest of the older volumes, so that only the blocks that differ are copied. */
-  void overwriteVolume(Copy next) throws IOException {
-    files.recycleCopy(blueprint, older.get(Item.COPY).stream().findFirst(), next.id());
+  /**
+   * Prepares to give up the older stores and saved memories, and to recycle the newest of the older
+   * volumes, so that only the blocks that differ are copied.
+   *
+   * @param next what that volume becomes; empty if the machine has none
+   */
+  synchronized Clearance makeWayFor(Optional<Copy> next) {
+    pending =
+        () -> {
+          if (next.isPresent()) {
+            files.recycleCopy(
+                blueprint, older.get(Item.COPY).stream().findFirst(), next.get().id());
+          }
+          deleteOlder(Item.STORE, "");
+          deleteOlder(Item.SAVED, "");
+        };
+    return this::makeWay;
+  }
+
+  private synchronized void makeWay() throws IOException {
+    pending.beforeWrite();
+    pending = Clearance.NONE;
   }
 
   /** A replica has won its term or follows the winner, so the memory that it has resumed is old. */
   void onReplicaRuns() throws IOException {
+    makeWay();
     for (Item item : Item.values()) {
       deleteOlder(item, "");
     }

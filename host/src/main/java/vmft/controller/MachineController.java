@@ -200,7 +200,7 @@ public final class MachineController {
   }
 
   private Promise<Optional<Exit>> idle(Observation seen, Inventory local, NextStep step) {
-    return takeIdleStep(context, files, seen.machine(), step)
+    return takeIdleStep(context, files, seen, step)
         .then(
             done -> {
               if (step instanceof NextStep.CleanUp) {
@@ -220,7 +220,8 @@ public final class MachineController {
 
   /** Takes a step that needs no replica. The caller holds the lock of the folder. */
   static Promise<Void> takeIdleStep(
-      Context context, MachineFiles files, MachineRecord machine, NextStep step) {
+      Context context, MachineFiles files, Observation seen, NextStep step) {
+    MachineRecord machine = seen.machine();
     if (machine.description().isEmpty()) {
       return Promise.done();
     }
@@ -230,6 +231,9 @@ public final class MachineController {
     if (step instanceof NextStep.Report report) {
       Write progress = cluster.records().progress(machine.name(), report.record());
       return tidy.then(done -> cluster.write(progress)).map(won -> null);
+    }
+    if (step instanceof NextStep.Fetch fetch) {
+      return tidy.then(done -> new SecondCopy(context, files, seen, fetch).fetch());
     }
     if (!(step instanceof NextStep.RecordSaved)) {
       return tidy;

@@ -93,7 +93,7 @@ public interface MachineFiles {
    */
   void recycleCopy(Blueprint blueprint, Optional<String> old, String id) throws IOException;
 
-  /** Whether a copy may be a mixture of two states of the disk. */
+  /** Whether a copy may be a mixture of two states of the disk, or is cut short. */
   boolean isIncomplete(Blueprint blueprint, Copy copy) throws IOException;
 
   void markComplete(Blueprint blueprint, Copy copy) throws IOException;
@@ -122,15 +122,14 @@ public interface MachineFiles {
     Copies copies = seen.machine().copies();
     Optional<Copy> own = copies.on(host());
     Optional<Copy> disk = local.currentCopy(seen.machine());
-    if (disk.isPresent() && isTorn(seen.blueprint(), disk.get())) {
+    boolean torn = disk.isPresent() && isTorn(seen.blueprint(), disk.get());
+    if (torn) {
       local = new Inventory(host(), Set.of(), local.savedBy(), local.hasGuest());
     }
     boolean rests =
         seen.description().wanted() != Description.Wanted.RUNNING
             || seen.machine().phase() == Holder.Phase.OFF;
-    if (own.isEmpty()
-        || seen.holder().isPresent()
-        || (rests && copies.report(own.get()).isPresent())) {
+    if (own.isEmpty() || seen.holder().isPresent()) {
       return local;
     }
     // A store without its volume must not keep the other host from recovering.
@@ -139,11 +138,20 @@ public interface MachineFiles {
       return local.with(Progress.NONE);
     }
     Item item = copies.areStores() ? Item.STORE : Item.COPY;
+    if (rests
+        && !torn
+        && copies.report(own.get()).isPresent()
+        && list(seen.blueprint(), item).contains(own.get().id())) {
+      return local;
+    }
     return local.with(progress(seen.blueprint(), item, own.get().id()));
   }
 
-  /** Whether a current copy has come back from a backup that was made while it was copied. */
-  private boolean isTorn(Blueprint blueprint, Copy copy) throws IOException {
+  /**
+   * Whether a current copy has come back from a backup that was made while it was copied, or only
+   * in part.
+   */
+  default boolean isTorn(Blueprint blueprint, Copy copy) throws IOException {
     return isIncomplete(blueprint, copy)
         && progress(blueprint, Item.COPY, copy.id()).equals(Progress.NONE);
   }
@@ -188,7 +196,7 @@ public interface MachineFiles {
     Copy copy = new Copy(host(), local.copies().iterator().next());
     if (isIncomplete(blueprint, copy)) {
       throw VmftException.badInput(
-          "this host was still copying the disk, so its copy may be damaged; use another host, or restore the disk from a backup. The copy is in %s",
+          "this host was still copying the disk, or its file is cut short; use another host, or restore the disk from a backup. The copy is in %s",
           location(blueprint, Item.COPY, copy.id()));
     }
     return copy;

@@ -57,7 +57,7 @@ final class ReplicaController {
   /**
    * Stands for the copy of a machine without one, whose saved memory an arbiter may forget, too.
    */
-  private static final String ONLY_MEMORY = "memory";
+  static final String ONLY_MEMORY = "memory";
 
   private final Context context;
   private final EventLoop loop;

@@ -27,6 +27,7 @@ import vmft.fleet.StoreRecord;
 import vmft.fleet.StoreRecord.State;
 import vmft.log.Invariants;
 import vmft.protocol.ReplicaState;
+import vmft.run.Clearance;
 import vmft.run.ReplicaEnd;
 import vmft.store.StoreException;
 import vmft.tas.TestAndSet.Verdict;
@@ -44,8 +45,12 @@ public final class ReplicaLifecycle {
     /** Gets the machine's settings and guest from its live replica, and checks that they fit. */
     void fetch(HostAndPort live) throws IOException;
 
-    /** Creates a machine that will receive the state of that replica. */
-    void follow(Optional<Copy> overwritten) throws IOException;
+    /**
+     * Creates a machine that will receive the state of that replica.
+     *
+     * @param overwritten exists only after the clearance
+     */
+    void follow(Optional<Copy> overwritten, Clearance clearance) throws IOException;
 
     /**
      * Creates a machine that boots or resumes, and writes its first checkpoint if it is durable.
@@ -165,13 +170,11 @@ public final class ReplicaLifecycle {
   /** Prepares the folder and the machine. Blocks, so the runner calls it outside the loop. */
   public void load(Loader loader) throws IOException {
     if (step instanceof Join join) {
-      loader.fetch(join.live()); // refuses before the copy loses its id
-      disposal.deleteOlder(Item.STORE, "");
+      loader.fetch(join.live());
       if (blueprint.storage() == Storage.COPIES) {
         copy = Optional.of(new Copy(files.host(), cluster.newId()));
-        disposal.overwriteVolume(copy.get());
       }
-      loader.follow(copy);
+      loader.follow(copy, disposal.makeWayFor(copy));
     } else if (step instanceof Start start) {
       copy = start.copy();
       // The newest store stays, because the claim of the process that wrote it may still win.

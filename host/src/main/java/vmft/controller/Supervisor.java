@@ -13,6 +13,7 @@ import vmft.fleet.Advice;
 import vmft.fleet.Backup;
 import vmft.fleet.Description;
 import vmft.fleet.Fleet;
+import vmft.fleet.Holder;
 import vmft.fleet.HostFacts;
 import vmft.fleet.HostRecord;
 import vmft.fleet.Inventory;
@@ -29,6 +30,9 @@ public final class Supervisor {
 
   /** A machine that cannot start must not keep the host busy. */
   private static final long MAX_BACKOFF = TimeUnit.SECONDS.toNanos(32);
+
+  /** The same for a copy that cannot be fetched. */
+  private static final long FETCH_PAUSE = TimeUnit.SECONDS.toNanos(5);
 
   /** Java adds this to the number of a signal that has ended a process. */
   private static final int SIGNALS = 128;
@@ -119,6 +123,7 @@ public final class Supervisor {
     private long changedAt = loop.now();
 
     private long backoff;
+    private long fetchedAt = loop.now() - FETCH_PAUSE;
     private News delivered;
 
     private record Folder(boolean exists, boolean locked) {}
@@ -213,7 +218,9 @@ public final class Supervisor {
     private boolean needsAttention(MachineRecord machine, boolean hasFolder) {
       Description description = machine.description().orElseThrow();
       boolean hasBackup =
-          machine.backup().isPresent() && machine.silence().compareTo(HostFacts.DEAD) < 0;
+          machine.phase() == Holder.Phase.RUNNING
+              && machine.backup().isPresent()
+              && machine.silence().compareTo(HostFacts.DEAD) < 0;
       boolean hasStore = machine.stores().stream().anyMatch(it -> it.host().equals(files.host()));
       return description.wanted() == Description.Wanted.REMOVED
           ? hasFolder
@@ -246,9 +253,17 @@ public final class Supervisor {
                 .formatted(name, files.location(), Advice.of(wait, seen.machine(), local)));
         return Promise.done();
       }
+      if (step instanceof NextStep.Fetch) {
+        if (loop.now() - fetchedAt < FETCH_PAUSE) {
+          return Promise.done();
+        }
+        fetchedAt = loop.now();
+      }
       return loop.<Optional<? extends MachineFiles.Lock>>call(
               () ->
-                  files.exists() || step instanceof NextStep.Report
+                  files.exists()
+                          || step instanceof NextStep.Report
+                          || step instanceof NextStep.Fetch
                       ? files.lock()
                       : Optional.empty())
           .then(lock -> lock.isEmpty() ? Promise.done() : takeIdleStep(lock.get(), seen, step));
@@ -266,7 +281,7 @@ public final class Supervisor {
     }
 
     private Promise<Void> takeIdleStep(MachineFiles.Lock lock, Observation seen, NextStep step) {
-      return MachineController.takeIdleStep(context, files, seen.machine(), step)
+      return MachineController.takeIdleStep(context, files, seen, step)
           .handle(
               done -> loop.run(lock::close),
               failure -> loop.run(lock::close).then(done -> Promise.failed(failure)));

@@ -58,7 +58,7 @@ public final class Advice {
           .formatted(name);
     }
     if (machine.described().filter(it -> it.blueprint().hasServices()).isPresent()) {
-      return "%s has powered off, as it does during ./vmft stop and during an up that changes it. Repeat that command, or boot it as it was: ./vmft start %1$s"
+      return "%s has powered off, as it may during ./vmft stop and during an up that changes it. Repeat that command, or boot it as it was: ./vmft start %1$s"
           .formatted(name);
     }
     return "%s was switched off by its guest. To start it again: ./vmft up %1$s --new"
@@ -77,7 +77,7 @@ public final class Advice {
 
   static String savedOn(MachineRecord machine) {
     return "%s is saved on %s, and continues there. Start that host. If it is lost, so is the machine's memory: ./vmft up %1$s --new --discard-memory"
-        .formatted(machine.name(), machine.holder().host());
+        .formatted(machine.name(), String.join(" or ", machine.keepers()));
   }
 
   /** For a durable machine that no replica runs, and whose stores are on hosts that are down. */
@@ -196,8 +196,9 @@ public final class Advice {
 
   /** For a host that is about to leave. */
   public static String keptOnlyOn(String host, String name) {
-    return ("%s does not run, and only %s has its data. Before that host goes for good, end its drain,"
-            + " type ./vmft start %1$s, and drain it again")
+    return ("%s does not run, and only %s has its data. Before that host goes for good, drain it while"
+            + " another host can take a copy. If none does, end its drain, type ./vmft start %1$s, and"
+            + " drain it again")
         .formatted(name, host);
   }
 
@@ -225,7 +226,9 @@ public final class Advice {
         .formatted(
             machine.name(),
             machine.currentStores().isEmpty()
-                ? machine.holder().host()
+                ? machine.phase() == Holder.Phase.SAVED
+                    ? String.join(" and ", machine.keepers())
+                    : machine.holder().host()
                 : hosts(machine.currentStores(), " and "));
   }
 

@@ -5,7 +5,8 @@ import vmft.channel.HostAndPort;
 
 /**
  * What a backup says once it could take over. It repeats that every few seconds. A term has at most
- * one backup, so the record stays true until the next term.
+ * one backup, so the record stays true until the next term. The second of the {@link Keepers}
+ * writes the same record once, without an address.
  *
  * @param copy its disk, which has every flushed write that a client may have heard of
  * @param store id of its store, which has the log of every output; empty if it has none

@@ -118,7 +118,7 @@ public record Blueprint(
     return get(Setting.VOLUME).map(VolumeSetting::parse);
   }
 
-  /** Such a machine stops by powering off, and {@code vmft up} may replace its guest. */
+  /** Such a machine can be told to power off, and {@code vmft up} may replace its guest. */
   public boolean hasServices() {
     return settings.containsKey(Setting.SERVICES);
   }

@@ -109,7 +109,7 @@ public sealed interface Change {
       data.add("its volume on " + machine.hostsOfCopies(" and "));
     }
     if (machine.phase() == Phase.SAVED) {
-      data.add("its saved memory on " + machine.holder().host());
+      data.add("its saved memory on " + String.join(" and ", machine.keepers()));
     } else if (!machine.currentStores().isEmpty()) {
       data.add("its memory, which is stored on " + Advice.hosts(machine.currentStores(), " and "));
     }

@@ -99,6 +99,12 @@ public record Copies(MachineRecord machine) {
         .toList();
   }
 
+  /** Whether nothing is known against the current copy on a host, if it has one. */
+  boolean isUsableOn(String host) {
+    return on(host).stream()
+        .allMatch(it -> furthest().contains(it) && machine.faultOf(it).isEmpty() && !isMissing(it));
+  }
+
   /** Whether only an operator can choose a copy, because the usable ones are rolled back. */
   public boolean needOperator() {
     return current().stream().anyMatch(this::isRolledBack)

@@ -57,17 +57,17 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
         .toList();
   }
 
-  /** The machines that do not run, and whose memory or current volume only this host has. */
+  public Keepers keepers(MachineRecord machine) {
+    return new Keepers(this, machine);
+  }
+
+  /**
+   * The machines that do not run, and whose memory or current volume no other host that is up has.
+   */
   public List<String> keptOnlyOn(String host) {
     return machines.values().stream()
-        .filter(it -> it.described().isPresent() && it.phase() != Holder.Phase.RUNNING)
-        .filter(
-            it ->
-                (it.phase() == Holder.Phase.SAVED && it.holder().host().equals(host))
-                    || it.copies().current().stream()
-                        .map(Copy::host)
-                        .toList()
-                        .equals(List.of(host)))
+        .filter(it -> it.described().isPresent())
+        .filter(it -> keepers(it).dependOn(host))
         .map(MachineRecord::name)
         .toList();
   }
@@ -117,7 +117,7 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
   }
 
   /** Orders equal hosts differently for each machine. */
-  private static int spread(String machine, String host) {
+  static int spread(String machine, String host) {
     return Checksum.of((machine + "/" + host).getBytes(UTF_8));
   }
 

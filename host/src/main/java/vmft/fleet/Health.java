@@ -177,7 +177,7 @@ public record Health(Level level, List<Gap> gaps) {
     // What loses data is advised only while no host is up that has it.
     List<HostRecord> able =
         (saved
-                ? Stream.of(machine.holder().host())
+                ? seen.fleet().keepers(machine).hosts().stream()
                 : machine.currentCopies().stream().map(Copy::host))
             .flatMap(it -> seen.fleet().host(it).stream())
             .filter(it -> it.present().isPresent())

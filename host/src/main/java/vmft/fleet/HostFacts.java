@@ -15,6 +15,8 @@ import vmft.channel.HostAndPort;
  * @param setAside how many copies of machines it has set aside
  * @param disk empty if its release does not say
  * @param arbiterDiskSick whether that is why it does not vote
+ * @param filesPort where it offers the files of machines that do not run, beside its gateway; 0 if
+ *     it neither offers nor fetches any
  */
 public record HostFacts(
     boolean votes,
@@ -24,12 +26,15 @@ public record HostFacts(
     Optional<HostAndPort> gateway,
     long setAside,
     Optional<HostDisk> disk,
-    boolean arbiterDiskSick) {
+    boolean arbiterDiskSick,
+    int filesPort) {
   /** How often a host repeats its record. */
   public static final Duration PERIOD = Duration.ofSeconds(2);
 
   /** A host that has missed about three repetitions counts as dead. */
   public static final Duration DEAD = Duration.ofSeconds(7);
+
+  private static final int MAX_PORT = 65_535;
 
   String text() {
     Fields fields =
@@ -40,7 +45,8 @@ public record HostFacts(
             .put("free", freeMiB)
             .put("gateway", gateway.map(HostAndPort::toString).orElse(""))
             .put("aside", setAside == 0 ? "" : setAside)
-            .put("arbiter", arbiterDiskSick ? "sick" : "");
+            .put("arbiter", arbiterDiskSick ? "sick" : "")
+            .put("files", filesPort == 0 ? "" : filesPort);
     disk.ifPresent(it -> it.addTo(fields));
     return fields.toString();
   }
@@ -55,6 +61,7 @@ public record HostFacts(
         Fields.address(fields.get("gateway")),
         fields.number("aside"),
         HostDisk.parse(fields),
-        !fields.get("arbiter").isEmpty());
+        !fields.get("arbiter").isEmpty(),
+        fields.number("files") > MAX_PORT ? 0 : (int) fields.number("files"));
   }
 }

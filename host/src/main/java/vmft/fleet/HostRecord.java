@@ -2,6 +2,7 @@ package vmft.fleet;
 
 import java.time.Duration;
 import java.util.Optional;
+import vmft.channel.HostAndPort;
 
 /**
  * A member of the list of hosts, as the arbiter knows it.
@@ -33,6 +34,13 @@ public record HostRecord(
 
   public boolean hasSickDisk() {
     return disk().filter(HostDisk::isSick).isPresent();
+  }
+
+  /** Where it offers the files of machines; empty if it is dead, or offers none. */
+  Optional<HostAndPort> filesAt() {
+    return present()
+        .filter(it -> it.filesPort() > 0)
+        .flatMap(it -> it.gateway().map(at -> new HostAndPort(at.host(), it.filesPort())));
   }
 
   /** Whether it would run a new replica. */

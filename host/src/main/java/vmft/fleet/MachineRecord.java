@@ -14,6 +14,7 @@ import vmft.fleet.StoreRecord.State;
  * @param description empty if an older release has started the machine, or none has
  * @param term the newest one; 0 if there is none
  * @param backup of that term
+ * @param lastBackup the host of the last backup of any term; empty if there was none
  * @param silence since the holder or that backup has last repeated its claim
  * @param knownCopies on the present hosts, the newest first
  * @param storeRecords at most one for each host, like the next two
@@ -24,6 +25,7 @@ public record MachineRecord(
     long term,
     Holder holder,
     Optional<Backup> backup,
+    String lastBackup,
     Duration silence,
     List<KnownCopy> knownCopies,
     List<StoreRecord> storeRecords,
@@ -47,6 +49,7 @@ public record MachineRecord(
         0,
         Holder.NOBODY,
         Optional.empty(),
+        "",
         Duration.ZERO,
         List.of(),
         List.of(),
@@ -90,6 +93,16 @@ public record MachineRecord(
   /** The copies of the disk that have everything that clients were told. */
   public List<Copy> currentCopies() {
     return Stream.concat(holder.copies().stream(), backup.flatMap(Backup::copy).stream()).toList();
+  }
+
+  /** The hosts with the memory and the disk of a machine that does not run; see {@link Keepers}. */
+  public List<String> keepers() {
+    return switch (phase()) {
+      case RUNNING -> List.of();
+      case SAVED ->
+          Stream.concat(Stream.of(holder.host()), backup.map(Backup::host).stream()).toList();
+      case NEW, OFF -> copies().current().stream().map(Copy::host).toList();
+    };
   }
 
   /** The copies of this machine's disk on the hosts without a current one, the newest first. */
@@ -165,6 +178,7 @@ public record MachineRecord(
         term,
         holder,
         backup,
+        lastBackup,
         silence,
         knownCopies,
         storeRecords,

@@ -37,6 +37,14 @@ public sealed interface NextStep {
   /** Tell the arbiter how far this host's copy has come. */
   record Report(ProgressRecord record) implements NextStep {}
 
+  /**
+   * The machine does not run, and lacks a second copy: make one here.
+   *
+   * @param host that has a copy, and offers it {@code at} an address
+   * @param files of that copy; its memory is in either of the two that are named
+   */
+  record Fetch(String host, HostAndPort at, KeptCopy files) implements NextStep {}
+
   /** The machine has been removed: delete its files. */
   record CleanUp() implements NextStep {}
 
@@ -49,7 +57,7 @@ public sealed interface NextStep {
       boolean hasStore =
           machine.currentStores().stream().anyMatch(it -> it.host().equals(here.host()));
       return switch (reason) {
-        case SAVED_ELSEWHERE -> machine.holder().host().equals(here.host());
+        case SAVED_ELSEWHERE -> machine.keepers().contains(here.host());
         case NO_CURRENT_COPY -> hasCopy;
         case NO_GUEST -> hasCopy || hasStore;
 
@@ -131,6 +139,10 @@ public sealed interface NextStep {
     if (news.isPresent()) {
       return new Report(news.get());
     }
+    Optional<Fetch> fetch = fleet.keepers(machine).stepOf(here);
+    if (fetch.isPresent() && !part.leaving()) {
+      return fetch.get();
+    }
     if (machine.phase() == Phase.OFF) {
       return new Wait(Reason.OFF);
     }
@@ -161,7 +173,7 @@ public sealed interface NextStep {
     if (!machine.currentStores().isEmpty() && !here.hasMemoryOf(machine)) {
       return recover(fleet, machine, description.blueprint().storage(), here);
     }
-    return start(machine, description.blueprint().storage(), here, part.invited());
+    return start(fleet, machine, description.blueprint().storage(), here, part.invited());
   }
 
   /**
@@ -247,7 +259,7 @@ public sealed interface NextStep {
 
   /** No replica answers. */
   private static NextStep start(
-      MachineRecord machine, Storage storage, Inventory here, boolean invited) {
+      Fleet fleet, MachineRecord machine, Storage storage, Inventory here, boolean invited) {
     boolean restart = machine.phase() == Phase.RUNNING;
     boolean resumes = machine.phase() == Phase.SAVED;
     if (resumes && !here.hasMemoryOf(machine)) {
@@ -274,6 +286,16 @@ public sealed interface NextStep {
     }
     // The holder's host comes first, because it may have saved the memory.
     if (restart && !machine.holder().host().equals(here.host()) && !machine.isLost(TURN)) {
+      return new Wait(Reason.TURN);
+    }
+    // Of two keepers the first one has a lead, so that usually only one does the work.
+    boolean follows =
+        resumes
+            && fleet.keepers(machine).hosts().stream()
+                .limit(1)
+                .flatMap(it -> fleet.host(it).stream())
+                .anyMatch(it -> !it.name().equals(here.host()) && it.takesReplicas());
+    if (follows && machine.silence().compareTo(RECOVERY) < 0) {
       return new Wait(Reason.TURN);
     }
     return new Start(

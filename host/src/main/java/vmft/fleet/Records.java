@@ -155,6 +155,12 @@ public final class Records {
     return new Write(new Term(key(machine + BACKUP), term), backup.text(), List.of());
   }
 
+  /** Records the second copy of a machine that does not run, unless that has changed. */
+  public Write keeper(MachineRecord seen, Backup backup) {
+    Term term = new Term(key(seen.name() + BACKUP), seen.term());
+    return new Write(term, backup.text(), conditions(seen, Reliance.DESCRIPTION));
+  }
+
   /** Records that a copy is current in a term. */
   public Write copy(String machine, KnownCopy known) {
     Term term = new Term(key(machine + COPY + hostOf(known.copy())), known.term());
@@ -266,14 +272,15 @@ public final class Records {
     if (held == null) {
       return MachineRecord.unclaimed(name, description);
     }
-    Optional<Winner> backup =
-        Optional.ofNullable(byKey.get(name + BACKUP)).filter(it -> numberOf(it) == numberOf(held));
+    Optional<Winner> last = Optional.ofNullable(byKey.get(name + BACKUP));
+    Optional<Winner> backup = last.filter(it -> numberOf(it) == numberOf(held));
     return new MachineRecord(
         name,
         description,
         numberOf(held),
         Holder.parse(held.claim().claimant(), address -> nameOf(address, members)),
         backup.map(it -> Backup.parse(it.claim().claimant())),
+        last.map(it -> Backup.parse(it.claim().claimant()).host()).orElse(""),
         Collections.min(List.of(held.silence(), backup.orElse(held).silence())),
         parseAll(byKey, name + COPY, KnownCopy::parse).stream()
             .filter(it -> members.stream().anyMatch(host -> host.name().equals(it.copy().host())))

@@ -169,8 +169,15 @@ public record Up(
       return new Refuse(Advice.savedMemory(machine));
     }
     List<Copy> current = old.storage() == Storage.COPIES ? machine.currentCopies() : List.of();
+    // The keepers of a stopped machine have the same volume, so a restore need name only one.
+    boolean replacesAll =
+        wish.restores()
+            && machine.backup().isPresent()
+            && machine.keepers().stream().anyMatch(wish.discardedDisks()::contains);
     List<Copy> kept =
-        current.stream().filter(it -> !wish.discardedDisks().contains(it.host())).toList();
+        current.stream()
+            .filter(it -> !replacesAll && !wish.discardedDisks().contains(it.host()))
+            .toList();
     boolean unknown = old.storage() == Storage.COPIES && current.isEmpty() && machine.term() > 0;
     if (unknown && wish.discardedDisks().isEmpty()) {
       return new Refuse(Advice.noCurrentCopy(machine));

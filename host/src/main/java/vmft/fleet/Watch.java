@@ -22,6 +22,7 @@ public final class Watch {
   private static final long NO_TERM = -1;
 
   private long term = NO_TERM;
+  private long version;
   private long since;
   private long readAt;
   private OptionalLong vacantSince = OptionalLong.empty();
@@ -34,7 +35,10 @@ public final class Watch {
    * @return the machine, silent for at most as long as it has been watched
    */
   public MachineRecord onRead(MachineRecord machine, long began, long now) {
-    if (machine.term() != term || now - began > MAX_READ || began - readAt > MAX_PAUSE) {
+    // The lead of a host that has saved the machine begins with the command that starts it.
+    boolean changed = machine.phase() == Holder.Phase.SAVED && machine.version() != version;
+    version = machine.version();
+    if (changed || machine.term() != term || now - began > MAX_READ || began - readAt > MAX_PAUSE) {
       term = machine.term();
       since = now;
       vacantSince = OptionalLong.empty();

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
@@ -15,6 +16,7 @@ import vmft.core.VmftException;
 import vmft.fleet.Advice;
 import vmft.fleet.Fleet;
 import vmft.fleet.Holder;
+import vmft.fleet.Keepers;
 import vmft.fleet.MachineRecord;
 import vmft.tls.Hosts;
 import vmft.up.FolderLock;
@@ -43,7 +45,8 @@ public final class Drain {
   }
 
   /**
-   * Returns when this host has no replica left.
+   * Returns when this host has no replica left, and other hosts have fetched the copies that it
+   * keeps.
    *
    * @param progress receives a line for each machine, and while the command waits
    * @throws IOException with one line if no majority of the hosts answers
@@ -69,9 +72,7 @@ public final class Drain {
           "Waiting for %s to leave this host; ./vmft status says more."
               .formatted(String.join(", ", left)));
       if (left.isEmpty() && fleet.host(hosts.self()).filter(it -> !it.isDraining()).isEmpty()) {
-        for (String name : fleet.keptOnlyOn(hosts.self())) {
-          progress.accept("WARNING: " + Advice.keptOnlyOn(hosts.self(), name));
-        }
+        moveCopies(registry, fleet, progress);
         return;
       }
       fleet = registry.read();
@@ -80,10 +81,68 @@ public final class Drain {
         Failure.FAILED, "the drain was cancelled, or ./vmft host has started again");
   }
 
+  /** Waits for a while until the machines that do not run have the copies that they can get. */
+  private static void moveCopies(Registry registry, Fleet first, Consumer<String> progress)
+      throws IOException, InterruptedException {
+    String self = registry.hosts().self();
+    Notes notes = new Notes(System::nanoTime, progress);
+    long began = System.nanoTime();
+    Set<String> kept = new TreeSet<>();
+    Fleet fleet = first;
+    while (true) {
+      Set<String> waiting = new TreeSet<>();
+      for (MachineRecord machine : fleet.machines().values()) {
+        Keepers keepers = fleet.keepers(machine);
+        if (machine.described().isPresent() && machine.keepers().contains(self)) {
+          kept.add(machine.name());
+        }
+        boolean keeps =
+            kept.contains(machine.name()); // it stops counting before its successor does
+        if (keepers.isAboutToNeed(self)
+            || (keeps
+                ? !keepers.candidates().isEmpty()
+                : keepers.candidates().equals(List.of(self)))) {
+          waiting.add(machine.name());
+        }
+      }
+      if (waiting.isEmpty() || System.nanoTime() - began >= Keepers.PATIENCE.toNanos()) {
+        break;
+      }
+      notes.onceItLasts("Waiting for a second copy of " + String.join(", ", waiting));
+      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+      fleet = registry.read();
+    }
+    for (String name : kept) {
+      progress.accept(whereCopiesAre(fleet.keepers(fleet.machine(name)), self));
+    }
+  }
+
+  /**
+   * @throws VmftException if another host should have fetched the only copy
+   */
+  private static String whereCopiesAre(Keepers keepers, String self) {
+    String name = keepers.machine().name();
+    if (!keepers.dependOn(self)) {
+      return keepers
+          .sentence()
+          .map(it -> name + " does not run. " + it)
+          .orElse(name + " runs again.");
+    }
+    if (keepers.candidates().isEmpty()) {
+      return "WARNING: " + Advice.keptOnlyOn(self, name);
+    }
+    throw new VmftException(
+        Failure.FAILED,
+        "only %s has the data of %s, and %s has not fetched it yet; see the log of that host, and repeat this command"
+            .formatted(self, name, keepers.candidates().get(0)));
+  }
+
   private static boolean hasReplica(MachineRecord machine, Hosts hosts) throws IOException {
     boolean holds =
         machine.phase() == Holder.Phase.RUNNING && machine.holder().host().equals(hosts.self());
-    boolean follows = machine.backup().filter(it -> it.host().equals(hosts.self())).isPresent();
+    boolean follows =
+        machine.phase() == Holder.Phase.RUNNING
+            && machine.backup().filter(it -> it.host().equals(hosts.self())).isPresent();
     if (machine.description().isEmpty() && holds && !machine.isLost(Duration.ZERO)) {
       throw VmftException.badInput(
           "an older release runs %s here, which cannot drain; type ./vmft failover %1$s, and stop its ./vmft up",

@@ -13,8 +13,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import vmft.channel.netty.ChannelServer;
 import vmft.control.Registry;
 import vmft.control.SingleSwitches;
+import vmft.control.ThisHost;
 import vmft.controller.Context;
 import vmft.controller.HostController;
 import vmft.controller.Promise;
@@ -22,7 +24,10 @@ import vmft.controller.Supervisor;
 import vmft.core.Daemon;
 import vmft.fleet.Fleet;
 import vmft.fleet.HostFacts;
+import vmft.run.Ports;
 import vmft.tas.raft.HostArbiter;
+import vmft.tls.Hosts;
+import vmft.up.CopyServer;
 import vmft.up.MachineFolder;
 import vmft.up.RemoteCluster;
 import vmft.up.SetAsideCopy;
@@ -49,6 +54,9 @@ final class HostLoop implements HostController.Host, AutoCloseable {
   /** Empty on a host that publishes no ports. */
   private final Optional<Gateways> gateways;
 
+  /** Empty on a host that keeps no second copies. */
+  private final Optional<ChannelServer> files;
+
   private final ExecutorService threads =
       Executors.newCachedThreadPool(Daemon.threads("host-loop"));
 
@@ -74,6 +82,7 @@ final class HostLoop implements HostController.Host, AutoCloseable {
         service.publishes(registry.hosts())
             ? Optional.of(new Gateways(registry.hosts(), registry.tls(), notes))
             : Optional.empty();
+    this.files = witness ? Optional.empty() : offerFiles(registry);
     Supervisor.Host processes = new ReplicaProcesses(registry.hosts(), service.launcher());
     threads.execute(() -> run(processes, notes));
     Optional<SingleSwitches> switches =
@@ -81,6 +90,16 @@ final class HostLoop implements HostController.Host, AutoCloseable {
             ? Optional.of(new SingleSwitches(registry, notes))
             : Optional.empty();
     threads.execute(() -> serve(switches));
+  }
+
+  /** The hosts of one computer share a disk, on which a second copy would protect nothing. */
+  private static Optional<ChannelServer> offerFiles(Registry registry) throws IOException {
+    Hosts hosts = registry.hosts();
+    return hosts.localFolder().isPresent()
+        ? Optional.empty()
+        : Optional.of(
+            new CopyServer(hosts, name -> MachineFolder.of(hosts, name))
+                .listen(Ports.forService(ThisHost.address(hosts)), registry.tls()));
   }
 
   /** After a bug the controllers start afresh. Replicas, ports and the arbiter do not notice. */
@@ -118,7 +137,8 @@ final class HostLoop implements HostController.Host, AutoCloseable {
         gateways.map(Gateways::address),
         setAside(),
         Optional.of(disk.disk()),
-        arbiter.fault().isPresent());
+        arbiter.fault().isPresent(),
+        files.map(ChannelServer::port).orElse(0));
   }
 
   private synchronized long setAside() {
@@ -179,6 +199,7 @@ final class HostLoop implements HostController.Host, AutoCloseable {
   public void close() throws InterruptedException {
     threads.shutdownNow();
     boolean interrupted = Thread.interrupted();
+    files.ifPresent(ChannelServer::close);
     var unused = threads.awaitTermination(Registry.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     if (interrupted) {
       Thread.currentThread().interrupt();

@@ -182,8 +182,12 @@ public record HostService(
         sink);
   }
 
-  /** A removed host could not even save its machines. Without a majority, nobody knows of any. */
-  private static void refuseIfBusy(String name, Hosts hosts, TlsSettings tls) {
+  /**
+   * A removed host could not even save its machines. Without a majority, nobody knows of any.
+   *
+   * @return the machines that only this host has, although it is down
+   */
+  private static List<String> refuseIfBusy(String name, Hosts hosts, TlsSettings tls) {
     try (Registry registry = new Registry(hosts, tls)) {
       Fleet fleet = registry.read(Duration.ofSeconds(5));
       List<String> machines = fleet.machinesOn(name);
@@ -196,8 +200,9 @@ public record HostService(
       if (!resting.isEmpty() && registry.voting(fleet).contains(name)) {
         throw VmftException.badInput(Advice.keptOnlyOn(name, resting.get(0)));
       }
+      return resting;
     } catch (IOException e) {
-      // the removal itself says what is possible then
+      return List.of(); // the removal itself says what is possible then
     }
   }
 
@@ -209,10 +214,14 @@ public record HostService(
       throw VmftException.badInput("there is no host %s; the hosts are %s", name, cluster.names());
     }
     try {
-      refuseIfBusy(name, hosts, tls);
+      List<String> stranded = refuseIfBusy(name, hosts, tls);
       if (ArbiterServer.remove(cluster, tls, name)) {
         return name
             + " was removed."
+            + (stranded.isEmpty()
+                ? ""
+                : " Keep its files: no host that is up has the data of %s."
+                    .formatted(String.join(", ", stranded)))
             + (cluster.members().size() > 3
                 ? ""
                 : " No further host may fail until there are three again.");

@@ -125,7 +125,9 @@ public final class EmbeddedHosts implements AutoCloseable {
           e);
     }
     machine.setState(state); // a stopped machine whose hosts cannot start is still stopped
-    machine.volume().requireNoConflict(hasReplicas() ? read() : powerOffIfLost());
+    MachineRecord record = hasReplicas() ? read() : powerOffIfLost();
+    machine.volume().requireNoConflict(record);
+    machine.volume().fit(record);
   }
 
   /** The file {@code hosts.log} in a folder; a long one is started anew. */

@@ -106,6 +106,16 @@ public record LocalVolume(LocalMachine machine) {
     }
   }
 
+  /** An operator may have put a smaller image here, which hosts would take for a damaged copy. */
+  void fit(MachineRecord record) throws IOException {
+    if (exists() && onlyCopy(record).isPresent()) {
+      long bytes = blueprint(record).volume().orElseThrow().bytes();
+      if (Files.size(image()) < bytes) {
+        DurableFile.resize(image(), bytes);
+      }
+    }
+  }
+
   private VmftException conflict() {
     return VmftException.badInput(
         "%s was put there while %s was not off, so there are two volumes. Move that file away. Then continue the machine with ./vmft start %2$s, or give it up with ./vmft remove %2$s --discard and put the file back",

@@ -47,7 +47,9 @@ public final class Orders {
     /** Pass a request on to the guest. */
     MAIL,
     /** Fetch a file of the machine's next guest. */
-    STOCK
+    STOCK,
+    /** For {@code vmft host}: list or read the files of a machine that does not run. */
+    FILES
   }
 
   private Orders() {}
@@ -103,14 +105,14 @@ public final class Orders {
   }
 
   /** Empty unless the subject is this errand for this machine. */
-  static Optional<byte[]> argumentOf(String subject, MachineId machine, Errand errand) {
+  public static Optional<byte[]> argumentOf(String subject, MachineId machine, Errand errand) {
     int blank = subject.lastIndexOf(' ');
-    return matches(subject.substring(0, blank), machine, errand)
+    return blank > 0 && matches(subject.substring(0, blank), machine, errand)
         ? Optional.of(Base64.getDecoder().decode(subject.substring(blank + 1)))
         : Optional.empty();
   }
 
-  private static String subject(MachineId machine, Errand errand, byte[] argument) {
+  public static String subject(MachineId machine, Errand errand, byte[] argument) {
     return subject(machine, errand) + " " + Base64.getEncoder().encodeToString(argument);
   }
 

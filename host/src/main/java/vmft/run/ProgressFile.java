@@ -17,14 +17,15 @@ import vmft.fleet.Progress;
 
 /**
  * The {@link Progress} of a volume, in a file beside its image. It changes after the flush that it
- * names, so it never says more than the image has. Thread-safe.
+ * names, so it never says more than the image has. The size of the image follows after a blank.
+ * Thread-safe.
  */
 public final class ProgressFile implements AutoCloseable {
   /** A sync after every flush would double the time of a commit. */
   private static final long SYNC_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** The file is overwritten in place, which needs no space and cannot tear. */
-  private static final int BYTES = 40;
+  private static final int BYTES = 64;
 
   private final Path path;
 
@@ -33,6 +34,7 @@ public final class ProgressFile implements AutoCloseable {
 
   private long term;
   private long count;
+  private long imageBytes;
   private long syncedAt;
 
   /**
@@ -46,12 +48,30 @@ public final class ProgressFile implements AutoCloseable {
   /** Makes durable what it returns. */
   public static Progress read(Path path) throws IOException {
     try {
-      Progress progress = Progress.parse(new String(Files.readAllBytes(path), US_ASCII));
+      Progress progress = Progress.parse(words(path)[0]);
       DurableFile.adopt(path);
       return progress;
     } catch (NoSuchFileException e) {
       return Progress.NONE;
     }
+  }
+
+  /** How large the image has been; 0 if that is unknown. An image never shrinks. */
+  public static long imageBytes(Path path) throws IOException {
+    try {
+      String[] words = words(path);
+      return words.length > 1 && words[1].matches("\\d{1,18}") ? Long.parseLong(words[1]) : 0;
+    } catch (NoSuchFileException e) {
+      return 0;
+    }
+  }
+
+  private static String[] words(Path path) throws IOException {
+    return new String(Files.readAllBytes(path), US_ASCII).strip().split(" ", -1);
+  }
+
+  synchronized void setImageBytes(long bytes) {
+    imageBytes = bytes;
   }
 
   /** The volume is current in this term. */
@@ -80,7 +100,7 @@ public final class ProgressFile implements AutoCloseable {
     if (first) {
       file = FileChannel.open(path, Set.of(CREATE, WRITE), DurableFile.PRIVATE);
     }
-    String text = new Progress(term, count).toString();
+    String text = new Progress(term, count) + " " + imageBytes;
     ByteBuffer line = US_ASCII.encode(text + " ".repeat(BYTES - 1 - text.length()) + "\n");
     while (line.hasRemaining()) {
       var unused = file.write(line, line.position());

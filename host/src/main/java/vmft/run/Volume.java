@@ -37,6 +37,7 @@ public final class Volume implements DiskAttachment {
   private static final String NAME = "volume";
 
   private final RemoteDisk kind;
+  private final VolumeImage image;
   private final Export export;
   private final FileDiskLink link;
   private final NbdServer server;
@@ -56,6 +57,7 @@ public final class Volume implements DiskAttachment {
   private Volume(
       Path path, VolumeImage image, Optional<String> withheld, HostAndPort listen, TlsSettings tls)
       throws IOException {
+    this.image = image;
     kind = kindOf(image.bytes());
     export = Export.forReaders(NAME, image, path.toAbsolutePath().getParent(), this::onEvent);
     withheld.ifPresent(export::withhold);
@@ -97,7 +99,7 @@ public final class Volume implements DiskAttachment {
    * live replica has accepted the backup and sent the machine's state. Then it is created or
    * resized, and the blocks that differ are copied. Others can read it once it is current.
    *
-   * @param image in a folder that exists
+   * @param image in a folder that exists by then
    * @param live the live replica's {@link #uri}
    * @param expected what the machine has
    * @param listen as in {@link #open}
@@ -147,9 +149,16 @@ public final class Volume implements DiskAttachment {
     return new RemoteDisk(RemoteDisk.Use.SEPARATE, bytes, true, NAME);
   }
 
+  /** For a volume that joins: this precedes its first change, and may create the image's folder. */
+  public Volume after(Clearance clearance) {
+    image.createAfter(clearance);
+    return this;
+  }
+
   /** Notes each flush in a file, and closes that with the volume. */
   public Volume keep(ProgressFile file) {
     progress = file;
+    file.setImageBytes(kind.bytes());
     link.afterFlush(file::onFlushed);
     return this;
   }

@@ -16,6 +16,7 @@ final class VolumeImage implements BlockStore {
   /** Null until the first request of a joining backup. */
   private volatile FileStore file;
 
+  private Clearance clearance = Clearance.NONE;
   private boolean closed;
 
   private VolumeImage(Path path, long bytes, FileStore file) {
@@ -40,6 +41,10 @@ final class VolumeImage implements BlockStore {
     return new VolumeImage(path, bytes, null);
   }
 
+  synchronized void createAfter(Clearance first) {
+    clearance = first;
+  }
+
   private FileStore file() throws IOException {
     FileStore open = file;
     return open != null ? open : create();
@@ -50,6 +55,7 @@ final class VolumeImage implements BlockStore {
       throw new IOException("image " + path + ": closed");
     }
     if (file == null) {
+      clearance.beforeWrite();
       file = FileStore.create(path, bytes);
     }
     return file;

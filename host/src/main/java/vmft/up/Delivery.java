@@ -73,7 +73,7 @@ final class Delivery {
     }
   }
 
-  private static LogChannel.Listener turnAway(LogChannel channel) {
+  static LogChannel.Listener turnAway(LogChannel channel) {
     return new LogChannel.Listener() {
       @Override
       public void onMessage(Message message) {

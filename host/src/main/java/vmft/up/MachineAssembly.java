@@ -16,6 +16,7 @@ import vmft.image.GuestFiles;
 import vmft.log.MachineIdentity;
 import vmft.machine.Machine;
 import vmft.nbd.NbdUri;
+import vmft.run.Clearance;
 import vmft.run.DiskAttachment;
 import vmft.run.DiskConnection;
 import vmft.run.Disks;
@@ -170,14 +171,16 @@ record MachineAssembly(
   /**
    * A machine that is about to get the state of a live replica.
    *
-   * @param copy that is overwritten
+   * @param copy that is overwritten, and exists after the clearance
    */
-  PreparedMachine joining(OfferedMachine offered, Optional<Copy> copy) throws IOException {
-    Disk disk = copyOf(offered, copy);
+  PreparedMachine joining(OfferedMachine offered, Optional<Copy> copy, Clearance clearance)
+      throws IOException {
+    Disk disk = copyOf(offered, copy, clearance);
     return closingOnFailure(disk, () -> prepare(offered, disk));
   }
 
-  private Disk copyOf(OfferedMachine offered, Optional<Copy> copy) throws IOException {
+  private Disk copyOf(OfferedMachine offered, Optional<Copy> copy, Clearance clearance)
+      throws IOException {
     MachineOffer offer = offered.offer();
     if (offer.separateDisk().isPresent() != copy.isPresent()) {
       throw new IOException("the machine has just been replaced by one with another disk");
@@ -187,6 +190,7 @@ record MachineAssembly(
     }
     if (blueprint.hasSeparateDisks()) {
       String server = ownServer().uri().toString();
+      clearance.beforeWrite();
       folder.useServer(blueprint, copy.get().id(), server);
       return new Disk(
           offer.copyOfDisk(offered.live(), ownServer(), tls), offer.separateDisk(), server);
@@ -198,7 +202,8 @@ record MachineAssembly(
                 offer.separateDisk().get(),
                 Ports.forService(address),
                 tls)
-            .keep(new ProgressFile(folder.progress(blueprint, copy.get().id()), 0));
+            .keep(new ProgressFile(folder.progress(blueprint, copy.get().id()), 0))
+            .after(clearance);
     return new Disk(volume, offer.separateDisk(), volume.uri().toString());
   }
 

@@ -49,11 +49,12 @@ import vmft.tls.Hosts;
  * LIFE/term               the last one that the arbiter has heard of from this host
  * LIFE/guest/SHA256       the guest's files
  * LIFE/copy-ID/disk.img   the volume; for a separate disk, the file "server" has its address
- * LIFE/copy-ID/progress   how far the volume has come
+ * LIFE/copy-ID/progress   how far the volume has come, and its size
  * LIFE/copy-ID/memory     the id of the store or saved memory that fits the volume
  * LIFE/copy-ID/incomplete while a new backup overwrites the copy
  * LIFE/store-ID/          the store of a durable machine
  * LIFE/saved-REPLICA.vm   the memory of a stopped machine
+ * LIFE/incoming/          while this host fetches a copy of such a machine
  * </pre>
  */
 public record MachineFolder(String host, Path path) implements MachineFiles {
@@ -307,8 +308,15 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
   }
 
   @Override
-  public boolean isIncomplete(Blueprint blueprint, Copy copy) {
-    return Files.exists(copy(blueprint, copy.id()).resolve(INCOMPLETE));
+  public boolean isIncomplete(Blueprint blueprint, Copy copy) throws IOException {
+    return Files.exists(copy(blueprint, copy.id()).resolve(INCOMPLETE))
+        || isTruncated(blueprint, copy.id());
+  }
+
+  /** As by a restore that was interrupted. */
+  private boolean isTruncated(Blueprint blueprint, String copy) throws IOException {
+    return volume(blueprint, copy).toFile().length()
+        < ProgressFile.imageBytes(progress(blueprint, copy));
   }
 
   @Override
@@ -351,6 +359,11 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
     return life(blueprint).resolve("saving" + SNAPSHOT);
   }
 
+  /** Where fetched files are until all have arrived. */
+  Path incoming(Blueprint blueprint) {
+    return life(blueprint).resolve("incoming");
+  }
+
   @Override
   public void commitSave(Blueprint blueprint, String replica) throws IOException {
     DurableFile.rename(unfinished(blueprint), saved(blueprint, replica));
@@ -377,7 +390,9 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
   @Override
   public Progress progress(Blueprint blueprint, Item item, String id) throws IOException {
     if (item == Item.COPY) {
-      return ProgressFile.read(progress(blueprint, id));
+      return isTruncated(blueprint, id)
+          ? Progress.NONE
+          : ProgressFile.read(progress(blueprint, id));
     }
     try {
       return new Progress(0, StoreEnd.count(store(blueprint, id)));

@@ -31,6 +31,7 @@ import vmft.net.netty.GatewayClient;
 import vmft.packet.CableFault;
 import vmft.replica.runtime.NetworkInput;
 import vmft.replica.runtime.RunningReplica;
+import vmft.run.Clearance;
 import vmft.run.MachineOffer;
 import vmft.run.MachineOffer.Services;
 import vmft.run.Network;
@@ -153,9 +154,9 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
   }
 
   @Override
-  public void follow(Optional<Copy> overwritten) throws IOException {
-    prepared = assembly.joining(offered, overwritten);
-    store.ifPresent(it -> it.prepareFor(prepared));
+  public void follow(Optional<Copy> overwritten, Clearance clearance) throws IOException {
+    prepared = assembly.joining(offered, overwritten, clearance);
+    store.ifPresent(it -> it.prepareFor(prepared, clearance));
   }
 
   @Override

@@ -3,6 +3,7 @@ package vmft.up;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -14,6 +15,7 @@ import vmft.fleet.Description;
 import vmft.fleet.Fleet;
 import vmft.fleet.Health;
 import vmft.fleet.Holder;
+import vmft.fleet.Keepers;
 import vmft.fleet.MachineRecord;
 import vmft.protocol.ReplicaState;
 
@@ -113,6 +115,38 @@ public record Outcome(Registry registry, String name, Consumer<String> progress)
         : Optional.empty();
   }
 
+  /** Waits for a while until no host has a copy to fetch. */
+  private Keepers copies() throws IOException, InterruptedException {
+    Notes notes = new Notes(System::nanoTime, progress);
+    long began = System.nanoTime();
+    while (true) {
+      Fleet fleet = read(notes);
+      Keepers keepers = fleet.keepers(fleet.machine(name));
+      if (keepers.candidates().isEmpty()
+          || System.nanoTime() - began >= Keepers.PATIENCE.toNanos()) {
+        return keepers;
+      }
+      notes.onceItLasts(
+          "WAITING: %s fetches a copy of %s".formatted(keepers.candidates().get(0), name));
+      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+    }
+  }
+
+  /** Returns the hosts that have the machine. */
+  private List<String> awaitSecondCopy(MachineRecord stopped)
+      throws IOException, InterruptedException {
+    if (registry.hosts().localFolder().isPresent()) {
+      return stopped.keepers();
+    }
+    Keepers keepers = copies();
+    if (keepers.hosts().size() < 2) {
+      keepers
+          .sentence()
+          .ifPresent(it -> progress.accept("WARNING: " + name + " does not run. " + it));
+    }
+    return keepers.hosts().isEmpty() ? stopped.keepers() : keepers.hosts();
+  }
+
   /**
    * @return one line that says where the machine is saved
    * @throws VmftException if its replicas are silent, or another command has started it
@@ -124,9 +158,10 @@ public record Outcome(Registry registry, String name, Consumer<String> progress)
       MachineRecord machine = fleet.machine(name);
       if (machine.phase() == Holder.Phase.SAVED) {
         return "%s is stopped, and saved on %s. To continue it: ./vmft start %1$s"
-            .formatted(name, machine.holder().host());
+            .formatted(name, String.join(" and ", awaitSecondCopy(machine)));
       }
       if (machine.phase() != Holder.Phase.RUNNING) {
+        var unused = awaitSecondCopy(machine);
         return "%s is stopped. To boot it: ./vmft start %1$s".formatted(name);
       }
       if (machine.described().filter(it -> it.wanted() == Description.Wanted.STOPPED).isEmpty()) {

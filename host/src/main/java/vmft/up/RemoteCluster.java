@@ -14,9 +14,11 @@ import vmft.controller.Decisions;
 import vmft.controller.EventLoop;
 import vmft.controller.Observation;
 import vmft.controller.Observer;
+import vmft.controller.Original;
 import vmft.controller.Promise;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Fleet;
+import vmft.fleet.KeptCopy;
 import vmft.fleet.Records;
 import vmft.fleet.Records.Write;
 import vmft.run.OfferedMachine;
@@ -84,6 +86,18 @@ public record RemoteCluster(EventLoop loop, Registry registry) implements Cluste
   @Override
   public Promise<ReplicaReport> status(HostAndPort replica, Duration patience) {
     return loop.call(() -> OfferedMachine.status(replica, registry.tls(), patience));
+  }
+
+  @Override
+  public Promise<Original> original(HostAndPort host, String machine, KeptCopy files) {
+    return loop.call(
+        () ->
+            new RemoteOriginal(
+                registry.hosts().machine(machine),
+                registry.tls(),
+                host,
+                MachineFolder.of(registry.hosts(), machine),
+                files));
   }
 
   @Override

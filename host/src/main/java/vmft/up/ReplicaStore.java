@@ -1,5 +1,6 @@
 package vmft.up;
 
+import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Optional;
@@ -14,6 +15,7 @@ import vmft.fleet.Blueprint;
 import vmft.replica.Durability;
 import vmft.replica.Durability.Timing;
 import vmft.replica.runtime.RunningReplica;
+import vmft.run.Clearance;
 import vmft.run.PreparedMachine;
 import vmft.snapshot.Checkpoint;
 import vmft.store.Recovery;
@@ -22,6 +24,7 @@ import vmft.store.Store;
 import vmft.store.StoreFolder;
 import vmft.store.StoreLimits;
 import vmft.store.linux.Background;
+import vmft.trace.TraceException;
 
 /** The store of one replica: its folder and its threads. */
 final class ReplicaStore implements AutoCloseable {
@@ -82,7 +85,7 @@ final class ReplicaStore implements AutoCloseable {
   }
 
   /** For a backup, which gets its first checkpoint when it joins. */
-  void prepareFor(PreparedMachine machine) {
+  void prepareFor(PreparedMachine machine, Clearance clearance) {
     parts =
         new Store.Parts(
             files,
@@ -90,11 +93,23 @@ final class ReplicaStore implements AutoCloseable {
             machine.self(),
             machine.guestFiles(),
             StoreLimits.of(blueprint.keep(), (long) blueprint.memoryMiB() << 20),
-            job -> submit(log, job),
-            job -> submit(checkpoints, () -> afterRefill(job)),
+            job -> submit(log, () -> after(clearance, job)),
+            job -> submit(checkpoints, () -> after(clearance, () -> afterRefill(job))),
             job -> submit(rewrites, job),
             System::currentTimeMillis,
             new SecureRandom()::nextInt);
+  }
+
+  /** A new store must never lie beside the old volume, as if they belonged together. */
+  private void after(Clearance clearance, Runnable job) {
+    try {
+      clearance.beforeWrite();
+    } catch (IOException e) {
+      if (store != null) { // otherwise this is its first job, which creates no file
+        store.fail("cannot delete the old files: " + TraceException.reason(e));
+      }
+    }
+    job.run();
   }
 
   private static void afterRefill(Runnable job) {
@@ -116,7 +131,7 @@ final class ReplicaStore implements AutoCloseable {
    * @return why the store has failed
    */
   Optional<String> begin(PreparedMachine machine) {
-    prepareFor(machine);
+    prepareFor(machine, Clearance.NONE);
     Checkpoint at = machine.at();
     if (at == null) {
       machine.machine().powerOn(machine.self().powerOnEpochNanos());
@@ -134,7 +149,7 @@ final class ReplicaStore implements AutoCloseable {
 
   /** See {@link Recovery#of(Store.Parts, vmft.replay.ReplayableMachine, RestoredChain)}. */
   Recovery recover(PreparedMachine machine, RestoredChain restored) {
-    prepareFor(machine);
+    prepareFor(machine, Clearance.NONE);
     Recovery recovery = Recovery.of(parts, machine.machine(), restored);
     durability.continueWith(use(recovery.store()), recovery.off());
     return recovery;

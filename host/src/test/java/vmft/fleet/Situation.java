@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -37,6 +38,14 @@ public final class Situation {
   private long seconds;
   private final TermTable table = new TermTable(() -> TimeUnit.SECONDS.toNanos(seconds));
   private final Map<String, Blueprint> blueprints = new HashMap<>();
+
+  /**
+   * The hosts that {@link #passes} gives a server for files; the others are like older releases.
+   */
+  final Set<String> offerFiles = new HashSet<>();
+
+  /** The hosts that no longer repeat their records. */
+  final Set<String> down = new HashSet<>();
 
   Situation() {
     passes(0);
@@ -101,10 +110,22 @@ public final class Situation {
   }
 
   Situation drains(String host) {
-    return write(
-        records.host(
-            fleet().host(host).orElseThrow(),
-            new HostFacts(true, false, true, 1024, Optional.empty(), 0, Optional.empty(), false)));
+    return write(records.host(fleet().host(host).orElseThrow(), facts(host, true)));
+  }
+
+  private HostFacts facts(String host, boolean draining) {
+    boolean witness = host.equals("w");
+    Optional<HostAndPort> gateway = Optional.of(at(host)).filter(it -> offerFiles.contains(host));
+    return new HostFacts(
+        true,
+        witness,
+        draining,
+        1024,
+        gateway,
+        0,
+        Optional.empty(),
+        false,
+        gateway.isEmpty() ? 0 : 7500);
   }
 
   static HostAndPort at(String host) {
@@ -119,12 +140,10 @@ public final class Situation {
   Situation passes(long time) {
     seconds += time;
     for (HostRecord host : fleet().hosts()) {
-      boolean witness = host.name().equals("w");
-      write(
-          records.host(
-              host,
-              new HostFacts(
-                  true, witness, false, 1024, Optional.empty(), 0, Optional.empty(), false)));
+      if (down.contains(host.name())) {
+        continue;
+      }
+      write(records.host(host, facts(host.name(), host.isDraining())));
     }
     return this;
   }

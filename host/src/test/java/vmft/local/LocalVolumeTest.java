@@ -87,6 +87,15 @@ class LocalVolumeTest {
   }
 
   @Test
+  void smallerImageOfAnOperatorIsNoCopyThatIsCutShort() throws IOException {
+    write(volume.image(), "from before it grew");
+
+    volume.fit(record(OFF_ON_B));
+
+    assertThat(volume.image()).hasSize(16 << 20);
+  }
+
+  @Test
   void fileThatAppearsBesideSavedMemoryReplacesNothing() throws IOException {
     write(volume.image(), "from a backup");
     MachineRecord saved = record(RUNNING_ON_A.saved());
@@ -121,6 +130,7 @@ class LocalVolumeTest {
         1,
         holder,
         Optional.empty(),
+        "",
         Duration.ZERO,
         List.of(),
         List.of(),

@@ -156,6 +156,24 @@ class VolumeTest {
   }
 
   @Test
+  void oldCopyIsGivenUpOnlyWhenTheJoinBegins() throws Exception {
+    Path old = Files.createDirectory(folder.resolve("old"));
+    Files.write(old.resolve("disk.img"), filled(7));
+    Path next = folder.resolve("next/disk.img");
+    Clearance recycle = () -> Files.move(old, next.getParent());
+    try (Volume live = Volume.open(image, ANY_PORT, LOCAL_ONLY)) {
+      Volume.join(next, live.uri(), live.kind(), ANY_PORT, LOCAL_ONLY).after(recycle).close();
+      assertThat(old.resolve("disk.img")).hasBinaryContent(filled(7));
+
+      try (Volume backup =
+          Volume.join(next, live.uri(), live.kind(), ANY_PORT, LOCAL_ONLY).after(recycle)) {
+        assertThat(ask(backup, FIRST)).isEqualTo(true);
+      }
+    }
+    assertThat(Files.mismatch(image, next)).isEqualTo(-1);
+  }
+
+  @Test
   void joinDoesNotResizeAnImageThatIsInUse() throws Exception {
     Path busy = Files.write(folder.resolve("busy.img"), filled(7));
     try (Volume live = Volume.open(image, ANY_PORT, LOCAL_ONLY);

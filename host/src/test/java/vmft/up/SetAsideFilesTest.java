@@ -12,6 +12,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.channel.HostAndPort;
 import vmft.controller.MachineFiles.Item;
 import vmft.controller.Observation;
 import vmft.fleet.Blueprint;
@@ -25,7 +26,9 @@ import vmft.fleet.Setting;
 import vmft.fleet.Situation;
 import vmft.machine.MachineConfig;
 import vmft.run.ProgressFile;
+import vmft.run.Volume;
 import vmft.setup.Engine;
+import vmft.tls.TlsSettings;
 
 /** What the real files of a machine say about themselves, and how they are set aside. */
 class SetAsideFilesTest {
@@ -85,6 +88,7 @@ class SetAsideFilesTest {
             2,
             Holder.running("replica", "a", Optional.of(joined), false),
             Optional.empty(),
+            "",
             Duration.ZERO,
             List.of(),
             List.of(),
@@ -96,6 +100,23 @@ class SetAsideFilesTest {
     folder.markComplete(BANK, joined);
 
     assertThat(folder.inventory(seen, Optional.empty()).currentCopy(machine)).contains(joined);
+  }
+
+  @Test
+  void volumeThatIsCutShortHasNoProgressAndIsNoVolume() throws IOException {
+    Path image = Files.write(folder.volume(BANK, copy), new byte[8192]);
+    try (Volume volume =
+        Volume.open(image, new HostAndPort("127.0.0.1", 0), TlsSettings.LOCAL_ONLY)
+            .keep(new ProgressFile(folder.progress(BANK, copy), 0))) {
+      volume.onCurrentIn(8);
+    }
+    assertThat(folder.progress(BANK, Item.COPY, copy)).isEqualTo(new Progress(8, 0));
+
+    Files.write(image, new byte[4096]);
+
+    assertThat(folder.progress(BANK, Item.COPY, copy)).isEqualTo(Progress.NONE);
+    assertThat(folder.isTorn(BANK, new Copy("a", copy))).isTrue();
+    assertThat(folder.keptCopies().get(0).disk()).isEmpty();
   }
 
   @Test

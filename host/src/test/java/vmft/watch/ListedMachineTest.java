@@ -72,6 +72,7 @@ class ListedMachineTest {
                 1,
                 holder,
                 Optional.empty(),
+                "",
                 Duration.ZERO,
                 List.of(),
                 List.of(),

@@ -158,7 +158,12 @@ public final class StoredPast implements Recording, Starts, AutoCloseable {
     Machine restored = restore(start);
     try {
       log.replay(
-          new StoreReplay(restored, readers.get(start).header(), start.position(), volume), cut);
+          new StoreReplay(
+              restored,
+              readers.get(start).header(),
+              start.position(),
+              change -> volume.ifPresent(it -> it.change(change))),
+          cut);
       return restored;
     } catch (RuntimeException e) {
       restored.close();

@@ -28,7 +28,8 @@ public record Recovery(Store store, Checkpoint at, ConsoleTail console, boolean 
    * Restores the newest checkpoint, and replays the log. The replay repeats the changes of the
    * volume. No output leaves: a frame that the power cut has kept back is lost, as on any network.
    *
-   * <p>It can be interrupted and repeated. Damage is found before the volume changes.
+   * <p>It can be interrupted and repeated. Damage is found before the volume changes, and no block
+   * of the volume ever gets an earlier value.
    *
    * @param machine new; discard it after an exception
    * @throws StoreException with one line if the store is damaged, or needs another release
@@ -51,8 +52,13 @@ public record Recovery(Store store, Checkpoint at, ConsoleTail console, boolean 
       try (MachineSnapshot unread = machine.snapshot()) {
         snapshot = unread.number();
       }
-      StoreReplay replay = new StoreReplay(machine, header, last.position(), parts.volume());
-      replay.runTo(log, Long.MAX_VALUE);
+      StoreReplay replay;
+      try (DeferredChanges changes =
+          new DeferredChanges(parts.files(), DeferredChanges.HEAP_BYTES)) {
+        replay = new StoreReplay(machine, header, last.position(), changes::add);
+        replay.runTo(log, Long.MAX_VALUE);
+        parts.volume().ifPresent(changes::applyTo);
+      }
       Store store = Store.resume(parts, end, restored, snapshot);
       return finish(store, machine, replay, end.position() - last.position());
     }

@@ -1,7 +1,7 @@
 package vmft.store;
 
 import java.util.List;
-import java.util.Optional;
+import java.util.function.Consumer;
 import vmft.device.disk.DiskRequest;
 import vmft.log.LogEntry.OutputKind;
 import vmft.log.LogPosition;
@@ -17,7 +17,7 @@ import vmft.store.LogRecord.Header;
 /** Replays the log of a store from a checkpoint, and repeats the guest's changes of a volume. */
 public final class StoreReplay {
   private final ReplayableMachine machine;
-  private final Optional<StoredVolume> volume;
+  private final Consumer<DiskRequest> changes;
   private final long first;
   private final Replayer log;
   private final RunLoop loop;
@@ -30,16 +30,15 @@ public final class StoreReplay {
   /**
    * @param machine has restored the checkpoint
    * @param first position of the first entry after the checkpoint
-   * @param volume has every change that was complete at the checkpoint. It may have later ones only
-   *     if the replay repeats them.
+   * @param changes gets each request that changes the volume and was not complete at the checkpoint
    */
   public StoreReplay(
       ReplayableMachine machine,
       SnapshotHeader checkpoint,
       long first,
-      Optional<StoredVolume> volume) {
+      Consumer<DiskRequest> changes) {
     this.machine = machine;
-    this.volume = volume;
+    this.changes = changes;
     this.first = first;
     Checkpoint at = checkpoint.at();
     console = checkpoint.console();
@@ -111,7 +110,7 @@ public final class StoreReplay {
   private void repeatChanges() {
     for (DiskRequest request : machine.diskRequestsFrom(nextRequest)) {
       if (request.operation().changesDisk()) {
-        volume.ifPresent(it -> it.change(request));
+        changes.accept(request);
       }
     }
     nextRequest = machine.diskRequestsMade();

@@ -177,6 +177,11 @@ public final class SimFiles implements StoreFiles {
 
   /** What a backup of the folder has. */
   public SimFiles copy() {
+    return copy(onAccess, full);
+  }
+
+  /** The same files on the disk of another host. */
+  public SimFiles copy(Runnable onAccess, BooleanSupplier full) {
     SimFiles copy = new SimFiles(random.fork(), onAccess, full, bug);
     files.forEach(
         (name, file) -> {

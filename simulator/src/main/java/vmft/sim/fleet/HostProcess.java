@@ -62,7 +62,15 @@ final class HostProcess extends Task implements HostController.Host, Supervisor.
             ? HEALTHY
             : new HostDisk("/", state, state == HostDisk.State.FULL ? 0 : HEALTHY.roomMiB());
     return new HostFacts(
-        true, node.witness, node.draining, freeMiB, gateway, 0, Optional.of(disk), false);
+        true,
+        node.witness,
+        node.draining,
+        freeMiB,
+        gateway,
+        0,
+        Optional.of(disk),
+        false,
+        node.witness ? 0 : 7500);
   }
 
   @Override

@@ -198,6 +198,9 @@ final class Inspector {
       if (truth.description != null && !truth.exists() && hasFiles(truth)) {
         return Optional.of(truth.name + " is removed, and still has files");
       }
+      if (!wanted && truth.exists() && keepersOf(truth) == 1) {
+        return Optional.of(truth.name + " is stopped, and has only one copy");
+      }
       if (wanted && !needsOperator(truth)) {
         Health health = health(truth.name, world.nodes.get(0));
         if (health.level() != Health.Level.PROTECTED || flaw(truth).isPresent()) {
@@ -211,6 +214,32 @@ final class Inspector {
       }
     }
     return Optional.empty();
+  }
+
+  /** How many hosts really have a stopped machine; 0 if that may be only one. */
+  private long keepersOf(Truth truth) {
+    MachineRecord machine = world.arbiter.fleet().machine(truth.name);
+    Blueprint blueprint = truth.description.blueprint();
+    boolean saved = machine.phase() == Phase.SAVED;
+    if (!truth.description.detached()
+        || truth.mishaps > 0
+        || !(saved || machine.holder().phase() == Phase.OFF)
+        || world.nodes.stream().anyMatch(it -> it.witness && machine.keepers().contains(it.name))
+        || machine.stores().stream().anyMatch(it -> machine.faultOf(it).isPresent())) {
+      return 0;
+    }
+    return world.nodes.stream()
+        .filter(it -> machine.keepers().contains(it.name) && canBoot(it, machine, blueprint))
+        .filter(
+            it ->
+                !saved
+                    || canRecover(it, machine, blueprint)
+                    || world
+                        .folder(it, truth.name)
+                        .life(blueprint)
+                        .saved
+                        .containsKey(machine.holder().replica()))
+        .count();
   }
 
   private boolean hasFiles(Truth truth) {

@@ -24,6 +24,7 @@ import vmft.fleet.Reach;
 import vmft.fleet.Records.Reliance;
 import vmft.fleet.Records.Write;
 import vmft.protocol.ReplicaState;
+import vmft.run.Clearance;
 import vmft.run.ReplicaEnd;
 import vmft.sim.fleet.Folder.Disk;
 import vmft.sim.fleet.Folder.Ledger;
@@ -60,6 +61,8 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
 
   boolean crashed;
   private HostAndPort address;
+  private Optional<Copy> overwritten = Optional.empty();
+  private Clearance clearance = Clearance.NONE;
   private final Promise<ReplicaEnd> ended = new Promise<>();
 
   SimReplica(ReplicaProcess process, ReplicaLifecycle lifecycle) {
@@ -71,6 +74,9 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
     this.decidedAt = world.now();
     this.blueprint = lifecycle.seen().blueprint();
   }
+
+  /** Opens the files of a backup whose join begins. */
+  abstract void follow(Optional<Copy> overwritten) throws IOException;
 
   /** Takes the first turn, after the replica has won its first term. */
   abstract void goLive();
@@ -114,8 +120,11 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
 
   private Promise<Boolean> begin() {
     if (lifecycle.step() instanceof NextStep.Join join) {
-      return Promise.of(
-          world.replicaAt(node, join.live(), truth.name).filter(this::join).isPresent());
+      try {
+        return Promise.of(joinAt(join.live()));
+      } catch (IOException e) {
+        return Promise.failed(e);
+      }
     }
     return lifecycle
         .claimStart(claimant())
@@ -127,6 +136,21 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
               }
               return won;
             });
+  }
+
+  private boolean joinAt(HostAndPort live) throws IOException {
+    if (world.replicaAt(node, live, truth.name).filter(it -> it == partner).isEmpty()) {
+      return false;
+    }
+    clearance.beforeWrite();
+    follow(overwritten);
+    return join(partner);
+  }
+
+  @Override
+  public final void follow(Optional<Copy> copy, Clearance first) {
+    overwritten = copy;
+    clearance = first;
   }
 
   final void onStarted() {

@@ -14,10 +14,12 @@ import vmft.control.ReplicaReport;
 import vmft.controller.ClusterClient;
 import vmft.controller.Context;
 import vmft.controller.EventLoop;
+import vmft.controller.Original;
 import vmft.controller.Promise;
 import vmft.core.VmftException;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Fleet;
+import vmft.fleet.KeptCopy;
 import vmft.fleet.Records;
 import vmft.fleet.Records.Write;
 import vmft.tas.TestAndSet.Verdict;
@@ -198,6 +200,12 @@ abstract class Task implements EventLoop, ClusterClient {
   public final Promise<ReplicaReport> order(
       HostAndPort address, String machine, Kind kind, Duration patience) {
     return ask(address, patience, replica -> replica.obeys(machine, kind));
+  }
+
+  @Override
+  public final Promise<Original> original(HostAndPort host, String machine, KeptCopy files) {
+    return afterMillis(1, 500)
+        .then(over -> call(() -> new SimOriginal(this, host.host(), machine, files)));
   }
 
   private Promise<ReplicaReport> ask(

@@ -61,6 +61,9 @@ final class Truth {
   /** The same for memories; each is the ids of the files that have it. */
   private final List<Set<String>> abandonedMemories = new ArrayList<>();
 
+  /** The store that each fetched one stems from, until a replica continues the machine. */
+  private final Map<String, String> originals = new HashMap<>();
+
   private final Set<String> removedLives = new HashSet<>();
 
   /** Whether the arbiter has lost its data, and no replica or boot has won a term since. */
@@ -149,6 +152,17 @@ final class Truth {
       backup.ledger.hosts.add(backup.node.name);
     }
     mishaps = backup.partner == holder ? 0 : mishaps;
+  }
+
+  void onFetched(String store, String copy) {
+    originals.put(copy, originals.getOrDefault(store, store));
+    abandonedMemories.stream().filter(it -> it.contains(store)).forEach(it -> it.add(copy));
+  }
+
+  void onFetched(Node node, Disk disk) {
+    if (ledger != null && !ledger.hosts.isEmpty() && disk.hasAllOf(ledger)) {
+      ledger.hosts.add(node.name);
+    }
   }
 
   private void onStart(SimReplica replica, boolean boots) {
@@ -274,6 +288,7 @@ final class Truth {
 
   private void hold(SimReplica replica) {
     forgotten = false;
+    originals.clear();
     holder = replica;
     memory = replica == null ? 0 : replica.memory;
     booter = null;
@@ -484,6 +499,12 @@ final class Truth {
     if (backup != null && backup.partner == holder && backup.term == holder.term) {
       ids.addAll(backup.memoryIds());
     }
+    originals.forEach(
+        (copy, store) -> {
+          if (ids.contains(store)) {
+            ids.add(copy);
+          }
+        });
     return ids;
   }
 

@@ -206,6 +206,20 @@ class FleetSimulationTest {
   }
 
   @Test
+  void findsStoppedMachineThatNoHostFetches() {
+    assertFinds(
+        Inspector.RECOVERY,
+        new Bugs() {
+          @Override
+          public NextStep nextStep(
+              Observation seen, Inventory here, boolean invited, boolean leaving) {
+            NextStep step = REAL.nextStep(seen, here, invited, leaving);
+            return step instanceof NextStep.Fetch ? new NextStep.Wait(Reason.STOPPED) : step;
+          }
+        });
+  }
+
+  @Test
   void findsSpareThatNeverJoins() {
     assertFinds(
         Inspector.RECOVERY,
