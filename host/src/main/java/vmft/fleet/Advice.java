@@ -54,8 +54,12 @@ public final class Advice {
   static String off(MachineRecord machine) {
     String name = machine.name();
     if (machine.isHalfRecovered()) {
-      return "the arbiter does not know which host has %s. Type this on the host that ran it last, or where the command was cut short: ./vmft recover %1$s"
-          .formatted(name);
+      boolean hasDisk =
+          machine.described().orElseThrow().blueprint().storage() == Blueprint.Storage.COPIES;
+      return ("the arbiter does not know which host has %s. Type this on the host that ran it last, or"
+              + " where the command was cut short: ./vmft recover %1$s. If no host has its files:"
+              + " ./vmft up %1$s --new --discard-memory%2$s")
+          .formatted(name, hasDisk ? " --discard-disk none" : "");
     }
     if (machine.described().filter(it -> it.blueprint().hasServices()).isPresent()) {
       return "%s has powered off, as it may during ./vmft stop and during an up that changes it. Repeat that command, or boot it as it was: ./vmft start %1$s"

@@ -131,7 +131,7 @@ public record Up(
     if (running && !machine.isLost(Duration.ZERO)) {
       return new Wait(Advice.noAnswer(machine));
     }
-    if (machine.isHalfRecovered()) {
+    if (machine.isHalfRecovered() && !wish.discardsMemory()) {
       return new Refuse(Advice.off(machine));
     }
     return boot(now.blueprint(), wish.detach() || now.detached());
@@ -178,7 +178,8 @@ public record Up(
         current.stream()
             .filter(it -> !replacesAll && !wish.discardedDisks().contains(it.host()))
             .toList();
-    boolean unknown = old.storage() == Storage.COPIES && current.isEmpty() && machine.term() > 0;
+    boolean hasRun = machine.term() > 0 || machine.isHalfRecovered();
+    boolean unknown = old.storage() == Storage.COPIES && current.isEmpty() && hasRun;
     if (unknown && wish.discardedDisks().isEmpty()) {
       return new Refuse(Advice.noCurrentCopy(machine));
     }

@@ -151,10 +151,14 @@ final class Arbiter {
 
   private void elect() {
     List<Node> able = world.nodes.stream().filter(this::canLead).toList();
-    leader = able.isEmpty() ? null : able.get(world.random.below(able.size()));
-    if (leader == null) {
-      return;
+    leader = null;
+    if (!able.isEmpty()) {
+      lead(able.get(world.random.below(able.size())));
     }
+  }
+
+  void lead(Node elected) {
+    leader = elected;
     electedAt = world.now() + ELECTION;
     world.tell("arbiter", leader, "leads");
     // A server hears every claim again when it replays its log.

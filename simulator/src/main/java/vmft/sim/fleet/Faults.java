@@ -77,10 +77,7 @@ final class Faults {
     long duration = random.between(SECOND / 2, 15 * SECOND);
     int kind = random.below(18);
     switch (kind) {
-      case 0 -> blackout();
-      case 1 -> world.onNextOutput = this::blackoutThatOutlastsTurns;
-      case 2, 3, 4 -> crashInWrite(node, this::blackout);
-      case 5 -> world.nodes.forEach(it -> crashInWrite(it, () -> interruptRecovery(it)));
+      case 0, 1, 2, 3, 4, 5 -> strikePower(node);
       case 6 -> crashInWrite(node, () -> world.queue.after(aWhile(), () -> start(node)));
       case 7 -> strikeProcess(node);
       case 8 -> cutPower(node);
@@ -101,6 +98,16 @@ final class Faults {
     }
     if (kind >= 6 && random.chance(40)) { // in the middle of the takeover or the lapse
       world.queue.after(random.between(0, duration), this::blackout);
+    }
+  }
+
+  /** All hosts lose power, now or at a bad moment for this one. */
+  void strikePower(Node node) {
+    switch (random.below(6)) {
+      case 0 -> blackout();
+      case 1 -> world.onNextOutput = this::blackoutThatOutlastsTurns;
+      case 2 -> world.nodes.forEach(it -> crashInWrite(it, () -> interruptRecovery(it)));
+      default -> crashInWrite(node, this::blackout);
     }
   }
 

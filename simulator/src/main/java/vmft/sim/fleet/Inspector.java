@@ -55,7 +55,7 @@ final class Inspector {
   /** Repeats itself. */
   void watch() {
     for (Node node : world.nodes) {
-      boolean well = node.votes() && world.arbiter.answers(node);
+      boolean well = node.votes() && world.now() >= node.sickUntil && world.arbiter.answers(node);
       for (Task task : node.tasks) {
         well &= task.runs();
       }

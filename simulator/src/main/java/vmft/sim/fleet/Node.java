@@ -73,7 +73,7 @@ final class Node {
   /** Null before the first start. */
   HostProcess service;
 
-  /** Since when all its processes run and reach the arbiter. */
+  /** Since when its disk works, and all its processes run and reach the arbiter. */
   long wellSince;
 
   /** By machine, the last line about it that this host has logged. */

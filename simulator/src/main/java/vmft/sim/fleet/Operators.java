@@ -67,6 +67,11 @@ final class Operators {
     }
   }
 
+  /** Creates a detached machine. */
+  void create(Node node, String name, Map<Setting, String> given) {
+    CommandProcess.up(world, node, name, wish(node, given, true, false, false, Set.of()));
+  }
+
   /** Has every host take part in a machine that is not detached. */
   void upEverywhere(Truth truth) {
     if (truth.exists()

@@ -2,11 +2,11 @@ package vmft.sim.fleet;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiFunction;
@@ -14,7 +14,6 @@ import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import vmft.controller.Observation;
-import vmft.fleet.Blueprint.Storage;
 import vmft.fleet.Change;
 import vmft.fleet.Copy;
 import vmft.fleet.Duty;
@@ -35,6 +34,9 @@ import vmft.sim.fleet.FleetSimulation.Focus;
 class FleetSimulationTest {
   private static final int SEEDS = 300;
 
+  /** Enough for the rarest planted bug by far, whatever the random sequence. */
+  private static final int SEARCH = 5_000;
+
   private static Report run(long seed) {
     return FleetSimulation.run(seed, Focus.FLEET, null);
   }
@@ -42,7 +44,8 @@ class FleetSimulationTest {
   @Test
   void fleetsKeepTheirPromises() {
     assertThat(LongStream.rangeClosed(1, SEEDS).mapToObj(FleetSimulationTest::run))
-        .allMatch(Report::passed);
+        .filteredOn(it -> !it.passed())
+        .isEmpty();
   }
 
   @Test
@@ -64,21 +67,21 @@ class FleetSimulationTest {
   }
 
   private static void assertFinds(String invariant, Bugs bug) {
-    assertFinds(invariant, Focus.FLEET, 1, bug);
-  }
+    OptionalLong found =
+        LongStream.rangeClosed(1, SEARCH)
+            .filter(
+                seed ->
+                    FleetSimulation.run(seed, Focus.FLEET, bug, null)
+                        .violation()
+                        .orElse("")
+                        .startsWith(invariant))
+            .findFirst();
 
-  private static void assertFinds(String invariant, Focus focus, long first, Bugs bug) {
-    assertThat(
-            Seeds.from(first)
-                .mapToObj(
-                    seed -> FleetSimulation.run(seed, focus, bug, null).violation().orElse(""))
-                .anyMatch(found -> found.startsWith(invariant)))
-        .as(invariant)
-        .isTrue();
+    assertThat(found).as(invariant).isPresent();
   }
 
   /** Replaces one reason to wait. */
-  private static Bugs insteadOf(Reason reason, BiFunction<Observation, Inventory, NextStep> wrong) {
+  static Bugs insteadOf(Reason reason, BiFunction<Observation, Inventory, NextStep> wrong) {
     return new Bugs() {
       @Override
       public NextStep nextStep(Observation seen, Inventory here, boolean invited, boolean leaving) {
@@ -104,21 +107,6 @@ class FleetSimulationTest {
   }
 
   @Test
-  void findsStartFromRestoredCopy() {
-    assertFinds(
-        Truth.FURTHER,
-        insteadOf(
-            Reason.OLDER_COPY,
-            (seen, here) ->
-                seen.blueprint().isDurable() || !seen.machine().isLost(Duration.ZERO)
-                    ? null
-                    : new NextStep.Start(
-                        here.currentCopy(seen.machine()),
-                        false,
-                        Reliance.DESCRIPTION_AND_SILENCE)));
-  }
-
-  @Test
   void findsNewThatStartsWithAnEmptyVolume() {
     assertFinds(
         Truth.OVERWRITTEN,
@@ -130,20 +118,6 @@ class FleetSimulationTest {
                 : up.change();
           }
         });
-  }
-
-  @Test
-  void findsRestartThatDoesNotWaitForSilence() {
-    assertFinds(
-        Truth.RESTART,
-        Focus.FLEET,
-        243,
-        insteadOf(
-            Reason.NO_ANSWER,
-            (seen, here) ->
-                seen.blueprint().storage() == Storage.SHARED
-                    ? new NextStep.Start(Optional.empty(), false, Reliance.DESCRIPTION)
-                    : null));
   }
 
   @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static vmft.sim.EventQueue.MILLISECOND;
 import static vmft.sim.EventQueue.SECOND;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,7 +20,9 @@ import vmft.fleet.Holder;
 import vmft.fleet.HostDisk;
 import vmft.fleet.KeptCopy;
 import vmft.fleet.MachineRecord;
+import vmft.fleet.NextStep;
 import vmft.fleet.Progress;
+import vmft.fleet.Records.Reliance;
 import vmft.fleet.Setting;
 import vmft.fleet.Wish;
 import vmft.sim.SimRandom;
@@ -64,12 +67,7 @@ class RecoveryStoriesTest {
     truth = world.truth(NAME);
     faults.startAll();
     primary = nodes.get(0);
-    Wish wish = operators.wish(primary, settings, false, false, Set.of());
-    CommandProcess.up(
-        world,
-        primary,
-        NAME,
-        new Wish(settings, wish.guest(), true, false, false, Set.of(), false));
+    operators.create(primary, NAME, settings);
     awaitProtection();
     world.runFor(30 * SECOND);
     backup = truth.survivors().get(1).node;
@@ -177,6 +175,72 @@ class RecoveryStoriesTest {
     assertThat(machine().holder().host()).isEqualTo(backup.name);
   }
 
+  // ---- which copy starts -----------------------------------------------------------------------
+
+  /** The primary's host comes back from last night's backup after a blackout. */
+  private void restorePrimary(Bugs bugs) {
+    protect(VOLUME, bugs);
+    inspector.watch();
+    new FolderFaults(world, faults).backUp(primary);
+    world.runFor(10 * SECOND);
+    world.nodes.forEach(Node::cutPower);
+    primary.folders.putAll(primary.backup);
+    primary.wasRestored = true;
+    truth.afterWipe();
+    faults.startAll();
+    awaitProtection();
+  }
+
+  @Test
+  void furtherCopyStartsInsteadOfTheRestoredOne() {
+    restorePrimary(Bugs.NONE);
+
+    assertThat(machine().holder().host()).isEqualTo(backup.name);
+  }
+
+  @Test
+  void findsStartFromRestoredCopy() {
+    Bugs ignoresProgress =
+        FleetSimulationTest.insteadOf(
+            NextStep.Reason.OLDER_COPY,
+            (seen, here) ->
+                seen.machine().isLost(Duration.ZERO)
+                    ? new NextStep.Start(
+                        here.currentCopy(seen.machine()), false, Reliance.DESCRIPTION_AND_SILENCE)
+                    : null);
+
+    assertThatThrownBy(() -> restorePrimary(ignoresProgress)).hasMessageStartingWith(Truth.FURTHER);
+  }
+
+  /** The machine runs without a backup, and the spare reaches the arbiter but not the machine. */
+  private void cutSpareOff(Bugs bugs) {
+    protect(Map.of(Setting.DISK, "nbd://nas/one"), bugs);
+    inspector.watch();
+    primary.cutFrom.add(spare);
+    spare.cutFrom.add(primary);
+    world.arbiter.lead(backup);
+    world.runFor(15 * SECOND);
+    backup.draining = true;
+    world.runFor(60 * SECOND);
+  }
+
+  @Test
+  void machineThatOneHostDoesNotReachIsNotRestarted() {
+    cutSpareOff(Bugs.NONE);
+
+    assertThat(truth.survivors()).extracting(it -> it.node).containsExactly(primary);
+  }
+
+  @Test
+  void findsRestartThatDoesNotWaitForSilence() {
+    Bugs impatient =
+        FleetSimulationTest.insteadOf(
+            NextStep.Reason.NO_ANSWER,
+            (seen, here) -> new NextStep.Start(Optional.empty(), false, Reliance.DESCRIPTION));
+
+    assertThatThrownBy(() -> cutSpareOff(impatient)).hasMessageStartingWith(Truth.RESTART);
+  }
+
   // ---- advice ----------------------------------------------------------------------------------
 
   private void loseEveryCopy(Bugs bugs) {
@@ -234,6 +298,17 @@ class RecoveryStoriesTest {
   }
 
   @Test
+  void adviceBootsAMachineWhoseFilesAreLostAfterAnInterruptedRecover() {
+    interruptRecover(Bugs.NONE);
+    new FolderFaults(world, faults).wipe(primary);
+    await(primary::votes);
+
+    followAdvice();
+
+    assertThat(hasBooted()).isTrue();
+  }
+
+  @Test
   void newIsRefusedAfterAnInterruptedRecover() {
     interruptRecover(Bugs.NONE);
 
@@ -242,7 +317,7 @@ class RecoveryStoriesTest {
             world, primary, NAME, operators.wish(primary, Map.of(), true, false, Set.of()));
     await(() -> !up.isAlive());
 
-    assertThat(up.lastWords).startsWith("fails").endsWith("./vmft recover bank");
+    assertThat(up.lastWords).startsWith("fails").contains("./vmft recover bank");
     assertThat(filesOn(primary).saved).hasSize(1);
   }
 
@@ -276,9 +351,7 @@ class RecoveryStoriesTest {
     majority.foundAnew(false);
     majority.end(it -> false);
     Node fresh = world.nodes.get(1);
-    Wish wish = operators.wish(fresh, VOLUME, false, false, Set.of());
-    CommandProcess.up(
-        world, fresh, NAME, new Wish(VOLUME, wish.guest(), true, false, false, Set.of(), false));
+    operators.create(fresh, NAME, VOLUME);
     awaitProtection();
 
     await(() -> truth.description.blueprint().life().equals(life));

@@ -1,30 +1,28 @@
 package vmft.sim.fleet;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static vmft.sim.EventQueue.SECOND;
 
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongPredicate;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import vmft.fleet.Setting;
 import vmft.sim.Report;
 import vmft.sim.Report.Figure;
+import vmft.sim.SimRandom;
 import vmft.sim.StoreBug;
 import vmft.sim.fleet.FleetSimulation.Focus;
 
 class StoreSimulationTest {
   private static final int SEEDS = 150;
-  private static final Map<StoreBug, Long> FIRST_SEEDS =
-      Map.of(
-          StoreBug.RECOVERED_LOG_NOT_SYNCED,
-          103L,
-          StoreBug.VOLUME_NOT_FLUSHED,
-          383L,
-          StoreBug.VOLUME_AHEAD_OF_LOG,
-          142L,
-          StoreBug.ACKNOWLEDGED_ON_RECEIPT,
-          669L);
+
+  /** Enough for the rarest planted bug by far, whatever the random sequence. */
+  private static final int SEARCH = 1_000;
 
   @Test
   void durableMachineKeepsItsPromiseUnderEveryKindOfFault() {
@@ -64,9 +62,42 @@ class StoreSimulationTest {
             return bug;
           }
         };
-    assertThat(
-            Seeds.from(FIRST_SEEDS.getOrDefault(bug, 0L))
-                .anyMatch(seed -> !FleetSimulation.run(seed, Focus.STORES, planted, null).passed()))
-        .isTrue();
+    LongPredicate fails =
+        bug == StoreBug.LAPSE_NOT_RECORDED
+            ? seed -> !FleetSimulation.run(seed, Focus.STORES, planted, null).passed()
+            : seed -> !blackouts(seed, planted).passed();
+
+    assertThat(LongStream.range(0, SEARCH).anyMatch(fails)).isTrue();
+  }
+
+  @Test
+  void blackoutsAloneBreakNothing() {
+    assertThat(LongStream.range(0, 10).mapToObj(it -> blackouts(it, Bugs.NONE)))
+        .allMatch(Report::passed);
+  }
+
+  /** Other faults would make the bugs that only a power cut shows too rare for a short search. */
+  private static Report blackouts(long seed, Bugs bugs) {
+    List<Node> nodes = Stream.of("a", "b", "c").map(it -> new Node(it, false)).toList();
+    World world = new World(new SimRandom(SimRandom.mix(seed)), nodes, bugs, null);
+    Faults faults = new Faults(world);
+    Map<Setting, String> settings =
+        Map.of(Setting.VOLUME, "/data:1G", Setting.DURABLE, Setting.YES);
+    return Report.of(
+        seed,
+        "",
+        world.log,
+        () -> {
+          faults.startAll();
+          new Operators(world, List.of("bank")).create(nodes.get(0), "bank", settings);
+          for (int round = 0; round < 8; round++) {
+            for (int left = 150; left > 0 && world.truth("bank").survivors().size() < 2; left--) {
+              world.runFor(SECOND);
+            }
+            world.runFor(world.random.between(SECOND, 8 * SECOND));
+            faults.strikePower(nodes.get(world.random.below(nodes.size())));
+            world.runFor(3 * SECOND);
+          }
+        });
   }
 }
