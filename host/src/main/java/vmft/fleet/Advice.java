@@ -44,7 +44,11 @@ public final class Advice {
 
   /** The same, with what else may help if the arbiter counts on files that this host lacks. */
   public static String of(NextStep.Wait wait, MachineRecord machine, Inventory here) {
-    String advice = of(wait.reason(), machine);
+    boolean hasSecondDisk =
+        wait.reason() == NextStep.Reason.NO_CURRENT_COPY
+            && machine.currentCopies().size() > 1
+            && wait.lacksFiles(machine, here);
+    String advice = hasSecondDisk ? otherDisk(machine, here.host()) : of(wait.reason(), machine);
     return wait.lacksFiles(machine, here)
         ? "if a disk of this host is not mounted, mount it. If ./vmft recover %s was cut short, repeat it. Otherwise, %s"
             .formatted(machine.name(), advice)
@@ -128,16 +132,26 @@ public final class Advice {
         .formatted(machine.name(), machine.holder().host());
   }
 
-  /** The command that boots a machine without its current copies. */
+  /** For a host that has lost one of two current disks. */
+  private static String otherDisk(MachineRecord machine, String host) {
+    List<Copy> others =
+        machine.currentCopies().stream().filter(it -> !it.host().equals(host)).toList();
+    return "%s has a current disk of %s, too. If the machine does not start there, boot it from that disk: %s"
+        .formatted(hosts(others, " and "), machine.name(), giveUp(machine, host));
+  }
+
   private static String giveUp(MachineRecord machine) {
+    return giveUp(machine, machine.hostsOfCopies(","));
+  }
+
+  /** The command that boots a machine without its memory, and without the disks on these hosts. */
+  private static String giveUp(MachineRecord machine, String hosts) {
     boolean hasMemory = machine.copies().areStores() || machine.phase() == Holder.Phase.SAVED;
     return "./vmft up %s --new%s%s"
         .formatted(
             machine.name(),
             hasMemory ? " --discard-memory" : "",
-            machine.currentCopies().isEmpty()
-                ? ""
-                : " --discard-disk " + machine.hostsOfCopies(","));
+            hosts.isEmpty() ? "" : " --discard-disk " + hosts);
   }
 
   static String noCurrentCopy(MachineRecord machine) {

@@ -66,7 +66,7 @@ final class Adviser {
     }
 
     int harm() {
-      return (discardsMemory() ? 1 : 0) + (disks().isEmpty() ? 0 : 2);
+      return (discardsMemory() ? 1 : 0) + 2 * disks().size();
     }
   }
 
@@ -206,7 +206,7 @@ final class Adviser {
 
   private CommandProcess type(Command command) {
     Violation.unless(
-        (command.disks().isEmpty() || !truth.hasIntactVolume())
+        !truth.losesVolumeWithout(command.disks())
             && !(command.discardsMemory() && truth.canResume()),
         LOSS,
         () -> command + " after " + String.join(" | ", lines));

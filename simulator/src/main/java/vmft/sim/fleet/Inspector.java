@@ -294,10 +294,11 @@ final class Inspector {
   private boolean canRecover(Node node, MachineRecord machine, Blueprint blueprint) {
     Folder folder = world.folder(node, machine.name());
     // A backup or an operator may have taken a store that was still being created.
-    boolean mayBePartial = node.wasRestored || world.truth(machine.name()).chosen;
+    boolean mayBePartial = node.wasRestored || world.truth(machine.name()).wasChosen;
     Inventory here = folder.inventory(blueprint, Optional.empty());
     return here.currentStore(machine)
-        .filter(it -> !node.wasWiped || hasGuestAndVolume(node, machine, blueprint))
+        .filter(
+            it -> !(node.wasWiped || mayBePartial) || hasGuestAndVolume(node, machine, blueprint))
         .filter(it -> !mayBePartial || machine.faultOf(it).isEmpty())
         .map(it -> Optional.ofNullable(folder.life(blueprint).stores.get(it.id())))
         .filter(it -> it.map(store -> !store.files().damaged).orElse(!node.wasWiped))

@@ -514,8 +514,16 @@ final class Truth {
         .anyMatch(it -> it != null && it.hasMemory(memory));
   }
 
+  /** Whether these hosts are the only ones with every confirmed write. */
+  boolean losesVolumeWithout(Set<String> hosts) {
+    return hasIntactVolume()
+        && world.nodes.stream()
+            .filter(this::hasCurrentCopy)
+            .allMatch(it -> hosts.contains(it.name));
+  }
+
   /** Whether a host has every write to the volume that a client has been told of. */
-  boolean hasIntactVolume() {
+  private boolean hasIntactVolume() {
     return hasData() && exists(ledger);
   }
 

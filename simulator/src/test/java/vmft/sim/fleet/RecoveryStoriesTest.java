@@ -261,6 +261,23 @@ class RecoveryStoriesTest {
   }
 
   @Test
+  void adviceKeepsTheVolumeBesideALapsedStoreIfTheOtherHostIsWiped() {
+    protect(DURABLE, Bugs.NONE);
+    primary.slowUntil = world.now() + 30 * SECOND;
+    await(() -> machine().currentStores().size() == 1);
+    Folder.Disk written = filesOn(primary).copies.values().iterator().next();
+    world.nodes.forEach(Node::cutPower);
+    new FolderFaults(world, faults).wipe(backup);
+    faults.startAll();
+    world.runFor(30 * SECOND);
+
+    followAdvice();
+
+    assertThat(filesOn(primary).copies.values()).containsExactly(written);
+    assertThat(machine().holder().host()).isEqualTo(primary.name);
+  }
+
+  @Test
   void findsAdviceThatLeadsNowhere() {
     loseEveryCopy(
         new Bugs() {
