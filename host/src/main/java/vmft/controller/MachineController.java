@@ -257,7 +257,8 @@ public final class MachineController {
     } else if (poll.equals(POLL)) {
       notes.onceItLasts("WAITING: " + why);
     }
-    if (seen.holder().filter(it -> it.status().isProtected()).isEmpty()) {
+    if (wait.reason() == Reason.NOT_DESCRIBED
+        || seen.holder().filter(it -> it.status().isProtected()).isEmpty()) {
       poll = Collections.min(List.of(poll.multipliedBy(2), POLL));
       return pause(poll);
     }

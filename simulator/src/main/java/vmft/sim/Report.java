@@ -1,5 +1,6 @@
 package vmft.sim;
 
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -81,7 +82,12 @@ public record Report(
       violation = Optional.of(e.getMessage());
     } catch (RuntimeException | AssertionError e) {
       StackTraceElement[] trace = e.getStackTrace();
-      String place = trace.length == 0 ? "" : " at " + trace[0];
+      String place =
+          Arrays.stream(trace)
+              .filter(it -> it.getClassName().startsWith("vmft."))
+              .findFirst()
+              .map(it -> " at " + it)
+              .orElse("");
       violation = Optional.of("the code under test failed: " + e + place);
     }
     List<String> last = violation.isPresent() ? log.lastEvents() : List.of();

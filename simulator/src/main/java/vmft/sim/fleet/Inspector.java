@@ -222,6 +222,7 @@ final class Inspector {
     Blueprint blueprint = truth.description.blueprint();
     boolean saved = machine.phase() == Phase.SAVED;
     if (!truth.description.detached()
+        || world.nodes.stream().anyMatch(truth::isDamaged)
         || truth.mishaps > 0
         || !(saved || machine.holder().phase() == Phase.OFF)
         || world.nodes.stream().anyMatch(it -> it.witness && machine.keepers().contains(it.name))

@@ -82,7 +82,10 @@ final class Operators {
               node ->
                   node.tasks.stream()
                       .noneMatch(
-                          it -> it instanceof ReplicaProcess process && process.truth == truth))
+                          it ->
+                              it instanceof ReplicaProcess process
+                                  && process.invited
+                                  && process.truth == truth))
           .forEach(node -> plainUp(node, truth.name));
     }
   }

@@ -17,6 +17,7 @@ final class ReplicaProcess extends Task implements MachineController.Runner, Sup
 
   final Truth truth;
   final Folder folder;
+  final boolean invited;
 
   /** Null while none runs. */
   SimReplica replica;
@@ -29,6 +30,7 @@ final class ReplicaProcess extends Task implements MachineController.Runner, Sup
    */
   ReplicaProcess(World world, Node node, String machine, boolean invited) {
     super(world, node);
+    this.invited = invited;
     this.truth = world.truth(machine);
     this.folder = world.folder(node, machine);
     this.controller = new MachineController(context, machine, folder, this, invited);

@@ -272,7 +272,7 @@ final class Truth {
     }
   }
 
-  private boolean isDamaged(Node node) {
+  boolean isDamaged(Node node) {
     return world.folder(node, name).stores().anyMatch(it -> it.damaged);
   }
 

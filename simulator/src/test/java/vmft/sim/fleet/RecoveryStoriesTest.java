@@ -359,6 +359,21 @@ class RecoveryStoriesTest {
   // ---- given-up hosts --------------------------------------------------------------------------
 
   @Test
+  void waitingUpOutlastsAnArbiterThatKnowsThePairButNotItsDescription() {
+    protect(Map.of(), Bugs.NONE);
+    ReplicaProcess waiting = new ReplicaProcess(world, spare, NAME, true).start();
+    world.runFor(5 * SECOND);
+
+    for (int i = 0; i < 3; i++) {
+      majority.foundAnew(false);
+      await(truth::exists);
+      world.runFor(SECOND);
+    }
+
+    assertThat(waiting.isAlive()).isTrue();
+  }
+
+  @Test
   void machineThatStillRunsReplacesOneThatANewArbiterHasCreatedMeanwhile() {
     protect(VOLUME, Bugs.NONE);
     String life = truth.description.blueprint().life();
