@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import vmft.core.FreePorts;
 import vmft.json.Json;
 
 /**
@@ -39,6 +40,36 @@ final class Computer implements AutoCloseable {
   Computer(Path folder, Path certs) throws IOException {
     this.folder = Files.createDirectories(folder);
     this.certs = certs;
+  }
+
+  /**
+   * The hosts a, b and c, each in a folder of that name.
+   *
+   * @param admin in {@code folder}; it creates the certificates
+   */
+  static List<Computer> threeHosts(Path folder, Computer admin)
+      throws IOException, InterruptedException {
+    List<String> names = List.of("a", "b", "c");
+    admin.run(
+        0,
+        "certs",
+        names.stream().map(it -> it + "=127.0.0.1:" + FreePorts.next()).toArray(String[]::new));
+    List<Computer> hosts = new ArrayList<>();
+    for (String name : names) {
+      hosts.add(new Computer(folder.resolve(name), folder.resolve("vmft-certs/" + name)));
+    }
+    return hosts;
+  }
+
+  /** A long silence limit, because a takeover on a busy computer would move the machines. */
+  static void startHosts(List<Computer> hosts) throws IOException, InterruptedException {
+    List<Command> services = new ArrayList<>();
+    for (Computer host : hosts) {
+      services.add(host.start("host --json --silence-limit 5000"));
+    }
+    for (Command service : services) {
+      service.awaitOutput("\"READY\"");
+    }
   }
 
   private static List<String> thisRelease(List<String> arguments) {
@@ -85,6 +116,17 @@ final class Computer implements AutoCloseable {
   /** Runs a command without input, checks its exit code, and returns its standard output. */
   String run(int exitCode, String words, String... more) throws IOException, InterruptedException {
     return start(words, more).endInput().awaitExit(exitCode);
+  }
+
+  /** The guest {@code echo} numbers its lines, which shows whether it has kept its memory. */
+  void typeLine(String machine, int expectedNumber) throws IOException, InterruptedException {
+    Command console = start("console " + machine);
+    if (expectedNumber == 1) {
+      console.awaitOutput("echo: type"); // the guest resets its UART before that
+    }
+    String line = "line" + System.nanoTime(); // the console repeats earlier ones
+    console.type(line).awaitOutput(expectedNumber + ": " + line);
+    console.process().destroy();
   }
 
   /** Returns the process of the replica with this role. */
