@@ -399,13 +399,19 @@ final class ReplicaController {
     return over;
   }
 
+  /** A backup whose disk hangs may not know that it has a successor, which must stay. */
   private Promise<Void> askToBeDropped() {
     Optional<HostAndPort> live = fleet.machine(name).holder().address();
     if (live.isEmpty()) {
       return Promise.done();
     }
     return cluster
-        .order(live.get(), name, Kind.DROP_BACKUP, ANSWER)
+        .status(live.get(), ANSWER)
+        .then(
+            report ->
+                report.status().term() > replica.status().term() || stopped
+                    ? Promise.of(report)
+                    : cluster.order(live.get(), name, Kind.DROP_BACKUP, ANSWER))
         .handle(
             report -> Promise.done(),
             e -> {
