@@ -38,6 +38,8 @@ final class HostLoop implements HostController.Host, AutoCloseable {
   /** Most machines need no thread, and a thread mostly waits for a dead host. */
   private static final int SUPERVISOR_THREADS = 16;
 
+  private static final int LISTEN_ATTEMPTS = 5;
+
   private static final long RESTART_MILLIS = 3_000;
 
   /** Free memory is reported in steps, so that the record seldom changes. */
@@ -95,11 +97,20 @@ final class HostLoop implements HostController.Host, AutoCloseable {
   /** The hosts of one computer share a disk, on which a second copy would protect nothing. */
   private static Optional<ChannelServer> offerFiles(Registry registry) throws IOException {
     Hosts hosts = registry.hosts();
-    return hosts.localFolder().isPresent()
-        ? Optional.empty()
-        : Optional.of(
-            new CopyServer(hosts, name -> MachineFolder.of(hosts, name))
-                .listen(Ports.forService(ThisHost.address(hosts)), registry.tls()));
+    if (hosts.localFolder().isPresent()) {
+      return Optional.empty();
+    }
+    CopyServer server = new CopyServer(hosts, name -> MachineFolder.of(hosts, name));
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return Optional.of(
+            server.listen(Ports.forService(ThisHost.address(hosts)), registry.tls()));
+      } catch (IOException e) { // another process may have taken the port since it was free
+        if (attempt == LISTEN_ATTEMPTS) {
+          throw e;
+        }
+      }
+    }
   }
 
   /** After a bug the controllers start afresh. Replicas, ports and the arbiter do not notice. */
