@@ -66,7 +66,7 @@ add_authorities() {
 
 # add_runtime_files TREE
 add_runtime_files() {
-  install -m 755 "$RUNTIME"/{supervise,request} "$1/usr/lib/vmft/"
-  install -m 644 "$RUNTIME/container" "$1/usr/lib/vmft/"
+  install -m 755 "$RUNTIME"/{supervise,request,copy} "$1/usr/lib/vmft/"
+  install -m 644 "$RUNTIME"/{container,data} "$1/usr/lib/vmft/"
   rm -r "$1/usr/lib/vmft/services"
 }

@@ -53,6 +53,7 @@ public final class Main implements Callable<Integer> {
           entry("console", ConsoleCommand.class),
           entry("logs", LogsCommand.class),
           entry("exec", ExecCommand.class),
+          entry("cp", CopyCommand.class),
           entry("image", ImageCommand.class),
           entry("status", StatusCommand.class),
           entry("suspend", ChangeCommand.Suspend.class),

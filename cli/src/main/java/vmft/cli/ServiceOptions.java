@@ -62,8 +62,15 @@ final class ServiceOptions {
   @Option(
       names = {"--file", "-f"},
       paramLabel = "FILE",
-      description = "Run the services of this Compose file.")
-  private Path file;
+      description =
+          "Run the services of this Compose file. Repeat it for files that change the first.")
+  private List<Path> files = List.of();
+
+  @Option(
+      names = "--profile",
+      paramLabel = "NAME",
+      description = "Also run the services of this profile of the Compose file. Repeatable.")
+  private List<String> profiles = List.of();
 
   @Option(
       names = "--copy",
@@ -82,7 +89,8 @@ final class ServiceOptions {
   @Option(
       names = "--env-file",
       paramLabel = "FILE",
-      description = "Set the variables of this file. Repeatable.")
+      description =
+          "Set the variables of this file; with --file, read it instead of .env. Repeatable.")
   private List<Path> variableFiles = List.of();
 
   @Option(
@@ -167,10 +175,11 @@ final class ServiceOptions {
   }
 
   Application application(Progress progress) {
-    if (file != null) {
+    if (!files.isEmpty()) {
       for (OptionSpec option : spec.commandLine().getParseResult().matchedOptions()) {
         if (option.longestName().equals("--publish")
-            || (isOne(option) && !option.longestName().matches("--file|--refresh"))) {
+            || (isOne(option)
+                && !option.longestName().matches("--file|--profile|--env-file|--refresh"))) {
           refuse(
               option.longestName()
                   + " cannot be combined with --file; write it into the Compose file, or its variables into .env");
@@ -179,7 +188,11 @@ final class ServiceOptions {
       if (!command().isEmpty()) {
         refuse("a command cannot be combined with --file; write it into the Compose file");
       }
-      return ComposeFile.read(file, System.getenv(), progress);
+      return ComposeFile.read(
+          new ComposeFile.Selection(files, variableFiles, profiles), System.getenv(), progress);
+    }
+    if (!profiles.isEmpty()) {
+      refuse("--profile needs a Compose file; name it with --file");
     }
     if (container != null && !packages.isEmpty()) {
       refuse("choose one of --container and --package; to add files to an image, use --copy");
@@ -255,8 +268,7 @@ final class ServiceOptions {
       if (container == null && Path.of(command().get(0)).startsWith(target)) {
         checkProgram(source.resolve(Path.of(target).relativize(Path.of(command().get(0)))));
       }
-      mounts.add(
-          new Mount.Copy(target, source, Mount.nameOf(Application.ONLY + target), false, true));
+      mounts.add(new Mount.Copy(target, source, Mount.nameOf(Application.ONLY + target)));
     }
     return mounts;
   }

@@ -37,6 +37,11 @@ class ServiceOptionsTest {
       run shop --copy .:/s -- /s/pom.xml | is not executable
       run hello --volume /data:1G                         | --volume needs a service
       image hello -- true                                 | the name hello is taken
+      run shop --container ./none --profile tools         | --profile needs a Compose file
+      run shop --file pom.xml --env-file missing.env      | cannot read missing.env
+      cp pom.xml other                                    | expected one NAME:PATH
+      cp missing shop:/data                               | there is no file or folder missing
+      cp shop:/data missing/data                          | there is no folder
       exec shop --machine --user root -- true             | --machine cannot be combined
       """)
   void mistakeGetsOneLineWithoutSecrets(String line, String expected) {

@@ -9,6 +9,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -29,13 +30,27 @@ class ServicesTest {
         first:
           <<: *service
           command: ["echo $$(id -u) $$PWD $$COLOUR $$(ls /old) >/shared/seen"]
-          volumes: [shared:/shared]
+          volumes: [shared:/shared, assets:/nothing]
         web:
           <<: *service
           user: root
           command: ["cp /page /shared/index.html; exec httpd -f -h /shared"]
-          volumes: [shared:/shared, ./page:/page:ro]
+          volumes: [shared:/shared, ./page:/page:ro, assets:/old, ./data/db:/db]
           ports: ["%d:80"]
+          networks: {default: {ipv4_address: 172.20.0.5}}
+          hostname: www
+          domainname: example.com
+          cap_drop: [ALL]
+          cap_add: [NET_RAW, DAC_OVERRIDE]
+          mem_limit: 64m
+          cpus: 0.9
+          ulimits: {nofile: 2000, memlock: -1}
+          sysctls: {net.core.somaxconn: 777}
+          shm_size: 8m
+          devices: [/dev/net/tun, /dev/fuse]
+          configs: [{source: text, uid: "7"}]
+          post_start: [{command: [busybox, touch, /db/hook]}]
+          pre_stop: [{command: [busybox, sh, -c, echo $$WORD], environment: [WORD=leaving]}]
           depends_on: {first: {condition: service_completed_successfully}}
           healthcheck: {test: [CMD, busybox, wget, -qO-, 127.0.0.1], interval: 1s, retries: 100}
         sick:
@@ -43,9 +58,20 @@ class ServicesTest {
           init: false
           command: ["trap 'echo good bye; exit' USR1; httpd -h /old; wget -qO- web/seen; while sleep 0.1; do :; done"]
           depends_on: {web: {condition: service_healthy}}
-          healthcheck: {test: [CMD, busybox, "false"], interval: 1s, retries: 1}
+          healthcheck: {test: [CMD, busybox, "false"], interval: 100ms, retries: 1}
+          volumes: ["./data:/source:ro"]
+        side:
+          <<: *service
+          network_mode: host
+          pid: host
+          stdin_open: true
+          command: ["echo local $$(wget -qO- 127.0.0.1:%1$d); exec cat"]
+          depends_on: {web: {condition: service_healthy}}
+      configs:
+        text: {content: inline}
       volumes:
         shared:
+        assets:
       """;
 
   /** Two layers on busybox; the second one empties a folder. */
@@ -60,6 +86,24 @@ class ServicesTest {
         --config.user nobody --config.workingdir /old --config.env COLOUR=red --config.stopsignal SIGUSR1
       """;
 
+  private static final String SANDBOX =
+      """
+      echo $HOSTNAME $(cat /etc/hostname /sys/fs/cgroup/memory.max /proc/sys/net/core/somaxconn /text) $(hostname -f) $(hostname -i)
+      echo $(stat -c %u /text) $(awk '/open files/ { print $4 }' /proc/1/limits) $(grep CapEff /proc/1/status) $(df -m /dev/shm | awk 'END { print $2 }')
+      test -c /dev/net/tun && test -c /dev/fuse && echo $(ls /old)
+      """;
+
+  /** Changes a folder through an overlay as release 8ae2b1e2 has made it, and imports it. */
+  private static final String MIGRATION =
+      """
+      . /usr/lib/vmft/container; . /usr/lib/vmft/data
+      mkdir -p /run/old/content/emptied && cd /run/old/content && touch changed deleted kept emptied/deleted
+      overlay /run/old /volume/copies/file%old /run/copies/old /images && cd /run/copies/old/content
+      echo new | tee changed >added; rm -r deleted emptied; mkdir emptied; cd /; umount /run/copies/old
+      import_all() { import project/old ./old rw /run/old/content present file%old/files/content; }
+      import_data; cd /volume/files/project/old && echo $data_problem $(find . | sort) $(cat changed)
+      """;
+
   @TempDir private Path folder;
 
   @Test
@@ -68,6 +112,7 @@ class ServicesTest {
     int port = Cluster.freePort().port();
     Files.writeString(folder.resolve("compose.yaml"), COMPOSE.formatted(port));
     Files.writeString(folder.resolve("page"), "welcome");
+    Files.createDirectory(folder.resolve("data"));
     try (UserCommand up =
         start(
             "up",
@@ -80,6 +125,7 @@ class ServicesTest {
             "/volume:32M")) {
       awaitOutput(up, "service sick is unhealthy");
       awaitOutput(up, "sick | 65534 /old red shown");
+      awaitOutput(up, "side | local welcome");
       assertThat(get(port)).isEqualTo("welcome");
       TestCluster.await(
           "status shows it",
@@ -87,24 +133,72 @@ class ServicesTest {
               output("status", "compose-test")
                   .matches("(?s).*first has completed.*web is healthy.*sick is UNHEALTHY.*"));
       assertThat(type("exec", "compose-test", "--", "true").err())
-          .contains("--service: first, web, sick");
+          .contains("--service: first, web, sick, side");
+      assertThat(
+              output(
+                      "exec",
+                      "compose-test",
+                      "--service",
+                      "web",
+                      "--",
+                      "busybox",
+                      "sh",
+                      "-c",
+                      SANDBOX)
+                  .lines())
+          .containsExactly(
+              "www www 67108864 777 inline www.example.com 172.20.0.5",
+              "7 2000 CapEff: 0000000000002002 8",
+              "shown");
+      assertThat(output("exec", "compose-test", "--machine", "--", "sh", "-c", MIGRATION))
+          .endsWith("\n. ./added ./changed ./emptied ./kept new\n");
+      copiesInAndOut();
 
       up.signal("TERM");
       assertThat(up.await()).as(up.err()).isZero();
-      assertThat(up.out()).containsSubsequence("sick | good bye", "service web exited");
+      assertThat(up.out()).containsSubsequence("sick | good bye", "leaving", "service web exited");
     }
   }
 
+  /** One service writes to a folder inside that of the other. */
+  private void copiesInAndOut() throws Exception {
+    byte[] content = new byte[100_000];
+    new Random(1).nextBytes(content);
+    Files.write(Files.createDirectories(folder.resolve("in/sub")).resolve("file"), content);
+
+    assertThat(type("cp", "in", "compose-test:/db", "--service", "web").err()).isEmpty();
+    assertThat(type("cp", "compose-test:/source/db", "out", "--service", "sick").err()).isEmpty();
+    assertThat(folder.resolve("out/in/sub/file")).hasBinaryContent(content);
+    assertThat(folder.resolve("out/hook")).exists();
+    assertThat(type("cp", "page", "compose-test:/source/db/", "--service", "sick").err())
+        .contains("Read-only file system")
+        .hasLineCount(1);
+  }
+
   @Test
-  void serviceWhoseDependencyHasFailedEndsTheRun() throws Exception {
-    shell(IMAGE);
-    Files.writeString(
-        folder.resolve("compose.yaml"),
+  void nextRunHasNewContainersAndTheSameData() throws Exception {
+    shell(IMAGE + "mkdir -p files/folder");
+    String compose =
         """
-      services:
-        migrate: {image: "./images:box", command: [exit 3], restart: no}
-        web: {image: "./images:box", command: [echo too early], depends_on: {migrate: {condition: service_completed_successfully}}}
-      """);
+        services:
+          migrate: {image: "./images:box", user: root, volumes: [./files:/files], command: ["%s; exit 3"], restart: no}
+          web: {image: "./images:box", command: [echo too early], depends_on: {migrate: {condition: service_completed_successfully}}}
+        """;
+    runUntilWebFails(
+        compose.formatted(
+            "touch /old/left /files/new; ls -di /files/folder >/files/before; mv /files/folder /files/renamed"));
+    shell("rm -r files");
+
+    assertThat(
+            runUntilWebFails(
+                compose.formatted(
+                    "echo $$(ls /old /files); ls -di /files/renamed | sed s/renamed/folder/ | cmp - /files/before && echo moved")))
+        .contains("migrate | /files: before new renamed /old: shown", "migrate | moved");
+  }
+
+  /** A service whose dependency has failed ends the run. */
+  private String runUntilWebFails(String compose) throws Exception {
+    Files.writeString(folder.resolve("compose.yaml"), compose);
     try (UserCommand run =
         start(
             "run",
@@ -118,6 +212,7 @@ class ServicesTest {
       awaitOutput(run, "service web cannot start");
       assertThat(run.await()).isEqualTo(3);
       assertThat(run.out()).doesNotContain("too early");
+      return run.out();
     }
   }
 
@@ -140,7 +235,7 @@ class ServicesTest {
             "VMFT_CERTS",
             folder.resolve("none").toString(),
             "XDG_DATA_HOME",
-            folder.resolve("data").toString()),
+            folder.resolve("state").toString()),
         arguments);
   }
 

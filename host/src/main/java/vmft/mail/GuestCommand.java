@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -103,20 +104,58 @@ public final class GuestCommand {
   public void writeFrom(InputStream input) throws IOException, InterruptedException {
     byte[] chunk = new byte[MAX_DATA_BYTES];
     for (int length = input.read(chunk); length >= 0; length = input.read(chunk)) {
-      long start = written;
-      while (written < start + length) {
-        long accepted =
-            ask(request(WRITE, written, Arrays.copyOfRange(chunk, (int) (written - start), length)))
-                .offset;
-        if (accepted < written || accepted > start + length) {
-          throw new IOException("its guest has lost count of the input");
-        }
-        if (accepted == written) { // the command does not read
-          TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
-        }
-        written = accepted;
-      }
+      write(chunk, 0, length);
     }
+    endInput();
+  }
+
+  /** The command's input, which ends when this is closed. Each write is a request. */
+  public OutputStream input() {
+    return new OutputStream() {
+      @Override
+      public void write(int value) throws IOException {
+        write(new byte[] {(byte) value}, 0, 1);
+      }
+
+      @Override
+      public void write(byte[] bytes, int offset, int length) throws IOException {
+        try {
+          GuestCommand.this.write(bytes, offset, length);
+        } catch (InterruptedException e) {
+          throw new InterruptedIOException();
+        }
+      }
+
+      @Override
+      public void close() throws IOException {
+        try {
+          endInput();
+        } catch (InterruptedException e) {
+          throw new InterruptedIOException();
+        }
+      }
+    };
+  }
+
+  private void write(byte[] bytes, int offset, int length)
+      throws IOException, InterruptedException {
+    long start = written;
+    while (written < start + length) {
+      int from = offset + (int) (written - start);
+      int count = Math.min(MAX_DATA_BYTES, offset + length - from);
+      long accepted =
+          ask(request(WRITE, written, Arrays.copyOfRange(bytes, from, from + count))).offset;
+      if (accepted < written || accepted > written + count) {
+        throw new IOException("its guest has lost count of the input");
+      }
+      if (accepted == written) { // the command does not read
+        TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
+      }
+      written = accepted;
+    }
+  }
+
+  private void endInput() throws IOException, InterruptedException {
     var unused = ask(request(WRITE, written, new byte[0]));
   }
 

@@ -1,7 +1,6 @@
 package vmft.service;
 
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -9,7 +8,7 @@ import java.util.Optional;
  *
  * @param services each after those that it depends on
  * @param ports only of a Compose file
- * @param routed whether each service has an address of its own, instead of the machine's
+ * @param routed whether they come from a Compose file, so that each can have an address of its own
  */
 public record Application(List<Service> services, List<Port> ports, boolean routed) {
   public static final int MAX_SERVICES = 16;
@@ -36,10 +35,32 @@ public record Application(List<Service> services, List<Port> ports, boolean rout
     ports = List.copyOf(ports);
   }
 
+  public Service service(String name) {
+    return services.stream().filter(it -> it.name().equals(name)).findFirst().orElseThrow();
+  }
+
+  /** The files and folders of this host that its services mount. */
+  public List<Mount.Bind> binds() {
+    return services.stream()
+        .flatMap(it -> it.mounts().stream())
+        .filter(Mount.Bind.class::isInstance)
+        .map(Mount.Bind.class::cast)
+        .toList();
+  }
+
   /** One service that has the machine's address and all its ports. */
   public static Application of(Service.Source source, Launch launch, List<Mount> mounts) {
     return new Application(
-        List.of(new Service(ONLY, source, launch, mounts, Lifecycle.USUAL, Map.of())),
+        List.of(
+            new Service(
+                ONLY,
+                source,
+                launch,
+                mounts,
+                List.of(),
+                Lifecycle.USUAL,
+                Networking.OF_MACHINE,
+                Sandbox.USUAL)),
         List.of(),
         false);
   }

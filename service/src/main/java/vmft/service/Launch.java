@@ -25,7 +25,9 @@ public record Launch(
   /**
    * @throws IllegalArgumentException with one line
    */
-  public static String requireUser(String user) {
+  public static String requireUser(String written) {
+    // What is left of ${UID}:${GID} without these variables.
+    String user = written.replaceFirst("^:", "0:").replaceFirst(":$", "");
     if (!user.matches("[\\w.$@-]{1,64}(:[\\w.$@-]{1,64})?")) {
       throw new IllegalArgumentException(
           "expected USER or USER:GROUP, as names or numbers, found '" + user + "'");

@@ -3,6 +3,7 @@ package vmft.service;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -18,7 +19,9 @@ public record Lifecycle(
     int maxRestarts,
     HealthCheck health,
     Optional<String> stopSignal,
-    Duration stopTime) {
+    Duration stopTime,
+    List<Hook> afterStart,
+    List<Hook> beforeStop) {
   /** Three times Docker's time to stop, because programs are slower here. */
   public static final Lifecycle USUAL =
       new Lifecycle(
@@ -27,7 +30,9 @@ public record Lifecycle(
           0,
           HealthCheck.OF_IMAGE,
           Optional.empty(),
-          Duration.ofSeconds(30));
+          Duration.ofSeconds(30),
+          List.of(),
+          List.of());
 
   /** Whether a service that has ended starts again. */
   public enum Restart {
@@ -46,9 +51,26 @@ public record Lifecycle(
   }
 
   /**
+   * @param required otherwise the service starts even if the other one fails
    * @param origin where the operator has written it, for messages
    */
-  public record Dependency(String service, Condition condition, String origin) {}
+  public record Dependency(String service, Condition condition, boolean required, String origin) {}
+
+  /**
+   * A command in the service's container. What is empty comes from the service.
+   *
+   * @param environment further variables; its values are secrets
+   */
+  public record Hook(
+      List<String> command,
+      Optional<String> user,
+      Optional<String> folder,
+      Map<String, String> environment) {
+    @Override
+    public String toString() {
+      return "Hook" + command;
+    }
+  }
 
   /**
    * @throws IllegalArgumentException with one line

@@ -11,7 +11,7 @@ public sealed interface Mount {
   /**
    * A folder on the machine's volume.
    *
-   * @param name see {@link #nameOf}
+   * @param name see {@link #nameOf}; a path may follow it
    * @param filled whether it starts with what the image has at the target
    */
   record Volume(String target, String name, boolean readOnly, boolean filled) implements Mount {
@@ -22,15 +22,57 @@ public sealed interface Mount {
   }
 
   /**
-   * A file or folder of this host, which is copied. What services write there stays on the
-   * machine's volume.
+   * A file or folder of this host, which is copied over the image's files. What the service writes
+   * there stays on the machine's volume.
+   *
+   * @param source absolute
+   * @param name under which the volume keeps those changes; see {@link #nameOf}
+   */
+  record Copy(String target, Path source, String name) implements Mount {}
+
+  /**
+   * A file or folder of this host that a Compose file names. If a service may write to it, it is
+   * data, and the machine imports it into its volume once; see {@code guest-images/runtime/data}.
    *
    * @param source absolute; a missing one is an empty folder
-   * @param name under which the volume keeps those changes; see {@link #nameOf}
-   * @param merged whether the image's files at the target stay visible
+   * @param written the source as messages name it
+   * @param place its path below {@code files/} on the volume. It is the same on every host
+   * @param overlay the name under which release 8ae2b1e2 has kept the changes to it
    */
-  record Copy(String target, Path source, String name, boolean readOnly, boolean merged)
-      implements Mount {}
+  record Bind(
+      String target, Path source, String written, String place, String overlay, boolean readOnly)
+      implements Mount {
+    /** Whether it is the other one, or a part of it. */
+    public boolean isWithin(Bind other) {
+      return (place + "/").startsWith(other.place + "/");
+    }
+  }
+
+  /**
+   * A read-only file whose content is in the Compose file or in a variable.
+   *
+   * @param content may be a secret
+   * @param owner as {@code UID:GID}
+   * @param mode in octal digits
+   */
+  record Text(String target, String content, String owner, String mode) implements Mount {
+    @Override
+    public String toString() {
+      return "Text[%s]".formatted(target);
+    }
+  }
+
+  /** A device that the machine's own Linux provides. */
+  record Device(String target, String path) implements Mount {
+    public static final String TUN = "/dev/net/tun";
+    public static final String FUSE = "/dev/fuse";
+
+    public static boolean exists(String path) {
+      return path.equals(TUN)
+          || path.equals(FUSE)
+          || path.matches("/dev/(null|zero|full|u?random)");
+    }
+  }
 
   /**
    * A file system in memory.

@@ -2,32 +2,60 @@ package vmft.service;
 
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 
 /**
  * A program in a container.
  *
- * @param networks its names in each of them. Services reach each other if they share one
+ * @param borrowed the mounts of other services, which it has too
  */
 public record Service(
     String name,
     Source source,
     Launch launch,
     List<Mount> mounts,
+    List<Borrowed> borrowed,
     Lifecycle lifecycle,
-    Map<String, List<String>> networks) {
+    Networking networking,
+    Sandbox sandbox) {
   /** Where its files come from. */
-  public sealed interface Source {}
+  public sealed interface Source {
+    /** Where the operator has named it, for messages. */
+    String origin();
+  }
 
   /** Debian's packages with their dependencies, on top of busybox. */
-  public record Packages(List<String> names) implements Source {}
+  public record Packages(List<String> names) implements Source {
+    @Override
+    public String origin() {
+      return "--package";
+    }
+  }
 
   /**
    * A container image.
    *
    * @param reference a name in a registry, an OCI folder or an archive
    * @param folder that relative paths start from
-   * @param origin where the operator has named it, for messages
    */
   public record Container(String reference, Path folder, String origin) implements Source {}
+
+  /**
+   * An image that is built on this host.
+   *
+   * @param context an absolute path, or the URL of a repository
+   * @param dockerfile its text, unless the options name a file
+   * @param options that buildah, podman and docker all take. Their values may be secrets
+   */
+  public record Build(
+      String context, Optional<String> dockerfile, List<String> options, String origin)
+      implements Source {
+    @Override
+    public String toString() {
+      return "Build[%s]".formatted(context);
+    }
+  }
+
+  /** The volumes and the host's files that another service mounts. */
+  public record Borrowed(String service, boolean readOnly) {}
 }

@@ -2,83 +2,147 @@ package vmft.service.compose;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.BiConsumer;
-import java.util.stream.Stream;
+import java.util.TreeSet;
+import vmft.core.Spelling;
 import vmft.core.VmftException;
 import vmft.service.Application;
-import vmft.service.Launch;
+import vmft.service.Lifecycle;
 import vmft.service.Lifecycle.Dependency;
 import vmft.service.Mount;
+import vmft.service.Names;
+import vmft.service.Networking;
 import vmft.service.Progress;
+import vmft.service.Sandbox;
 import vmft.service.Service;
 
-/** Reads a Compose file. */
+/** Reads Compose files. */
 public final class ComposeFile {
-  private static final String DEFAULT_NETWORK = "default";
-
   private final Value top;
-  private final Path folder;
-  private final Progress progress;
   private final PortsSection ports = new PortsSection();
+  private final NetworksSection networks;
 
-  private ComposeFile(Value top, Path folder, Progress progress) {
+  /** The sections of the services that run. */
+  private final Map<String, Value> chosen = new LinkedHashMap<>();
+
+  /**
+   * What the options of {@code docker compose} would name.
+   *
+   * @param files later ones change earlier ones. Paths start at the folder of the first
+   * @param envFiles are read instead of {@code .env}
+   */
+  public record Selection(List<Path> files, List<Path> envFiles, List<String> profiles) {}
+
+  private ComposeFile(Value top) {
     this.top = top;
-    this.folder = folder;
-    this.progress = progress;
+    this.networks = new NetworksSection(top);
   }
 
   /**
-   * @param environment takes precedence over the file {@code .env} beside the file
+   * @param environment takes precedence over the files of variables
+   * @param progress gets the remarks, and the refusals if there are several
    * @throws VmftException with the line and name of what is wrong or not supported
    */
-  public static Application read(Path file, Map<String, String> environment, Progress progress) {
-    Path folder = Objects.requireNonNullElse(file.toAbsolutePath().normalize().getParent(), file);
-    Map<String, String> values = new HashMap<>();
-    if (Files.isRegularFile(file.resolveSibling(".env"))) {
-      values.putAll(EnvFile.read(file.resolveSibling(".env"), environment, progress));
-    }
-    values.putAll(environment);
-    Value top = Yaml.read(file, Variables.of(values, progress));
-    values.putIfAbsent(
-        "COMPOSE_PROJECT_NAME",
-        top.get("name")
-            .map(Value::text)
-            .orElse(
-                String.valueOf(folder.getFileName())
-                    .toLowerCase(Locale.ROOT)
-                    .replaceAll("[^a-z0-9_-]", "")));
-    return new ComposeFile(top, folder, progress).application();
+  public static Application read(
+      Selection selection, Map<String, String> environment, Progress progress) {
+    Value top = Project.read(selection, environment, progress);
+    Application application =
+        top.read(it -> new ComposeFile(it).application(selection.profiles()), null);
+    top.scope().refusals().requireNone(progress);
+    describeFiles(application, progress);
+    return application;
   }
 
-  private Application application() {
+  public static Application read(Path file, Map<String, String> environment, Progress progress) {
+    return read(new Selection(List.of(file), List.of(), List.of()), environment, progress);
+  }
+
+  private Application application(List<String> profiles) {
     Value section =
-        top.withOnly("services", "volumes", "networks", "secrets", "name", "version")
+        top.withOnly(
+                "services",
+                "volumes",
+                "networks",
+                "secrets",
+                "configs",
+                "models",
+                "include",
+                "name",
+                "version")
             .get("services");
-    Map<String, Value> sections = section.entries();
-    if (sections.isEmpty() || sections.size() > Application.MAX_SERVICES) {
+    choose(section, profiles);
+    long count = chosen.values().stream().mapToLong(ComposeFile::replicas).sum();
+    if (count == 0 || count > Application.MAX_SERVICES) {
       throw section.refuse(
-          "expected 1 to %d services, found %d", Application.MAX_SERVICES, sections.size());
+          "expected 1 to %d services, found %d%s",
+          Application.MAX_SERVICES,
+          count,
+          count == 0 && !section.entries().isEmpty() ? "; choose some with --profile" : "");
     }
-    Keys.check(sections.values());
     Map<String, Service> services = new TreeMap<>();
-    sections.forEach(
-        (name, service) -> services.put(name, service(name, service, sections.keySet())));
+    chosen.forEach(
+        (name, keys) -> {
+          for (int replica = 1; replica <= replicas(keys); replica++) {
+            List<String> names = replica == 1 ? List.of(name) : List.of(name + "-" + replica, name);
+            if (replica > 1 && chosen.containsKey(names.get(0))) {
+              keys.report(
+                  "its replica %s has the name of another service; rename one", names.get(0));
+            }
+            services.put(names.get(0), keys.read(it -> service(names, it), null));
+          }
+        });
+    if (services.containsValue(null)) {
+      return null; // it has been refused
+    }
     Map<String, Service> ordered = new LinkedHashMap<>();
     services
         .values()
         .forEach(service -> addAfterDependencies(service, services, ordered, Set.of()));
     return new Application(List.copyOf(ordered.values()), ports.all(), true);
+  }
+
+  private void choose(Value section, List<String> given) {
+    List<String> active =
+        given.isEmpty()
+            ? List.of(
+                top.variables().values().apply("COMPOSE_PROFILES").orElse("").split(" *, *", -1))
+            : given;
+    Set<String> known = new TreeSet<>();
+    section
+        .entries()
+        .forEach(
+            (name, service) -> {
+              List<String> profiles = service.get("profiles").each(Value::text);
+              known.addAll(profiles);
+              if (!profiles.isEmpty()
+                  && !active.contains("*")
+                  && profiles.stream().noneMatch(active::contains)) {
+                service
+                    .get("profiles")
+                    .note("%s does not run without --profile %s", name, profiles.get(0));
+              } else if (replicas(service) > 0) {
+                chosen.put(name, service);
+              }
+            });
+    given.stream()
+        .filter(it -> !it.equals("*") && !known.contains(it))
+        .forEach(
+            it ->
+                section.report(
+                    "no service has the profile %s.%s", it, Spelling.didYouMean(it, known)));
+  }
+
+  private static long replicas(Value service) {
+    Value count =
+        service.get("scale").isMissing()
+            ? service.get("deploy").get("replicas")
+            : service.get("scale");
+    return count.map(it -> it.number(0, Integer.MAX_VALUE)).orElse(1L);
   }
 
   private static void addAfterDependencies(
@@ -92,7 +156,7 @@ public final class ComposeFile {
       if (chain.contains(dependency.service())) {
         throw VmftException.badInput(
             "%s: these services wait for each other: %s",
-            dependency.origin(), String.join(", ", chain));
+            dependency.origin(), Names.printable(String.join(", ", chain)));
       }
       if (!ordered.containsKey(dependency.service())) {
         addAfterDependencies(all.get(dependency.service()), all, ordered, chain);
@@ -101,125 +165,75 @@ public final class ComposeFile {
     ordered.putIfAbsent(service.name(), service);
   }
 
-  private Service service(String name, Value section, Set<String> all) {
-    section.checked(() -> requireName(name));
-    section.get("platform").requireMissingOr("linux/riscv64", "delete this line");
-    section
-        .get("pull_policy")
-        .requireMissingOr("always", "delete this line, and name a digest to keep an image");
-    Value image = section.get("image");
-    if (image.isMissing()) {
-      throw section.refuse("expected an 'image'");
+  /**
+   * @param names its own, and for a further replica that of the first
+   */
+  private Service service(List<String> names, Value section) {
+    String name = names.get(0);
+    section.checked(() -> NetworksSection.requireName(name));
+    Keys.check(section);
+    Map<String, Value> implied = new LinkedHashMap<>();
+    Networking networking =
+        section.read(it -> networks.read(names, it, implied), Networking.OF_MACHINE);
+    if (networking.internal() && !section.get("ports").isMissing()) {
+      section
+          .get("ports")
+          .note(
+              "as in Docker, %s publishes no ports, because it has no way out of the machine",
+              name);
+    } else if (names.size() == 1) {
+      ports.read(name, section, networking.ofMachine());
+    } else if (!section.get("ports").isMissing()) {
+      section
+          .get("ports")
+          .note("the published ports lead to the first replica of %s", names.get(1));
     }
-    ports.read(name, section.get("ports"));
+    List<Service.Borrowed> borrowed = MountsSection.borrowed(section.get("volumes_from"), implied);
+    if (ipcOf(section).startsWith("service:")) {
+      implied.put(ipcOf(section).split(":", 2)[1], section.get("ipc"));
+    }
+    boolean lendsMemory =
+        chosen.values().stream().anyMatch(it -> ipcOf(it).equals("service:" + name));
+    Set<String> all = top.get("services").entries().keySet();
     return new Service(
         name,
-        new Service.Container(image.text(), folder, image.origin()),
-        launch(section),
-        new MountsSection(top, folder, name, progress).read(section),
-        LifecycleSection.read(section, all),
-        networks(name, section));
+        section.read(new ImageSection(top)::read, null),
+        LaunchSection.read(section),
+        new MountsSection(top, name).read(section),
+        borrowed,
+        section.read(
+            it -> LifecycleSection.read(it, chosen.keySet(), all, implied), Lifecycle.USUAL),
+        networking,
+        section.read(it -> SandboxSection.read(it, lendsMemory), Sandbox.USUAL));
   }
 
-  /** Names end up in the guest's paths and in its file of hosts. */
-  private static String requireName(String name) {
-    if (!name.matches("\\w[\\w.-]{0,62}")) {
-      throw new IllegalArgumentException(
-          "expected a name of up to 63 letters, digits and _.- but found '" + name + "'");
-    }
-    return name;
+  private static String ipcOf(Value service) {
+    return service.get("ipc").text(it -> it).orElse("");
   }
 
-  private Launch launch(Value section) {
-    return new Launch(
-        section.get("entrypoint").map(ComposeFile::words),
-        section.get("command").map(ComposeFile::words),
-        environment(section),
-        section.get("user").text(Launch::requireUser),
-        section.get("working_dir").text(Mount::requirePath),
-        section.get("hostname").text(ComposeFile::requireName),
-        section.get("init").flag(false),
-        section.get("read_only").flag(false));
-  }
-
-  private static List<String> words(Value command) {
-    return command.isText() ? command.checked(() -> Words.of(command.text())) : command.texts();
-  }
-
-  private Map<String, String> environment(Value section) {
-    Map<String, String> found = new TreeMap<>();
-    Variables outside = section.variables();
-    section
-        .get("env_file")
-        .oneOrList()
-        .forEach(file -> found.putAll(envFile(file, outside.or(found))));
-    Value environment = section.get("environment");
-    BiConsumer<String, Optional<String>> set =
-        (name, value) -> {
-          if (name.isEmpty() || name.contains("=")) {
-            throw environment.refuse("expected NAME=value or NAME: value");
-          }
-          found.compute(
-              name, (key, earlier) -> value.or(() -> outside.values().apply(name)).orElse(null));
-        };
-    if (environment.isList()) {
-      for (String line : environment.texts()) {
-        String[] pair = line.split("=", 2);
-        set.accept(pair[0], Stream.of(pair).skip(1).findFirst());
+  /** Says what becomes of each file and folder of this host. */
+  private static void describeFiles(Application application, Progress progress) {
+    List<Mount.Bind> binds = application.binds();
+    Map<String, Set<String>> kinds = new LinkedHashMap<>();
+    for (Mount.Bind bind : binds) {
+      boolean isData = binds.stream().anyMatch(it -> !it.readOnly() && bind.isWithin(it));
+      String kind;
+      if (Files.notExists(bind.source())) {
+        kind =
+            isData
+                ? "Data, which starts empty unless the machine has it"
+                : "WARNING: read-only and missing on this host, so empty";
+      } else if (!isData) {
+        kind = "Read-only, and copied at each 'up'";
+      } else {
+        kind =
+            Files.isDirectory(bind.source())
+                ? "Data, which the machine imports only once; after that, use ./vmft cp"
+                : "Copied at each 'up', until a service changes it";
       }
-    } else {
-      environment.entries().forEach((name, value) -> set.accept(name, value.map(Value::text)));
+      kinds.computeIfAbsent(kind, it -> new TreeSet<>()).add(bind.written());
     }
-    return found;
-  }
-
-  private Map<String, String> envFile(Value entry, Variables variables) {
-    Value options =
-        entry.isText() ? entry.with(null) : entry.withOnly("path", "required", "format");
-    Path file =
-        entry.checked(
-            () -> folder.resolve((entry.isText() ? entry : entry.get("path")).text()).normalize());
-    options.get("format").requireMissingOr("raw", "delete this line for the usual format");
-    if (Files.notExists(file)) {
-      if (options.get("required").flag(true)) {
-        throw entry.refuse("there is no file %s", file);
-      }
-      return Map.of();
-    }
-    return options.get("format").isMissing()
-        ? EnvFile.read(file, variables)
-        : EnvFile.readRaw(file, variables);
-  }
-
-  private Map<String, List<String>> networks(String service, Value section) {
-    Map<String, Value> used = section.get("networks").namesOrEntries();
-    Map<String, List<String>> networks = new TreeMap<>();
-    (used.isEmpty() ? Map.of(DEFAULT_NETWORK, section.with(null)) : used)
-        .forEach(
-            (network, use) -> {
-              List<String> names = new ArrayList<>(List.of(service));
-              Stream.concat(
-                      Stream.of(section.get("container_name"), section.get("hostname")),
-                      use.withOnly("aliases").get("aliases").list().stream())
-                  .forEach(name -> name.text(ComposeFile::requireName).ifPresent(names::add));
-              networks.put(declared(use, network), names.stream().distinct().toList());
-            });
-    return networks;
-  }
-
-  /** Returns the name that the network has in Docker, where two may be one. */
-  private String declared(Value use, String name) {
-    if (!name.equals(DEFAULT_NETWORK) && !top.get("networks").entries().containsKey(name)) {
-      throw use.refuse("the top section 'networks' lacks %s", name);
-    }
-    Value network =
-        top.get("networks").get(name).withOnly("name", "driver", "external", "internal", "labels");
-    network.get("driver").requireMissingOr("bridge", "the network is inside the machine");
-    for (String key : List.of("external", "internal")) {
-      if (network.get(key).flag(false)) {
-        throw network.get(key).refuse("vmft supports only false");
-      }
-    }
-    return network.get("name").map(it -> "=" + it.text()).orElse(name);
+    kinds.forEach(
+        (kind, paths) -> progress.note(kind + ": " + Names.printable(String.join(", ", paths))));
   }
 }

@@ -1,113 +1,98 @@
 package vmft.service.compose;
 
-import static java.util.Map.entry;
-
-import java.util.Collection;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
+import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 import vmft.core.Spelling;
 
-/** Which keys of a service vmft honours. */
+/** vmft's answer to each key that the Compose specification has for a service. */
 final class Keys {
-  private static final List<String> HONOURED =
-      List.of(
-          "image",
-          "command",
-          "entrypoint",
-          "environment",
-          "env_file",
-          "ports",
-          "volumes",
-          "depends_on",
-          "healthcheck",
-          "restart",
-          "user",
-          "working_dir",
-          "container_name",
-          "hostname",
-          "networks",
-          "secrets",
-          "tmpfs",
-          "init",
-          "read_only",
-          "stop_signal",
-          "stop_grace_period",
-          "platform",
-          "pull_policy");
+  /** The sections read these. */
+  private static final String HONOURED =
+      """
+      build cap_add cap_drop command configs container_name cpu_period cpu_quota cpu_shares cpus
+      depends_on deploy devices dns dns_opt dns_search domainname entrypoint env_file environment
+      expose extends extra_hosts group_add healthcheck hostname image init ipc links mem_limit
+      mem_reservation network_mode networks oom_score_adj pid pids_limit platform ports post_start
+      pre_stop privileged profiles pull_policy read_only restart runtime scale secrets security_opt
+      shm_size stdin_open stop_grace_period stop_signal sysctls tmpfs tty ulimits user volumes
+      volumes_from working_dir""";
 
   /** They change nothing about a service that runs, in Docker either. */
-  private static final List<String> REMARKS = List.of("expose", "labels", "annotations", "develop");
+  private static final String REMARKS = "annotations attach develop label_file labels";
 
-  /** vmft does what their value {@code false} says. */
-  private static final List<String> ONLY_FALSE = List.of("privileged", "stdin_open", "tty");
+  private static final Map<String, BiConsumer<String, Value>> ANSWERS = new HashMap<>();
 
-  private static final String RESOURCES = "the services share the machine, whose size is --memory";
-  private static final String NETWORK =
-      "services find each other by name, and are reached through 'ports'";
-  private static final String RIGHTS = "services get the usual rights of a container";
-  private static final String TERMINAL = "for a terminal, use ./vmft exec";
-
-  private static final Map<String, String> ADVICE =
-      Map.ofEntries(
-          entry(
-              "build",
-              "build the image with 'docker buildx build --platform linux/riscv64', and name it with 'image'"),
-          entry("deploy", "each service runs once, and " + RESOURCES),
-          entry("mem_limit", RESOURCES),
-          entry("cpus", RESOURCES),
-          entry("shm_size", RESOURCES),
-          entry("network_mode", NETWORK),
-          entry("links", NETWORK),
-          entry("privileged", RIGHTS),
-          entry("cap_add", RIGHTS),
-          entry("cap_drop", RIGHTS),
-          entry("devices", "the machine has no device of its hosts"),
-          entry("extends", "use an anchor, or the output of 'docker compose config'"),
-          entry("profiles", "all services of the file run"),
-          entry("logging", "./vmft logs has the output"),
-          entry("configs", "mount the file under 'volumes'"),
-          entry("stdin_open", TERMINAL),
-          entry("tty", TERMINAL));
+  static {
+    answer(HONOURED + " " + REMARKS, (key, value) -> {});
+    ignore("logging", "./vmft logs has the output");
+    ignore("mem_swappiness memswap_limit", "the machine has no swap");
+    ignore("oom_kill_disable", "cgroup v2 lacks it");
+    ignore("cpuset cpu_rt_period cpu_rt_runtime", "the machine has its own processors; see --smp");
+    ignore("cpu_count cpu_percent credential_spec isolation", "it is for Windows");
+    ignore("blkio_config storage_opt", "the services share the machine's volume");
+    ignore(
+        "cgroup cgroup_parent userns_mode uts device_cgroup_rules",
+        "the machine separates the services from its hosts");
+    ignore("mac_address", "only the machine has a network card");
+    ignore("external_links", "the machine has only the services of this file");
+    ignore("pull_refresh_after", "each 'up' asks the registry");
+    refuse("gpus", "the machine has no device of its hosts");
+    refuse("use_api_socket", "the machine has no Docker");
+    refuse("models provider", "it needs a plugin of Docker on the host");
+  }
 
   private Keys() {}
 
-  /** Refuses the first other key, and names the rest, so that one edit is enough. */
-  static void check(Collection<Value> services) {
-    Map<String, Value> refused = new LinkedHashMap<>();
-    for (Value service : services) {
-      service
-          .entries()
-          .forEach(
-              (key, value) -> {
-                if (!HONOURED.contains(key)
-                    && !REMARKS.contains(key)
-                    && !key.startsWith("x-")
-                    && !(ONLY_FALSE.contains(key) && !value.flag(false))) {
-                  refused.putIfAbsent(key, value);
-                }
-              });
+  private static void answer(String keys, BiConsumer<String, Value> answer) {
+    Stream.of(keys.split("\\s+", -1)).forEach(key -> ANSWERS.put(key, answer));
+  }
+
+  private static void ignore(String keys, String why) {
+    answer(keys, (key, value) -> value.note("%s has no effect: %s", key, why));
+  }
+
+  private static void refuse(String keys, String why) {
+    answer(
+        keys,
+        (key, value) -> {
+          if (!(value.isText() && value.text().equals("false"))) {
+            value.report("%s; delete this key", why);
+          }
+        });
+  }
+
+  static void check(Value service) {
+    service
+        .entries()
+        .forEach(
+            (key, value) -> {
+              if (ANSWERS.containsKey(key)) {
+                ANSWERS.get(key).accept(key, value);
+              } else if (!key.startsWith("x-")) {
+                value.report(
+                    "Compose has no such key.%s",
+                    Spelling.didYouMean(key, ANSWERS.keySet().stream().sorted().toList()));
+              }
+            });
+    Value deploy = service.get("deploy");
+    deploy.withOnly(
+        "replicas",
+        "resources",
+        "restart_policy",
+        "labels",
+        "mode",
+        "endpoint_mode",
+        "placement",
+        "update_config",
+        "rollback_config");
+    for (String key :
+        List.of("mode", "endpoint_mode", "placement", "update_config", "rollback_config")) {
+      if (!deploy.get(key).isMissing()) {
+        deploy.get(key).note("%s has no effect: it is for Swarm", key);
+      }
     }
-    if (refused.isEmpty()) {
-      return;
-    }
-    String first = refused.keySet().iterator().next();
-    String others =
-        refused.entrySet().stream()
-            .skip(1)
-            .map(
-                it ->
-                    "%s (line %s)"
-                        .formatted(it.getKey(), it.getValue().line().replaceFirst(".*:", "")))
-            .collect(Collectors.joining(", "));
-    throw refused
-        .get(first)
-        .refuse(
-            "vmft does not support this%s%s",
-            ADVICE.containsKey(first)
-                ? "; " + ADVICE.get(first) + "."
-                : "." + Spelling.didYouMean(first, HONOURED),
-            others.isEmpty() ? "" : " Nor: " + others);
   }
 }

@@ -2,16 +2,19 @@ package vmft.service.compose;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import vmft.core.Spelling;
 import vmft.service.HealthCheck;
+import vmft.service.Launch;
 import vmft.service.Lifecycle;
 import vmft.service.Lifecycle.Condition;
 import vmft.service.Lifecycle.Dependency;
 import vmft.service.Lifecycle.Restart;
+import vmft.service.Mount;
 
 /** The keys of a service that say when it starts, restarts and stops. */
 final class LifecycleSection {
@@ -24,49 +27,98 @@ final class LifecycleSection {
           "service_completed_successfully",
           Condition.COMPLETED);
 
+  private static final int MAX_COUNT = 999_999_999;
+
   private LifecycleSection() {}
 
   /**
-   * @param services the names of all
+   * @param services the names of those that run
+   * @param others the names of those that do not
+   * @param implied the services that other keys name, with the place of each
    */
-  static Lifecycle read(Value service, Set<String> services) {
+  static Lifecycle read(
+      Value service, Set<String> services, Set<String> others, Map<String, Value> implied) {
+    Map<String, Value> awaited = new LinkedHashMap<>(service.get("depends_on").namesOrEntries());
+    implied.forEach(
+        (name, place) ->
+            awaited.merge(
+                name, place.with(null), (own, plain) -> services.contains(name) ? own : plain));
     List<Dependency> dependencies = new ArrayList<>();
-    service
-        .get("depends_on")
-        .namesOrEntries()
-        .forEach((name, how) -> dependencies.add(dependency(name, how, services)));
-    Value restart = service.get("restart");
+    awaited.forEach(
+        (name, how) -> {
+          if (services.contains(name)) {
+            dependencies.add(dependency(name, how));
+          } else if (!others.contains(name)) {
+            how.report("there is no service %s.%s", name, Spelling.didYouMean(name, services));
+          } else if (how.get("required").flag(true)) {
+            how.report("the service %s does not run; choose its profile with --profile", name);
+          }
+        });
+    Value policy = service.get("deploy").get("restart_policy");
+    Value restart =
+        policy.isMissing() ? service.get("restart") : policy.withLiteral(restartOf(policy));
     String word = restart.map(Value::text).orElse("");
     return new Lifecycle(
         dependencies,
-        restart(restart, word),
-        word.contains(":") ? Integer.parseInt(word.substring(word.indexOf(':') + 1)) : 0,
-        health(service.get("healthcheck")),
+        restart.read(it -> restart(it, word), Restart.DEFAULT),
+        word.matches("on-failure:\\d{1,9}")
+            ? Integer.parseInt(word.substring(word.indexOf(':') + 1))
+            : 0,
+        service.get("healthcheck").read(LifecycleSection::health, HealthCheck.OF_IMAGE),
         service.get("stop_signal").text(Lifecycle::requireSignal),
-        service.get("stop_grace_period").duration(Lifecycle.USUAL.stopTime()));
+        service.get("stop_grace_period").duration(Lifecycle.USUAL.stopTime()),
+        service.get("post_start").each(LifecycleSection::hook),
+        service.get("pre_stop").each(LifecycleSection::hook));
   }
 
   /** {@code restart: true} needs nothing: a new version of one service restarts all. */
-  private static Dependency dependency(String name, Value how, Set<String> services) {
-    if (!services.contains(name)) {
-      throw how.refuse("there is no service %s.%s", name, Spelling.didYouMean(name, services));
+  private static Dependency dependency(String name, Value how) {
+    how.withOnly("condition", "restart", "required");
+    String condition = how.get("condition").map(Value::text).orElse("service_started");
+    if (!CONDITIONS.containsKey(condition)) {
+      how.get("condition")
+          .report("expected one of %s", String.join(", ", new TreeSet<>(CONDITIONS.keySet())));
     }
-    if (!how.withOnly("condition", "restart", "required").get("required").flag(true)) {
-      throw how.get("required").refuse("vmft supports only true");
+    return new Dependency(
+        name,
+        CONDITIONS.getOrDefault(condition, Condition.STARTED),
+        how.get("required").flag(true),
+        how.origin());
+  }
+
+  private static Lifecycle.Hook hook(Value hook) {
+    hook.withOnly("command", "user", "privileged", "working_dir", "environment");
+    if (hook.get("privileged").flag(false)) {
+      hook.get("privileged")
+          .report("a hook has the capabilities of its service; give those with 'cap_add'");
     }
-    Condition condition =
-        CONDITIONS.get(how.get("condition").map(Value::text).orElse("service_started"));
-    if (condition == null) {
-      throw how.get("condition")
-          .refuse("expected one of %s", String.join(", ", new TreeSet<>(CONDITIONS.keySet())));
+    List<String> command = hook.get("command").words();
+    if (command.isEmpty()) {
+      throw hook.refuse("expected a 'command'");
     }
-    return new Dependency(name, condition, how.origin());
+    return new Lifecycle.Hook(
+        command,
+        hook.get("user").text(Launch::requireUser),
+        hook.get("working_dir").text(Mount::requirePath),
+        LaunchSection.variables(hook.get("environment"), Map.of()));
+  }
+
+  /** In the words of the key {@code restart}. Compose ignores the delay and the window, too. */
+  private static String restartOf(Value policy) {
+    policy.withOnly("condition", "max_attempts", "delay", "window");
+    String condition = policy.get("condition").map(Value::text).orElse("any");
+    return switch (condition) {
+      case "any" -> "always";
+      case "none" -> "no";
+      case "on-failure" -> "on-failure:" + policy.get("max_attempts").number(0, MAX_COUNT);
+      default -> condition;
+    };
   }
 
   private static Restart restart(Value place, String word) {
     return switch (word.replaceFirst("^(on-failure):\\d{1,9}$", "$1")) {
       case "" -> Restart.DEFAULT;
-      case "no" -> Restart.NO;
+      case "no", "false" -> Restart.NO;
       case "always", "unless-stopped" -> Restart.ALWAYS;
       case "on-failure" -> Restart.ON_FAILURE;
       default ->
@@ -92,6 +144,6 @@ final class LifecycleSection {
                 check.get("timeout").duration(Duration.ZERO),
                 check.get("start_period").duration(Duration.ZERO),
                 check.get("start_interval").duration(Duration.ZERO),
-                check.get("retries").number()));
+                (int) check.get("retries").number(0, MAX_COUNT)));
   }
 }

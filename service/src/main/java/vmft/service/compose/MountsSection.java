@@ -5,160 +5,243 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.BiConsumer;
-import vmft.core.UserFolders;
+import java.util.stream.Stream;
 import vmft.service.Mount;
-import vmft.service.Progress;
+import vmft.service.Names;
+import vmft.service.Service;
 
 /**
- * The {@code volumes}, {@code tmpfs} and {@code secrets} of a service.
+ * The {@code volumes}, {@code tmpfs}, {@code devices}, {@code secrets} and {@code configs} of a
+ * service.
  *
  * @param top the whole file
- * @param folder that it is in
  */
-record MountsSection(Value top, Path folder, String service, Progress progress) {
+record MountsSection(Value top, String service) {
+  private static final String OF_HOST =
+      "/|/(dev|proc|sys|run|var/run|var/lib/docker|(usr/)?lib/modules)(/.*)?";
+  private static final String TIME_ZONE = "/etc/(localtime|timezone)";
+  private static final String LIKE_A_FILE = ".*[^/]\\.(?!d$)[a-z]+";
+
+  /** Of two mounts with one target, the later one counts. */
   List<Mount> read(Value section) {
     Map<String, Mount> mounts = new TreeMap<>();
-    BiConsumer<Value, Mount> add =
-        (place, mount) -> {
-          if (mounts.put(mount.target(), mount) != null) {
-            throw place.refuse("%s is mounted twice", mount.target());
-          }
-        };
-    section
-        .get("volumes")
-        .list()
-        .forEach(it -> add.accept(it, it.isText() ? shortForm(it) : longForm(it)));
-    section.get("tmpfs").oneOrList().forEach(it -> add.accept(it, inMemory(it)));
-    section.get("secrets").list().forEach(it -> add.accept(it, secret(it)));
+    if (section.get("privileged").flag(false)) {
+      Stream.of(Mount.Device.TUN, Mount.Device.FUSE)
+          .forEach(it -> mounts.put(it, new Mount.Device(it, it)));
+    }
+    Stream.of(
+            section.get("volumes").each(it -> it.isText() ? shortForm(it) : longForm(it)).stream()
+                .flatMap(Optional::stream)
+                .toList(),
+            section.get("tmpfs").oneOrEach(MountsSection::inMemory),
+            section.get("devices").each(MountsSection::device),
+            section.get("configs").each(it -> file(it, "configs", "/")),
+            section.get("secrets").each(it -> file(it, "secrets", "/run/secrets/")))
+        .flatMap(List::stream)
+        .forEach(mount -> mounts.put(mount.target(), mount));
     return List.copyOf(mounts.values());
+  }
+
+  /**
+   * Reads {@code volumes_from}.
+   *
+   * @param implied gets the services that it names
+   */
+  static List<Service.Borrowed> borrowed(Value section, Map<String, Value> implied) {
+    return section.each(
+        item -> {
+          if (!item.text().matches("[^:]+(:r[ow])?")) {
+            throw item.refuse(
+                "expected SERVICE[:ro], found '%s'; the machine has no other containers",
+                item.text());
+          }
+          String other = item.text().split(":", 2)[0];
+          implied.put(other, item);
+          return new Service.Borrowed(other, item.text().endsWith(":ro"));
+        });
+  }
+
+  /** Of an entry in a top section. */
+  static boolean isExternal(Value entry) {
+    Value external = entry.get("external");
+    return external.isText() ? external.flag(false) : !external.isMissing();
   }
 
   private static String target(Value place, String path) {
     return place.checked(() -> Mount.requireTarget(path));
   }
 
-  private Mount shortForm(Value mount) {
+  private Optional<Mount> shortForm(Value mount) {
     String[] parts = mount.text().split(":", -1);
     if (parts.length == 1) {
-      return Mount.Volume.unnamed(service, target(mount, parts[0]));
+      return Optional.of(Mount.Volume.unnamed(service, target(mount, parts[0])));
     }
     if (parts.length > 3 || parts[0].isEmpty() || !parts[1].startsWith("/")) {
       throw mount.refuse("expected SOURCE:/PATH[:ro], found '%s'", mount.text());
     }
     List<String> options = parts.length == 3 ? List.of(parts[2].split(",", -1)) : List.of();
     for (String option : options) {
-      // The last ones concern SELinux and file sharing, which a copy does not need.
-      if (!option.matches("ro|rw|nocopy|z|Z|cached|delegated|consistent")) {
+      if (option.matches("r?(shared|slave)")) {
+        noteOfPropagation(mount);
+      } else if (!option.matches("ro|rw|nocopy|z|Z|cached|delegated|consistent|r?private")) {
+        // The last ones concern SELinux and file sharing, which a copy does not need.
         throw mount.refuse("vmft does not support the option '%s'", option);
       }
     }
     String target = target(mount, parts[1]);
     boolean readOnly = options.lastIndexOf("ro") > options.lastIndexOf("rw");
+    Value source = mount.withLiteral(parts[0]);
     return parts[0].matches("[./~].*")
-        ? copy(mount, parts[0], target, readOnly, !readOnly)
-        : new Mount.Volume(
-            target, declared(mount, parts[0]), readOnly, !options.contains("nocopy"));
+        ? ofHost(source, target, readOnly, true)
+        : Optional.of(named(source, "", target, readOnly, !options.contains("nocopy")));
   }
 
-  private Mount longForm(Value mount) {
+  private static void noteOfPropagation(Value place) {
+    place.note("propagation has no effect: what a service mounts stays in its container");
+  }
+
+  private Optional<Mount> longForm(Value mount) {
     mount.withOnly(
-        "type", "source", "target", "read_only", "bind", "volume", "tmpfs", "consistency");
+        "type", "source", "target", "read_only", "bind", "volume", "tmpfs", "image", "consistency");
     String target = target(mount, mount.get("target").text());
     boolean readOnly = mount.get("read_only").flag(false);
     Value source = mount.get("source");
+    Value bind =
+        mount.get("bind").withOnly("create_host_path", "selinux", "propagation", "recursive");
+    if (!bind.get("propagation").map(Value::text).orElse("private").matches("r?private")) {
+      noteOfPropagation(bind.get("propagation"));
+    }
+    Value volume = mount.get("volume").withOnly("nocopy", "labels", "subpath");
+    boolean filled = !volume.get("nocopy").flag(false);
+    String part =
+        volume
+            .get("subpath")
+            .text(it -> Mount.requirePath("/" + it).replaceFirst("/$", ""))
+            .orElse("");
     return switch (mount.get("type").text()) {
       case "volume" ->
-          new Mount.Volume(
-              target,
+          Optional.of(
               source.isMissing() || source.text().isEmpty()
-                  ? Mount.Volume.unnamed(service, target).name()
-                  : declared(source, source.text()),
-              readOnly,
-              !mount.get("volume").withOnly("nocopy", "labels").get("nocopy").flag(false));
-      case "bind" ->
-          copy(
-              source,
-              source.text(),
-              target,
-              readOnly,
-              mount
-                  .get("bind")
-                  .withOnly("create_host_path", "selinux")
-                  .get("create_host_path")
-                  .flag(false));
-      case "tmpfs" -> inMemory(target, mount.get("tmpfs").withOnly("size", "mode"), readOnly);
+                  ? new Mount.Volume(
+                      target, Mount.Volume.unnamed(service, target).name(), readOnly, filled)
+                  : named(source, part, target, readOnly, filled));
+      case "bind" -> ofHost(source, target, readOnly, bind.get("create_host_path").flag(false));
+      case "tmpfs" ->
+          Optional.of(inMemory(target, mount.get("tmpfs").withOnly("size", "mode"), readOnly));
       default -> throw mount.get("type").refuse("vmft supports only volume, bind and tmpfs");
     };
   }
 
-  /** Returns the volume's name on the machine. */
-  private String declared(Value place, String name) {
+  /**
+   * @param part empty, or a path in the volume
+   */
+  private Mount named(Value source, String part, String target, boolean readOnly, boolean filled) {
+    String name = source.text();
     Value volume = top.get("volumes").entries().get(name);
     if (volume == null) {
-      throw place.refuse(
+      throw source.refuse(
           "the top section 'volumes' lacks %s. For a folder of this host, write ./%1$s", name);
     }
-    if (volume.withOnly("name", "driver", "external", "labels").get("external").flag(false)) {
-      throw volume
+    if (isExternal(volume.withOnly("name", "driver", "driver_opts", "external", "labels"))) {
+      volume
           .get("external")
-          .refuse("the machine cannot use a volume of Docker; delete this line to get a new one");
+          .note(
+              "WARNING: the machine has its own volume %s, without the files of Docker's; ./vmft cp copies them",
+              name);
     }
     volume.get("driver").requireMissingOr("local", "it is kept on the hosts of both replicas");
+    Value options = volume.get("driver_opts");
+    if (options.get("o").map(Value::text).orElse("").matches("(.*,)?r?bind(,.*)?")) {
+      return bind(
+          options.get("device").withLiteral(options.get("device").text() + part),
+          target,
+          readOnly,
+          true);
+    }
+    if (options.get("type").map(Value::text).orElse("").equals("tmpfs")) {
+      options.note("the volume %s is not in memory, but on the machine's volume", name);
+    } else if (!options.entries().isEmpty()) {
+      throw options.refuse(
+          "the machine mounts no file system of its hosts or of a server; delete this key to keep the files on its volume");
+    }
     String own = volume.get("name").map(Value::text).orElse(name);
     if (!own.matches("\\w[\\w.-]{0,200}")) {
       throw volume.refuse("expected a name of letters, digits and _.- but found '%s'", own);
     }
-    return own;
+    return new Mount.Volume(target, own + part, readOnly, filled && part.isEmpty());
+  }
+
+  /** Empty for a time zone that this host lacks. */
+  private Optional<Mount> ofHost(
+      Value source, String target, boolean readOnly, boolean mayBeMissing) {
+    String path = source.file().toString();
+    if (Mount.Device.exists(path)) {
+      return Optional.of(new Mount.Device(target, path));
+    }
+    if (path.matches(TIME_ZONE) && Files.notExists(source.file())) {
+      source.note("this host has no %s, so the image's stays", path);
+      return Optional.empty();
+    }
+    return Optional.of(bind(source, target, readOnly || path.matches(TIME_ZONE), mayBeMissing));
   }
 
   /**
    * @param mayBeMissing whether Docker would create it as an empty folder
    */
-  private Mount copy(
-      Value place, String source, String target, boolean readOnly, boolean mayBeMissing) {
-    if (source.matches("~[^/].*")) { // Compose and a shell disagree on it
-      throw place.refuse("expected ~/FOLDER or a whole path, found '%s'", source);
-    }
-    Path path =
-        place.checked(
-            () ->
-                folder
-                    .resolve(
-                        source.matches("~(/.*)?")
-                            ? UserFolders.home(System.getenv()) + source.substring(1)
-                            : source)
-                    .normalize());
-    if (!path.startsWith(folder)
-        && path.toString().matches("/|/(dev|proc|sys|run|var/run|var/lib/docker)(/.*)?")) {
-      throw place.refuse("the machine moves between hosts, so it cannot use their %s", path);
+  private Mount bind(Value source, String target, boolean readOnly, boolean mayBeMissing) {
+    Path project = top.scope().folder();
+    Path path = source.file();
+    String written = source.text();
+    if (!path.startsWith(project) && path.toString().matches(OF_HOST)) {
+      throw source.refuse("the machine moves between hosts, so it cannot use their %s", path);
     }
     // Docker would make a folder of a mistyped nginx.conf, too.
-    if (Files.notExists(path) && (!mayBeMissing || target.matches(".*[^/]\\.(?!d$)[a-z]+"))) {
-      throw place.refuse("there is no file or folder %s", path);
+    if (Files.notExists(path)
+        && (!mayBeMissing || (target.matches(LIKE_A_FILE) && written.matches(LIKE_A_FILE)))) {
+      throw source.refuse("there is no file or folder %s", path);
     }
-    if (!readOnly) {
-      progress.note(
-          Files.exists(path)
-              ? "%s is copied; what %s writes there stays in the machine".formatted(source, service)
-              : "%s does not exist; %s gets a folder in the machine instead"
-                  .formatted(source, service));
+    boolean isRelative = path.startsWith(project) || !written.matches("[/~].*");
+    String name = isRelative ? project.relativize(path).toString() : written;
+    String place = source.checked(() -> Mount.requirePath("/" + placeOf(name))).substring(1);
+    String shown = !isRelative || name.startsWith("..") ? name : name.isEmpty() ? "." : "./" + name;
+    return new Mount.Bind(target, path, shown, place, Mount.nameOf("file/" + name), readOnly);
+  }
+
+  /** It must not depend on where the project or the home folder is on this host. */
+  private static String placeOf(String name) {
+    long above = Stream.of(name.split("/", -1)).takeWhile(".."::equals).count();
+    String root =
+        name.startsWith("/")
+            ? "host"
+            : name.matches("~(/.*)?") ? "home" : above > 0 ? "parent" + above : "project";
+    return root
+        + "/"
+        + String.join("/", Names.stepsOf(root.equals("home") ? name.substring(1) : name));
+  }
+
+  private static Mount device(Value entry) {
+    String[] parts =
+        (entry.isText() ? entry : entry.withOnly("source", "target", "permissions").get("source"))
+            .text()
+            .split(":", -1);
+    if (!Mount.Device.exists(parts[0])) {
+      throw entry.refuse("the machine moves between hosts, so it cannot use their %s", parts[0]);
     }
-    String name =
-        Mount.nameOf(
-            "file/"
-                + (path.startsWith(folder) || source.startsWith(".")
-                    ? folder.relativize(path)
-                    : source));
-    return new Mount.Copy(target, path, name, readOnly, false);
+    String target = parts.length > 1 && parts[1].startsWith("/") ? parts[1] : parts[0];
+    return new Mount.Device(
+        target(
+            entry, entry.isText() ? target : entry.get("target").map(Value::text).orElse(target)),
+        parts[0]);
   }
 
   private static Mount inMemory(Value mount) {
     String[] parts = mount.text().split(":", 2);
     List<String> options = parts.length == 1 ? List.of() : List.of(parts[1].split(",", -1));
     for (String option : options) {
-      if (!option.matches("(size|mode|uid|gid)=\\d+[kmgKMG%]?|r[ow]|(no)?(exec|suid)|nodev")) {
+      if (!option.matches(
+          "(size|mode|uid|gid|nr_inodes)=\\d+[kmgKMG%]?|r[ow]|(no)?(exec|suid|dev)|(no|rel)atime")) {
         throw mount.refuse("vmft does not support the option '%s'", option);
       }
     }
@@ -167,36 +250,59 @@ record MountsSection(Value top, Path folder, String service, Progress progress) 
 
   private static Mount inMemory(String target, Value settings, boolean readOnly) {
     List<String> options = new ArrayList<>(readOnly ? List.of("ro") : List.of());
-    Value size = settings.get("size");
-    Value mode = settings.get("mode");
-    if (!size.isMissing()) {
-      if (!size.text().matches("(?i)\\d+[kmg]?b?")) {
-        throw size.refuse("expected a size such as 64m, found '%s'", size.text());
-      }
-      options.add("size=" + size.text().replaceFirst("[bB]$", ""));
-    }
-    if (!mode.isMissing()) {
-      if (!mode.spelling().matches("0o?[0-7]{1,4}")) { // Compose takes other numbers as decimal
-        throw mode.refuse("expected an octal mode such as 01777, found '%s'", mode.spelling());
-      }
-      options.add("mode=" + mode.spelling().replace("o", ""));
-    }
+    settings.get("size").map(Value::bytes).ifPresent(it -> options.add("size=" + it));
+    settings.get("mode").map(Value::mode).ifPresent(it -> options.add("mode=" + it));
     return new Mount.Memory(target, options);
   }
 
-  private Mount secret(Value use) {
-    String name = (use.isText() ? use : use.withOnly("source", "target").get("source")).text();
-    String target = use.isText() ? name : use.get("target").map(Value::text).orElse(name);
-    Value secret = top.get("secrets").entries().get(name);
-    if (secret == null) {
-      throw use.refuse("the top section 'secrets' lacks %s", name);
+  /**
+   * @param section secrets or configs
+   * @param folder of a target that names none
+   */
+  private Mount file(Value entry, String section, String folder) {
+    Value use =
+        entry.isText()
+            ? entry.with(null)
+            : entry.withOnly("source", "target", "uid", "gid", "mode");
+    String name = (entry.isText() ? entry : entry.get("source")).text();
+    String named = use.get("target").map(Value::text).orElse(name);
+    String target = target(entry, named.startsWith("/") ? named : folder + named);
+    Value file = top.get(section).entries().get(name);
+    if (file == null) {
+      throw entry.refuse("the top section '%s' lacks %s", section, name);
     }
-    Value file = secret.withOnly("file", "name", "labels").get("file");
-    return copy(
-        file,
-        file.text(),
-        target(use, target.startsWith("/") ? target : "/run/secrets/" + target),
-        true,
-        false);
+    file.withOnly(
+        "file",
+        "content",
+        "environment",
+        "name",
+        "labels",
+        "external",
+        "driver",
+        "driver_opts",
+        "template_driver");
+    if (isExternal(file)
+        || !file.get("driver").isMissing()
+        || !file.get("template_driver").isMissing()) {
+      throw file.refuse(
+          "the machine has no Docker that could provide it; name a 'file' or an 'environment'");
+    }
+    if (file.get("content").isMissing() && file.get("environment").isMissing()) {
+      if (Stream.of("uid", "gid", "mode").anyMatch(use.entries()::containsKey)) {
+        use.note("as in Docker, a file keeps its owner and mode");
+      }
+      return bind(file.get("file"), target, true, false);
+    }
+    Value variable = file.get("environment");
+    String content =
+        file.get("content")
+            .map(Value::text)
+            .or(() -> variable.variables().values().apply(variable.text()))
+            .orElseThrow(() -> variable.refuse("the variable %s needs a value", variable.text()));
+    String owner =
+        use.get("uid").number(0, Integer.MAX_VALUE)
+            + ":"
+            + use.get("gid").number(0, Integer.MAX_VALUE);
+    return new Mount.Text(target, content, owner, use.get("mode").map(Value::mode).orElse("0444"));
   }
 }

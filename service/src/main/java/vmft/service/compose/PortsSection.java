@@ -1,8 +1,10 @@
 package vmft.service.compose;
 
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -21,30 +23,59 @@ final class PortsSection {
 
   private final List<Port> ports = new ArrayList<>();
 
+  /** Hosts listen only on IPv4. These stand for the IPv6 entries of ports that have no other. */
+  private final Map<Port, Value> substitutes = new LinkedHashMap<>();
+
   List<Port> all() {
+    substitutes.forEach(
+        (port, place) -> {
+          if (ports.stream().noneMatch(it -> collide(it, port))) {
+            add(place, port);
+          }
+        });
     return ports;
   }
 
-  void read(String service, Value section) {
-    for (Value port : section.list()) {
-      if (port.isText()) {
-        Matcher parts = SHORT.matcher(port.text());
-        if (!parts.matches()) {
-          throw port.refuse(
-              "expected [IP:]PORT:PORT[/udp], such as 8080:80, found '%s'", port.text());
-        }
-        add(port, service, parts.group(1), parts.group(2), parts.group(3), parts.group(4));
-      } else {
-        port.withOnly("target", "published", "host_ip", "protocol", "mode", "name", "app_protocol");
-        add(
-            port,
-            service,
-            optional(port, "host_ip"),
-            optional(port, "published"),
-            port.get("target").text(),
-            optional(port, "protocol"));
-      }
+  /**
+   * @param ofMachine whether the service listens on the machine's own ports
+   */
+  void read(String service, Value section, boolean ofMachine) {
+    for (Entry entry : section.get("ports").each(PortsSection::entry)) {
+      add(service, ofMachine ? entry.direct() : entry);
     }
+    if (ofMachine) {
+      section.get("expose").each(PortsSection::entry).stream()
+          .filter(it -> ports.stream().noneMatch(port -> it.targets.contains(port.published())))
+          .forEach(it -> add(service, it.direct()));
+    }
+  }
+
+  /**
+   * @param host empty for the usual addresses
+   * @param published empty if Docker would choose them
+   */
+  private record Entry(
+      Value place, String host, List<Integer> published, List<Integer> targets, String protocol) {
+    Entry direct() {
+      return new Entry(place, host, targets, targets, protocol);
+    }
+  }
+
+  private static Entry entry(Value port) {
+    if (!port.isText()) {
+      port.withOnly("target", "published", "host_ip", "protocol", "mode", "name", "app_protocol");
+      return entry(
+          port,
+          optional(port, "host_ip"),
+          optional(port, "published"),
+          port.get("target").text(),
+          optional(port, "protocol"));
+    }
+    Matcher parts = SHORT.matcher(port.text());
+    if (!parts.matches()) {
+      throw port.refuse("expected [IP:]PORT:PORT[/udp], such as 8080:80, found '%s'", port.text());
+    }
+    return entry(port, parts.group(1), parts.group(2), parts.group(3), parts.group(4));
   }
 
   private static String optional(Value port, String key) {
@@ -52,33 +83,50 @@ final class PortsSection {
   }
 
   /** All texts but the target may be null. */
-  private void add(
-      Value port, String service, String host, String published, String target, String protocol) {
-    if (published == null || published.isEmpty() || published.equals("0")) {
-      throw port.refuse("every host must use the same port, so name it, as in 8080:%s", target);
-    }
-    if (host != null
-        && !host.matches("|((25[0-5]|2[0-4]\\d|1?\\d?\\d)\\.){3}(25[0-5]|2[0-4]\\d|1?\\d?\\d)")) {
+  private static Entry entry(
+      Value port, String host, String published, String target, String protocol) {
+    String address = Objects.toString(host, "").replaceFirst("^\\[(.*)]$", "$1");
+    if (!address.matches("|::1?|" + NetworksSection.IPV4)) {
       throw port.refuse("expected an IPv4 address, found '%s'", host);
     }
     String kind = Objects.requireNonNullElse(protocol, "tcp").toLowerCase(Locale.ROOT);
     if (!kind.matches("tcp|udp")) {
       throw port.refuse("expected tcp or udp, found '%s'", protocol);
     }
-    List<Integer> outer = range(port, published);
+    List<Integer> outer =
+        Objects.toString(published, "").matches("0?") ? List.of() : range(port, published);
     List<Integer> inner = range(port, target);
-    if (outer.size() != inner.size()) {
-      throw port.refuse("every host must use the same ports, so both ranges need the same length");
+    if (inner.size() == 1 && outer.size() > 1) {
+      port.note("every host must use the same port, so this is %d", outer.get(0));
+      outer = outer.subList(0, 1);
     }
-    for (int i = 0; i < outer.size(); i++) {
-      add(
-          port,
-          new Port(
-              Optional.ofNullable(host).filter(it -> !it.isEmpty()),
-              outer.get(i),
-              service,
-              inner.get(i),
-              kind));
+    if (!outer.isEmpty() && outer.size() != inner.size()) {
+      throw port.refuse("both ranges need the same length");
+    }
+    return new Entry(port, address, outer, inner, kind);
+  }
+
+  private void add(String service, Entry entry) {
+    if (entry.published.isEmpty()) {
+      entry.place.note(
+          "Docker would choose a free port for %d; vmft publishes it only if you name one, as in 8080:%1$d",
+          entry.targets.get(0));
+    }
+    boolean isIpv6 = entry.host.contains(":");
+    if (isIpv6) {
+      entry.place.note("ports are published only with IPv4");
+    }
+    Optional<String> host =
+        Optional.of(entry.host.equals("::1") ? "127.0.0.1" : entry.host)
+            .filter(it -> !it.matches("(::)?"));
+    for (int i = 0; i < Math.min(entry.published.size(), MAX_PORTS + 1); i++) {
+      Port port =
+          new Port(host, entry.published.get(i), service, entry.targets.get(i), entry.protocol);
+      if (isIpv6 && substitutes.size() <= MAX_PORTS) {
+        substitutes.put(port, entry.place);
+      } else {
+        add(entry.place, port);
+      }
     }
   }
 
@@ -86,17 +134,27 @@ final class PortsSection {
     if (ports.contains(port)) {
       return;
     }
-    for (Port other : ports) {
-      if (other.published() == port.published() && other.protocol().equals(port.protocol())) {
-        throw place.refuse(
-            "port %d is already published for %s; choose another one",
-            port.published(), other.service());
-      }
+    Optional<Port> other = ports.stream().filter(it -> collide(it, port)).findFirst();
+    if (other
+        .filter(it -> it.service().equals(port.service()) && it.target() == port.target())
+        .isPresent()) {
+      // The passt of Debian 12 takes each port only once.
+      place.note(
+          "WARNING: a port has one address, so only %s is published; for all addresses, write 0.0.0.0",
+          other.get().publication());
+    } else if (other.isPresent()) {
+      place.report(
+          "port %d is already published for %s; choose another one",
+          port.published(), other.get().service());
+    } else if (ports.size() == MAX_PORTS) {
+      place.report("a machine publishes at most %d ports", MAX_PORTS);
+    } else {
+      ports.add(port);
     }
-    if (ports.size() == MAX_PORTS) {
-      throw place.refuse("a machine publishes at most %d ports", MAX_PORTS);
-    }
-    ports.add(port);
+  }
+
+  private static boolean collide(Port one, Port other) {
+    return one.published() == other.published() && one.protocol().equals(other.protocol());
   }
 
   private static List<Integer> range(Value port, String text) {

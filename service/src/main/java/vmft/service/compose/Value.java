@@ -1,16 +1,21 @@
 package vmft.service.compose;
 
+import java.math.BigDecimal;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import vmft.core.Spelling;
+import vmft.core.UserFolders;
 import vmft.core.VmftException;
 import vmft.service.Names;
 
@@ -22,9 +27,11 @@ import vmft.service.Names;
  * @param path such as {@code services.web.ports}
  * @param content null if the value is missing or null
  */
-record Value(String line, String path, Content content, Variables variables) {
+record Value(String line, String path, Content content, Scope scope) {
   private static final Pattern TIME =
       Pattern.compile("(\\d{1,9}(?:\\.\\d{0,9})?|\\.\\d{1,9})(ns|us|ms|s|m|h|d)");
+  private static final Pattern SIZE =
+      Pattern.compile("(\\d{1,15}(?:\\.\\d{1,9})?) ?(?:([kmgt])i?)?b?");
   private static final Map<String, Double> NANOS =
       Map.of("ns", 1.0, "us", 1e3, "ms", 1e6, "s", 1e9, "m", 60e9, "h", 3600e9, "d", 86_400e9);
 
@@ -50,8 +57,67 @@ record Value(String line, String path, Content content, Variables variables) {
 
   record Entries(Map<String, Value> entries) implements Content {}
 
+  /**
+   * Replaces what an earlier file has in its place, instead of being merged with it. Only {@link
+   * Merge} sees it.
+   *
+   * @param content null to delete that
+   */
+  record Replacement(Content content) implements Content {}
+
   Value with(Content other) {
-    return new Value(line, path, other, variables);
+    return new Value(line, path, other, scope);
+  }
+
+  /** A text in which nothing is replaced. */
+  Value withLiteral(String text) {
+    return with(new Text(text.replace("$", "$$"), false));
+  }
+
+  Variables variables() {
+    return scope.variables();
+  }
+
+  /** Tells the operator, unless another place has had the same remark. */
+  void note(String remark, Object... values) {
+    String text = Names.printable(remark.formatted(values));
+    if (scope.noted().add(text)) {
+      scope.progress().note(origin() + ": " + text);
+    }
+  }
+
+  /** Refuses the file later, together with its other mistakes. */
+  void report(String problem, Object... values) {
+    scope.refusals().add(refuse(problem, values));
+  }
+
+  /** Keeps a refusal of the reader for later. */
+  <T> T read(Function<Value, T> reader, T otherwise) {
+    return scope.refusals().attempt(() -> reader.apply(this), otherwise);
+  }
+
+  /** Reads the items of a list, except those that are refused. */
+  <T> List<T> each(Function<Value, T> reader) {
+    return read(Value::list, List.<Value>of()).stream()
+        .map(it -> it.read(reader, null))
+        .filter(Objects::nonNull)
+        .toList();
+  }
+
+  /** The same for a key whose value is a list or one item. */
+  <T> List<T> oneOrEach(Function<Value, T> reader) {
+    return with(new Items(oneOrList())).each(reader);
+  }
+
+  /** The absolute path that this text names. */
+  Path file() {
+    String text = text();
+    if (text.matches("~[^/].*")) { // Compose and a shell disagree on it
+      throw refuse("expected ~/FOLDER or a whole path, found '%s'", text);
+    }
+    String whole =
+        text.startsWith("~") ? UserFolders.home(System.getenv()) + text.substring(1) : text;
+    return checked(() -> scope.folder().resolve(whole).normalize());
   }
 
   /** Begins a message. */
@@ -90,20 +156,35 @@ record Value(String line, String path, Content content, Variables variables) {
   }
 
   /**
-   * With its variables replaced. Refuses what Compose would respell, such as 3.10 and 007: neither
-   * its reading nor the written one is safe to assume.
+   * With its variables replaced. Compose respells a number such as 3.10 or 022, and so does this.
    */
   String text() {
     if (content instanceof Text scalar && scalar.isPlain) {
       if (NUMBER_OR_DATE.matcher(scalar.text).matches()
           && !KEPT_NUMBER.matcher(scalar.text).matches()) {
-        throw refuse("Docker takes this for a number or date and may respell it; put it in quotes");
+        return respelled(scalar.text);
       }
       if (scalar.text.matches("True|TRUE|False|FALSE")) {
         return scalar.text.toLowerCase(Locale.ROOT);
       }
     }
     return spelling();
+  }
+
+  private String respelled(String number) {
+    String result = "";
+    if (number.matches("0[0-7]{1,18}")) {
+      result = Long.toString(Long.parseLong(number, 8));
+    } else if (number.matches("\\d{1,6}(\\.\\d{0,9})?|\\.\\d{1,9}")) {
+      result = new BigDecimal(number).stripTrailingZeros().toPlainString();
+    }
+    if (!KEPT_NUMBER.matcher(result).matches()) {
+      throw refuse("Docker takes this for a number or date and may respell it; put it in quotes");
+    }
+    note(
+        "WARNING: as in Docker, %s is read as a number and respelled; to keep it, put it in quotes",
+        path);
+    return result;
   }
 
   /** Like {@link #text}, for a caller that knows what the spelling of a number means. */
@@ -114,12 +195,15 @@ record Value(String line, String path, Content content, Variables variables) {
     if (scalar.text.indexOf(0) >= 0) {
       throw refuse("expected a text without the character 0");
     }
-    return checked(() -> variables.replaceIn(scalar.text));
+    return checked(() -> variables().replaceIn(scalar.text));
   }
 
   /** Empty for an empty text, too. */
   Optional<String> text(UnaryOperator<String> check) {
-    return map(Value::text).filter(it -> !it.isEmpty()).map(it -> checked(() -> check.apply(it)));
+    return read(
+        self ->
+            map(Value::text).filter(it -> !it.isEmpty()).map(it -> checked(() -> check.apply(it))),
+        Optional.empty());
   }
 
   /** Empty if the value is missing. */
@@ -162,10 +246,22 @@ record Value(String line, String path, Content content, Variables variables) {
     return names;
   }
 
+  /** For what is a list of {@code NAME=value} or a map. A name alone has a missing value. */
+  Map<String, Value> pairs() {
+    Map<String, Value> pairs = new LinkedHashMap<>(isList() ? Map.of() : entries());
+    for (Value item : isList() ? list() : List.<Value>of()) {
+      String[] pair = item.text().split("=", 2);
+      pairs.put(pair[0], pair.length == 2 ? item.withLiteral(pair[1]) : item.with(null));
+    }
+    if (pairs.keySet().stream().anyMatch(it -> it.isEmpty() || it.contains("="))) {
+      throw refuse("expected NAME=value or NAME: value");
+    }
+    return pairs;
+  }
+
   Value get(String key) {
     return entries()
-        .getOrDefault(
-            key, new Value(line, path.isEmpty() ? key : path + "." + key, null, variables));
+        .getOrDefault(key, new Value(line, path.isEmpty() ? key : path + "." + key, null, scope));
   }
 
   /** Refuses other keys than these, except extensions. */
@@ -175,7 +271,7 @@ record Value(String line, String path, Content content, Variables variables) {
         .forEach(
             (key, value) -> {
               if (!known.contains(key) && !key.startsWith("x-")) {
-                throw value.refuse(
+                value.report(
                     "vmft does not support this.%s It knows %s",
                     Spelling.didYouMean(key, known), String.join(", ", known));
               }
@@ -186,25 +282,63 @@ record Value(String line, String path, Content content, Variables variables) {
   /** Refuses another text than the one that means what vmft does. */
   void requireMissingOr(String only, String advice) {
     if (!isMissing() && !text().equals(only)) {
-      throw refuse("vmft supports only %s; %s", only, advice);
+      report("vmft supports only %s; %s", only, advice);
     }
   }
 
   boolean flag(boolean otherwise) {
     String word = map(Value::text).orElse(String.valueOf(otherwise)).toLowerCase(Locale.ROOT);
     if (!word.matches("true|yes|y|on|false|no|n|off")) {
-      throw refuse("expected true or false, found '%s'", word);
+      report("expected true or false, found '%s'", word);
     }
     return word.matches("true|yes|y|on");
   }
 
   /** 0 if the value is missing. */
-  int number() {
+  long number(long least, long most) {
     String digits = map(Value::text).orElse("0");
-    if (!digits.matches("\\d{1,9}")) {
-      throw refuse("expected a number, found '%s'", digits);
+    if (!isMissing()
+        && (!digits.matches("-?\\d{1,18}")
+            || Long.parseLong(digits) < least
+            || Long.parseLong(digits) > most)) {
+      report("expected a number from %d to %d, found '%s'", least, most, digits);
+      return 0;
     }
-    return Integer.parseInt(digits);
+    return Long.parseLong(digits);
+  }
+
+  /** 0 if the value is missing, or -1, which means no limit. */
+  long bytes() {
+    String text = map(Value::spelling).orElse("0");
+    Matcher size = SIZE.matcher(text.equals("-1") ? "0" : text.toLowerCase(Locale.ROOT));
+    if (!size.matches()) {
+      report("expected a size such as 64m, found '%s'", text);
+      return 0;
+    }
+    int unit = size.group(2) == null ? 0 : 1 + "kmgt".indexOf(size.group(2));
+    return (long) Math.scalb(Double.parseDouble(size.group(1)), 10 * unit);
+  }
+
+  /** The permissions of a file, as octal digits. */
+  String mode() {
+    String text = spelling();
+    boolean isDecimal = ((Text) content).isPlain && text.matches("[1-9]\\d{0,3}");
+    String digits =
+        isDecimal
+            ? "0" + Integer.toOctalString(Integer.parseInt(text))
+            : text.replaceFirst("^0o", "0");
+    if (!digits.matches("0?[0-7]{1,4}")) {
+      throw refuse("expected an octal mode such as 0440, found '%s'", text);
+    }
+    if (isDecimal) {
+      note("as in Docker, the mode %s is decimal, and means %s", text, digits);
+    }
+    return digits;
+  }
+
+  /** A command: a list, or a line that is split as Compose does it. */
+  List<String> words() {
+    return isText() ? checked(() -> Words.of(text())) : texts();
   }
 
   Duration duration(Duration otherwise) {
@@ -213,7 +347,8 @@ record Value(String line, String path, Content content, Variables variables) {
     }
     String text = text();
     if (text.isEmpty() || !(text.equals("0") || TIME.matcher(text).replaceAll("").isEmpty())) {
-      throw refuse("expected a time such as 10s or 1m30s, found '%s'", text);
+      report("expected a time such as 10s or 1m30s, found '%s'", text);
+      return otherwise;
     }
     return Duration.ofNanos(
         Math.round(

@@ -32,7 +32,7 @@ final class Yaml {
   private static final int MAX_DEPTH = 30;
 
   private final Path file;
-  private final Variables variables;
+  private final Scope scope;
   private int values;
 
   /** Tells scalars without quotes and tag from those that are texts for certain. */
@@ -43,12 +43,12 @@ final class Yaml {
     }
   }
 
-  private Yaml(Path file, Variables variables) {
+  private Yaml(Path file, Scope scope) {
     this.file = file;
-    this.variables = variables;
+    this.scope = scope;
   }
 
-  static Value read(Path file, Variables variables) {
+  static Value read(Path file, Scope scope) {
     LoadSettings settings =
         LoadSettings.builder()
             .setSchema(new MarksPlainScalars())
@@ -77,7 +77,7 @@ final class Yaml {
             () ->
                 VmftException.badInput(
                     "%s: expected a section 'services', found an empty file", file));
-    return new Yaml(file, variables).value(top, "", top, 0);
+    return new Yaml(file, scope).value(top, "", top, 0);
   }
 
   /** A password without quotes may look like an alias, a tag or an escape. */
@@ -95,16 +95,26 @@ final class Yaml {
    * @param place the node whose line messages name
    */
   private Value value(Node node, String path, Node place, int depth) {
-    Value nothing = new Value(file + ":" + lineOf(place.getStartMark()), path, null, variables);
+    Value nothing = new Value(file + ":" + lineOf(place.getStartMark()), path, null, scope);
     if (++values > MAX_VALUES || depth > MAX_DEPTH) {
       throw nothing.refuse("with its aliases, the file is too large or endless");
     }
-    if (!node.getTag().getValue().startsWith(Tag.PREFIX) || node.getTag().equals(Tag.BINARY)) {
-      String tag = node.getTag().getValue();
-      throw tag.matches("!reset|!override") // any other may be a password
-          ? nothing.refuse("vmft does not support the tag %s", tag)
-          : nothing.refuse("vmft does not support this tag; put a text with ! in quotes");
-    }
+    return switch (node.getTag().getValue()) {
+      case "!reset" -> nothing.with(new Value.Replacement(null));
+      case "!override" ->
+          nothing.with(new Value.Replacement(filled(nothing, node, depth).content()));
+      default -> {
+        if (!node.getTag().getValue().startsWith(Tag.PREFIX) || node.getTag().equals(Tag.BINARY)) {
+          // It may be a password.
+          throw nothing.refuse("vmft does not support this tag; put a text with ! in quotes");
+        }
+        yield filled(nothing, node, depth);
+      }
+    };
+  }
+
+  private Value filled(Value nothing, Node node, int depth) {
+    String path = nothing.path();
     if (node instanceof SequenceNode list) {
       return nothing.with(
           new Value.Items(
@@ -114,7 +124,10 @@ final class Yaml {
       return nothing.with(new Value.Entries(entries(map, nothing, depth)));
     }
     ScalarNode scalar = (ScalarNode) node;
-    boolean isPlain = !scalar.getTag().equals(Tag.STR);
+    boolean isPlain =
+        scalar.getTag().getValue().equals("!override")
+            ? scalar.isPlain()
+            : !scalar.getTag().equals(Tag.STR);
     boolean isNull = isPlain && scalar.getValue().matches("|~|null|Null|NULL");
     return isNull ? nothing : nothing.with(new Value.Text(scalar.getValue(), isPlain));
   }

@@ -1,4 +1,5 @@
 /**
- * Reads Compose files and files of variables. What it does not honour, it refuses with its line.
+ * Reads Compose files and files of variables. A key is honoured, accepted with a remark, or refused
+ * with its line.
  */
 package vmft.service.compose;

@@ -22,6 +22,7 @@ import vmft.service.Progress;
  *
  * <pre>
  * blobs/, images/     see {@link vmft.service.image.ImageStore}
+ * built/              see {@link vmft.service.image.ImageBuilder}
  * layers/, runtimes/  see {@link DebianParts}
  * disks/KEY           container disks; guests have hard links to them
  * guests/KEY/NAME     the last guests of each name
@@ -83,7 +84,7 @@ public final class BuildCache implements AutoCloseable {
         Files.delete(disk);
       }
     }
-    for (String kind : List.of("blobs/sha256", "layers", "runtimes")) {
+    for (String kind : List.of("blobs/sha256", "built", "layers", "runtimes")) {
       for (Path file : newestFirst(kind)) {
         if (isUnused(file)) {
           Folders.delete(file);

@@ -30,9 +30,11 @@ import vmft.core.VmftException;
 import vmft.service.Application;
 import vmft.service.Names;
 import vmft.service.Progress;
+import vmft.service.Refusals;
 import vmft.service.Service;
 import vmft.service.image.ContainerDisk;
 import vmft.service.image.Image;
+import vmft.service.image.ImageBuilder;
 import vmft.service.image.ImageStore;
 import vmft.service.image.Layer;
 
@@ -76,14 +78,11 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
    */
   public Path build(String name, Application application, Defaults defaults, boolean refresh)
       throws IOException, InterruptedException {
-    Map<String, Image> images = new HashMap<>();
-    ImageStore store = new ImageStore(cache.folder(), cache.work(), progress);
+    Map<String, Image> images = images(application);
     List<String> packages = new ArrayList<>();
     for (Service service : application.services()) {
-      if (service.source() instanceof Service.Container container) {
-        images.put(service.name(), store.fetch(container));
-      } else {
-        packages.addAll(withTools(((Service.Packages) service.source()).names()));
+      if (service.source() instanceof Service.Packages named) {
+        packages.addAll(withTools(named.names()));
       }
     }
     DebianParts parts = DebianParts.build(packages, refresh);
@@ -94,6 +93,42 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
       application.services().forEach(service -> images.putIfAbsent(service.name(), image));
     }
     return assemble(name, application, images, parts.runtime(), defaults);
+  }
+
+  /** Names all images that are missing at once. Builds come last, because they take long. */
+  private Map<String, Image> images(Application application) throws InterruptedException {
+    Map<String, Image> images = new HashMap<>();
+    ImageStore store = new ImageStore(cache.folder(), cache.work(), progress);
+    Refusals refusals = new Refusals();
+    for (Service service : application.services()) {
+      try {
+        if (service.source() instanceof Service.Container container) {
+          images.put(service.name(), store.fetch(container));
+        }
+      } catch (VmftException e) {
+        refusals.add(e);
+        if (e.failure() != Failure.BAD_INPUT) { // the next one would wait or fail in the same way
+          break;
+        }
+      }
+    }
+    refusals.requireNone(progress);
+    ImageBuilder builder =
+        new ImageBuilder(
+            cache.folder().resolve("built"),
+            cache.work(),
+            Objects.toString(System.getenv("PATH"), ""),
+            progress);
+    Map<Service.Build, Image> built = new HashMap<>();
+    for (Service service : application.services()) {
+      if (service.source() instanceof Service.Build build) {
+        if (!built.containsKey(build)) {
+          built.put(build, store.fetch(builder.build(build)));
+        }
+        images.put(service.name(), built.get(build));
+      }
+    }
+    return images;
   }
 
   private static List<String> withTools(List<String> packages) {
@@ -112,7 +147,9 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
       Defaults defaults)
       throws IOException, InterruptedException {
     ContainerDisk disk = new ContainerDisk();
-    byte[] settings = archive(name, new Settings(application, images, disk, progress).files());
+    String hostname = name.substring(0, Math.min(name.length(), 63));
+    byte[] settings =
+        archive(hostname, new Settings(hostname, application, images, disk, progress).files());
     String properties = properties(application, images, runtime, defaults);
     String key =
         Names.digest(
@@ -165,10 +202,8 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
   }
 
   /** Linux unpacks one archive after the other. */
-  private static byte[] archive(String name, Map<String, String> services) throws IOException {
-    Map<String, String> entries =
-        new TreeMap<>(
-            Map.of("etc/hostname", name.substring(0, Math.min(name.length(), 63)) + "\n"));
+  private static byte[] archive(String hostname, Map<String, String> services) throws IOException {
+    Map<String, String> entries = new TreeMap<>(Map.of("etc/hostname", hostname + "\n"));
     services.forEach(
         (path, text) -> {
           entries.put("services/" + path, text);
@@ -235,8 +270,9 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
     String source =
         service.source() instanceof Service.Container container
             ? container.reference().replaceFirst("@sha256:.*", "").replaceAll("[^\\w./:-]", "_")
-            : "debian:"
-                + String.join(",", withTools(((Service.Packages) service.source()).names()));
+            : service.source() instanceof Service.Packages packages
+                ? "debian:" + String.join(",", withTools(packages.names()))
+                : "built";
     return service.name() + "=" + source + "@" + image.digest();
   }
 

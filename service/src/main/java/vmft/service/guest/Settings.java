@@ -1,15 +1,18 @@
 package vmft.service.guest;
 
-import java.nio.file.Files;
-import java.nio.file.Path;
+import static vmft.service.guest.Shell.call;
+import static vmft.service.guest.Shell.function;
+import static vmft.service.guest.Shell.variable;
+
+import java.math.BigInteger;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import vmft.core.VmftException;
@@ -20,10 +23,11 @@ import vmft.service.Launch;
 import vmft.service.Lifecycle;
 import vmft.service.Mount;
 import vmft.service.Names;
+import vmft.service.Networking;
 import vmft.service.Progress;
+import vmft.service.Sandbox;
 import vmft.service.Service;
 import vmft.service.image.ContainerDisk;
-import vmft.service.image.CopiedFiles;
 import vmft.service.image.Image;
 import vmft.service.image.Layer;
 
@@ -38,24 +42,38 @@ final class Settings {
   /** busybox's programs. */
   private static final String TOOLS = "/run/tools";
 
+  /** How much longer than on a host a service may take to start, or a check to answer. */
+  private static final int SLOWDOWN = 10;
+
+  /** Less than {@code up} waits for the services. */
+  private static final Duration MAX_START = Duration.ofMinutes(8);
+
+  private static final Duration MAX_CHECK = Duration.ofMinutes(1);
+
+  private final String machine;
   private final Application application;
   private final Map<String, Image> images;
   private final ContainerDisk disk;
   private final Routes routes;
-  private final Progress progress;
-  private final Map<Mount.Copy, Integer> copies = new HashMap<>();
+  private final MountCalls mounts;
 
   /**
+   * @param machine its host name
    * @param images of each service
    * @param disk gets the layers and the copies
    */
   Settings(
-      Application application, Map<String, Image> images, ContainerDisk disk, Progress progress) {
+      String machine,
+      Application application,
+      Map<String, Image> images,
+      ContainerDisk disk,
+      Progress progress) {
+    this.machine = machine;
     this.application = application;
     this.images = images;
     this.disk = disk;
-    this.progress = progress;
     this.routes = new Routes(application);
+    this.mounts = new MountCalls(application, images, disk, progress);
   }
 
   /**
@@ -65,54 +83,122 @@ final class Settings {
    */
   Map<String, String> files() {
     Map<String, String> files = new TreeMap<>();
+    Set<String> modules = new TreeSet<>();
+    for (Service service : application.services()) {
+      Image image = images.get(service.name());
+      String folder = service.name() + "/";
+      files.put(folder + "process", members(process(service, image.config())));
+      files.put(folder + "settings", variables(service, image) + functions(service));
+      files.put(folder + "hosts", routes.hosts(service, hostname(service)));
+      files.put(folder + "hostname", hostname(service) + "\n");
+      List<String> resolver = routes.owner(service).networking().resolver();
+      if (!resolver.isEmpty()) {
+        files.put(folder + "resolv.conf", String.join("\n", resolver) + "\n");
+      }
+      for (Mount mount : service.mounts()) {
+        if (mount instanceof Mount.Text text) {
+          files.put(folder + MountCalls.fileOf(text), text.content());
+        } else if (mount instanceof Mount.Device device && device.path().matches(".*/(tun|fuse)")) {
+          modules.add(device.path().replaceFirst(".*/", ""));
+        }
+      }
+    }
     files.put(
         ".machine",
         variable(
-            "services",
-            application.services().stream().map(Service::name).collect(Collectors.joining(" "))));
+                "services",
+                application.services().stream().map(Service::name).collect(Collectors.joining(" ")))
+            + variable("modules", String.join(" ", modules))
+            + function("import_all", mounts.imports()));
     if (application.routed()) {
       files.put(".routes", routes.rules());
-    }
-    for (Service service : application.services()) {
-      Image image = images.get(service.name());
-      files.put(service.name() + "/process", process(service, image.config()));
-      files.put(
-          service.name() + "/settings",
-          variables(service, image) + functions(service, image.config()));
-      files.put(service.name() + "/hosts", routes.hosts(service));
     }
     return files;
   }
 
+  private static String members(Map<String, ?> object) {
+    String json = Json.line(new TreeMap<>(object));
+    return json.substring(1, json.length() - 1);
+  }
+
+  private String hostname(Service service) {
+    return service
+        .launch()
+        .hostname()
+        .orElse(routes.addresses(service).isEmpty() ? machine : service.name());
+  }
+
   /** Members of the {@code process} of the OCI runtime specification. */
-  private static String process(Service service, Image.Config config) {
+  private Map<String, Object> process(Service service, Image.Config config) {
     Launch launch = service.launch();
+    Sandbox sandbox = service.sandbox();
     List<String> arguments = new ArrayList<>(launch.entrypoint().orElse(config.entrypoint()));
     arguments.addAll(
         launch.command().orElse(launch.entrypoint().isPresent() ? List.of() : config.command()));
     if (arguments.isEmpty()) {
       throw VmftException.badInput(
-          "%s: the image has no command; give the service one",
-          service.source() instanceof Service.Container image ? image.origin() : service.name());
+          "%s: the image has no command; give the service one", service.source().origin());
     }
     if (launch.init()) {
       arguments.addAll(0, List.of("/dev/init", "--"));
     }
-    return "\"args\": %s, \"env\": %s, \"cwd\": %s"
-        .formatted(
-            Json.line(arguments),
-            Json.line(environment(launch, config)),
-            Json.line(folder(launch, config)));
+    List<String> capabilities = sandbox.capabilities();
+    return Map.of(
+        "args", arguments,
+        "env",
+            environment(service).entrySet().stream()
+                .map(it -> it.getKey() + "=" + it.getValue())
+                .toList(),
+        "cwd", folder(launch, config),
+        "capabilities",
+            new TreeMap<>(
+                Map.of(
+                    "bounding",
+                    capabilities,
+                    "effective",
+                    capabilities,
+                    "permitted",
+                    capabilities)),
+        "rlimits",
+            sandbox.ulimits().entrySet().stream()
+                .map(it -> rlimit(it.getKey(), it.getValue()))
+                .toList(),
+        "noNewPrivileges", sandbox.noNewPrivileges(),
+        "oomScoreAdj", sandbox.oomScore());
   }
 
-  private static List<String> environment(Launch launch, Image.Config config) {
+  private static Map<String, Object> rlimit(String type, Sandbox.Ulimit limit) {
+    return new TreeMap<>(
+        Map.of(
+            "type",
+            type,
+            "soft",
+            new BigInteger(Long.toUnsignedString(limit.soft())),
+            "hard",
+            new BigInteger(Long.toUnsignedString(limit.hard()))));
+  }
+
+  private Map<String, String> environment(Service service) {
     Map<String, String> environment = new TreeMap<>(Map.of("PATH", USUAL_PATH));
-    config.environment().stream()
+    // Some servers listen on that name, and the machine's name stands for a loopback address.
+    if (!routes.addresses(service).isEmpty() || service.launch().hostname().isPresent()) {
+      environment.put("HOSTNAME", hostname(service));
+    }
+    images.get(service.name()).config().environment().stream()
         .map(it -> it.split("=", 2))
         .filter(it -> it.length == 2)
         .forEach(it -> environment.put(it[0], it[1]));
-    environment.putAll(launch.environment());
-    return environment.entrySet().stream().map(it -> it.getKey() + "=" + it.getValue()).toList();
+    environment.putAll(service.launch().environment());
+    return environment;
+  }
+
+  /** For crun. */
+  private static String options(Map<String, String> environment) {
+    return call(
+        "",
+        environment.entrySet().stream()
+            .map(it -> "--env=" + it.getKey() + "=" + it.getValue())
+            .toArray());
   }
 
   private static String folder(Launch launch, Image.Config config) {
@@ -131,7 +217,8 @@ final class Settings {
     Launch launch = service.launch();
     Lifecycle lifecycle = service.lifecycle();
     HealthCheck health = health(service);
-    boolean isImage = service.source() instanceof Service.Container;
+    Sandbox sandbox = service.sandbox();
+    boolean isImage = !(service.source() instanceof Service.Packages);
     return variable("layers", layers(image, isImage))
         + variable(
             "image",
@@ -140,16 +227,22 @@ final class Settings {
                 : "packages")
         + variable("user", launch.user().or(image.config()::user).orElse("0"))
         + variable("folder", folder(launch, image.config()))
-        + variable(
-            "environment",
-            call(
-                "",
-                environment(launch, image.config()).stream().map(it -> "--env=" + it).toArray()))
-        + variable("hostname", launch.hostname().orElse(application.routed() ? service.name() : ""))
+        + variable("version", isImage && application.routed() ? version(service) : "")
+        + variable("more_groups", String.join(" ", sandbox.groups()))
+        + variable("environment", options(environment(service)))
+        + variable("hostname", hostname(service))
+        + variable("domain", service.networking().domain().orElse(""))
         + variable("read_only", launch.readOnly())
-        + variable("address", routes.address(service.name()))
-        + variable("cable", routes.cable(service.name()))
-        + variable("router", Routes.ROUTER)
+        + variable("privileged", sandbox.privileged())
+        + variable("shares_processes", sandbox.sharesProcesses())
+        + variable("shares_memory", sandbox.sharesMemory())
+        + variable("shm_size", sandbox.shmBytes() == 0 ? "50%" : sandbox.shmBytes())
+        + variable("open_input", sandbox.openInput())
+        + variable("sysctls", members(sandbox.sysctls()))
+        + variable("addresses", String.join(" ", routes.addresses(service)))
+        + variable("network", "/run/services/%s/network".formatted(routes.owner(service).name()))
+        + variable("cable", routes.cable(service))
+        + variable("router", Networking.ROUTER)
         + variable("restart", word(lifecycle.restart()))
         + variable("max_restarts", lifecycle.maxRestarts())
         + variable(
@@ -157,9 +250,72 @@ final class Settings {
         + variable("stop_seconds", wholeSeconds(lifecycle.stopTime()))
         + variable("retries", health.command().isEmpty() ? "" : health.retries())
         + variable("interval", seconds(health.interval()))
-        + variable("timeout", wholeSeconds(health.timeout()))
-        + variable("start_period", wholeSeconds(health.startPeriod()))
-        + variable("start_interval", seconds(health.startInterval()));
+        + variable("timeout", wholeSeconds(stretched(health.timeout(), MAX_CHECK)))
+        + variable("start_period", wholeSeconds(startPeriod(health)))
+        + variable("start_interval", seconds(startInterval(health)));
+  }
+
+  /**
+   * Changes with the settings for which Compose makes a new container. It must not depend on the
+   * host, or on the other services.
+   */
+  private String version(Service service) {
+    Launch launch = service.launch();
+    Map<String, Object> settings = new TreeMap<>();
+    launch.entrypoint().ifPresent(it -> settings.put("entrypoint", it));
+    launch.command().ifPresent(it -> settings.put("command", it));
+    launch.user().ifPresent(it -> settings.put("user", it));
+    launch.folder().ifPresent(it -> settings.put("folder", it));
+    launch.hostname().ifPresent(it -> settings.put("hostname", it));
+    settings.put("environment", new TreeMap<>(launch.environment()));
+    settings.put(
+        "mounts",
+        service.mounts().stream()
+            .map(
+                it ->
+                    it.target()
+                        + "="
+                        + (it instanceof Mount.Bind bind
+                            ? bind.place()
+                            : it instanceof Mount.Volume volume
+                                ? volume.name()
+                                : it instanceof Mount.Text text ? text.content() : ""))
+            .toList());
+    settings.put(
+        "ports",
+        application.ports().stream()
+            .filter(it -> it.service().equals(service.name()))
+            .map(it -> it.publication() + it.target())
+            .toList());
+    return Names.digest(Json.line(settings));
+  }
+
+  /** Checks are written for native speed. Until the first one has passed, failures count later. */
+  private static Duration startPeriod(HealthCheck health) {
+    Duration checks =
+        shorter(health.interval(), MAX_START)
+            .multipliedBy(Math.min(health.retries(), MAX_START.toSeconds()));
+    return longer(
+        health.startPeriod(),
+        shorter(health.startPeriod().plus(checks).multipliedBy(SLOWDOWN), MAX_START));
+  }
+
+  private static Duration startInterval(HealthCheck health) {
+    return health.startPeriod().isZero()
+        ? shorter(health.interval(), health.startInterval())
+        : health.startInterval();
+  }
+
+  private static Duration stretched(Duration time, Duration most) {
+    return longer(time, shorter(time.multipliedBy(SLOWDOWN), most));
+  }
+
+  private static Duration shorter(Duration one, Duration other) {
+    return one.compareTo(other) < 0 ? one : other;
+  }
+
+  private static Duration longer(Duration one, Duration other) {
+    return one.compareTo(other) < 0 ? other : one;
   }
 
   /**
@@ -174,25 +330,35 @@ final class Settings {
     return folders.stream().distinct().collect(Collectors.joining(":"));
   }
 
-  private String functions(Service service, Image.Config config) {
-    Map<String, Mount> mounts = new TreeMap<>();
-    config.volumes().forEach(path -> mounts.put(path, Mount.Volume.unnamed(service.name(), path)));
-    service.mounts().forEach(mount -> mounts.put(mount.target(), mount));
+  private String functions(Service service) {
     List<String> probe = health(service).command();
-    return function("add_mounts", mounts.values().stream().map(this::mount))
+    Lifecycle lifecycle = service.lifecycle();
+    return function("add_mounts", mounts.of(service))
         + function(
-            "await_dependencies", service.lifecycle().dependencies().stream().map(this::dependency))
+            "set_limits",
+            service.sandbox().cgroup().entrySet().stream()
+                .map(it -> call("limit", it.getKey(), it.getValue())))
+        + function("await_dependencies", lifecycle.dependencies().stream().map(this::dependency))
         + function(
             "check_health",
-            Stream.of(call("probe", probe.toArray())).filter(it -> !probe.isEmpty()));
+            Stream.of(call("probe", probe.toArray())).filter(it -> !probe.isEmpty()))
+        + function(
+            "after_start",
+            lifecycle.afterStart().stream().map(it -> hook("post_start", it, service)))
+        + function(
+            "before_stop",
+            lifecycle.beforeStop().stream().map(it -> hook("pre_stop", it, service)));
+  }
+
+  private String hook(String key, Lifecycle.Hook hook, Service service) {
+    Map<String, String> environment = environment(service);
+    environment.putAll(hook.environment());
+    return call("hook", key, hook.user().orElse(""), hook.folder().orElse(""), options(environment))
+        + call("", hook.command().toArray());
   }
 
   private String dependency(Lifecycle.Dependency dependency) {
-    Service other =
-        application.services().stream()
-            .filter(it -> it.name().equals(dependency.service()))
-            .findFirst()
-            .orElseThrow();
+    Service other = application.service(dependency.service());
     if (dependency.condition() == Lifecycle.Condition.HEALTHY
         && health(other).command().isEmpty()) {
       throw VmftException.badInput(
@@ -205,64 +371,10 @@ final class Settings {
           "%s: %s always restarts, so it never completes; change its 'restart'",
           dependency.origin(), other.name());
     }
-    return call("depends_on", dependency.service(), word(dependency.condition()));
-  }
-
-  private String mount(Mount mount) {
-    if (mount instanceof Mount.Volume volume) {
-      return call(
-          "volume",
-          volume.target(),
-          access(volume.readOnly()),
-          volume.name(),
-          volume.filled() ? "copy" : "nocopy");
-    }
-    if (mount instanceof Mount.Memory memory) {
-      String options =
-          Json.line(
-              Stream.concat(Stream.of("nosuid", "nodev", "noexec"), memory.options().stream())
-                  .toList());
-      return call("in_memory", memory.target(), options.substring(1, options.length() - 1));
-    }
-    Mount.Copy copy = (Mount.Copy) mount;
-    Mount.Copy whole = outermost(copy);
-    int number =
-        copies.computeIfAbsent(
-            whole, it -> disk.add(new CopiedFiles(it.source(), !it.merged(), progress)));
-    String part = whole.source().relativize(copy.source()).toString();
-    return copy.merged()
-        ? call("merged", copy.target(), number, copy.name())
-        : call(
-            "copied",
-            copy.target(),
-            access(copy.readOnly()),
-            number,
-            whole.name(),
-            part.isEmpty() ? "" : "/" + part);
-  }
-
-  /** Services that mount a folder and a part of it share that part, as in Docker. */
-  private Mount.Copy outermost(Mount.Copy copy) {
-    return application.services().stream()
-        .flatMap(it -> it.mounts().stream())
-        .filter(Mount.Copy.class::isInstance)
-        .map(Mount.Copy.class::cast)
-        .filter(it -> !copy.merged() && isInside(copy.source(), it.source()))
-        .min(Comparator.comparingInt(it -> it.source().getNameCount()))
-        .orElse(copy);
-  }
-
-  /** Not through a link, which may lead anywhere. */
-  private static boolean isInside(Path path, Path folder) {
-    return path.equals(folder)
-        || (path.startsWith(folder)
-            && !Files.isSymbolicLink(path)
-            && path.getFileName().toString().matches("[^\\p{Cntrl}\"\\\\]+")
-            && isInside(path.getParent(), folder));
-  }
-
-  private static String access(boolean readOnly) {
-    return readOnly ? "ro" : "rw";
+    return call(
+        dependency.required() ? "depends_on" : "prefers",
+        dependency.service(),
+        word(dependency.condition()));
   }
 
   private static String word(Enum<?> value) {
@@ -275,25 +387,5 @@ final class Settings {
 
   private static long wholeSeconds(Duration time) {
     return time.plusMillis(999).toSeconds();
-  }
-
-  // ---- shell -----------------------------------------------------------------------------------
-
-  private static String variable(String name, Object value) {
-    return name + "=" + quoted(value) + "\n";
-  }
-
-  private static String call(String function, Object... arguments) {
-    return function
-        + Stream.of(arguments).map(it -> " " + quoted(it)).collect(Collectors.joining());
-  }
-
-  private static String function(String name, Stream<String> calls) {
-    return Stream.concat(calls, Stream.of("true"))
-        .collect(Collectors.joining(" &&\n  ", name + "() {\n  ", "\n}\n"));
-  }
-
-  private static String quoted(Object value) {
-    return "'" + value.toString().replace("'", "'\\''") + "'";
   }
 }

@@ -31,6 +31,7 @@ import vmft.service.Lifecycle;
 import vmft.service.Lifecycle.Condition;
 import vmft.service.Lifecycle.Restart;
 import vmft.service.Mount;
+import vmft.service.Names;
 import vmft.service.Service;
 
 /** The expected values are those of {@code docker compose config}. Nothing is fetched. */
@@ -78,7 +79,7 @@ final class ComposeFileTest {
     assertThat(web.launch().entrypoint()).isEmpty();
     assertThat(web.lifecycle()).isEqualTo(Lifecycle.USUAL);
     assertThat(web.mounts()).isEmpty();
-    assertThat(web.networks()).containsExactly(entry("default", List.of("web")));
+    assertThat(web.networking().networks()).containsExactly(entry("default", List.of("web")));
   }
 
   @Test
@@ -166,12 +167,18 @@ final class ComposeFileTest {
   }
 
   @ParameterizedTest
-  @ValueSource(
-      strings = {"3.10", "1.0", "007", "0x1F", "1e3", "1_000", "+1", ".5", "0.00001", "2024-01-31"})
+  @ValueSource(strings = {"0x1F", "1e3", "1_000", "+1", "0.00001", "2024-01-31"})
   void refusesUnquotedValueThatDockerWouldRespell(String value) {
     refusalOf(web("environment:\n  A: " + value))
         .contains(":5: services.web.environment.A: ")
         .endsWith("may respell it; put it in quotes");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3.10,3.1", "1.0,1", "022,18", "089,89", "000,0", ".5,0.5"})
+  void respellsANumberAsDockerDoesAndWarns(String written, String meant) throws IOException {
+    assertThat(environment("environment:\n  A: " + written)).containsExactly(entry("A", meant));
+    assertThat(notes).singleElement().asString().contains("WARNING", "environment.A", "quotes");
   }
 
   @Test
@@ -314,7 +321,7 @@ final class ComposeFileTest {
     String shortForm =
         """
         volumes: [/a, data:/b/, 'other:/c:ro,nocopy', './site:/d:ro,z']
-        tmpfs: /e:size=64m,mode=01777
+        tmpfs: /e:size=67108864,mode=01777
         secrets: [key]
         """;
     String longForm =
@@ -333,27 +340,52 @@ final class ComposeFileTest {
             new Mount.Volume("/a", "web%a", false, true),
             new Mount.Volume("/b", "data", false, true),
             new Mount.Volume("/c", "real", true, false),
-            new Mount.Copy("/d", site, "file%site", true, false),
-            new Mount.Memory("/e", List.of("size=64m", "mode=01777")),
-            new Mount.Copy("/run/secrets/key", key, "file%key.txt", true, false))
+            new Mount.Bind("/d", site, "./site", "project/site", "file%site", true),
+            new Mount.Memory("/e", List.of("size=67108864", "mode=01777")),
+            new Mount.Bind(
+                "/run/secrets/key", key, "./key.txt", "project/key.txt", "file%key.txt", true))
         .isEqualTo(service(web(longForm) + top).mounts());
   }
 
   @Test
   void lastOfReadOnlyAndWritableWins() throws IOException {
     assertThat(service(web("volumes: ['.:/a:ro,rw', '.:/b:rw,ro']")).mounts())
-        .extracting(it -> ((Mount.Copy) it).readOnly())
+        .extracting(it -> ((Mount.Bind) it).readOnly())
         .containsExactly(false, true);
   }
 
   @Test
-  void saysThatWritesToAFolderOfTheHostStayInTheMachine() throws IOException {
-    read(web("volumes: [.:/app, ./new:/data]"));
+  void saysWhichFilesOfTheHostAreData() throws IOException {
+    Files.createDirectories(folder.resolve("data/db"));
+    write("a.conf", "");
+    write("b.conf", "");
+    read(
+        web(
+            "volumes: [./data:/a, './data/db:/b:ro', ./new:/c, ./a.conf:/d, './b.conf:/e:ro', './gone:/f:ro']"));
 
     assertThat(notes)
         .containsExactly(
-            ". is copied; what web writes there stays in the machine",
-            "./new does not exist; web gets a folder in the machine instead");
+            "Data, which the machine imports only once; after that, use ./vmft cp: ./data, ./data/db",
+            "Data, which starts empty unless the machine has it: ./new",
+            "Copied at each 'up', until a service changes it: ./a.conf",
+            "Read-only, and copied at each 'up': ./b.conf",
+            "WARNING: read-only and missing on this host, so empty: ./gone");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    ".,project,file%",
+    "./a/../b/,project/b,file%b",
+    "../vmft-none/a,parent1/vmft-none/a,file%..%vmft-none%a",
+    "/vmft-none/a/,host/vmft-none/a,file%%vmft-none%a%",
+    "~/vmft-none,home/vmft-none,%DIGEST"
+  })
+  void placeOfDataDependsOnlyOnItsPath(String source, String place, String overlay)
+      throws IOException {
+    Mount.Bind bind = read(web("volumes: ['" + source + ":/a']")).binds().get(0);
+
+    assertThat(bind.place()).isEqualTo(place);
+    assertThat(bind.overlay()).isEqualTo(overlay.replace("DIGEST", Names.digest("file/" + source)));
   }
 
   @Test
@@ -430,9 +462,11 @@ final class ComposeFileTest {
   void serviceHasItsAliasesOnlyInTheirNetwork() throws IOException {
     String top = "networks: {front: , back: {driver: bridge}}";
 
-    assertThat(service(web("networks: [front]") + top).networks()).containsOnlyKeys("front");
+    assertThat(service(web("networks: [front]") + top).networking().networks())
+        .containsOnlyKeys("front");
     assertThat(
             service(web("container_name: box\nnetworks: {front: {aliases: [www]}, back: }") + top)
+                .networking()
                 .networks())
         .isEqualTo(Map.of("front", List.of("web", "box", "www"), "back", List.of("web", "box")));
   }
@@ -501,35 +535,41 @@ final class ComposeFileTest {
       quoteCharacter = '`',
       textBlock =
           """
-          build: .                            | build           | --platform linux/riscv64
-          privileged: true                    | privileged      | does not support
+          build: .                            | build           | there is no file
+          build: {ssh: [default], dockerfile_inline: a} | build.ssh | no further rights
+          cap_add: [NET_ADMN]                 | cap_add         | CAP_NET_ADMIN
+          devices: [/dev/dri]                 | devices         | moves between hosts
+          gpus: all                           | gpus            | no device
+          runtime: nvidia                     | runtime         | crun
+          sysctls: {vm.swappiness: 1}         | sysctls.vm.swappiness | no setting of a container
+          ulimits: {nofile: {soft: 2, hard: 1}} | ulimits.nofile | at most the hard one
+          mem_limit: much                     | mem_limit       | 64m
+          network_mode: container:a           | network_mode    | service:NAME
+          network_mode: service:web           | network_mode    | wait for each other
+          extra_hosts: [a]                    | extra_hosts     | NAME=ADDRESS
+          extends: web                        | extends         | circle
+          ports: [80-82:80-81]                | ports           | same length
+          ports: ['[fe80::1]:80:80']          | ports           | IPv4
+          volumes: [.:/a:fast]                | volumes         | fast
+          volumes: [/run/docker.sock:/a]      | volumes         | moves between hosts
           enviroment: []                      | enviroment      | environment
           image: ./again                      | image           | twice
-          platform: linux/amd64               | platform        | only linux/riscv64
-          pull_policy: never                  | pull_policy     | only always
           command: a && b                     | command         | sh -c
           command: a\\                        | command         | backslash
           user: ${U:?set it}                  | user            | U needs a value: set it
           working_dir: app                    | working_dir     | absolute
           init: perhaps                       | init            | true or false
           env_file: absent.env                | env_file        | there is no file
-          ports: [80]                         | ports           | 8080:80
           ports: 80:80                        | ports           | expected a list
           ports: [70000:80]                   | ports           | 1 to 65535
-          ports: [80-82:80]                   | ports           | same length
           ports: [80:80, 80:81]               | ports           | already published
           ports: [1-101:1-101]                | ports           | at most 100
           ports: [80:80/sctp]                 | ports           | tcp or udp
-          ports: ['[::1]:80:80']              | ports           | IPv4
-          ports: [{target: 010, published: 8}] | ports.target   | quotes
-          ports: !reset []                    | ports           | tag
+          ports: [{target: 0x10, published: 8}] | ports.target   | quotes
           volumes: [data:/data]               | volumes         | 'volumes' lacks data
-          volumes: [/a, /a/]                  | volumes         | mounted twice
           volumes: [.:/proc]                  | volumes         | nothing can be mounted
-          volumes: [.:/a:rshared]             | volumes         | rshared
           volumes: [~anna/a:/a]               | volumes         | ~/FOLDER
           volumes: [./typo.conf:/nginx.conf]  | volumes         | there is no file
-          volumes: [/dev/null:/a]             | volumes         | moves between hosts
           volumes: [{type: npipe, target: /a}] | volumes.type   | only volume, bind and tmpfs
           secrets: [key]                      | secrets         | 'secrets' lacks key
           networks: [back]                    | networks        | 'networks' lacks back
@@ -539,7 +579,7 @@ final class ComposeFileTest {
           stop_signal: SIGNAL                 | stop_signal     | SIGINT
           healthcheck: {test: [curl, x]}      | healthcheck.test | CMD
           healthcheck: {interval: 10}         | healthcheck.interval | 10s
-          healthcheck: {retries: 010}         | healthcheck.retries | quotes
+          healthcheck: {retries: 0x10}         | healthcheck.retries | quotes
           """)
   void refusesByNameAndLine(String line, String name, String reason) {
     refusalOf(web(line))
@@ -548,19 +588,13 @@ final class ComposeFileTest {
   }
 
   @Test
-  void namesAllUnsupportedKeysAtOnce() {
-    refusalOf(web("cap_add: [ALL]\nuser: a\nsysctls: {}\ndeploy: {}"))
-        .contains(":4: services.web.cap_add: ")
-        .endsWith("Nor: sysctls (line 6), deploy (line 7)");
-  }
+  void namesAllRefusalsAtOnce() {
+    String keys = "gpus: all\nuser: a b\nports: [a, 1:1/b]\nvolumes: [/sys:/a]\ndepends_on: [c]";
 
-  @Test
-  void refusesWhatOtherSectionsWouldChange() {
-    refusalOf(web("") + "include: [other.yaml]").contains(":4: include: ");
-    refusalOf(web("volumes: [a:/a]") + "volumes:\n  a:\n    external: true")
-        .contains(":7: volumes.a.external: ");
-    refusalOf(web("") + "networks:\n  default:\n    internal: true")
-        .contains(":6: networks.default.internal: ");
+    refusalOf(web(keys) + "  db: {restart: often}\nwrong: 1").contains("for the 9 reasons above");
+    assertThat(notes)
+        .map(it -> it.split(":", -1)[1])
+        .containsExactlyInAnyOrder("4", "5", "6", "6", "7", "8", "9", "9", "10");
   }
 
   @Test

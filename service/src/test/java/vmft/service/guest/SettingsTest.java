@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +22,7 @@ import vmft.core.VmftException;
 import vmft.json.Json;
 import vmft.service.Application;
 import vmft.service.HealthCheck;
+import vmft.service.Names;
 import vmft.service.Service;
 import vmft.service.compose.ComposeFile;
 import vmft.service.image.ContainerDisk;
@@ -59,7 +61,7 @@ final class SettingsTest {
     for (Service service : application.services()) {
       images.put(service.name(), new Image("digest", layers, config));
     }
-    return new Settings(application, images, new ContainerDisk(), line -> {}).files();
+    return new Settings("shop", application, images, new ContainerDisk(), line -> {}).files();
   }
 
   private Map<String, String> web(String keys) throws IOException {
@@ -76,7 +78,8 @@ final class SettingsTest {
         """
         show() { printf '[%s]' "$@"; }
         volume() { show volume "$@"; }
-        copied() { show copied "$@"; }
+        bound() { show bound "$@"; }
+        import() { show "$@"; echo; }
         in_memory() { show in_memory "$@"; }
         depends_on() { show "$@"; }
         probe() { show "$@"; }
@@ -108,6 +111,8 @@ final class SettingsTest {
     assertThatThrownBy(() -> web("entrypoint: ''"))
         .isInstanceOf(VmftException.class)
         .hasMessageContaining(":3: services.web.image: the image has no command");
+    assertThat(process(web("entrypoint: ['']\ncommand: own")).path("args"))
+        .hasToString("[\"own\"]");
     assertThat(process(web("entrypoint: ''\ncommand: own")).path("args")).hasToString("[\"own\"]");
   }
 
@@ -128,7 +133,8 @@ final class SettingsTest {
         .isEqualTo("[70][/srv][SIGINT][2.0][4][ready]");
     assertThat(shell(own.get("web/settings"), line))
         .isEqualTo("[anna][/app][SIGQUIT][0.5][4][ready]");
-    assertThat(process(own).path("env")).hasToString("[\"A=image\",\"B=own\",\"PATH=/own\"]");
+    assertThat(process(own).path("env"))
+        .hasToString("[\"A=image\",\"B=own\",\"HOSTNAME=web\",\"PATH=/own\"]");
     assertThat(shell(web("healthcheck: {disable: true}").get("web/settings"), "check_health"))
         .isEmpty();
   }
@@ -166,7 +172,85 @@ final class SettingsTest {
     Map<String, String> files = web("volumes: [./site:/data, './site/static:/www:ro']");
 
     assertThat(shell(files.get("web/settings"), "add_mounts"))
-        .isEqualTo("[copied][/data][rw][2][file%site][][copied][/www][ro][2][file%site][/static]");
+        .isEqualTo(
+            "[bound][/data][rw][project/site][/images/2/content][bound][/www][ro][project/site/static][/images/2/content/static]");
+  }
+
+  @Test
+  void writableFoldersAreImportedFirstAndKnowTheirOldOverlays() throws Exception {
+    Files.createDirectories(folder.resolve("data/db"));
+    Files.createFile(folder.resolve("key"));
+    Map<String, String> files =
+        web("volumes: [./key:/key, './data:/all:ro', ./data/db:/db, ./new:/new]");
+
+    assertThat(shell(files.get(".machine"), "import_all").replaceAll("\\[/images/.*?]", "").lines())
+        .containsExactly(
+            "[project/new][./new][rw][missing][file%new/files/content]",
+            "[project/data/db][./data/db][rw][present][file%data/files/content/db][file%data%db/files/content]",
+            "[project/key][./key][rw][present][file%key/files/content]",
+            "[project/data][./data][ro][present][file%data/files/content]");
+  }
+
+  @Test
+  void changedSettingsGiveANewContainer() throws Exception {
+    List<String> versions = new ArrayList<>();
+    for (String keys :
+        List.of(
+            "", "environment: [A=1]", "command: a", "user: a", "volumes: [/a]", "ports: [1:1]")) {
+      versions.add(shell(web(keys).get("web/settings"), "show $version"));
+    }
+
+    assertThat(versions).doesNotHaveDuplicates();
+    // Another result would replace the containers of users.
+    assertThat(shell(web("restart: always").get("web/settings"), "show $version"))
+        .isEqualTo(versions.get(0))
+        .isEqualTo("[" + Names.digest("{\"environment\":{},\"mounts\":[],\"ports\":[]}") + "]");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          {interval: 1s, retries: 2, timeout: 1s}           | [20][1.0][10]
+          {interval: 10s, retries: 3, start_period: 10s}    | [400][5.0][60]
+          {interval: 1m, timeout: 2m}                       | [480][5.0][120]
+          {start_period: 1h}                                | [3600][5.0][60]
+          """)
+  void checkForNativeSpeedGetsMoreTime(String check, String times) throws Exception {
+    assertThat(
+            shell(
+                web("healthcheck: " + check).get("web/settings"),
+                "show $start_period $start_interval $timeout"))
+        .isEqualTo(times);
+  }
+
+  @Test
+  void networkKeysReachHostsAndRoutes() throws Exception {
+    Map<String, String> files =
+        files(
+            """
+            services:
+              app: {image: ./a, container_name: box, links: ["db:sql"], networks: [default, back], extra_hosts: {old: 192.0.2.1}, ports: [80:81]}
+              db: {image: ./a, networks: {back: {ipv4_address: 172.20.0.5}}, volumes: [/more]}
+              home: {image: ./a, network_mode: host, expose: [8123]}
+              side: {image: ./a, network_mode: "container:box", volumes_from: ["db:ro"]}
+            networks: {back: {internal: true}}
+            """,
+            FULL);
+
+    assertThat(files.get("app/hosts")).contains("\n192.0.2.1 old\n", "\n172.20.0.5 db sql\n");
+    assertThat(files.get("side/hosts")).contains("\n10.0.3.3 side\n", "\n172.20.0.5 db sql\n");
+    assertThat(shell(files.get("side/settings"), "show $addresses $network; add_mounts"))
+        .isEqualTo(
+            "[10.0.3.3][/run/services/app/network][volume][/data][ro][db%data][nocopy][volume][/more][ro][db%more][nocopy]");
+    assertThat(files.get("home/settings")).contains("\naddresses=''\n");
+    assertThat(files.get(".routes"))
+        .contains(
+            "iifname service2 oifname eth0 drop",
+            "iifname eth0 ip daddr 172.20.0.5 drop",
+            "dport 80 dnat to 10.0.3.3:81")
+        .doesNotContain("iifname service3 oifname eth0", "8123");
   }
 
   @Test
@@ -222,6 +306,7 @@ final class SettingsTest {
         ComposeFile.read(folder.resolve("compose.yaml"), Map.of(), line -> {}).services().get(0);
     Map<String, String> files =
         new Settings(
+                "shop",
                 Application.of(any.source(), any.launch(), List.of()),
                 Map.of(Application.ONLY, new Image("digest", List.of(), FULL)),
                 new ContainerDisk(),
@@ -229,6 +314,6 @@ final class SettingsTest {
             .files();
 
     assertThat(files).doesNotContainKey(".routes");
-    assertThat(files.get("main/settings")).contains("\naddress=''\n");
+    assertThat(files.get("main/settings")).contains("\naddresses=''\n");
   }
 }

@@ -52,6 +52,16 @@ final class ServicesFuzzTest implements FuzzTarget {
           depends_on: {db: {condition: service_healthy}}
           networks: {back: {aliases: [www]}}
         db: {image: ./db, healthcheck: {test: [CMD, a], retries: 3}, secrets: [key], tmpfs: /b}
+        more:
+          extends: db
+          tmpfs: !reset []
+          build: {dockerfile_inline: a, args: [A]}
+          deploy: {replicas: 2, resources: {limits: {cpus: 0.5, memory: 1g}}}
+          ulimits: {nofile: {soft: 1, hard: -1}}
+          network_mode: service:db
+          extra_hosts: [a=::1]
+          configs: [{source: text, mode: 0440}]
+      configs: {text: {content: a}}
       volumes: {data: }
       networks: {back: }
       secrets: {key: {file: .env}}

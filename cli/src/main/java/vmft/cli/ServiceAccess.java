@@ -1,0 +1,116 @@
+package vmft.cli;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Model.CommandSpec;
+import vmft.control.ReplicaReport;
+import vmft.core.Failure;
+import vmft.core.MachineId;
+import vmft.core.VmftException;
+import vmft.local.LocalMachine;
+import vmft.mail.GuestCommand;
+import vmft.mail.ServicesReport;
+import vmft.tls.TlsSettings;
+import vmft.up.Checkup;
+import vmft.up.ListedRoute;
+
+/**
+ * Finds a service of a running machine, on a list of hosts or on this computer.
+ *
+ * @param service null for the only one
+ * @param outside whether the machine itself is wanted instead
+ */
+record ServiceAccess(
+    String name, String service, boolean outside, TlsOptions tls, CommandSpec spec) {
+  /** The guest reports every second, also to a replica that has just taken over. */
+  private static final Duration REPORT = Duration.ofSeconds(3);
+
+  private static final long POLL_MILLIS = 100;
+
+  /** What a command does there. */
+  interface Action {
+    /**
+     * @param service empty for the machine itself
+     * @return the exit code
+     */
+    int run(GuestCommand.Route route, String service) throws InterruptedException;
+  }
+
+  int with(Action action) throws InterruptedException {
+    tls.select(name);
+    TlsSettings settings = tls.settings();
+    ListedMachines listed = ListedMachines.ask(settings, name);
+    String plain = MachineId.displayName(name);
+    if (listed.checkups().stream()
+        .anyMatch(it -> it.machine().name().equals(name) || it.machine().name().equals(plain))) {
+      Checkup checkup = listed.one(name);
+      boolean hasServices =
+          checkup.machine().described().filter(it -> it.blueprint().hasServices()).isPresent();
+      String chosen =
+          choose(
+              hasServices,
+              ListedMachines.live(checkup),
+              () -> ListedMachines.live(ListedMachines.ask(settings, name).one(name)));
+      return ListedHosts.with(
+          settings,
+          registry -> action.run(new ListedRoute(registry, checkup.machine().name()), chosen));
+    }
+    Supplier<ReplicaReport> local =
+        () ->
+            LocalRoute.replicas(name, spec).stream()
+                .findFirst()
+                .orElseThrow(
+                    () -> {
+                      StatusCommand.refuseIfStopped(plain);
+                      listed.refuseUnknown(name);
+                      return VmftException.badInput(
+                          "no machine named '%s' runs on this computer; see ./vmft status", name);
+                    });
+    boolean hasVolume = LocalMachine.named(plain).volume().exists();
+    return action.run(new LocalRoute(name, spec), choose(hasVolume, local.get(), local));
+  }
+
+  /**
+   * @param hasServices as far as is known without a report
+   */
+  private String choose(boolean hasServices, ReplicaReport first, Supplier<ReplicaReport> again)
+      throws InterruptedException {
+    ServicesReport report = first.services();
+    for (long end = System.nanoTime() + REPORT.toNanos();
+        report == null && hasServices && System.nanoTime() < end; ) {
+      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+      report = again.get().services();
+    }
+    if (report == null) {
+      throw hasServices
+          ? new VmftException(Failure.UNREACHABLE, name + " is still booting; repeat the command")
+          : VmftException.badInput(
+              "%s has no services of --package, --container or --file; use ./vmft console", name);
+    }
+    return outside ? "" : chosen(report);
+  }
+
+  private String chosen(ServicesReport report) {
+    List<ServicesReport.Service> matches =
+        report.services().stream()
+            .filter(it -> service == null || it.name().equals(service))
+            .toList();
+    if (matches.size() != 1) {
+      throw VmftException.badInput(
+          "choose a service of %s with --service: %s",
+          name,
+          report.services().stream()
+              .map(ServicesReport.Service::name)
+              .collect(Collectors.joining(", ")));
+    }
+    if (!matches.get(0).runs()) {
+      throw new VmftException(
+          Failure.UNREACHABLE,
+          "%s: %s. --machine reaches its files".formatted(name, matches.get(0).sentence()));
+    }
+    return matches.get(0).name();
+  }
+}

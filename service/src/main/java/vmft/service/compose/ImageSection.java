@@ -1,0 +1,165 @@
+package vmft.service.compose;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import vmft.service.Service;
+
+/**
+ * The keys of a service that say where its image comes from.
+ *
+ * @param top the whole file
+ */
+record ImageSection(Value top) {
+  private static final String URL = "(https?|git|ssh)://.*|git@.*";
+
+  Service.Source read(Value service) {
+    Value platform = service.get("platform");
+    if (!platform.isMissing() && !platform.text().matches("|linux(/riscv64)?")) {
+      platform.note("platform has no effect: the machine needs the image for linux/riscv64");
+    }
+    Value policy = service.get("pull_policy");
+    if (!policy.isMissing() && !policy.text().matches("always|build")) {
+      policy.note(
+          "pull_policy has no effect: each 'up' asks the registry; name a digest to keep an image");
+    }
+    Value image = service.get("image");
+    if (!service.get("build").isMissing()) {
+      return build(service.get("build"));
+    }
+    if (image.isMissing()) {
+      throw service.refuse("expected an 'image' or a 'build'");
+    }
+    // Another service may build an image under this name.
+    return top.get("services").entries().values().stream()
+        .filter(it -> it.content() instanceof Value.Entries && !it.get("build").isMissing())
+        .filter(it -> it.get("image").isText() && it.get("image").text().equals(image.text()))
+        .findFirst()
+        .<Service.Source>map(it -> build(it.get("build")))
+        .orElseGet(
+            () -> new Service.Container(image.text(), image.scope().folder(), image.origin()));
+  }
+
+  private Service.Build build(Value section) {
+    Value build = section.isText() ? section.with(null) : section;
+    check(build);
+    Value named = section.isText() ? section : build.get("context");
+    String context = context(named.isMissing() ? named.withLiteral(".") : named);
+    List<String> options = new ArrayList<>();
+    Optional<String> inline = build.get("dockerfile_inline").map(Value::text);
+    if (inline.isEmpty()) {
+      String name = build.get("dockerfile").map(Value::text).orElse("Dockerfile");
+      Path file = section.checked(() -> Path.of(context).resolve(name).normalize());
+      if (!context.matches(URL) && !Files.isRegularFile(file)) {
+        throw section.refuse("there is no file %s", file);
+      }
+      options.add("--file=" + (context.matches(URL) ? name : file));
+    }
+    LaunchSection.variables(build.get("args"), Map.of())
+        .forEach((name, value) -> options.add("--build-arg=" + name + "=" + value));
+    build
+        .get("additional_contexts")
+        .pairs()
+        .forEach(
+            (name, other) ->
+                options.add(
+                    "--build-context="
+                        + name
+                        + "="
+                        + (other.text().contains("://") ? other.text() : context(other))));
+    for (Value host : NetworksSection.hostLines(build.get("extra_hosts"))) {
+      options.add("--add-host=" + host.text().replaceFirst("=", ":"));
+    }
+    options.addAll(build.get("secrets").each(this::secret));
+    for (String key : List.of("target", "network", "shm_size")) {
+      build
+          .get(key)
+          .text(it -> it)
+          .ifPresent(it -> options.add("--" + key.replace('_', '-') + "=" + it));
+    }
+    for (String key : List.of("no_cache", "pull")) {
+      if (build.get(key).flag(false)) {
+        options.add("--" + key.replace('_', '-'));
+      }
+    }
+    return new Service.Build(context, inline, options, section.origin());
+  }
+
+  private static void check(Value build) {
+    build.withOnly(
+        "context",
+        "dockerfile",
+        "dockerfile_inline",
+        "args",
+        "additional_contexts",
+        "extra_hosts",
+        "secrets",
+        "target",
+        "network",
+        "shm_size",
+        "no_cache",
+        "pull",
+        "labels",
+        "tags",
+        "platforms",
+        "cache_from",
+        "cache_to",
+        "provenance",
+        "sbom",
+        "isolation",
+        "ulimits",
+        "privileged",
+        "entitlements",
+        "ssh");
+    for (String key :
+        List.of(
+            "tags",
+            "platforms",
+            "cache_from",
+            "cache_to",
+            "provenance",
+            "sbom",
+            "isolation",
+            "ulimits")) {
+      if (!build.get(key).isMissing()) {
+        build.get(key).note("%s has no effect: vmft builds one image, for this machine", key);
+      }
+    }
+    for (String key : List.of("privileged", "entitlements", "ssh")) {
+      Value right = build.get(key);
+      if (key.equals("privileged") ? right.flag(false) : !right.oneOrList().isEmpty()) {
+        right.report(
+            "a build gets no further rights on this host; build the image yourself, and name it with 'image'");
+      }
+    }
+  }
+
+  private static String context(Value place) {
+    if (place.text().matches(URL)) {
+      return place.text();
+    }
+    if (!Files.isDirectory(place.file())) {
+      throw place.refuse("there is no folder %s", place.file());
+    }
+    return place.file().toString();
+  }
+
+  private String secret(Value use) {
+    String name = (use.isText() ? use : use.get("source")).text();
+    String id = use.isText() ? name : use.get("target").map(Value::text).orElse(name);
+    Value secret = top.get("secrets").get(name);
+    if (secret.isMissing()) {
+      throw use.refuse("the top section 'secrets' lacks %s", name);
+    }
+    return "--secret=id=%s,%s"
+        .formatted(
+            id,
+            secret
+                .get("environment")
+                .map(it -> "env=" + it.text())
+                .orElseGet(() -> "src=" + secret.get("file").file()));
+  }
+}

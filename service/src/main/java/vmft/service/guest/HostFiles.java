@@ -1,0 +1,89 @@
+package vmft.service.guest;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import vmft.service.Mount.Bind;
+import vmft.service.Progress;
+import vmft.service.image.ContainerDisk;
+import vmft.service.image.CopiedFiles;
+
+/**
+ * Packs the host's files that a Compose file mounts, and tells {@code guest-images/runtime/data}
+ * about them.
+ */
+final class HostFiles {
+  private final List<Bind> binds;
+  private final ContainerDisk disk;
+  private final Progress progress;
+  private final Map<Path, Integer> packed = new HashMap<>();
+
+  HostFiles(List<Bind> binds, ContainerDisk disk, Progress progress) {
+    this.binds = binds;
+    this.disk = disk;
+    this.progress = progress;
+  }
+
+  /** Where the guest has the host's version. A folder and a part of it are packed once. */
+  String sourceOf(Bind bind) {
+    Path whole = Files.exists(bind.source()) ? around(bind).get(0).source() : bind.source();
+    int number = packed.computeIfAbsent(whole, it -> disk.add(new CopiedFiles(it, true, progress)));
+    return "/images/%d/content%s".formatted(number, part(whole, bind));
+  }
+
+  /**
+   * A call for each place. Writable ones come first, because they decide what is data. A folder
+   * comes before the one around it, which must not take its changes, and a file after it.
+   */
+  Stream<String> imports() {
+    Map<String, Bind> places = new HashMap<>();
+    binds.forEach(bind -> places.merge(bind.place(), bind, (a, b) -> a.readOnly() ? b : a));
+    return places.values().stream()
+        .sorted(
+            Comparator.comparing(Bind::readOnly)
+                .thenComparing(it -> Files.isRegularFile(it.source()))
+                .thenComparing(Bind::place, Comparator.reverseOrder()))
+        .map(this::importOf);
+  }
+
+  private String importOf(Bind bind) {
+    List<String> arguments =
+        new ArrayList<>(
+            List.of(
+                bind.place(),
+                bind.written(),
+                bind.readOnly() ? "ro" : "rw",
+                sourceOf(bind),
+                Files.exists(bind.source()) ? "present" : "missing"));
+    around(bind).stream()
+        .map(it -> it.overlay() + "/files/content" + part(it.source(), bind))
+        .distinct()
+        .forEach(arguments::add);
+    return Shell.call("import", arguments.toArray());
+  }
+
+  /** The mounts that contain this one, the outermost first. Release 8ae2b1e2 used its overlay. */
+  private List<Bind> around(Bind bind) {
+    return binds.stream()
+        .filter(it -> isInside(bind.source(), it.source()))
+        .sorted(Comparator.comparingInt(it -> it.source().getNameCount()))
+        .toList();
+  }
+
+  private static String part(Path whole, Bind bind) {
+    return whole.equals(bind.source()) ? "" : "/" + whole.relativize(bind.source());
+  }
+
+  /** Not through a link, which may lead anywhere. */
+  private static boolean isInside(Path path, Path folder) {
+    return path.equals(folder)
+        || (path.startsWith(folder)
+            && !Files.isSymbolicLink(path)
+            && isInside(path.getParent(), folder));
+  }
+}

@@ -1,0 +1,70 @@
+package vmft.service.image;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import vmft.service.Service;
+
+/** A script stands for the operator's tool. */
+final class ImageBuilderTest {
+  private static final String ID = "a".repeat(64);
+  private static final String TOOL =
+      """
+      echo "$*"
+      for word in "$@"; do
+        case $word in
+          --iidfile=*) echo sha256:%s >"${word#*=}" ;;
+          --output=* | docker-archive:*) echo archive >"${word#*[=:]}" ;;
+        esac
+      done
+      """
+          .formatted(ID);
+
+  @TempDir Path folder;
+  private final List<String> notes = new ArrayList<>();
+
+  private void install(String name, String script) throws IOException {
+    assertThat(
+            Files.writeString(folder.resolve(name), "#!/bin/sh\n" + script)
+                .toFile()
+                .setExecutable(true))
+        .isTrue();
+  }
+
+  private Service.Container build() throws InterruptedException {
+    return new ImageBuilder(folder.resolve("built"), folder, folder.toString(), notes::add)
+        .build(new Service.Build("/app", Optional.empty(), List.of("--target=small"), "here"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"buildah,push", "podman,save", "docker,save"})
+  void buildsForRiscVAndSavesEachImageOnce(String tool, String saving) throws Exception {
+    install(tool, TOOL);
+
+    assertThat(build()).isEqualTo(build());
+    assertThat(folder.resolve("built/" + ID)).hasContent("archive");
+    assertThat(notes.get(1))
+        .startsWith("  build --platform=linux/riscv64 ")
+        .endsWith(" --target=small /app");
+    assertThat(notes).filteredOn(it -> it.startsWith("  " + saving)).hasSize(1);
+  }
+
+  @Test
+  void saysWhatToInstall() throws IOException {
+    assertThatThrownBy(this::build)
+        .hasMessageContaining("here: a build needs buildah, podman or docker");
+    install("podman", "echo exec /bin/sh: exec format error >&2; exit 1");
+    assertThatThrownBy(this::build)
+        .hasMessageContaining("'podman build' has failed; RUN needs an emulator");
+  }
+}
