@@ -64,7 +64,7 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
   public Wish makeWayFor(Wish wish, Operator.Sources sources) throws InterruptedException {
     Observation seen;
     try {
-      seen = RemoteCluster.observe(registry, name, true, ClusterClient.PATIENCE);
+      seen = observeFor(wish);
     } catch (IOException e) {
       return wish; // the operator waits for a majority
     }
@@ -99,6 +99,34 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
     } catch (IOException e) {
       throw new VmftException(
           Failure.UNREACHABLE, "%s was not replaced: %s".formatted(name, e.getMessage()), e);
+    }
+  }
+
+  /**
+   * Waits for a live replica that is only slow, or is taking over. Otherwise a wish that would
+   * replace its services would be refused with the advice {@code --new}.
+   */
+  private Observation observeFor(Wish wish) throws IOException, InterruptedException {
+    Notes notes = new Notes(System::nanoTime, progress);
+    long deadline = System.nanoTime() + BOOT.toNanos();
+    while (true) {
+      Observation seen = RemoteCluster.observe(registry, name, true, ClusterClient.PATIENCE);
+      MachineRecord machine = seen.machine();
+      boolean replaces =
+          machine
+              .described()
+              .map(Description::blueprint)
+              .filter(it -> it.hasServices() && !wish.differences(it).isEmpty())
+              .isPresent();
+      if (!replaces
+          || wish.anew()
+          || machine.phase() != Phase.RUNNING
+          || seen.holder().isPresent()
+          || System.nanoTime() > deadline) {
+        return seen;
+      }
+      notes.onceItLasts("WAITING for %s: its live replica does not answer".formatted(name));
+      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
     }
   }
 
