@@ -12,6 +12,7 @@ import vmft.control.ReplicaReport;
 import vmft.fleet.Health;
 import vmft.fleet.Holder;
 import vmft.fleet.MachineRecord;
+import vmft.mail.ServicesReport;
 import vmft.picture.PictureData.Sample;
 import vmft.replica.ReplicaStatus;
 import vmft.up.Checkup;
@@ -169,6 +170,30 @@ public final class MachineHistory {
   /** Whether an operator has stopped the machine, so that it needs no alarm. */
   boolean isStopped() {
     return checkup != null && checkup.health().level() == Health.Level.STOPPED;
+  }
+
+  /** A line for each service that is down, or one if that is unknown. */
+  List<String> servicesDown() {
+    if (isStopped() || !answers() || last == null) {
+      return List.of();
+    }
+    ServicesReport report = last.first().services();
+    if (report == null) {
+      boolean hasServices =
+          checkup != null
+              && checkup
+                  .machine()
+                  .described()
+                  .filter(it -> it.blueprint().hasServices())
+                  .isPresent();
+      return hasServices ? List.of("its guest has not reported its services yet") : List.of();
+    }
+    return report.isStale()
+        ? report.lines()
+        : report.services().stream()
+            .filter(it -> it.hasProblem() || it.isPending())
+            .map(ServicesReport.Service::sentence)
+            .toList();
   }
 
   /** Whether a replica has answered lately. */

@@ -4,6 +4,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import vmft.json.Json;
 import vmft.picture.Picture;
 
@@ -54,12 +55,14 @@ public final class WatchPages {
   }
 
   /**
-   * Fails if a machine is not protected, or if that is unknown, so that any monitoring can use it.
+   * Fails if a machine is not protected or one of its services is down, or if that is unknown, so
+   * that any monitoring can use it.
    */
   private static Page health(List<MachineHistory> machines, Optional<Votes> votes) {
     boolean blind = votes.filter(it -> !it.answers()).isPresent();
+    boolean servicesRun = machines.stream().allMatch(it -> it.servicesDown().isEmpty());
     String text = blind && machines.isEmpty() ? Votes.UNKNOWN + "\n" : sentences(machines);
-    return Page.text(isWell(machines, votes) ? OK : "503 Service Unavailable", text);
+    return Page.text(isWell(machines, votes) && servicesRun ? OK : "503 Service Unavailable", text);
   }
 
   private static boolean isWell(List<MachineHistory> machines, Optional<Votes> votes) {
@@ -70,6 +73,12 @@ public final class WatchPages {
   private static String sentences(List<MachineHistory> machines) {
     return machines.isEmpty()
         ? "No machine is running.\n"
-        : machines.stream().map(it -> it.sentence() + "\n").collect(Collectors.joining());
+        : machines.stream()
+            .flatMap(
+                it ->
+                    Stream.concat(
+                        Stream.of(it.sentence()),
+                        it.servicesDown().stream().map(line -> "  " + line)))
+            .collect(Collectors.joining("\n", "", "\n"));
   }
 }

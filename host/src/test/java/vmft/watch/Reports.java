@@ -3,6 +3,7 @@ package vmft.watch;
 import java.util.Arrays;
 import vmft.control.MachineReport;
 import vmft.control.ReplicaReport;
+import vmft.mail.ServicesReport;
 import vmft.protocol.ReplicaState;
 import vmft.replica.ReplicaStatus;
 
@@ -11,6 +12,11 @@ final class Reports {
   private Reports() {}
 
   static ReplicaReport replica(String address, ReplicaState state, long term) {
+    return replica(address, state, term, null);
+  }
+
+  static ReplicaReport replica(
+      String address, ReplicaState state, long term, ServicesReport services) {
     boolean isProtected = state == ReplicaState.PRIMARY || state == ReplicaState.BACKUP;
     ReplicaStatus status =
         new ReplicaStatus(
@@ -29,7 +35,8 @@ final class Reports {
             null,
             ReplicaStatus.Tolerance.NONE);
     return new ReplicaReport(
-        null, 0, "kv-1", 1, address, null, null, false, 0, null, status, null, null, null, null);
+        null, 0, "kv-1", 1, address, null, null, false, 0, null, status, null, null, services,
+        null);
   }
 
   static MachineReport machine(ReplicaReport... replicas) {

@@ -16,7 +16,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import vmft.mail.ServicesReport;
 import vmft.protocol.ReplicaState;
 
 class WatchPagesTest {
@@ -36,6 +38,26 @@ class WatchPagesTest {
     assertThat(
             WatchPages.at("/health", List.of(machine), Optional.empty(), Optional.empty()).status())
         .startsWith("503 ");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "healthy,0,200,PROTECTED",
+    "completed,0,200,PROTECTED",
+    "starting,0,503,service db is starting",
+    "unhealthy,0,503,service db is UNHEALTHY",
+    "failed,0,503,service db has FAILED",
+    "healthy,60000,503,UNKNOWN"
+  })
+  void healthFailsWhileAServiceIsDown(String state, long ageMillis, String status, String text) {
+    ServicesReport services =
+        new ServicesReport(ageMillis, 0, 0, List.of(new ServicesReport.Service("db", state, "")));
+    machine.update(machine(replica("a:7200", ReplicaState.PRIMARY, 1, services)), 0);
+
+    assertThat(
+            WatchPages.at("/health", List.of(machine), Optional.empty(), Optional.empty()).status())
+        .startsWith(status);
+    assertThat(page("/health")).contains(text);
   }
 
   @Test
