@@ -2,6 +2,7 @@ package vmft.tls;
 
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
@@ -9,6 +10,7 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.UnknownHostException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
@@ -24,6 +26,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
 import javax.net.ssl.X509TrustManager;
 
 /**
@@ -38,6 +42,9 @@ public final class TlsSettings {
   static final String AUTHORITIES = "ca.pem";
   static final String CERTIFICATE = "cert.pem";
   static final String KEY = "key.pem";
+
+  /** The only version of TLS. */
+  public static final String PROTOCOL = "TLSv1.3";
 
   /** In the folder of a certificate. */
   public static final List<String> FILES = List.of(AUTHORITIES, CERTIFICATE, KEY);
@@ -296,6 +303,27 @@ public final class TlsSettings {
             connection, context.newHandler(connection.alloc(), to.getHostString(), to.getPort()));
   }
 
+  /**
+   * Begins TLS as the client of a connected, blocking socket. The first write makes the handshake.
+   *
+   * @param host that the server's certificate must name
+   * @param protocols that the client offers (ALPN)
+   */
+  public Socket encrypt(Socket connected, String host, String... protocols) throws IOException {
+    SSLSocket socket =
+        (SSLSocket)
+            ((JdkSslContext) clientContext())
+                .context()
+                .getSocketFactory()
+                .createSocket(connected, host, connected.getPort(), /* autoClose= */ true);
+    SSLParameters parameters = socket.getSSLParameters();
+    parameters.setProtocols(new String[] {PROTOCOL});
+    parameters.setEndpointIdentificationAlgorithm("HTTPS");
+    parameters.setApplicationProtocols(protocols);
+    socket.setSSLParameters(parameters);
+    return socket;
+  }
+
   /** Accepts clients with a certificate of a trusted authority. */
   public synchronized SslContext serverContext() {
     if (server == null) {
@@ -332,7 +360,7 @@ public final class TlsSettings {
       if (files.authorities() != null) {
         context.trustManager(anyPurpose ? new Observers(trust) : trust);
       }
-      return context.sslProvider(SslProvider.JDK).protocols("TLSv1.3").build();
+      return context.sslProvider(SslProvider.JDK).protocols(PROTOCOL).build();
     } catch (IOException | IllegalArgumentException e) {
       throw unusable(e);
     }

@@ -20,6 +20,7 @@ import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import vmft.core.Daemon;
@@ -34,7 +35,8 @@ public final class ArbiterServer implements AutoCloseable {
 
   private final Member member;
   private final StorageDirectory storage;
-  private final ArrivalLimit arrivals;
+  private final Requests requests;
+  private final SharedPort port;
   private final RaftServer server;
 
   /** Null in a fixed group. */
@@ -114,6 +116,7 @@ public final class ArbiterServer implements AutoCloseable {
       Consumer<ArbiterGroup> changes)
       throws StartException {
     Parameters parameters = RaftSettings.encryption(group, tls);
+    SslContext encryption = RaftSettings.encryptionOfFrames(group, tls);
     member =
         group
             .member(id)
@@ -124,15 +127,16 @@ public final class ArbiterServer implements AutoCloseable {
                             .formatted(id, group.names())));
     requireFreePort(member);
     storage = openStorage(directory, member, group);
-    arrivals = new ArrivalLimit();
+    requests = new Requests();
+    port = new SharedPort(encryption, requests);
     Rivals rivals = new Rivals(group, member, tls, storage);
     GrpcConfigKeys.Server.setServicesCustomizer(
         parameters,
         (builder, services) -> {
           // All hosts of a cluster have the keys of all machines and may add themselves.
           return group.cluster().isPresent()
-              ? arrivals.limit(builder)
-              : arrivals.limit(builder).intercept(new MembersOnly(group));
+              ? port.share(builder)
+              : port.share(builder).intercept(new MembersOnly(group));
         });
     try {
       storage.lastVote().restoreIn(storage.raft());
@@ -164,13 +168,15 @@ public final class ArbiterServer implements AutoCloseable {
       }
       server = start(builder);
     } catch (IOException | RuntimeException e) {
-      arrivals.close();
+      requests.close();
+      port.close();
       storage.close();
       requireWorkingDisk(directory);
       throw new StartException(
           "cannot load the terms in %s: %s; if its files are damaged and all other replicas are ready, rename it and start again"
               .formatted(directory, RaftSettings.describe(e)));
     }
+    requests.serve(server);
     repeat(new OpenConnections(server)::check);
     membership =
         group.cluster().isEmpty()
@@ -324,12 +330,13 @@ public final class ArbiterServer implements AutoCloseable {
   @Override
   public void close() {
     timer.shutdownNow();
+    requests.close();
     try {
       closeRatis();
     } catch (IOException e) {
       // Nothing is lost: a majority had every answered command on disk.
     } finally {
-      arrivals.close();
+      port.close();
       storage.close();
       stopped.complete(TermStateMachine.CLOSED);
     }

@@ -40,8 +40,8 @@ import vmft.tas.raft.ArbiterGroup.Member;
 import vmft.tls.TlsSettings;
 
 /**
- * Connections to the replicas of a group. Each method talks to one replica: clients send it
- * commands, and other replicas ask about its Raft group or change the members.
+ * Connections of Ratis to the replicas of a group. Each method talks to one replica: other replicas
+ * ask about its Raft group or change the members, and clients send commands to {@link OldServers}.
  */
 final class GroupClient implements AutoCloseable {
 

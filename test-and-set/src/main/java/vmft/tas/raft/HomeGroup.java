@@ -2,8 +2,7 @@ package vmft.tas.raft;
 
 import java.io.IOException;
 import java.util.Optional;
-import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.protocol.exceptions.RaftException;
+import java.util.UUID;
 import vmft.tas.raft.ArbiterGroup.Member;
 import vmft.tls.Hosts;
 import vmft.tls.TlsSettings;
@@ -20,7 +19,7 @@ final class HomeGroup {
   private final TlsSettings tls;
 
   /** Null until a leader has answered. */
-  private volatile RaftGroupId home;
+  private volatile UUID home;
 
   private volatile boolean keepsTerms = true;
   private volatile boolean termsAreVoid;
@@ -44,8 +43,8 @@ final class HomeGroup {
    *
    * @throws IOException if the client must not ask that group now
    */
-  void admit(RaftGroupId group, GroupClient client) throws IOException {
-    RaftGroupId former = home;
+  void admit(UUID group, Servers client) throws IOException {
+    UUID former = home;
     if (former == null || former.equals(group)) {
       return;
     }
@@ -56,18 +55,18 @@ final class HomeGroup {
     }
     Optional<Standing> own;
     try {
-      own = client.standing(self.get(), group, Optional.empty());
+      own = client.standing(self.get(), group);
     } catch (IOException e) {
-      throw new RaftException("it belongs to another arbiter than this host", e);
+      throw new Servers.Declined("it belongs to another arbiter than this host");
     }
-    if (own.filter(it -> it.setAside().contains(former.getUuid())).isPresent()) {
+    if (own.filter(it -> it.setAside().contains(former)).isPresent()) {
       synchronized (this) {
         termsAreVoid = keepsTerms;
       }
     }
   }
 
-  void onAnswer(RaftGroupId group) {
+  void onAnswer(UUID group) {
     home = group;
   }
 }

@@ -13,6 +13,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import javax.net.ssl.SSLException;
 import org.apache.ratis.client.RaftClientConfigKeys;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
@@ -23,10 +24,14 @@ import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.ClientAuth;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.OpenSsl;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContextBuilder;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
+import vmft.tls.TlsException;
 import vmft.tls.TlsSettings;
 
 /** Translates a {@link ArbiterGroup} for Ratis, and configures its servers and clients. */
@@ -149,11 +154,33 @@ final class RaftSettings {
               .setKeyManager(tls.keys())
               .setTrustManager(tls.trust())
               .setMutualTls(true)
-              // The BoringSSL of Ratis is fast in a cold JVM, but needs a folder to run from.
-              .setSslProvider(OpenSsl.isAvailable() ? SslProvider.OPENSSL : SslProvider.JDK)
+              .setSslProvider(provider())
               .build());
     }
     return parameters;
+  }
+
+  /** For the {@link Frame frames} of clients; null if the group uses no TLS. */
+  static SslContext encryptionOfFrames(ArbiterGroup group, TlsSettings tls) {
+    if (!group.isProtectedBy(tls)) {
+      return null;
+    }
+    try {
+      return SslContextBuilder.forServer(tls.keys())
+          .trustManager(tls.trust())
+          .clientAuth(ClientAuth.REQUIRE)
+          .protocols(TlsSettings.PROTOCOL)
+          .sslProvider(provider())
+          .build();
+    } catch (SSLException e) {
+      throw new TlsException(
+          "cannot use the certificates" + tls.inFolders() + ": " + describe(e), e);
+    }
+  }
+
+  /** The BoringSSL of Ratis is fast in a cold JVM, but needs a folder to run from. */
+  private static SslProvider provider() {
+    return OpenSsl.isAvailable() ? SslProvider.OPENSSL : SslProvider.JDK;
   }
 
   /**

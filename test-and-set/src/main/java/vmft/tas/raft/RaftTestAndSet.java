@@ -1,6 +1,7 @@
 package vmft.tas.raft;
 
 import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -9,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -20,9 +22,6 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
-import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.protocol.exceptions.RaftException;
-import org.apache.ratis.protocol.exceptions.StateMachineException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import vmft.core.Daemon;
@@ -32,6 +31,7 @@ import vmft.tas.TestAndSet;
 import vmft.tas.raft.ArbiterGroup.Member;
 import vmft.tas.raft.Command.MalformedCommandException;
 import vmft.tas.raft.Command.Reply;
+import vmft.tas.raft.Servers.Declined;
 import vmft.tls.TlsException;
 import vmft.tls.TlsSettings;
 
@@ -70,7 +70,7 @@ public final class RaftTestAndSet implements TestAndSet {
   private final AtomicLong refreshed = new AtomicLong(System.nanoTime());
 
   /** Connections to the present replicas. */
-  private volatile GroupClient replicas;
+  private volatile Servers replicas;
 
   /** The replica that has answered the last request, probably the leader; null if none has. */
   private volatile Member leader;
@@ -83,7 +83,7 @@ public final class RaftTestAndSet implements TestAndSet {
   public RaftTestAndSet(ArbiterGroup group, TlsSettings tls) {
     this.tls = tls;
     home = new HomeGroup(tls);
-    replicas = new GroupClient(group.resolve(tls), tls, REQUEST_TIMEOUT);
+    replicas = new Servers(group.resolve(tls), tls, REQUEST_TIMEOUT);
     threads =
         new ThreadPoolExecutor(
             0,
@@ -119,13 +119,13 @@ public final class RaftTestAndSet implements TestAndSet {
   }
 
   private void reconnect() {
-    GroupClient old = replicas;
+    Servers old = replicas;
     try {
       ArbiterGroup present = old.group().resolve(tls);
       if (!present.equals(old.group())) {
         // Pending requests still ask those that have left.
         threads.setMaximumPoolSize(Math.max(threads.getMaximumPoolSize(), poolSize(present)));
-        replicas = new GroupClient(present, tls, REQUEST_TIMEOUT);
+        replicas = new Servers(present, tls, REQUEST_TIMEOUT);
         old.close();
         if (threads.isShutdown()) {
           replicas.close();
@@ -261,12 +261,14 @@ public final class RaftTestAndSet implements TestAndSet {
   private boolean answers(Member member, long endNanos) {
     for (int failures = 0; failures < 2 && System.nanoTime() < endNanos; ) {
       try {
-        var unused = replicas.execute(member, replicas.raftGroupOf(member), probe.encodeRequest());
+        var unused =
+            replicas.execute(
+                member, replicas.raftGroupOf(member), List.of(), probe.encodeRequest());
         return true;
-      } catch (RaftException e) {
+      } catch (Declined e) {
         return true;
       } catch (IOException | RuntimeException e) {
-        failures += e instanceof IOException io && GroupClient.isTimeout(io) ? 0 : 1;
+        failures += e instanceof SocketTimeoutException ? 0 : 1;
       }
     }
     return false;
@@ -395,11 +397,11 @@ public final class RaftTestAndSet implements TestAndSet {
           Answer answer = ask(member);
           leader = member;
           reply.complete(Optional.of(answer));
-        } catch (RaftException e) {
-          failures.put(member.toString(), RaftSettings.describe(e));
+        } catch (Declined e) {
+          failures.put(member.toString(), String.valueOf(e.getMessage()));
           pause(expectsLeaderSoon() ? RETRY_MILLIS : SLOW_RETRY_MILLIS);
         } catch (IOException | RuntimeException e) {
-          failures.put(member.toString(), RaftSettings.describe(e));
+          failures.put(member.toString(), String.valueOf(e.getMessage()));
           pause(expectsLeaderSoon() ? RECONNECT_MILLIS : SLOW_RETRY_MILLIS);
         }
       }
@@ -410,26 +412,14 @@ public final class RaftTestAndSet implements TestAndSet {
     }
 
     private Answer ask(Member member) throws IOException {
-      RaftGroupId group = replicas.raftGroupOf(member);
+      UUID group = replicas.raftGroupOf(member);
       home.admit(group, replicas);
       if (claims && home.termsAreVoid()) {
         return new Answer(Reply.LOST, List.of());
       }
-      Answer answer = decode(execute(member, group));
+      Answer answer = decode(replicas.execute(member, group, conditions, command));
       home.onAnswer(group);
       return answer;
-    }
-
-    private ByteBuffer execute(Member member, RaftGroupId group) throws IOException {
-      if (!conditions.isEmpty()) {
-        try {
-          return replicas.execute(
-              member, group, new ConditionalClaim(conditions, command).encode());
-        } catch (StateMachineException e) {
-          LOG.info("{} cannot check conditions: {}", member, e.getMessage());
-        }
-      }
-      return replicas.execute(member, group, command);
     }
 
     /** Returns early when another replica answers. */
@@ -453,10 +443,10 @@ public final class RaftTestAndSet implements TestAndSet {
    */
   private record Answer(Reply reply, List<Winner> claims) {}
 
-  private static Answer decode(ByteBuffer content) throws RaftException {
+  private static Answer decode(ByteBuffer content) throws Declined {
     byte code = content.hasRemaining() ? content.get() : Reply.REFUSED.code;
     if (code == Reply.FULL.code) {
-      throw new RaftException(
+      throw new Declined(
           "it keeps the terms of %d machines, and no more; use new test-and-set replicas"
               .formatted(TermTable.MAX_MACHINES));
     }
@@ -469,6 +459,6 @@ public final class RaftTestAndSet implements TestAndSet {
     } catch (MalformedCommandException e) {
       // Reported below.
     }
-    throw new RaftException("the replica runs another version of vmft");
+    throw new Declined("the replica runs another version of vmft");
   }
 }

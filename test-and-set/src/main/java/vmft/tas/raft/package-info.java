@@ -3,7 +3,7 @@
  * implementation.
  *
  * <pre>
- * RaftTestAndSet ══ gRPC ══ ArbiterServer ── Raft log ── TermStateMachine ── TermTable
+ * RaftTestAndSet ═ frames ═ ArbiterServer ── Raft log ── TermStateMachine ── TermTable
  *    (client)                 (replica)     (majority)   (Ratis adapter)     (who won)
  * </pre>
  *

@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static vmft.testing.Fuzzing.accepts;
 import static vmft.testing.Fuzzing.check;
 
+import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -14,6 +16,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.thirdparty.io.netty.buffer.ByteBuf;
+import org.apache.ratis.thirdparty.io.netty.buffer.ByteBufUtil;
+import org.apache.ratis.thirdparty.io.netty.buffer.Unpooled;
+import org.apache.ratis.thirdparty.io.netty.channel.embedded.EmbeddedChannel;
 import org.junit.jupiter.api.Test;
 import vmft.core.Checksum;
 import vmft.core.Term;
@@ -25,7 +32,7 @@ import vmft.testing.Fuzzing;
 import vmft.testing.Seed;
 import vmft.testing.Steps;
 
-/** The arbiter's commands, answers and files. No term may have two winners. */
+/** The arbiter's frames, commands, answers and files. No term may have two winners. */
 final class ArbiterFuzzTest implements FuzzTarget {
   private final Path folder = Fuzzing.folder();
 
@@ -36,7 +43,12 @@ final class ArbiterFuzzTest implements FuzzTarget {
 
   @Override
   public List<String> aims() {
-    return List.of("vmft.tas.raft.Command", "vmft.tas.raft.TermTable", "vmft.tas.raft.TornEntry");
+    return List.of(
+        "vmft.tas.raft.Frame",
+        "vmft.tas.raft.ClientConnection",
+        "vmft.tas.raft.Command",
+        "vmft.tas.raft.TermTable",
+        "vmft.tas.raft.TornEntry");
   }
 
   @Override
@@ -56,8 +68,13 @@ final class ArbiterFuzzTest implements FuzzTarget {
     table.claim(new Term("m", 1), "a");
     byte[] answer = table.answer(read);
     byte[] entry = withChecksum(new byte[] {3, 1, 2, 3, 0, 0, 0, 0});
+    byte[] frame = new Frame(1, Frame.Kind.COMMAND, new UUID(1, 2), read.encodeRequest()).encode();
+    byte[] stream =
+        ByteBuffer.allocate(4 + 2 * frame.length).putInt(Frame.HELLO).put(frame).put(frame).array();
     return List.of(
         claims.build(),
+        new Seed().pick(6).bytes(stream).number(9).build(),
+        new Seed().pick(7).bytes(frame).build(),
         new Seed()
             .pick(5)
             .bytes(
@@ -85,7 +102,7 @@ final class ArbiterFuzzTest implements FuzzTarget {
     TermTable table = new TermTable(() -> 0);
     Map<Term, String> winners = new HashMap<>();
     while (steps.next()) {
-      switch (steps.pick(6)) {
+      switch (steps.pick(8)) {
         case 0 -> request(table, winners, steps.bytes());
         case 1 -> {
           TermTable loaded = TermTable.decode(ByteBuffer.wrap(table.encode()));
@@ -109,9 +126,32 @@ final class ArbiterFuzzTest implements FuzzTarget {
               MalformedCommandException.class,
               () -> Standing.decodeQuestion(ByteBuffer.wrap(bytes)));
         }
+        case 6 -> serve(steps.bytes(), steps.upTo(4096));
+        case 7 ->
+            accepts(
+                IOException.class,
+                () -> Frame.read(new DataInputStream(new ByteArrayInputStream(steps.bytes()))));
         default -> cutTornEntry(steps.bytes(), steps.upTo(4096));
       }
     }
+  }
+
+  /** A server that echoes each frame must return a beginning of the stream, however that is cut. */
+  private static void serve(byte[] stream, int cut) {
+    EmbeddedChannel server =
+        new EmbeddedChannel(new ClientConnection(CompletableFuture::completedStage, () -> {}));
+    int first = Math.min(cut, stream.length);
+    server.writeInbound(
+        Unpooled.copiedBuffer(stream, 0, first),
+        Unpooled.copiedBuffer(stream, first, stream.length - first));
+    ByteBuf echo = Unpooled.buffer();
+    for (ByteBuf part = server.readOutbound(); part != null; part = server.readOutbound()) {
+      echo.writeBytes(part);
+    }
+    check(
+        Arrays.equals(ByteBufUtil.getBytes(echo), Arrays.copyOf(stream, echo.readableBytes())),
+        "frames change on their way");
+    server.finishAndReleaseAll();
   }
 
   private static void request(TermTable table, Map<Term, String> winners, byte[] request)

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import org.apache.ratis.client.RaftClient;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.protocol.RaftPeerId;
@@ -91,6 +92,7 @@ final class EncryptedGroupTest {
       assertThatThrownBy(() -> removeGroup(tls)).isInstanceOf(IOException.class);
     }
     assertThat(claim(replicaHost, "backup", LONG)).isEqualTo(Verdict.WON);
+    assertThat(claim(replicaHost, "other", LONG)).as("on new connections").isEqualTo(Verdict.LOST);
     assertThatThrownBy(() -> removeGroup(replicaHost)).isInstanceOf(IOException.class);
     assertThat(removeGroup(own)).as("the request itself is valid").isTrue();
   }
@@ -121,6 +123,7 @@ final class EncryptedGroupTest {
         ArbiterServer.join(cluster, renewing, "a", data, Duration.ZERO, it -> {}, it -> {})) {
       assertThat(alone.awaitReady(LONG)).isTrue();
       assertThat(ask(cluster, own)).isEmpty();
+      assertThatThrownBy(() -> askAsClient(cluster, own)).isInstanceOf(IOException.class);
       for (String file : TlsSettings.FILES) {
         Files.copy(
             own.folder().orElseThrow().resolve(file),
@@ -129,6 +132,24 @@ final class EncryptedGroupTest {
       }
       assertThat(ask(cluster, own)).isPresent();
       assertThat(ask(cluster, renewing)).isPresent();
+      assertThat(askAsClient(cluster, renewing)).isEqualTo(askAsClient(cluster, own));
+    }
+  }
+
+  @Test
+  void clientRefusesAServerWhoseCertificateNamesAnotherHost() throws Exception {
+    Host host = new Host("a", "127.0.0.2:" + FreePorts.next());
+    ArbiterGroup cluster = ArbiterGroup.of(Hosts.create("a", List.of(host)));
+    Path data = folder.resolve("misnamed");
+    try (ArbiterServer alone =
+        ArbiterServer.join(cluster, replicaHost, "a", data, Duration.ZERO, it -> {}, it -> {})) {
+      assertThatThrownBy(() -> askAsClient(cluster, own)).hasMessageContaining("127.0.0.2");
+    }
+  }
+
+  private static UUID askAsClient(ArbiterGroup cluster, TlsSettings tls) throws IOException {
+    try (Servers servers = new Servers(cluster, tls, LONG)) {
+      return servers.raftGroupOf(cluster.members().get(0));
     }
   }
 

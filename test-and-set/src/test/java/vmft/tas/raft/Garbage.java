@@ -23,6 +23,7 @@ final class Garbage {
             "GET / HTTP/1.1\r\n\r\n".getBytes(US_ASCII),
             http2WithNoise,
             tlsHello,
+            "VFA1noise noise".getBytes(US_ASCII),
             new byte[0])) {
       send(member, garbage);
     }

@@ -1,0 +1,95 @@
+package vmft.tas.raft;
+
+import java.io.IOException;
+import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.exceptions.RaftException;
+import org.apache.ratis.protocol.exceptions.StateMachineException;
+import org.apache.ratis.util.function.CheckedSupplier;
+import org.slf4j.LoggerFactory;
+import vmft.tas.Condition;
+import vmft.tas.raft.ArbiterGroup.Member;
+import vmft.tls.TlsSettings;
+
+/**
+ * Asks servers of 8ae2b1e2 and earlier through the client of Ratis, during an upgrade. See {@link
+ * Servers} for the methods. Their signatures name nothing of Ratis, so that callers do not load it.
+ */
+final class OldServers implements AutoCloseable {
+  private final ArbiterGroup group;
+  private final TlsSettings tls;
+  private final Duration timeout;
+
+  /** Null before the first request. Opening it takes seconds, so no lock of a caller is held. */
+  private GroupClient client;
+
+  private boolean closed;
+
+  OldServers(ArbiterGroup group, TlsSettings tls, Duration timeout) {
+    this.group = group;
+    this.tls = tls;
+    this.timeout = timeout;
+  }
+
+  UUID raftGroupOf(Member server) throws IOException {
+    return translate(() -> client().raftGroupOf(server).getUuid());
+  }
+
+  /** A leader that cannot check conditions gets the plain claim. */
+  ByteBuffer execute(Member server, UUID raftGroup, List<Condition> conditions, byte[] request)
+      throws IOException {
+    RaftGroupId id = RaftGroupId.valueOf(raftGroup);
+    return translate(
+        () -> {
+          if (!conditions.isEmpty()) {
+            try {
+              return client()
+                  .execute(server, id, new ConditionalClaim(conditions, request).encode());
+            } catch (StateMachineException e) {
+              LoggerFactory.getLogger(OldServers.class)
+                  .info("{} cannot check conditions: {}", server, e.getMessage());
+            }
+          }
+          return client().execute(server, id, request);
+        });
+  }
+
+  Optional<Standing> standing(Member server, UUID raftGroup) throws IOException {
+    return translate(
+        () -> client().standing(server, RaftGroupId.valueOf(raftGroup), Optional.empty()));
+  }
+
+  private static <T> T translate(CheckedSupplier<T, IOException> call) throws IOException {
+    try {
+      return call.get();
+    } catch (RaftException e) {
+      throw new Servers.Declined(RaftSettings.describe(e));
+    } catch (IOException e) {
+      String why = RaftSettings.describe(e);
+      throw GroupClient.isTimeout(e) ? new SocketTimeoutException(why) : new IOException(why, e);
+    }
+  }
+
+  private synchronized GroupClient client() throws IOException {
+    if (closed) {
+      throw new IOException("the client is closed");
+    }
+    if (client == null) {
+      client = new GroupClient(group, tls, timeout);
+    }
+    return client;
+  }
+
+  @Override
+  public synchronized void close() {
+    closed = true;
+    if (client != null) {
+      client.close();
+    }
+  }
+}

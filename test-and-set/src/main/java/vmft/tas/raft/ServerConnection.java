@@ -1,0 +1,174 @@
+package vmft.tas.raft;
+
+import java.io.BufferedInputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.InetSocketAddress;
+import java.net.ProtocolException;
+import java.net.Proxy;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import vmft.core.Daemon;
+import vmft.tas.raft.ArbiterGroup.Member;
+import vmft.tls.TlsSettings;
+
+/**
+ * One connection to one server, which carries {@link Frame frames}. A thread of its own connects,
+ * and then receives the answers. A broken or silent connection ends for good. Thread-safe.
+ */
+final class ServerConnection implements AutoCloseable {
+  /** The fourth byte from a server of HTTP/2. */
+  private static final int HTTP2_SETTINGS = 4;
+
+  private final long createdAt = System.nanoTime();
+  private final Socket socket = new Socket(Proxy.NO_PROXY);
+  private final Duration timeout;
+  private final Connection patience;
+  private final AtomicInteger ids = new AtomicInteger();
+  private final Map<Integer, CompletableFuture<Frame>> pending = new ConcurrentHashMap<>();
+
+  /** Null until the server has greeted. */
+  private volatile OutputStream out;
+
+  /** Null while the connection lasts. */
+  private volatile IOException end;
+
+  /** The requests that wait for the greeting, by their ids. Also the lock for writing. */
+  private final Map<Integer, byte[]> unsent = new ConcurrentHashMap<>();
+
+  /** The server speaks only gRPC, as those of 8ae2b1e2 and earlier do. */
+  static final class OldRelease extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    OldRelease() {
+      super("it runs an earlier release");
+    }
+  }
+
+  /**
+   * @param timeout of each request
+   */
+  ServerConnection(Member server, boolean encrypted, TlsSettings tls, Duration timeout) {
+    this.timeout = timeout;
+    this.patience = new Connection(timeout);
+    Daemon.start("test-and-set-" + server.id(), () -> receive(server, encrypted, tls));
+  }
+
+  private void receive(Member server, boolean encrypted, TlsSettings tls) {
+    try {
+      socket.setTcpNoDelay(true);
+      socket.connect(new InetSocketAddress(server.host(), server.port()));
+      // A server of gRPC would end the handshake without "h2", and so hide what it is.
+      Socket stream = encrypted ? tls.encrypt(socket, server.host(), Frame.PROTOCOL, "h2") : socket;
+      stream.getOutputStream().write(ByteBuffer.allocate(4).putInt(Frame.HELLO).array());
+      DataInputStream in = new DataInputStream(new BufferedInputStream(stream.getInputStream()));
+      requireHello(in.readInt());
+      patience.onAnswer();
+      synchronized (unsent) {
+        out = stream.getOutputStream();
+      }
+      unsent.forEach(this::write);
+      while (true) {
+        Frame answer = Frame.read(in);
+        patience.onAnswer();
+        CompletableFuture<Frame> request = pending.get(answer.id());
+        if (request != null) {
+          request.complete(answer);
+        }
+      }
+    } catch (IOException e) {
+      end(e);
+    } catch (RuntimeException e) {
+      end(new IOException(e.getMessage(), e));
+    }
+  }
+
+  private static void requireHello(int found) throws IOException {
+    if (found >>> 16 == 0 && (found & 0xff) == HTTP2_SETTINGS) {
+      throw new OldRelease();
+    }
+    if (found != Frame.HELLO) {
+      throw new ProtocolException(
+          "expected the greeting of an arbiter, found %08x".formatted(found));
+    }
+  }
+
+  /**
+   * Sends a request. It blocks only while the server reads nothing, until the connection ends.
+   *
+   * @return fails with a {@link TimeoutException}, or with the reason why the connection has ended
+   */
+  CompletableFuture<Frame> send(byte kind, UUID group, byte[] body) {
+    int id = ids.incrementAndGet();
+    long began = System.nanoTime();
+    CompletableFuture<Frame> answer = new CompletableFuture<>();
+    pending.put(id, answer);
+    var unused =
+        answer
+            .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
+            .whenComplete(
+                (frame, failure) -> {
+                  pending.remove(id);
+                  unsent.remove(id);
+                  if (failure instanceof TimeoutException
+                      && patience.onTimeout(began, System.nanoTime())) {
+                    end(new IOException("it does not answer"));
+                  }
+                });
+    if (end == null) {
+      write(id, new Frame(id, kind, group, body).encode());
+    } else {
+      answer.completeExceptionally(end);
+    }
+    return answer;
+  }
+
+  private void write(int id, byte[] request) {
+    try {
+      synchronized (unsent) {
+        if (out == null) {
+          unsent.put(id, request);
+        } else {
+          out.write(request);
+        }
+      }
+    } catch (IOException e) {
+      end(e);
+    }
+  }
+
+  boolean isOpen() {
+    return out != null && end == null;
+  }
+
+  /** Whether it has ended, and was opened at least this long ago. */
+  boolean hasEnded(Duration age) {
+    return end != null && System.nanoTime() - createdAt >= age.toNanos();
+  }
+
+  private void end(IOException cause) {
+    synchronized (this) {
+      end = end == null ? cause : end;
+    }
+    try {
+      socket.close(); // never blocks, unlike the socket of TLS
+    } catch (IOException e) {
+      // It is closed anyway.
+    }
+    pending.values().forEach(request -> request.completeExceptionally(end));
+  }
+
+  @Override
+  public void close() {
+    end(new IOException("the client is closed"));
+  }
+}
