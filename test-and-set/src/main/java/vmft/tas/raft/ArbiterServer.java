@@ -127,7 +127,7 @@ public final class ArbiterServer implements AutoCloseable {
                             .formatted(id, group.names())));
     requireFreePort(member);
     storage = openStorage(directory, member, group);
-    requests = new Requests();
+    requests = new Requests(group, tls);
     port = new SharedPort(encryption, requests);
     Rivals rivals = new Rivals(group, member, tls, storage);
     GrpcConfigKeys.Server.setServicesCustomizer(

@@ -45,8 +45,8 @@ sealed interface Command {
   }
 
   /**
-   * Changes nothing, but otherwise it is treated like this claim. An answer proves that a majority
-   * can write, and a read would not. It also prepares both ends for the real claim, whose code
+   * Changes nothing, but otherwise it is treated like this claim. An answer shows that a majority
+   * can write; see {@link Requests}. It also prepares both ends for the real claim, whose code
    * would otherwise run for the first time while clients wait.
    */
   record Probe(Claim claim) implements Command {
@@ -60,7 +60,7 @@ sealed interface Command {
 
   /**
    * Reads won claims, sorted by the names of their machines. Like a probe it is a log entry, so the
-   * answer is never out of date. Replicas of older releases refuse it and change nothing.
+   * answer is never out of date. Only for old servers and old clients; see {@link Mirror}.
    *
    * @param from the first name; may be empty, and the machine need not exist
    * @param most 1 to {@link #MAX}

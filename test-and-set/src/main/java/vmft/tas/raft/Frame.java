@@ -32,7 +32,7 @@ record Frame(int id, byte code, UUID group, byte[] body) {
   /** A claim with all its conditions has less than 3 KiB. */
   static final int MAX_REQUEST_BYTES = 64 << 10;
 
-  /** {@link Command.Read#MAX} claims have about half of it. */
+  /** {@link Command.Read#MAX} claims and the times of a full table have about half of it. */
   static final int MAX_ANSWER_BYTES = 2 << 20;
 
   private static final int HEADER_BYTES = Integer.BYTES + 1 + 2 * Long.BYTES;
@@ -47,6 +47,12 @@ record Frame(int id, byte code, UUID group, byte[] body) {
 
     /** The question for a {@link Standing}. */
     static final byte STANDING = 3;
+
+    /** The question of a {@link Mirror}, for the leader. */
+    static final byte CHANGES = 4;
+
+    /** A {@link RollCall.Call}, from the leader. */
+    static final byte ROLL_CALL = 5;
 
     private Kind() {}
   }

@@ -61,7 +61,7 @@ final class RaftSettings {
    * @param textGrace see {@link TermTable#unusedTexts}
    */
   record LogLimits(int snapshotEveryEntries, int segmentBytes, Duration textGrace) {
-    /** Some minutes of reads and probes between snapshots, so that a restart has little to read. */
+    /** Few entries between snapshots, so that a restart has little to read. */
     static final LogLimits DEFAULT = new LogLimits(1024, 1 << 20, Duration.ofMinutes(10));
   }
 

@@ -48,7 +48,10 @@ public final class RaftTestAndSet implements TestAndSet {
    */
   static final int MAX_REQUESTS = 16;
 
-  /** After these probes a claim takes a fraction of the time, because both ends are compiled. */
+  /**
+   * After these probes a claim takes a fraction of the time, because the code of its way is
+   * compiled.
+   */
   private static final int WARM_UP_PROBES = 60;
 
   /** Until then a machine starts or gets a new backup, and needs the processors itself. */
@@ -60,12 +63,18 @@ public final class RaftTestAndSet implements TestAndSet {
   /** How often a client reads the list of hosts of its cluster again, while it is in use. */
   private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  /** A process reads a few ranges again and again, and the parts of each blueprint once. */
+  private static final int MAX_MIRRORS = 64;
+
   private final TlsSettings tls;
   private final HomeGroup home;
   private final ThreadPoolExecutor threads;
-  private final Set<Request> pending = ConcurrentHashMap.newKeySet();
+  private final Set<Request<?>> pending = ConcurrentHashMap.newKeySet();
   private final AtomicLong probesAnswered = new AtomicLong();
-  private final Command probe = Command.Probe.create();
+  private final byte[] probe = Command.Probe.create().encodeRequest();
+
+  /** By their first question. */
+  private final Map<Mirror.Question, Mirror> mirrors = new ConcurrentHashMap<>();
 
   private final AtomicLong refreshed = new AtomicLong(System.nanoTime());
 
@@ -152,12 +161,14 @@ public final class RaftTestAndSet implements TestAndSet {
    */
   public CompletionStage<Verdict> testAndSet(
       Term term, String claimant, List<Condition> conditions, Duration timeout) {
-    return send(new Command.Set(term, claimant), conditions, false, timeout)
-        .thenApply(
-            answer ->
-                answer
-                    .map(it -> it.reply() == Reply.WON ? Verdict.WON : Verdict.LOST)
-                    .orElse(Verdict.UNKNOWN))
+    byte[] claim = new Command.Set(term, claimant).encodeRequest();
+    Question<Verdict> question =
+        (member, group) ->
+            home.termsAreVoid() || execute(member, group, conditions, claim).reply() != Reply.WON
+                ? Verdict.LOST
+                : Verdict.WON;
+    return send(term, question, Pace.URGENT, timeout)
+        .thenApply(verdict -> verdict.orElse(Verdict.UNKNOWN))
         .minimalCompletionStage();
   }
 
@@ -172,31 +183,58 @@ public final class RaftTestAndSet implements TestAndSet {
    */
   public CompletionStage<Optional<List<Winner>>> winners(
       String from, String end, int expected, Duration timeout) {
-    int atOnce = Math.min(expected + 2, Command.Read.MAX);
-    return addWinners(new ArrayList<>(), from, end, atOnce, System.nanoTime() + timeout.toNanos())
-        .minimalCompletionStage();
+    Mirror empty = Mirror.empty(from, end);
+    var unused = empty.next().encode(); // checks the names
+    Question<List<Winner>> question = (member, group) -> read(member, group, empty, expected);
+    return send(empty.next(), question, Pace.PATIENT, timeout).minimalCompletionStage();
   }
 
-  private CompletableFuture<Optional<List<Winner>>> addWinners(
-      List<Winner> claims, String from, String end, int atOnce, long endNanos) {
-    Duration left = Duration.ofNanos(Math.max(endNanos - System.nanoTime(), 1_000_000));
-    return send(new Command.Read(from, atOnce), false, left)
-        .thenCompose(
-            answer -> {
-              if (answer.isEmpty()) {
-                return CompletableFuture.completedFuture(Optional.empty());
-              }
-              List<Winner> next =
-                  answer.get().claims().stream()
-                      .filter(it -> nameOf(it).compareTo(end) < 0)
-                      .toList();
-              claims.addAll(next);
-              if (next.size() < atOnce) {
-                return CompletableFuture.completedFuture(Optional.of(claims));
-              }
-              Winner last = claims.remove(claims.size() - 1); // the next read starts with it
-              return addWinners(claims, nameOf(last), end, atOnce, endNanos);
-            });
+  private List<Winner> read(Member member, UUID group, Mirror empty, int expected)
+      throws IOException {
+    Mirror.Question range = empty.next();
+    Mirror mirror = mirrors.getOrDefault(range, empty);
+    do {
+      Optional<Mirror> newer = replicas.update(member, group, mirror);
+      if (newer.isEmpty()) {
+        return readFromOldServer(member, group, range.from(), range.end(), expected);
+      }
+      mirror = newer.get();
+      if (mirrors.size() >= MAX_MIRRORS) {
+        mirrors.clear();
+      }
+      mirrors.put(range, mirror);
+    } while (!mirror.complete());
+    home.onAnswer(group);
+    return mirror.winners();
+  }
+
+  private List<Winner> readFromOldServer(
+      Member member, UUID group, String from, String end, int expected) throws IOException {
+    int atOnce = Math.min(expected + 2, Command.Read.MAX);
+    List<Winner> claims = new ArrayList<>();
+    for (String first = from; ; first = nameOf(claims.remove(claims.size() - 1))) {
+      byte[] read = new Command.Read(first, atOnce).encodeRequest();
+      List<Winner> next =
+          execute(member, group, List.of(), read).claims().stream()
+              .filter(it -> nameOf(it).compareTo(end) < 0)
+              .toList();
+      claims.addAll(next);
+      if (next.size() < atOnce) {
+        return claims;
+      }
+    }
+  }
+
+  private Answer execute(Member member, UUID group, List<Condition> conditions, byte[] request)
+      throws IOException {
+    Answer answer = decode(replicas.execute(member, group, conditions, request));
+    home.onAnswer(group);
+    return answer;
+  }
+
+  private CompletableFuture<Boolean> probe(Pace pace, Duration timeout) {
+    return send("probe", (member, group) -> execute(member, group, List.of(), probe), pace, timeout)
+        .thenApply(Optional::isPresent);
   }
 
   private static String nameOf(Winner winner) {
@@ -211,7 +249,7 @@ public final class RaftTestAndSet implements TestAndSet {
    */
   @Override
   public CompletionStage<Boolean> reachable(Duration timeout) {
-    CompletableFuture<Boolean> reached = send(probe, true, timeout).thenApply(Optional::isPresent);
+    CompletableFuture<Boolean> reached = probe(Pace.TO_ALL, timeout);
     var unused =
         reached.thenAccept(
             yes -> {
@@ -226,10 +264,10 @@ public final class RaftTestAndSet implements TestAndSet {
   private void warmUp(int probes) {
     if (probes > 0) {
       var unused =
-          send(probe, false, Duration.ofSeconds(1))
+          probe(Pace.URGENT, Duration.ofSeconds(1))
               .thenAccept(
-                  answer -> {
-                    if (answer.isPresent()) {
+                  answered -> {
+                    if (answered) {
                       warmUp(probes - 1);
                     }
                   });
@@ -261,9 +299,7 @@ public final class RaftTestAndSet implements TestAndSet {
   private boolean answers(Member member, long endNanos) {
     for (int failures = 0; failures < 2 && System.nanoTime() < endNanos; ) {
       try {
-        var unused =
-            replicas.execute(
-                member, replicas.raftGroupOf(member), List.of(), probe.encodeRequest());
+        replicas.ping(member);
         return true;
       } catch (Declined e) {
         return true;
@@ -282,22 +318,34 @@ public final class RaftTestAndSet implements TestAndSet {
     replicas.close();
   }
 
-  /**
-   * Completes with the reply, or empty after the timeout.
-   *
-   * @param toAll asks each replica at least once, also when another one has answered
-   */
-  private CompletableFuture<Optional<Answer>> send(
-      Command command, boolean toAll, Duration timeout) {
-    return send(command, List.of(), toAll, timeout);
+  /** Asks one replica, and blocks. Only the leader answers. */
+  private interface Question<T> {
+    T ask(Member member, UUID group) throws IOException;
   }
 
-  private CompletableFuture<Optional<Answer>> send(
-      Command command, List<Condition> conditions, boolean toAll, Duration timeout) {
+  private enum Pace {
+    /**
+     * A read waits for a slow leader: on busy hosts, questions to the followers would only take the
+     * processors from it.
+     */
+    PATIENT,
+    /** Clients may wait for a claim or a probe. */
+    URGENT,
+    /** Also asks each replica at least once, even when another one has answered. */
+    TO_ALL
+  }
+
+  /**
+   * Completes with the answer, or empty after the timeout.
+   *
+   * @param subject for the log
+   */
+  private <T> CompletableFuture<Optional<T>> send(
+      Object subject, Question<T> question, Pace pace, Duration timeout) {
     if (timeout.toMillis() < 1) {
       throw new IllegalArgumentException("expected a timeout of at least 1 ms, found " + timeout);
     }
-    Request request = new Request(command, conditions, toAll);
+    Request<T> request = new Request<>(question, pace);
     pending.add(request);
     var unused =
         request.reply.whenComplete(
@@ -307,7 +355,7 @@ public final class RaftTestAndSet implements TestAndSet {
                 leader = null;
                 LOG.info(
                     "{}: no majority answered within {} ms: {}",
-                    command,
+                    subject,
                     timeout.toMillis(),
                     request.failures);
               }
@@ -318,10 +366,10 @@ public final class RaftTestAndSet implements TestAndSet {
   }
 
   /**
-   * One command on its way to all replicas. It may reach the log more than once; that is harmless,
+   * One question on its way to all replicas. It may reach the log more than once; that is harmless,
    * since every command can be repeated.
    */
-  private final class Request {
+  private final class Request<T> {
     /**
      * Pause before asking a replica that is up but not the leader; it may be elected any moment.
      */
@@ -342,30 +390,20 @@ public final class RaftTestAndSet implements TestAndSet {
     private static final long HEAD_START_MILLIS = 25;
 
     private final long began = System.nanoTime();
-    private final byte[] command;
-    private final List<Condition> conditions;
+    private final Question<T> question;
     private final boolean toAll;
-    private final boolean claims;
-
-    /**
-     * Clients may wait for a claim or a probe. A read waits for a slow leader instead: on busy
-     * hosts, questions to the followers would only take the processors from it.
-     */
     private final boolean urgent;
-
-    private final CompletableFuture<Optional<Answer>> reply = new CompletableFuture<>();
+    private final CompletableFuture<Optional<T>> reply = new CompletableFuture<>();
 
     private final Set<Member> asked = ConcurrentHashMap.newKeySet();
 
     /** Why each replica did not answer, for the log. */
     private final Map<String, String> failures = new ConcurrentSkipListMap<>();
 
-    Request(Command command, List<Condition> conditions, boolean toAll) {
-      this.conditions = conditions;
-      this.command = command.encodeRequest();
-      this.urgent = !(command instanceof Command.Read);
-      this.toAll = toAll;
-      this.claims = command instanceof Command.Set;
+    Request(Question<T> question, Pace pace) {
+      this.question = question;
+      this.urgent = pace != Pace.PATIENT;
+      this.toAll = pace == Pace.TO_ALL;
     }
 
     void giveUp() {
@@ -394,7 +432,9 @@ public final class RaftTestAndSet implements TestAndSet {
       for (boolean first = true; !reply.isDone() || (first && toAll); first = false) {
         refresh();
         try {
-          Answer answer = ask(member);
+          UUID group = replicas.raftGroupOf(member);
+          home.admit(group, replicas);
+          T answer = question.ask(member, group);
           leader = member;
           reply.complete(Optional.of(answer));
         } catch (Declined e) {
@@ -409,17 +449,6 @@ public final class RaftTestAndSet implements TestAndSet {
 
     private boolean expectsLeaderSoon() {
       return urgent && leader != null && System.nanoTime() - began < ELECTION_NANOS;
-    }
-
-    private Answer ask(Member member) throws IOException {
-      UUID group = replicas.raftGroupOf(member);
-      home.admit(group, replicas);
-      if (claims && home.termsAreVoid()) {
-        return new Answer(Reply.LOST, List.of());
-      }
-      Answer answer = decode(replicas.execute(member, group, conditions, command));
-      home.onAnswer(group);
-      return answer;
     }
 
     /** Returns early when another replica answers. */

@@ -1,12 +1,15 @@
 package vmft.tas.raft;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
@@ -18,18 +21,40 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServer.Division;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import vmft.core.Daemon;
+import vmft.tas.raft.Command.MalformedCommandException;
+import vmft.tas.raft.Command.Reply;
 import vmft.tas.raft.Frame.Kind;
+import vmft.tls.TlsSettings;
 
-/** Answers the {@link Frame frames} that reach one server. Thread-safe. */
+/**
+ * Answers the {@link Frame frames} that reach one server. In a cluster, a {@link RollCall} replaces
+ * the log entry of a request that changes no claim. A fixed group logs everything, because no
+ * {@link HostArbiter} watches its disks. Thread-safe.
+ */
 final class Requests implements Function<Frame, CompletionStage<Frame>>, AutoCloseable {
+  private static final byte[] NOTHING = {};
+
+  /** The first probes use the log, so that its code is compiled when a takeover needs it. */
+  private static final int LOGGED_PROBES = 60;
+
   /** Ratis blocks while it holds its lock, so the threads of the connections must not call it. */
   private final ExecutorService threads =
       Executors.newFixedThreadPool(2, Daemon.threads("test-and-set-request"));
 
   private final ClientId clientId = ClientId.randomId();
+  private final byte[] probe = Command.Probe.create().encodeRequest();
+
+  private final AtomicLong probes = new AtomicLong();
+
+  /** Null in a fixed group. */
+  private final RollCall rollCall;
 
   /** Null until it has started. */
   private volatile RaftServer server;
+
+  Requests(ArbiterGroup group, TlsSettings tls) {
+    rollCall = group.cluster().isPresent() ? new RollCall(group, tls) : null;
+  }
 
   void serve(RaftServer started) {
     server = started;
@@ -53,7 +78,7 @@ final class Requests implements Function<Frame, CompletionStage<Frame>>, AutoClo
         throw new IOException("it belongs to another group");
       }
       answer = answer(server.getDivision(group), request.code(), request.body());
-    } catch (IOException e) {
+    } catch (IOException | MalformedCommandException | SecurityException e) {
       answer = CompletableFuture.failedStage(e);
     }
     return answer.handle(
@@ -73,35 +98,99 @@ final class Requests implements Function<Frame, CompletionStage<Frame>>, AutoClo
     return null;
   }
 
-  private CompletionStage<byte[]> answer(Division own, byte kind, byte[] body) throws IOException {
+  private CompletionStage<byte[]> answer(Division own, byte kind, byte[] body)
+      throws IOException, MalformedCommandException {
     return switch (kind) {
-      case Kind.GROUP -> CompletableFuture.completedStage(new byte[0]);
+      case Kind.GROUP -> done(NOTHING);
       case Kind.COMMAND -> execute(own, body);
       case Kind.STANDING -> submit(own, body, RaftClientRequest.staleReadRequestType(-1));
+      case Kind.CHANGES -> changes(own, Mirror.Question.decode(ByteBuffer.wrap(body)));
+      case Kind.ROLL_CALL -> follow(own, RollCall.Call.decode(ByteBuffer.wrap(body)));
       default -> throw new IOException("it does not know requests of kind " + kind);
     };
   }
 
-  private CompletionStage<byte[]> execute(Division own, byte[] request) throws IOException {
-    if (!own.getInfo().isLeader()) {
-      throw new IOException("it does not lead");
+  private CompletionStage<byte[]> execute(Division own, byte[] request)
+      throws IOException, MalformedCommandException {
+    requireLead(own);
+    Command command = Command.decodeRequest(ConditionalClaim.decode(request).request());
+    if (command instanceof Command.Probe && probes.incrementAndGet() > LOGGED_PROBES) {
+      return confirm(own, Optional.empty())
+          .thenCompose(leads -> leads ? done(Reply.ALIVE.bytes()) : log(own, request));
+    }
+    if (command instanceof Command.Set set && table(own).hasWon(set.claim())) {
+      String machine = set.claim().term().machine().name();
+      table(own).touch(machine);
+      // A claim that has won before the roll call, and still has after it, has won all along.
+      return confirm(own, Optional.of(machine))
+          .thenCompose(
+              leads ->
+                  leads && table(own).hasWon(set.claim())
+                      ? done(Reply.WON.bytes())
+                      : log(own, request));
     }
     return submit(own, request, RaftClientRequest.writeRequestType());
   }
 
-  private CompletionStage<byte[]> submit(Division own, byte[] content, RaftClientRequest.Type type)
+  private CompletionStage<byte[]> changes(Division own, Mirror.Question question)
       throws IOException {
-    return server
-        .submitClientRequestAsync(
-            RaftClientRequest.newBuilder()
-                .setClientId(clientId)
-                .setGroupId(own.getMemberId().getGroupId())
-                .setServerId(server.getId())
-                .setCallId(CallId.getAndIncrement())
-                .setMessage(Message.valueOf(ByteString.copyFrom(content)))
-                .setType(type)
-                .build())
-        .thenApply(Requests::content);
+    requireLead(own);
+    return confirm(own, Optional.empty())
+        .thenCompose(leads -> leads ? done(NOTHING) : log(own, probe))
+        .thenApply(current -> table(own).changes(question));
+  }
+
+  private CompletionStage<byte[]> follow(Division own, RollCall.Call call) throws IOException {
+    if (rollCall == null || !call.isConfirmedBy(own)) {
+      throw new IOException("it does not follow that leader");
+    }
+    call.repeated().forEach(table(own)::touch);
+    return done(NOTHING);
+  }
+
+  private static void requireLead(Division own) throws IOException {
+    if (!own.getInfo().isLeader()) {
+      throw new IOException("it does not lead");
+    }
+  }
+
+  private CompletionStage<Boolean> confirm(Division own, Optional<String> repeated) {
+    return rollCall == null
+        ? CompletableFuture.completedStage(false)
+        : rollCall.confirm(own, repeated);
+  }
+
+  private static TermTable table(Division own) {
+    return ((TermStateMachine) own.getStateMachine()).table();
+  }
+
+  private static CompletionStage<byte[]> done(byte[] answer) {
+    return CompletableFuture.completedStage(answer);
+  }
+
+  /** For threads that must not block. */
+  private CompletionStage<byte[]> log(Division own, byte[] request) {
+    return CompletableFuture.supplyAsync(
+            () -> submit(own, request, RaftClientRequest.writeRequestType()), threads)
+        .thenCompose(it -> it);
+  }
+
+  private CompletionStage<byte[]> submit(
+      Division own, byte[] content, RaftClientRequest.Type type) {
+    RaftClientRequest request =
+        RaftClientRequest.newBuilder()
+            .setClientId(clientId)
+            .setGroupId(own.getMemberId().getGroupId())
+            .setServerId(server.getId())
+            .setCallId(CallId.getAndIncrement())
+            .setMessage(Message.valueOf(ByteString.copyFrom(content)))
+            .setType(type)
+            .build();
+    try {
+      return server.submitClientRequestAsync(request).thenApply(Requests::content);
+    } catch (IOException e) {
+      return CompletableFuture.failedStage(e);
+    }
   }
 
   private static byte[] content(RaftClientReply reply) {
@@ -115,5 +204,8 @@ final class Requests implements Function<Frame, CompletionStage<Frame>>, AutoClo
   @Override
   public void close() {
     threads.shutdown();
+    if (rollCall != null) {
+      rollCall.close();
+    }
   }
 }

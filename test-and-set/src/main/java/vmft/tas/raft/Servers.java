@@ -94,6 +94,20 @@ final class Servers implements AutoCloseable {
         ratis -> ratis.raftGroupOf(server));
   }
 
+  /** Returns, or throws {@link Declined}, if the server runs. */
+  void ping(Member server) throws IOException {
+    var unused =
+        call(
+            server,
+            connection -> ask(server, connection, Kind.GROUP, Frame.NO_GROUP, new byte[0]),
+            ratis ->
+                ratis.execute(
+                    server,
+                    ratis.raftGroupOf(server),
+                    List.of(),
+                    Command.Probe.create().encodeRequest()));
+  }
+
   /**
    * @param request see {@link Command#encodeRequest}
    * @return a {@link Command.Reply} and what belongs to it
@@ -106,6 +120,25 @@ final class Servers implements AutoCloseable {
         connection ->
             ByteBuffer.wrap(ask(server, connection, Kind.COMMAND, raftGroup, body).body()),
         ratis -> ratis.execute(server, raftGroup, conditions, request));
+  }
+
+  /**
+   * Brings a copy of the leader's claims up to date, or nearer to that.
+   *
+   * @return empty if the server runs an earlier release, which only knows {@link Command.Read}
+   */
+  Optional<Mirror> update(Member server, UUID raftGroup, Mirror mirror) throws IOException {
+    return call(
+        server,
+        connection -> {
+          Frame answer = ask(server, connection, Kind.CHANGES, raftGroup, mirror.next().encode());
+          try {
+            return Optional.of(mirror.after(ByteBuffer.wrap(answer.body())));
+          } catch (MalformedCommandException e) {
+            throw new Declined(e.getMessage());
+          }
+        },
+        ratis -> Optional.empty());
   }
 
   /** Empty if the server runs an earlier release. */

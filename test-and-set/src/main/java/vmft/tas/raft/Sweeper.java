@@ -63,7 +63,7 @@ final class Sweeper {
 
   private void sweep(Division own, RaftGroupId group, TermStateMachine machine) throws IOException {
     long members = own.getRaftConf().getLogEntryIndex();
-    boolean proceeds = machine.hasUnusedTexts(grace) && allCanFree(own, group);
+    boolean proceeds = hasUnusedTexts(machine) && allCanFree(own, group);
     while (proceeds && own.getRaftConf().getLogEntryIndex() == members) {
       RaftClientRequest request =
           RaftClientRequest.newBuilder()
@@ -74,8 +74,12 @@ final class Sweeper {
               .setMessage(new TermStateMachine.Sweep(grace))
               .setType(RaftClientRequest.writeRequestType())
               .build();
-      proceeds = server.submitClientRequest(request).isSuccess() && machine.hasUnusedTexts(grace);
+      proceeds = server.submitClientRequest(request).isSuccess() && hasUnusedTexts(machine);
     }
+  }
+
+  private boolean hasUnusedTexts(TermStateMachine machine) {
+    return !machine.table().unusedTexts(grace).isEmpty();
   }
 
   private boolean allCanFree(Division own, RaftGroupId group) throws IOException {

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientRequest;
@@ -166,8 +167,8 @@ final class TermStateMachine extends BaseStateMachine {
     }
   }
 
-  boolean hasUnusedTexts(Duration grace) {
-    return !table.unusedTexts(grace).isEmpty();
+  TermTable table() {
+    return table;
   }
 
   boolean hasFreedSinceSnapshot() {
@@ -253,6 +254,16 @@ final class TermStateMachine extends BaseStateMachine {
   public void notifyTermIndexUpdated(long term, long index) {
     super.notifyTermIndexUpdated(term, index);
     checkReady();
+  }
+
+  /** A replica that is being added has missed the repetitions that no log entry records. */
+  @Override
+  public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto members) {
+    ByteString self = getId().toByteString();
+    if (members.getOldPeersCount() > 0
+        && members.getOldPeersList().stream().noneMatch(peer -> peer.getId().equals(self))) {
+      table.touchAll();
+    }
   }
 
   @Override

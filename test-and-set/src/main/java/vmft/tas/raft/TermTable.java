@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -15,6 +16,7 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
@@ -46,19 +48,32 @@ public final class TermTable {
   private static final short VERSION = 1;
   private static final int SNAPSHOT_HEADER_BYTES = Integer.BYTES + Short.BYTES + Integer.BYTES;
 
-  /** At most 550 bytes each. */
+  /** At most 550 bytes each. A position among them fits into 16 bits. */
   static final int MAX_MACHINES = 50_000;
 
   /** The newest won claim of each machine. Sorted, so that equal tables have equal snapshots. */
   private final NavigableMap<String, Claim> winners = new TreeMap<>();
 
-  /** When each claim was last heard, in monotonic nanoseconds. Each replica has its own times. */
-  private final Map<String, Long> heardAt = new HashMap<>();
+  /** Each replica has its own times and revisions. */
+  private final Map<String, Stamp> stamps = new HashMap<>();
+
+  /** Counts the changes of the stamps. */
+  private long revision;
+
+  /** Names this count of revisions. A {@link Mirror} cannot follow a deletion, so that ends it. */
+  private long id = ThreadLocalRandom.current().nextLong();
 
   /** Texts that this replica, as the leader, has proposed to free. */
   private final Set<String> condemned = new TreeSet<>();
 
   private final LongSupplier clock;
+
+  /**
+   * @param won the revision at which the claim has won
+   * @param heard the revision at which it was last made or repeated
+   * @param nanos the monotonic time of that
+   */
+  private record Stamp(long won, long heard, long nanos) {}
 
   /**
    * @param clock monotonic nanoseconds; does not influence who wins
@@ -87,12 +102,58 @@ public final class TermTable {
       }
       newest = new Claim(term, claimant);
       winners.put(term.machine().name(), newest);
+      stamps.remove(term.machine().name());
     }
     if (!newest.equals(new Claim(term, claimant))) {
       return Verdict.LOST;
     }
-    heardAt.put(term.machine().name(), clock.getAsLong());
+    touch(term.machine().name());
     return Verdict.WON;
+  }
+
+  synchronized boolean hasWon(Claim claim) {
+    return claim.equals(winners.get(claim.term().machine().name()));
+  }
+
+  /** Ends the silence of a machine's winner, if it has one. */
+  synchronized void touch(String machine) {
+    if (winners.containsKey(machine)) {
+      Stamp before = stamps.get(machine);
+      revision++;
+      stamps.put(
+          machine, new Stamp(before == null ? revision : before.won, revision, clock.getAsLong()));
+    }
+  }
+
+  synchronized void touchAll() {
+    winners.keySet().forEach(this::touch);
+  }
+
+  /** The answer to a {@link Mirror}. */
+  synchronized byte[] changes(Mirror.Question question) {
+    Mirror.Question asked = question.in(id);
+    List<String> changed = new ArrayList<>();
+    List<Mirror.Repetition> repeated = new ArrayList<>();
+    int size = 0;
+    for (String name : winners.subMap(asked.from(), asked.end()).keySet()) {
+      Stamp stamp = stamps.get(name);
+      if (stamp.won > asked.claimsSince()) {
+        changed.add(name);
+      } else if (stamp.heard > asked.timesSince()) {
+        repeated.add(new Mirror.Repetition(size, stamp.nanos));
+      }
+      size++;
+    }
+    changed.sort(Comparator.comparingLong(name -> stamps.get(name).won));
+    List<Mirror.Heard> first =
+        changed.stream()
+            .limit(Read.MAX)
+            .map(name -> new Mirror.Heard(winners.get(name), stamps.get(name).nanos))
+            .toList();
+    long now = clock.getAsLong();
+    return changed.size() > Read.MAX
+        ? Mirror.partOfAnswer(id, stamps.get(changed.get(Read.MAX - 1)).won, now, first)
+        : Mirror.wholeAnswer(Mirror.partOfAnswer(id, revision, now, first), size, repeated);
   }
 
   /**
@@ -130,7 +191,8 @@ public final class TermTable {
     Set<String> used = namedTexts();
     long now = clock.getAsLong();
     for (String key : winners.tailMap(Texts.PREFIX).keySet()) {
-      Texts.ofPart(key).ifPresent((now - heardAt.get(key) < grace.toNanos() ? used : unused)::add);
+      Texts.ofPart(key)
+          .ifPresent((now - stamps.get(key).nanos < grace.toNanos() ? used : unused)::add);
     }
     unused.removeAll(used);
     unused.addAll(condemned);
@@ -155,8 +217,9 @@ public final class TermTable {
     for (String digest : digests) {
       condemned.remove(digest);
       if (!named.contains(digest)) {
-        parts(digest).keySet().forEach(heardAt::remove);
+        parts(digest).keySet().forEach(stamps::remove);
         parts(digest).clear();
+        id = ThreadLocalRandom.current().nextLong();
       }
     }
   }
@@ -172,7 +235,7 @@ public final class TermTable {
   }
 
   private void touchText(String digest) {
-    parts(digest).keySet().forEach(key -> heardAt.put(key, clock.getAsLong()));
+    parts(digest).keySet().forEach(this::touch);
   }
 
   private boolean holds(Condition condition) {
@@ -222,7 +285,7 @@ public final class TermTable {
   }
 
   private int silenceSeconds(Claim claim) {
-    long nanos = clock.getAsLong() - heardAt.get(claim.term().machine().name());
+    long nanos = clock.getAsLong() - stamps.get(claim.term().machine().name()).nanos;
     return (int) Math.min(Integer.MAX_VALUE, TimeUnit.NANOSECONDS.toSeconds(nanos));
   }
 
@@ -270,7 +333,7 @@ public final class TermTable {
     return out.putInt(Checksum.of(out.duplicate().flip())).array();
   }
 
-  private static byte[] encode(List<Claim> claims) {
+  static byte[] encode(List<Claim> claims) {
     List<byte[]> encoded = claims.stream().map(claim -> new Command.Set(claim).encode()).toList();
     ByteBuffer out =
         ByteBuffer.allocate(encoded.stream().mapToInt(it -> Short.BYTES + it.length).sum());
@@ -298,7 +361,7 @@ public final class TermTable {
     return table;
   }
 
-  private static Claim decodeClaim(ByteBuffer in) throws MalformedCommandException {
+  static Claim decodeClaim(ByteBuffer in) throws MalformedCommandException {
     try {
       byte[] encoded = new byte[Short.toUnsignedInt(in.getShort())];
       in.get(encoded);

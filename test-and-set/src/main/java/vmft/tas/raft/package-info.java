@@ -8,6 +8,7 @@
  * </pre>
  *
  * Every replica applies the same commands in log order, and answers only after a majority has
- * written the command to disk.
+ * written the command to disk. A read or a repeated claim needs only a {@link
+ * vmft.tas.raft.RollCall}.
  */
 package vmft.tas.raft;

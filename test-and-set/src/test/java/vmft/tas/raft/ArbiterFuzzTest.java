@@ -45,6 +45,7 @@ final class ArbiterFuzzTest implements FuzzTarget {
   public List<String> aims() {
     return List.of(
         "vmft.tas.raft.Frame",
+        "vmft.tas.raft.Mirror",
         "vmft.tas.raft.ClientConnection",
         "vmft.tas.raft.Command",
         "vmft.tas.raft.TermTable",
@@ -74,6 +75,9 @@ final class ArbiterFuzzTest implements FuzzTarget {
     return List.of(
         claims.build(),
         new Seed().pick(6).bytes(stream).number(9).build(),
+        new Seed().pick(8).bytes(table.changes(Mirror.empty("", "~").next())).build(),
+        new Seed().pick(9).bytes(Mirror.empty("", "~").next().encode()).build(),
+        new Seed().pick(9).bytes(new RollCall.Call(1, 2, List.of("m")).encode()).build(),
         new Seed().pick(7).bytes(frame).build(),
         new Seed()
             .pick(5)
@@ -102,7 +106,7 @@ final class ArbiterFuzzTest implements FuzzTarget {
     TermTable table = new TermTable(() -> 0);
     Map<Term, String> winners = new HashMap<>();
     while (steps.next()) {
-      switch (steps.pick(8)) {
+      switch (steps.pick(10)) {
         case 0 -> request(table, winners, steps.bytes());
         case 1 -> {
           TermTable loaded = TermTable.decode(ByteBuffer.wrap(table.encode()));
@@ -131,6 +135,11 @@ final class ArbiterFuzzTest implements FuzzTarget {
             accepts(
                 IOException.class,
                 () -> Frame.read(new DataInputStream(new ByteArrayInputStream(steps.bytes()))));
+        case 8 ->
+            accepts(
+                MalformedCommandException.class,
+                () -> Mirror.empty("", "~").after(ByteBuffer.wrap(steps.bytes())).winners());
+        case 9 -> ask(table, steps.bytes());
         default -> cutTornEntry(steps.bytes(), steps.upTo(4096));
       }
     }
@@ -152,6 +161,15 @@ final class ArbiterFuzzTest implements FuzzTarget {
         Arrays.equals(ByteBufUtil.getBytes(echo), Arrays.copyOf(stream, echo.readableBytes())),
         "frames change on their way");
     server.finishAndReleaseAll();
+  }
+
+  private static void ask(TermTable table, byte[] bytes) throws Exception {
+    accepts(
+        MalformedCommandException.class,
+        () -> table.changes(Mirror.Question.decode(ByteBuffer.wrap(bytes))));
+    accepts(
+        MalformedCommandException.class,
+        () -> RollCall.Call.decode(ByteBuffer.wrap(bytes)).repeated().forEach(table::touch));
   }
 
   private static void request(TermTable table, Map<Term, String> winners, byte[] request)

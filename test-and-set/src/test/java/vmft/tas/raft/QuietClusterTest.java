@@ -1,0 +1,168 @@
+package vmft.tas.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static vmft.tas.TestAndSet.Verdict.LOST;
+import static vmft.tas.TestAndSet.Verdict.UNKNOWN;
+import static vmft.tas.TestAndSet.Verdict.WON;
+import static vmft.tas.raft.Claims.claim;
+import static vmft.tas.raft.Claims.reachable;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import vmft.core.FreePorts;
+import vmft.core.Term;
+import vmft.tas.TestAndSet.Claim;
+import vmft.tas.TestAndSet.Winner;
+import vmft.tas.raft.ArbiterGroup.Member;
+import vmft.tas.raft.GroupClient.View;
+import vmft.tls.Hosts;
+import vmft.tls.Hosts.Host;
+import vmft.tls.TlsSettings;
+
+/** Reads, probes and repeated claims need no log entry, and are never out of date. */
+@Timeout(300)
+class QuietClusterTest {
+  private static final Duration LONG = Duration.ofSeconds(60);
+  private static final Duration SHORT = Duration.ofMillis(300);
+  private static final Term TERM = new Term("m", 1);
+
+  /** A leader notices only after this time that it has no followers. */
+  private static final Duration SILENCE = Duration.ofSeconds(3);
+
+  @TempDir private Path folder;
+  private final Map<String, ArbiterServer> running = new HashMap<>();
+  private ArbiterGroup cluster;
+  private TlsSettings tls;
+  private RaftTestAndSet client;
+
+  @BeforeEach
+  void startCluster() throws Exception {
+    List<Host> members =
+        Stream.of("a", "b", "c").map(it -> new Host(it, "127.0.0.1:" + FreePorts.next())).toList();
+    Hosts hosts = Hosts.create("a", members);
+    hosts.write(Files.createDirectory(folder.resolve("certs")));
+    tls = TlsSettings.betweenHosts(folder.resolve("certs"));
+    cluster = ArbiterGroup.of(hosts);
+    for (Host host : members) {
+      String id = host.name();
+      running.put(
+          id,
+          ArbiterServer.join(cluster, tls, id, folder.resolve(id), SILENCE, it -> {}, it -> {}));
+    }
+    for (ArbiterServer server : running.values()) {
+      assertThat(server.awaitReady(LONG)).isTrue();
+    }
+    client = new RaftTestAndSet(cluster, tls);
+    assertThat(claim(client, TERM, "a", LONG)).isEqualTo(WON);
+  }
+
+  @AfterEach
+  void stopCluster() {
+    client.close();
+    running.values().parallelStream().forEach(ArbiterServer::close);
+  }
+
+  private Optional<List<Winner>> read(Duration timeout) {
+    return client.winners("", "~", 1, timeout).toCompletableFuture().join();
+  }
+
+  private View leader() {
+    try (GroupClient hosts = new GroupClient(cluster, tls, LONG)) {
+      while (true) {
+        Optional<View> leader = hosts.askAll().values().stream().filter(View::leads).findFirst();
+        if (leader.isPresent()) {
+          return leader.get();
+        }
+      }
+    }
+  }
+
+  private long applied() {
+    return running.values().stream().mapToLong(ArbiterServer::appliedIndex).max().orElseThrow();
+  }
+
+  /** A follower that is slow for a moment causes an entry, so this tries until none is. */
+  private void awaitWithoutEntries(Runnable requests) {
+    long before;
+    do {
+      before = applied();
+      requests.run();
+    } while (applied() != before);
+  }
+
+  private void repeatClaim() {
+    assertThat(claim(client, TERM, "a", LONG)).isEqualTo(WON);
+  }
+
+  @Test
+  void nextLeaderKnowsOfRepetitionsThatAreNotInTheLog() throws Exception {
+    awaitWithoutEntries(() -> assertThat(reachable(client, LONG)).isTrue());
+    long began;
+    long before;
+    do {
+      awaitWithoutEntries(this::repeatClaim);
+      while (read(LONG).orElseThrow().get(0).silence().toSeconds() < 3) {
+        TimeUnit.MILLISECONDS.sleep(100);
+      }
+      began = System.nanoTime();
+      before = applied();
+      repeatClaim();
+      assertThat(reachable(client, LONG)).isTrue();
+      assertThat(read(LONG)).isPresent();
+    } while (applied() != before);
+
+    running.remove(leader().replica().toString()).close();
+
+    Winner winner = read(LONG).orElseThrow().get(0);
+    assertThat(winner.silence()).isLessThanOrEqualTo(Duration.ofNanos(System.nanoTime() - began));
+
+    awaitWithoutEntries(() -> assertThat(read(LONG)).isPresent());
+    before = applied();
+    repeatClaim();
+    assertThat(applied()).as("a host is down, so the log must tell it").isGreaterThan(before);
+    assertThat(claim(client, TERM.next(), "b", LONG)).isEqualTo(WON);
+    assertThat(claim(client, TERM, "a", LONG)).isEqualTo(LOST);
+    assertThat(read(LONG).orElseThrow())
+        .extracting(Winner::claim)
+        .containsExactly(new Claim(TERM.next(), "b"));
+  }
+
+  @Test
+  void leaderWithoutFollowersAnswersNothing() throws Exception {
+    View leader = leader();
+    List<Member> followers = cluster.without(leader.replica().toString()).members();
+    assertThat(confirms(followers.get(0), leader.group().getUuid(), 0)).isFalse();
+    awaitWithoutEntries(this::repeatClaim);
+    awaitWithoutEntries(() -> assertThat(reachable(client, LONG)).isTrue());
+
+    List<ArbiterServer> cutOff = new ArrayList<>();
+    followers.forEach(follower -> cutOff.add(running.remove(follower.id())));
+    cutOff.parallelStream().forEach(ArbiterServer::close);
+
+    assertThat(read(SHORT)).isEmpty();
+    assertThat(claim(client, TERM, "a", SHORT)).isEqualTo(UNKNOWN);
+    assertThat(reachable(client, SHORT)).isFalse();
+  }
+
+  /** Calls a follower as the leader of a Raft term would. */
+  private boolean confirms(Member follower, UUID group, long term) throws Exception {
+    try (ServerConnection connection = new ServerConnection(follower, false, tls, LONG)) {
+      byte[] call = new RollCall.Call(term, 0, List.of()).encode();
+      return connection.send(Frame.Kind.ROLL_CALL, group, call).get().code() == Frame.Status.DONE;
+    }
+  }
+}
