@@ -28,25 +28,36 @@ import vmft.fleet.Setting;
 import vmft.protocol.ReplicaState;
 import vmft.sim.SimRandom;
 import vmft.sim.fleet.Folder.Disk;
-import vmft.tas.TestAndSet.Winner;
+import vmft.tas.raft.Mirror;
 
 /**
- * What a quiet fleet of protected machines asks of its arbiter, counted in the simulator. Reads go
- * through the log, too.
+ * What a quiet fleet of protected machines asks of its arbiter, counted in the simulator.
  *
- * @param entries of the log, per second
- * @param claims how many of them are claims
- * @param bytesRead in answers to reads, per second, without the frames of Raft and TLS
+ * @param reads of ranges, per second
+ * @param claims per second; nearly all are repetitions
+ * @param bytesRead in answers to reads, per second, without frames and TLS
  */
-public record ArbiterLoad(int machines, int hosts, long entries, long claims, long bytesRead) {
+public record ArbiterLoad(int machines, int hosts, long reads, long claims, long bytesRead) {
+  /** A replica reads once in this time, and a host every second. */
   private static final int SECONDS = 15;
-  private static final int RECORDS_PER_READ = 1000;
 
-  /** Silence, length, version, kind, term, and the lengths of name and text. */
-  private static final int BYTES_PER_RECORD = 4 + 2 + 2 + 8 + 2;
+  /** Follows a range as a real client does. */
+  private static final class Reader {
+    private final World world;
+    private Mirror mirror;
+    private long bytes;
 
-  /** The cost of one kind of read. */
-  private record Cost(long entries, long bytes) {}
+    Reader(World world, Records.Range keys) {
+      this.world = world;
+      mirror = Mirror.empty(keys.from(), keys.end()).follow(world.arbiter.table, size -> {});
+    }
+
+    /** Returns the bytes of all reads after the first. */
+    long read() {
+      mirror = mirror.follow(world.arbiter.table, size -> bytes += size);
+      return bytes;
+    }
+  }
 
   public static ArbiterLoad of(int machines, int hosts) {
     List<Node> nodes = new ArrayList<>();
@@ -64,20 +75,20 @@ public record ArbiterLoad(int machines, int hosts, long entries, long claims, lo
     long full = -world.arbiter.fullReads;
     long own = -world.arbiter.machineReads;
     long claims = -world.arbiter.claims;
-    world.runFor(SECONDS * SECOND);
+    Reader all = new Reader(world, Records.EVERYTHING);
+    Reader members = new Reader(world, Records.HOSTS);
+    Reader one = new Reader(world, Records.of("machine0"));
+    for (int second = 0; second < SECONDS; second++) {
+      world.runFor(SECOND);
+      all.read();
+    }
     full += world.arbiter.fullReads;
     own += world.arbiter.machineReads;
     claims += world.arbiter.claims;
 
-    Cost all = cost(world, Records.EVERYTHING, RECORDS_PER_READ);
-    Cost members = cost(world, Records.HOSTS, hosts + 2);
-    Cost one = cost(world, Records.of("machine0"), 5);
+    long bytes = full * all.bytes / SECONDS + own * (members.read() + one.read());
     return new ArbiterLoad(
-        machines,
-        hosts,
-        (claims + full * all.entries + own * (members.entries + one.entries)) / SECONDS,
-        claims / SECONDS,
-        (full * all.bytes + own * (members.bytes + one.bytes)) / SECONDS);
+        machines, hosts, (full + 2 * own) / SECONDS, claims / SECONDS, bytes / SECONDS);
   }
 
   /** Sets up a machine that is protected already. */
@@ -135,30 +146,14 @@ public record ArbiterLoad(int machines, int hosts, long entries, long claims, lo
     }
   }
 
-  /** The arbiter answers with full pages, which reach beyond the end of the range. */
-  private static Cost cost(World world, Records.Range keys, int page) {
-    int wanted = world.arbiter.table.winners(keys.from(), keys.end()).size();
-    List<Winner> rest = world.arbiter.table.winners(keys.from(), "~~~");
-    long entries = 0;
-    long bytes = 0;
-    for (int from = 0; entries == 0 || from < wanted; from += page - 1) {
-      entries++;
-      for (Winner it : rest.subList(from, Math.min(from + page, rest.size()))) {
-        bytes += BYTES_PER_RECORD + it.claim().claimant().length();
-        bytes += it.claim().term().machine().name().length();
-      }
-    }
-    return new Cost(entries, bytes);
-  }
-
   @Override
   public String toString() {
     return String.format(
         Locale.ROOT,
-        "%,d machines on %d hosts: %,d log entries a second, of which %,d are claims; %.1f MB read a second",
+        "%,d machines on %d hosts: %,d reads and %,d claims a second; %.1f MB read a second",
         machines,
         hosts,
-        entries,
+        reads,
         claims,
         bytesRead / 1e6);
   }

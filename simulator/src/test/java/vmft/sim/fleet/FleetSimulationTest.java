@@ -63,7 +63,9 @@ class FleetSimulationTest {
     ArbiterLoad load = ArbiterLoad.of(20, 4);
 
     assertThat(load.claims()).isBetween(8L, 10L); // 40 every five seconds, and 4 every two
-    assertThat(load.entries()).isGreaterThan(load.claims());
+    assertThat(load.bytesRead())
+        .as("less than one claim for each read")
+        .isBetween(1L, 150 * load.reads());
   }
 
   private static void assertFinds(String invariant, Bugs bug) {

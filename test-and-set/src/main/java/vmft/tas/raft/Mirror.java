@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
 import vmft.tas.TestAndSet.Claim;
 import vmft.tas.TestAndSet.Winner;
 import vmft.tas.raft.Command.MalformedCommandException;
@@ -26,7 +27,8 @@ import vmft.tas.raft.Command.MalformedCommandException;
  *
  * @param complete false if the last answer had no room for all changes
  */
-record Mirror(Question next, NavigableMap<String, Heard> claims, long now, boolean complete) {
+public record Mirror(
+    Question next, NavigableMap<String, Heard> claims, long now, boolean complete) {
   private static final int TIME_BYTES = Short.BYTES + Long.BYTES;
 
   /**
@@ -37,7 +39,7 @@ record Mirror(Question next, NavigableMap<String, Heard> claims, long now, boole
    * @param claimsSince the client has all claims up to this revision
    * @param timesSince the client knows of all repetitions up to this revision
    */
-  record Question(String from, String end, long table, long claimsSince, long timesSince) {
+  public record Question(String from, String end, long table, long claimsSince, long timesSince) {
     byte[] encode() {
       ByteBuffer out = ByteBuffer.allocate(2 * (1 + Command.MAX_NAME_BYTES) + 3 * Long.BYTES);
       Command.putName(out, "machine", from, 0);
@@ -66,12 +68,13 @@ record Mirror(Question next, NavigableMap<String, Heard> claims, long now, boole
   }
 
   /** A won claim, and when it was last made or repeated. */
-  record Heard(Claim claim, long nanos) {}
+  public record Heard(Claim claim, long nanos) {}
 
   /** When the claim at a position of the range was repeated. */
   record Repetition(int position, long nanos) {}
 
-  static Mirror empty(String from, String end) {
+  /** Before the first read. */
+  public static Mirror empty(String from, String end) {
     return new Mirror(new Question(from, end, 0, 0, 0), Collections.emptyNavigableMap(), 0, false);
   }
 
@@ -134,6 +137,22 @@ record Mirror(Question next, NavigableMap<String, Heard> claims, long now, boole
     while (in.hasRemaining()) {
       Claim claim = byPosition.get(Short.toUnsignedInt(in.getShort())).claim();
       all.put(claim.term().machine().name(), new Heard(claim, in.getLong()));
+    }
+  }
+
+  /**
+   * Reads from a table in this process, for measurements.
+   *
+   * @param sizes receives the bytes of each answer
+   */
+  public Mirror follow(TermTable table, IntConsumer sizes) {
+    byte[] answer = table.changes(next);
+    sizes.accept(answer.length);
+    try {
+      Mirror newer = after(ByteBuffer.wrap(answer));
+      return newer.complete ? newer : newer.follow(table, sizes);
+    } catch (MalformedCommandException e) {
+      throw new IllegalStateException(e);
     }
   }
 
