@@ -87,6 +87,13 @@ public final class Registry implements AutoCloseable {
     return fleet(read(Records.EVERYTHING, Integer.MAX_VALUE / 2, timeout));
   }
 
+  /**
+   * Waits until {@link #read()} would find a new record; see {@link RaftTestAndSet#awaitChange}.
+   */
+  public boolean awaitChange() throws InterruptedException {
+    return arbiter.awaitChange(Records.EVERYTHING.from(), Records.EVERYTHING.end());
+  }
+
   /** Reads all hosts and one machine; otherwise like {@link #read()}. */
   public Fleet read(String machine) throws IOException {
     List<Winner> found = new ArrayList<>(read(Records.HOSTS, hosts.members().size()));

@@ -8,8 +8,8 @@ import vmft.fleet.HostFacts;
 import vmft.fleet.HostRecord;
 
 /**
- * The control loop of {@code vmft host}. It reads the arbiter every second, repeats this host's
- * facts, and passes each read on to the gateways and the {@link Supervisor}.
+ * The control loop of {@code vmft host}. It reads the arbiter every second and after each change,
+ * repeats this host's facts, and passes each read on to the gateways and the {@link Supervisor}.
  */
 public final class HostController {
   private static final Duration POLL = Duration.ofSeconds(1);
@@ -29,6 +29,12 @@ public final class HostController {
   private final Notes faults;
   private long renewedAt;
 
+  /** Pending between two turns. */
+  private Promise<Void> pause = Promise.done();
+
+  /** Whether the arbiter has changed since the last turn began. */
+  private boolean changed;
+
   public HostController(Context context, Host host, Supervisor supervisor) {
     this.context = context;
     this.loop = context.loop();
@@ -41,11 +47,31 @@ public final class HostController {
   /** Takes one turn, and schedules the next one. */
   public void poll() {
     long began = loop.now();
+    changed = false;
     context
         .cluster()
         .read()
         .then(fleet -> onRead(fleet, began, loop.now()))
-        .listen(done -> loop.after(POLL, this::poll), this::onFailure);
+        .listen(done -> rest(changed ? Duration.ZERO : POLL), this::onFailure);
+  }
+
+  /** Takes the next turn early, because the arbiter has a new record. */
+  public void onChange() {
+    changed = true;
+    end(pause);
+  }
+
+  private void rest(Duration time) {
+    Promise<Void> next = new Promise<>();
+    pause = next;
+    loop.after(time, () -> end(next));
+  }
+
+  private void end(Promise<Void> rest) {
+    if (rest.isPending()) {
+      rest.complete(null);
+      poll();
+    }
   }
 
   private Promise<Void> onRead(Fleet fleet, long began, long ended) {
@@ -75,6 +101,6 @@ public final class HostController {
     if (!(cause instanceof IOException)) {
       faults.onceItLasts("WARNING: this host cannot follow the arbiter: " + cause);
     }
-    loop.after(POLL, this::poll);
+    rest(POLL);
   }
 }

@@ -42,6 +42,9 @@ final class HostLoop implements HostController.Host, AutoCloseable {
 
   private static final long RESTART_MILLIS = 3_000;
 
+  /** Between two early turns. Each machine adds a millisecond, because each turn looks at all. */
+  private static final long CHANGE_MILLIS = 100;
+
   /** Free memory is reported in steps, so that the record seldom changes. */
   private static final long MEMORY_STEP_MIB = 128;
 
@@ -65,6 +68,8 @@ final class HostLoop implements HostController.Host, AutoCloseable {
   /** Null before the first read. */
   private volatile Fleet latest;
 
+  private volatile Runnable onChange = () -> {};
+
   private long setAside;
   private long countedAt = System.nanoTime() - COUNT_NANOS;
 
@@ -87,6 +92,7 @@ final class HostLoop implements HostController.Host, AutoCloseable {
     this.files = witness ? Optional.empty() : offerFiles(registry);
     Supervisor.Host processes = new ReplicaProcesses(registry.hosts(), service.launcher());
     threads.execute(() -> run(processes, notes));
+    threads.execute(this::watch);
     Optional<SingleSwitches> switches =
         service.offersNetworks()
             ? Optional.of(new SingleSwitches(registry, notes))
@@ -126,12 +132,29 @@ final class HostLoop implements HostController.Host, AutoCloseable {
           Supervisor supervisor =
               new Supervisor(new RemoteCluster(limited, registry).context(notes), processes);
           Context context = new RemoteCluster(loop, registry).context(notes);
-          loop.after(Duration.ZERO, new HostController(context, this, supervisor)::poll);
+          HostController controller = new HostController(context, this, supervisor);
+          loop.after(Duration.ZERO, controller::poll);
+          onChange = () -> loop.after(Duration.ZERO, controller::onChange);
           loop.await(Promise<Void>::new);
         } catch (IOException | RuntimeException | AssertionError e) {
           notes.accept("WARNING: this host restarts its supervisor after an error: " + e);
         }
         TimeUnit.MILLISECONDS.sleep(RESTART_MILLIS);
+      }
+    } catch (InterruptedException e) {
+      // closed
+    }
+  }
+
+  private void watch() {
+    try {
+      while (true) {
+        if (registry.awaitChange()) {
+          onChange.run();
+          Fleet fleet = latest;
+          TimeUnit.MILLISECONDS.sleep(
+              CHANGE_MILLIS + (fleet == null ? 0 : fleet.machines().size()));
+        }
       }
     } catch (InterruptedException e) {
       // closed

@@ -54,6 +54,9 @@ record Frame(int id, byte code, UUID group, byte[] body) {
     /** A {@link RollCall.Call}, from the leader. */
     static final byte ROLL_CALL = 5;
 
+    /** Milliseconds u16, then the question of a {@link Mirror}; see {@link Watchers}. */
+    static final byte WATCH = 6;
+
     private Kind() {}
   }
 

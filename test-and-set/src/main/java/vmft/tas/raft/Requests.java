@@ -106,6 +106,7 @@ final class Requests implements Function<Frame, CompletionStage<Frame>>, AutoClo
       case Kind.STANDING -> submit(own, body, RaftClientRequest.staleReadRequestType(-1));
       case Kind.CHANGES -> changes(own, Mirror.Question.decode(ByteBuffer.wrap(body)));
       case Kind.ROLL_CALL -> follow(own, RollCall.Call.decode(ByteBuffer.wrap(body)));
+      case Kind.WATCH -> watch(own, ByteBuffer.wrap(body));
       default -> throw new IOException("it does not know requests of kind " + kind);
     };
   }
@@ -138,6 +139,15 @@ final class Requests implements Function<Frame, CompletionStage<Frame>>, AutoClo
     return confirm(own, Optional.empty())
         .thenCompose(leads -> leads ? done(NOTHING) : log(own, probe))
         .thenApply(current -> table(own).changes(question));
+  }
+
+  private static CompletionStage<byte[]> watch(Division own, ByteBuffer in)
+      throws IOException, MalformedCommandException {
+    requireLead(own);
+    int millis = in.remaining() < Short.BYTES ? 0 : Short.toUnsignedInt(in.getShort());
+    return ((TermStateMachine) own.getStateMachine())
+        .awaitChange(Mirror.Question.decode(in), millis)
+        .thenApply(changed -> new byte[] {(byte) (changed ? 1 : 0)});
   }
 
   private CompletionStage<byte[]> follow(Division own, RollCall.Call call) throws IOException {

@@ -108,13 +108,18 @@ final class ServerConnection implements AutoCloseable {
    * @return fails with a {@link TimeoutException}, or with the reason why the connection has ended
    */
   CompletableFuture<Frame> send(byte kind, UUID group, byte[] body) {
+    return send(kind, group, body, Duration.ZERO);
+  }
+
+  /** The same for a request that the server may hold back for some time. */
+  CompletableFuture<Frame> send(byte kind, UUID group, byte[] body, Duration held) {
     int id = ids.incrementAndGet();
-    long began = System.nanoTime();
+    long began = System.nanoTime() + held.toNanos();
     CompletableFuture<Frame> answer = new CompletableFuture<>();
     pending.put(id, answer);
     var unused =
         answer
-            .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
+            .orTimeout(timeout.plus(held).toNanos(), TimeUnit.NANOSECONDS)
             .whenComplete(
                 (frame, failure) -> {
                   pending.remove(id);

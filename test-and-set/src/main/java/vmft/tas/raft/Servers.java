@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import vmft.core.Daemon;
@@ -141,6 +142,24 @@ final class Servers implements AutoCloseable {
         ratis -> Optional.empty());
   }
 
+  /**
+   * Waits until the leader has a claim that a copy lacks.
+   *
+   * @param most at most a minute
+   * @return false after that time
+   */
+  boolean awaitChange(Member server, UUID raftGroup, Mirror mirror, Duration most)
+      throws IOException {
+    byte[] question = mirror.next().encode();
+    ByteBuffer body = ByteBuffer.allocate(Short.BYTES + question.length);
+    body.putShort((short) most.toMillis()).put(question);
+    ServerConnection connection =
+        connectionUnlessOld(server).orElseThrow(ServerConnection.OldRelease::new);
+    byte[] answer =
+        await(server, connection.send(Kind.WATCH, raftGroup, body.array(), most)).body();
+    return answer.length > 0 && answer[0] != 0;
+  }
+
   /** Empty if the server runs an earlier release. */
   Optional<Standing> standing(Member server, UUID raftGroup) throws IOException {
     byte[] question = Standing.question(Optional.empty());
@@ -205,9 +224,13 @@ final class Servers implements AutoCloseable {
   private Frame ask(
       Member server, ServerConnection connection, byte kind, UUID raftGroup, byte[] body)
       throws IOException {
+    return await(server, connection.send(kind, raftGroup, body));
+  }
+
+  private Frame await(Member server, CompletableFuture<Frame> request) throws IOException {
     Frame answer;
     try {
-      answer = connection.send(kind, raftGroup, body).get();
+      answer = request.get();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted");

@@ -30,6 +30,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.util.LifeCycle;
 import org.apache.ratis.util.MD5FileUtil;
 import vmft.core.DurableFile;
+import vmft.tas.TestAndSet.Claim;
 import vmft.tas.raft.Command.MalformedCommandException;
 import vmft.tas.raft.Command.Reply;
 
@@ -45,6 +46,7 @@ final class TermStateMachine extends BaseStateMachine {
   private final Runnable onReady;
   private final Consumer<String> onStopped;
   private final Questions questions;
+  private final Watchers watchers = new Watchers();
   private volatile TermTable table = new TermTable();
   private volatile boolean leaderKnown;
   private volatile boolean freedSinceSnapshot;
@@ -141,11 +143,7 @@ final class TermStateMachine extends BaseStateMachine {
         return asked ? table.answer(read) : Reply.REFUSED.bytes();
       }
       if (command instanceof Command.Set set) {
-        return switch (table.claim(set.claim().term(), set.claim().claimant())) {
-          case WON -> Reply.WON.bytes();
-          case LOST -> Reply.LOST.bytes();
-          case UNKNOWN -> Reply.FULL.bytes();
-        };
+        return claim(set.claim()).bytes();
       }
       if (command instanceof Command.Free free) {
         table.free(free.digests());
@@ -155,6 +153,25 @@ final class TermStateMachine extends BaseStateMachine {
     } catch (MalformedCommandException e) {
       return Reply.REFUSED.bytes();
     }
+  }
+
+  private Reply claim(Claim claim) {
+    boolean repeats = table.hasWon(claim);
+    Reply reply =
+        switch (table.claim(claim.term(), claim.claimant())) {
+          case WON -> Reply.WON;
+          case LOST -> Reply.LOST;
+          case UNKNOWN -> Reply.FULL;
+        };
+    if (reply == Reply.WON && !repeats) {
+      watchers.onNewClaim(claim.term().machine().name());
+    }
+    return reply;
+  }
+
+  /** See {@link Watchers#await}. */
+  CompletableFuture<Boolean> awaitChange(Mirror.Question question, int millis) {
+    return watchers.await(table, question, millis);
   }
 
   @Override

@@ -129,6 +129,13 @@ public final class TermTable {
     winners.keySet().forEach(this::touch);
   }
 
+  /** Whether a {@link Mirror} lacks a claim. Repetitions do not count. */
+  synchronized boolean hasChanged(Mirror.Question question) {
+    return question.table() != id
+        || winners.subMap(question.from(), question.end()).keySet().stream()
+            .anyMatch(name -> stamps.get(name).won > question.claimsSince());
+  }
+
   /** The answer to a {@link Mirror}. */
   synchronized byte[] changes(Mirror.Question question) {
     Mirror.Question asked = question.in(id);

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -139,6 +140,28 @@ class QuietClusterTest {
     assertThat(read(LONG).orElseThrow())
         .extracting(Winner::claim)
         .containsExactly(new Claim(TERM.next(), "b"));
+  }
+
+  @Test
+  void readerWaitsForANewClaimInItsRange() throws Exception {
+    View view = leader();
+    Member leader = cluster.member(view.replica().toString()).orElseThrow();
+    UUID group = view.group().getUuid();
+    try (Servers servers = new Servers(cluster, tls, LONG)) {
+      Mirror mirror = servers.update(leader, group, Mirror.empty("m", "n")).orElseThrow();
+      repeatClaim();
+      assertThat(claim(client, new Term("other", 1), "a", LONG)).isEqualTo(WON);
+      assertThat(servers.awaitChange(leader, group, mirror, SHORT)).isFalse();
+
+      FutureTask<Boolean> waiting =
+          new FutureTask<>(() -> servers.awaitChange(leader, group, mirror, LONG));
+      new Thread(waiting).start();
+      assertThat(claim(client, TERM.next(), "b", LONG)).isEqualTo(WON);
+      assertThat(waiting.get()).isTrue();
+    }
+    assertThat(read(LONG)).isPresent();
+    assertThat(claim(client, TERM.next().next(), "c", LONG)).isEqualTo(WON);
+    assertThat(client.awaitChange("", "~")).isTrue();
   }
 
   @Test
