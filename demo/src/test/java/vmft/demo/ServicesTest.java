@@ -58,7 +58,7 @@ class ServicesTest {
           init: false
           command: ["trap 'echo good bye; exit' USR1; httpd -h /old; wget -qO- web/seen; while sleep 0.1; do :; done"]
           depends_on: {web: {condition: service_healthy}}
-          healthcheck: {test: [CMD, busybox, "false"], interval: 100ms, retries: 1}
+          healthcheck: {test: [CMD, busybox, "false"], interval: 1s, retries: 1}
           volumes: ["./data:/source:ro"]
         side:
           <<: *service
