@@ -3,10 +3,10 @@ package vmft.service.image;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
+import vmft.core.DurableFile;
 import vmft.service.Names;
 import vmft.service.Progress;
 
@@ -113,13 +114,11 @@ public final class Transfer {
       if (entry.isSymbolicLink()) {
         Files.createSymbolicLink(next, Path.of(entry.getLinkName()));
       } else if (!entry.isLink()) {
-        try (OutputStream out =
-            Channels.newOutputStream(
-                Files.newByteChannel(
-                    next,
-                    Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-                    PRIVATE))) {
-          tar.copyTo(out);
+        try (FileChannel out =
+            FileChannel.open(
+                next, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), PRIVATE)) {
+          tar.copyTo(Channels.newOutputStream(out));
+          out.force(true);
         }
         setAttributes(next, entry, 0);
       } else if (files.contains(pathOf(entry.getLinkName()))) {
@@ -128,7 +127,7 @@ public final class Transfer {
         throw new IOException(
             Names.printable("the hard link %s leads to no earlier file".formatted(path)));
       }
-      Files.move(next, path, StandardCopyOption.ATOMIC_MOVE);
+      DurableFile.rename(next, path);
       files.add(path);
     } finally {
       Files.deleteIfExists(next);
