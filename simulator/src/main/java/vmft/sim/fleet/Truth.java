@@ -374,7 +374,9 @@ final class Truth {
     if (forgotten) {
       abandonMemory();
       ledger = seed != null && ledger != null && seed.hasAllOf(ledger) ? null : ledger;
-      abandonLedger();
+      if (seed != null || !hasCopies) { // a replica may have told the new arbiter of its copy
+        abandonLedger();
+      }
     } else {
       checkEndOfRun(by, typed.discardsMemory());
     }
