@@ -130,12 +130,15 @@ public final class Records {
     if (reliance == Reliance.NOTHING) {
       return List.of();
     }
-    Duration silence =
-        reliance == Reliance.DESCRIPTION_AND_SILENCE ? MachineRecord.LOST : Duration.ZERO;
+    Condition described = Condition.unchanged(key(seen.name() + WANT).name(), seen.version());
+    if (reliance == Reliance.DESCRIPTION) {
+      // A backup may have told a new arbiter of a later term than any holder has.
+      return List.of(described, Condition.unchanged(key(seen.name()).name(), seen.term()));
+    }
     return List.of(
-        Condition.unchanged(key(seen.name() + WANT).name(), seen.version()),
-        new Condition(key(seen.name()).name(), seen.term(), silence),
-        new Condition(key(seen.name() + BACKUP).name(), seen.term(), silence));
+        described,
+        new Condition(key(seen.name()).name(), seen.term(), MachineRecord.LOST),
+        new Condition(key(seen.name() + BACKUP).name(), seen.term(), MachineRecord.LOST));
   }
 
   /** Stores a blueprint. Equal blueprints share their parts. */

@@ -144,6 +144,27 @@ class RecoveryStoriesTest {
   }
 
   @Test
+  void recoverWorksAfterABackupHasSpokenToTheNewArbiterAndDied() {
+    protect(VOLUME, Bugs.NONE);
+    MachineRecord old = machine();
+    majority.lose(primary);
+    majority.lose(spare);
+    backup.cutPower();
+    majority.foundAnew(false);
+    majority.end(it -> false);
+    faults.start(backup);
+    world.runFor(5 * SECOND);
+    Task host = backup.service;
+    var written = host.write(host.records().backup(NAME, old.term(), old.backup().orElseThrow()));
+    await(() -> !written.isPending());
+
+    CommandProcess.recover(world, backup, NAME, USUAL_FILES);
+
+    awaitProtection();
+    assertThat(machine().holder().host()).isEqualTo(backup.name);
+  }
+
+  @Test
   void newArbiterLearnsOfALapseBeforeItLearnsOfTheMachine() {
     protect(DURABLE, Bugs.NONE);
     primary.slowUntil = world.now() + 200 * SECOND;
