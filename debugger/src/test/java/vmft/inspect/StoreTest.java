@@ -200,6 +200,17 @@ class StoreTest {
     assertThat(StoreEnd.count(files())).isPositive().isEqualTo(end);
   }
 
+  /** Otherwise its host would report it as a good copy. */
+  @Test
+  void storeWithoutItsLogHasNoEnd() {
+    var unused = storeLargeMachine(new byte[1]);
+    assertThat(StoreEnd.count(files())).isZero();
+
+    Catalog.of(files()).logs().forEach(it -> files().delete(it.toString()));
+
+    assertThatThrownBy(() -> StoreEnd.count(files())).isInstanceOf(StoreException.class);
+  }
+
   /** Stores a machine whose checkpoint is large enough to be read ahead, and returns its name. */
   private String storeLargeMachine(byte[] data) {
     try (Machine machine = TestGuests.machine(image)) {

@@ -18,6 +18,9 @@ public final class StoreEnd {
     // Of the files before this, a power cut may bring back some that were deleted.
     long first = catalog.newest().position();
     List<LogName> logs = catalog.logsFrom(first);
+    if (logs.isEmpty()) {
+      throw new StoreException("a file of its log is missing");
+    }
     for (int last = logs.size() - 1; last >= 0; last--) {
       OptionalLong horizon =
           lastHorizon(files, catalog, Math.max(first, logs.get(last).position()));
