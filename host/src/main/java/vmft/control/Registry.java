@@ -11,6 +11,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Collectors;
+import vmft.fleet.Advice;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Fleet;
 import vmft.fleet.HostRecord;
@@ -207,7 +208,7 @@ public final class Registry implements AutoCloseable {
   }
 
   public static IOException noMajority() {
-    return new IOException("no majority of the hosts answers; run ./vmft host on each of them");
+    return new IOException(Advice.NO_MAJORITY);
   }
 
   @Override

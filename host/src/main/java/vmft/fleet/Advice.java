@@ -10,6 +10,9 @@ import java.util.stream.Collectors;
  * data without naming it.
  */
 public final class Advice {
+  public static final String NO_MAJORITY =
+      "no majority of the hosts answers; run ./vmft host on each of them. Where it runs, check that its disk has room and works";
+
   private Advice() {}
 
   /** One line for a host that waits. */

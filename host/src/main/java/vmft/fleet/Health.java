@@ -116,9 +116,7 @@ public record Health(Level level, List<Gap> gaps) {
     }
     List<Gap> gaps = new ArrayList<>();
     if (!seen.fresh()) {
-      gaps.add(
-          new Gap(
-              Kind.ARBITER, "no majority of the hosts answers; run ./vmft host on each of them"));
+      gaps.add(new Gap(Kind.ARBITER, Advice.NO_MAJORITY));
     }
     Optional<Sighting> live =
         Stream.concat(seen.holder().stream(), seen.backup().stream())

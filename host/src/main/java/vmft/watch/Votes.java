@@ -1,5 +1,7 @@
 package vmft.watch;
 
+import vmft.fleet.Advice;
+
 /**
  * What a watch knows of the arbiter.
  *
@@ -7,6 +9,5 @@ package vmft.watch;
  * @param voting how many of the {@code listed} hosts voted then
  */
 public record Votes(boolean answers, int voting, int listed) {
-  static final String UNKNOWN =
-      "The machines are UNKNOWN: no majority of the hosts answers; run ./vmft host on each of them.";
+  static final String UNKNOWN = "The machines are UNKNOWN: " + Advice.NO_MAJORITY + ".";
 }
