@@ -2,6 +2,7 @@ package vmft.controller;
 
 import java.io.IOException;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -66,13 +67,18 @@ public final class Disposal {
   static Disposal setAsideUnlessOlder(
       Context context, MachineFiles files, Observation seen, Progress original) throws IOException {
     Optional<String> reason = Optional.empty();
+    // An up takes no lock, and may just have created the first copy of a boot.
+    Set<String> seeds = new HashSet<>();
     for (String id : files.list(seen.blueprint(), Item.COPY)) {
-      if (seen.blueprint().volume().isPresent()
-          && original.isBehind(files.progress(seen.blueprint(), Item.COPY, id))) {
+      Progress has = files.progress(seen.blueprint(), Item.COPY, id);
+      if (seen.blueprint().volume().isPresent() && original.isBehind(has)) {
         reason = Optional.of("it has come further than the copy of the stopped machine");
+      } else if (has.equals(Progress.NONE)
+          && !files.isIncomplete(seen.blueprint(), new Copy(files.host(), id))) {
+        seeds.add(id);
       }
     }
-    return setAsideUnlessOlder(context, files, seen, Set.of(), reason);
+    return setAsideUnlessOlder(context, files, seen, seeds, reason);
   }
 
   private static Disposal setAsideUnlessOlder(
