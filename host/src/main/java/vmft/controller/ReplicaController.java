@@ -223,6 +223,13 @@ final class ReplicaController {
   private void markCurrent(long term) throws IOException {
     replica.markDisk(term);
     files.markComplete(blueprint, copy.orElseThrow());
+    try {
+      if (files.recordedTerm(blueprint) == 0) {
+        files.setRecordedTerm(blueprint, Copies.UNREPORTED);
+      }
+    } catch (IOException e) {
+      // The machine runs on with a sick disk, and the first report tries again.
+    }
   }
 
   /** Lets the arbiter tell later whether the files have gone back to an earlier state. */

@@ -16,6 +16,9 @@ public record Copies(MachineRecord machine) {
   /** How long a start waits for the host of the other current copy. */
   public static final Duration PATIENCE = Duration.ofSeconds(20);
 
+  /** The recorded term of a volume that is current, until its host has reported its progress. */
+  public static final long UNREPORTED = 1;
+
   /** Whether the machine would start from a store, rather than from a volume. */
   public boolean areStores() {
     return !machine.currentStores().isEmpty();
@@ -147,7 +150,8 @@ public record Copies(MachineRecord machine) {
    * @param left the progress of the copy that {@link #forkOn} names
    */
   public Optional<String> reasonToKeep(String host, long recordedTerm, Progress left) {
-    if (lastOf(host).map(ProgressRecord::term).orElse(0L) < recordedTerm) {
+    boolean known = machine.knownCopies().stream().anyMatch(it -> it.copy().host().equals(host));
+    if (lastOf(host).map(ProgressRecord::term).orElse(known ? UNREPORTED : 0) < recordedTerm) {
       return Optional.of("the arbiter has forgotten it");
     }
     return forkOn(host)

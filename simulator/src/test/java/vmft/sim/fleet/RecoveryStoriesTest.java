@@ -165,6 +165,22 @@ class RecoveryStoriesTest {
   }
 
   @Test
+  void volumeThatHasJustBecomeCurrentIsSetAsideIfTheArbiterIsLost() {
+    protect(VOLUME, Bugs.NONE);
+    backup.cutPower();
+    await(() -> machine().backup().filter(it -> it.host().equals(spare.name)).isPresent());
+    assertThat(machine().progress()).noneMatch(it -> it.copy().host().equals(spare.name));
+    majority.lose(spare);
+    majority.lose(backup);
+    majority.foundAnew(false);
+    world.runFor(20 * SECOND);
+
+    majority.end(it -> it == spare);
+
+    await(() -> world.folder(spare, NAME).kept().size() == 2);
+  }
+
+  @Test
   void newArbiterLearnsOfALapseBeforeItLearnsOfTheMachine() {
     protect(DURABLE, Bugs.NONE);
     primary.slowUntil = world.now() + 200 * SECOND;
