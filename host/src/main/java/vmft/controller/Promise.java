@@ -16,7 +16,7 @@ import vmft.core.VmftException;
  * the loop; a {@code CompletableFuture} would swallow it.
  */
 public final class Promise<T> {
-  private final List<Runnable> listeners = new ArrayList<>(1);
+  private final List<Runnable> listeners = new ArrayList<>(0);
   private boolean settled;
   private T value;
   private Exception failure;
@@ -85,19 +85,16 @@ public final class Promise<T> {
   /** Takes the next step after either outcome. */
   public <R> Promise<R> handle(
       Function<T, Promise<R>> onValue, Function<Exception, Promise<R>> onFailure) {
-    Promise<R> next = new Promise<>();
-    listen(it -> next.follow(onValue, it), it -> next.follow(onFailure, it));
-    return next;
-  }
-
-  private <A> void follow(Function<A, Promise<T>> step, A argument) {
-    Promise<T> result;
-    try {
-      result = step.apply(argument);
-    } catch (VmftException e) {
-      result = failed(e);
+    if (!settled) {
+      Promise<R> next = new Promise<>();
+      listeners.add(() -> handle(onValue, onFailure).listen(next::complete, next::fail));
+      return next;
     }
-    result.listen(this::complete, this::fail);
+    try {
+      return failure == null ? onValue.apply(value) : onFailure.apply(failure);
+    } catch (VmftException e) {
+      return failed(e);
+    }
   }
 
   /**

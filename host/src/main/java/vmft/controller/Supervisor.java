@@ -11,6 +11,7 @@ import vmft.channel.HostAndPort;
 import vmft.control.ControlSocket.Request.Kind;
 import vmft.fleet.Advice;
 import vmft.fleet.Backup;
+import vmft.fleet.Copy;
 import vmft.fleet.Description;
 import vmft.fleet.Fleet;
 import vmft.fleet.Holder;
@@ -221,7 +222,7 @@ public final class Supervisor {
           machine.phase() == Holder.Phase.RUNNING
               && machine.backup().isPresent()
               && machine.silence().compareTo(HostFacts.DEAD) < 0;
-      boolean hasStore = machine.stores().stream().anyMatch(it -> it.host().equals(files.host()));
+      boolean hasStore = Copy.on(files.host(), machine.stores()).isPresent();
       return description.wanted() == Description.Wanted.REMOVED
           ? hasFolder
           : (hasStore || !hasBackup)

@@ -35,7 +35,7 @@ public record Copies(MachineRecord machine) {
   }
 
   public Optional<Copy> on(String host) {
-    return current().stream().filter(it -> it.host().equals(host)).findFirst();
+    return Copy.on(host, current());
   }
 
   // ---- reports ---------------------------------------------------------------------------------
@@ -45,7 +45,12 @@ public record Copies(MachineRecord machine) {
   }
 
   private Optional<ProgressRecord> lastOf(String host) {
-    return machine.progress().stream().filter(it -> it.copy().host().equals(host)).findFirst();
+    for (ProgressRecord last : machine.progress()) {
+      if (last.copy().host().equals(host)) {
+        return Optional.of(last);
+      }
+    }
+    return Optional.empty();
   }
 
   private Optional<ProgressRecord> about(Copy copy) {

@@ -1,5 +1,6 @@
 package vmft.fleet;
 
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -19,5 +20,15 @@ public record Copy(String host, String id) {
   @Override
   public String toString() {
     return host + "/" + id;
+  }
+
+  /** The first of these copies that a host has. */
+  public static Optional<Copy> on(String host, List<Copy> copies) {
+    for (Copy copy : copies) {
+      if (copy.host.equals(host)) {
+        return Optional.of(copy);
+      }
+    }
+    return Optional.empty();
   }
 }

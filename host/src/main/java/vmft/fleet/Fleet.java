@@ -22,7 +22,8 @@ import vmft.net.Publication;
  */
 public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines) {
   public MachineRecord machine(String name) {
-    return machines.getOrDefault(name, MachineRecord.unknown(name));
+    MachineRecord known = machines.get(name);
+    return known != null ? known : MachineRecord.unknown(name);
   }
 
   /**
@@ -41,7 +42,12 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
   }
 
   public Optional<HostRecord> host(String name) {
-    return hosts.stream().filter(host -> host.name().equals(name)).findFirst();
+    for (HostRecord host : hosts) {
+      if (host.name().equals(name)) {
+        return Optional.of(host);
+      }
+    }
+    return Optional.empty();
   }
 
   /** Whether several hosts share one address. Then only the loss of a process is survivable. */

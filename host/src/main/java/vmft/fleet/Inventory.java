@@ -31,7 +31,7 @@ public record Inventory(
 
   /** This host's store, if it counts. Whether its files are there, only a recovery finds out. */
   public Optional<Copy> currentStore(MachineRecord machine) {
-    return machine.currentStores().stream().filter(store -> store.host().equals(host)).findFirst();
+    return Copy.on(host, machine.currentStores());
   }
 
   /** This host's copy, if it is current. */

@@ -128,10 +128,11 @@ public record Keepers(Fleet fleet, MachineRecord machine) {
     int place = candidates().indexOf(here.host());
     boolean inTurn = place >= 0 && machine.silence().compareTo(TURN.multipliedBy(place)) >= 0;
     boolean hasLost = machine.keepers().contains(here.host()) && !hasAll(here);
+    if (!inTurn && !hasLost) {
+      return Optional.empty();
+    }
     Stream<HostRecord> sources =
-        hasLost
-            ? hosts().stream().flatMap(it -> fleet.host(it).stream())
-            : source().filter(it -> inTurn).stream();
+        hasLost ? hosts().stream().flatMap(it -> fleet.host(it).stream()) : source().stream();
     return sources
         .filter(it -> !it.name().equals(here.host()) && isReported(it.name()))
         .flatMap(it -> it.filesAt().map(at -> fetchFrom(it.name(), at)).stream())
@@ -169,7 +170,7 @@ public record Keepers(Fleet fleet, MachineRecord machine) {
   }
 
   private static Optional<String> idOn(String host, List<Copy> copies) {
-    return copies.stream().filter(it -> it.host().equals(host)).map(Copy::id).findFirst();
+    return Copy.on(host, copies).map(Copy::id);
   }
 
   /** One sentence for operators; empty if the machine has no data on the hosts. */

@@ -1,6 +1,7 @@
 package vmft.fleet;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -92,7 +93,9 @@ public record MachineRecord(
 
   /** The copies of the disk that have everything that clients were told. */
   public List<Copy> currentCopies() {
-    return Stream.concat(holder.copies().stream(), backup.flatMap(Backup::copy).stream()).toList();
+    List<Copy> copies = new ArrayList<>(holder.copies());
+    backup.flatMap(Backup::copy).ifPresent(copies::add);
+    return copies;
   }
 
   /** The hosts with the memory and the disk of a machine that does not run; see {@link Keepers}. */
@@ -121,18 +124,25 @@ public record MachineRecord(
 
   /** The stores of the holder and its backup, in this order. */
   public List<Copy> stores() {
-    return Stream.concat(
-            Stream.of(new Copy(holder.host(), holder.store())),
-            backup.map(it -> new Copy(it.host(), it.store())).stream())
-        .filter(it -> !it.id().isEmpty())
-        .toList();
+    List<Copy> stores = new ArrayList<>(0);
+    if (!holder.store().isEmpty()) {
+      stores.add(new Copy(holder.host(), holder.store()));
+    }
+    backup
+        .filter(it -> !it.store().isEmpty())
+        .ifPresent(it -> stores.add(new Copy(it.host(), it.store())));
+    return stores;
   }
 
   /** Those of them that have everything that clients were told. */
   public List<Copy> currentStores() {
-    return stores().stream()
-        .filter(it -> faultOf(it).filter(fault -> fault.state() == State.LAPSED).isEmpty())
-        .toList();
+    List<Copy> stores = stores();
+    for (StoreRecord it : storeRecords) {
+      if (it.state() == State.LAPSED) {
+        stores.remove(it.store());
+      }
+    }
+    return stores;
   }
 
   /** Empty if the store is kept. */

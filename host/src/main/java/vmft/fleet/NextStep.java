@@ -52,10 +52,8 @@ public sealed interface NextStep {
   record Wait(Reason reason) implements NextStep {
     /** Whether the arbiter counts on this host, which has lost what it needs. */
     public boolean lacksFiles(MachineRecord machine, Inventory here) {
-      boolean hasCopy =
-          machine.currentCopies().stream().anyMatch(it -> it.host().equals(here.host()));
-      boolean hasStore =
-          machine.currentStores().stream().anyMatch(it -> it.host().equals(here.host()));
+      boolean hasCopy = Copy.on(here.host(), machine.currentCopies()).isPresent();
+      boolean hasStore = here.currentStore(machine).isPresent();
       return switch (reason) {
         case SAVED_ELSEWHERE -> machine.keepers().contains(here.host());
         case NO_CURRENT_COPY -> hasCopy;
