@@ -164,7 +164,7 @@ public final class MachineController {
   private Inventory inventory(Observation seen) throws IOException {
     return seen.machine().description().isEmpty()
         ? Inventory.empty(files.host())
-        : files.inventory(seen, runner.ownDisk(seen.blueprint()));
+        : files.inventory(seen, runner.ownDisk(seen.blueprint()), true);
   }
 
   private Promise<Optional<Exit>> decide(Observation seen, Inventory local) {

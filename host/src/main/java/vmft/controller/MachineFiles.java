@@ -116,8 +116,13 @@ public interface MachineFiles {
   /** Deletes everything of one {@link Blueprint#life}, and forgets its blueprint. */
   void deleteLife(String life) throws IOException;
 
-  /** Adds how far this host's current copy has come, if a start may depend on that. */
-  default Inventory inventory(Observation seen, Optional<String> ownDisk) throws IOException {
+  /**
+   * Adds how far this host's current copy has come, if a start may depend on that.
+   *
+   * @param trustsReport whether a machine that does not run needs no new look at a reported copy
+   */
+  default Inventory inventory(Observation seen, Optional<String> ownDisk, boolean trustsReport)
+      throws IOException {
     Inventory local = inventory(seen.blueprint(), ownDisk);
     Copies copies = seen.machine().copies();
     Optional<Copy> own = copies.on(host());
@@ -139,6 +144,7 @@ public interface MachineFiles {
     }
     Item item = copies.areStores() ? Item.STORE : Item.COPY;
     if (rests
+        && trustsReport
         && !torn
         && copies.report(own.get()).isPresent()
         && list(seen.blueprint(), item).contains(own.get().id())) {
@@ -196,8 +202,8 @@ public interface MachineFiles {
     Copy copy = new Copy(host(), local.copies().iterator().next());
     if (isIncomplete(blueprint, copy)) {
       throw VmftException.badInput(
-          "this host was still copying the disk, or its file is cut short; use another host, or restore the disk from a backup. The copy is in %s",
-          location(blueprint, Item.COPY, copy.id()));
+          "this host was still copying the disk, or its file is cut short; use another host, or restore the disk from a backup. The copy is in %s. To give it up and boot with an empty disk, add --discard-disk %s",
+          location(blueprint, Item.COPY, copy.id()), host());
     }
     return copy;
   }

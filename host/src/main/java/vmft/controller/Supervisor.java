@@ -35,6 +35,9 @@ public final class Supervisor {
   /** The same for a copy that cannot be fetched. */
   private static final long FETCH_PAUSE = TimeUnit.SECONDS.toNanos(5);
 
+  /** The files of a stopped machine are measured this often, because a restore may replace them. */
+  private static final long CHECK = TimeUnit.MINUTES.toNanos(1);
+
   /** Java adds this to the number of a signal that has ended a process. */
   private static final int SIGNALS = 128;
 
@@ -125,6 +128,7 @@ public final class Supervisor {
 
     private long backoff;
     private long fetchedAt = loop.now() - FETCH_PAUSE;
+    private long checkedAt = loop.now() - CHECK;
     private News delivered;
 
     private record Folder(boolean exists, boolean locked) {}
@@ -232,10 +236,12 @@ public final class Supervisor {
     }
 
     private Promise<Void> decide(Observation seen) {
+      boolean checks = loop.now() - checkedAt >= CHECK;
+      checkedAt = checks ? loop.now() : checkedAt;
       // In a job, so that a strange record of one machine cannot end the loop for all.
       return loop.call(
               () -> {
-                Inventory local = files.inventory(seen, Optional.empty());
+                Inventory local = files.inventory(seen, Optional.empty(), !checks);
                 return Map.entry(context.decisions().nextStep(seen, local, false, false), local);
               })
           .then(decided -> act(decided.getKey(), seen, decided.getValue()));

@@ -3,6 +3,7 @@ package vmft.host;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
@@ -17,6 +18,7 @@ import vmft.core.VmftException;
 import vmft.event.EventSink;
 import vmft.fleet.Advice;
 import vmft.fleet.Fleet;
+import vmft.fleet.HostRecord;
 import vmft.nbd.server.netty.ServerSettings;
 import vmft.tas.raft.ArbiterGroup;
 import vmft.tas.raft.ArbiterServer;
@@ -185,7 +187,7 @@ public record HostService(
   /**
    * A removed host could not even save its machines. Without a majority, nobody knows of any.
    *
-   * @return the machines that only this host has, although it is down
+   * @return why its files are still needed; empty if they are not
    */
   private static List<String> refuseIfBusy(String name, Hosts hosts, TlsSettings tls) {
     try (Registry registry = new Registry(hosts, tls)) {
@@ -200,7 +202,14 @@ public record HostService(
       if (!resting.isEmpty() && registry.voting(fleet).contains(name)) {
         throw VmftException.badInput(Advice.keptOnlyOn(name, resting.get(0)));
       }
-      return resting;
+      List<String> reasons = new ArrayList<>();
+      if (!resting.isEmpty()) {
+        reasons.add("no host that is up has the data of " + String.join(", ", resting));
+      }
+      if (fleet.host(name).flatMap(HostRecord::facts).filter(it -> it.setAside() > 0).isPresent()) {
+        reasons.add("it has copies of machines that are set aside");
+      }
+      return reasons;
     } catch (IOException e) {
       return List.of(); // the removal itself says what is possible then
     }
@@ -214,14 +223,11 @@ public record HostService(
       throw VmftException.badInput("there is no host %s; the hosts are %s", name, cluster.names());
     }
     try {
-      List<String> stranded = refuseIfBusy(name, hosts, tls);
+      List<String> needs = refuseIfBusy(name, hosts, tls);
       if (ArbiterServer.remove(cluster, tls, name)) {
         return name
             + " was removed."
-            + (stranded.isEmpty()
-                ? ""
-                : " Keep its files: no host that is up has the data of %s."
-                    .formatted(String.join(", ", stranded)))
+            + (needs.isEmpty() ? "" : " Keep its files: %s.".formatted(String.join("; ", needs)))
             + (cluster.members().size() > 3
                 ? ""
                 : " No further host may fail until there are three again.");

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import vmft.fleet.Fleet;
 import vmft.fleet.KeptCopy;
+import vmft.fleet.MachineRecord;
 import vmft.tls.Hosts;
 
 /** Files on this host that vmft neither uses nor deletes. */
@@ -24,12 +25,20 @@ public record SetAsideCopy(String machine, MachineFolder folder, KeptCopy copy) 
     for (String name : MachineFolder.names(hosts)) {
       MachineFolder folder = MachineFolder.of(hosts, name);
       for (KeptCopy copy : folder.keptCopies()) {
-        if (copy.isSetAside(fleet.machine(name))) {
+        if (copy.isSetAside(fleet.machine(name)) && !isInUse(folder, copy, fleet.machine(name))) {
           found.add(new SetAsideCopy(name, folder, copy));
         }
       }
     }
     return found;
+  }
+
+  /** A replica may run before a new arbiter has its description. */
+  private static boolean isInUse(MachineFolder folder, KeptCopy copy, MachineRecord machine)
+      throws IOException {
+    return machine.description().isEmpty()
+        && folder.remembered().filter(it -> it.life().equals(copy.id())).isPresent()
+        && folder.isLocked();
   }
 
   /** One line with its id, its content, its size and its age. */

@@ -95,11 +95,12 @@ class SetAsideFilesTest {
             List.of(),
             List.of());
     Observation seen = new Observation(null, machine, Optional.empty(), null, null);
-    assertThat(folder.inventory(seen, Optional.empty()).currentCopy(machine)).isEmpty();
+    assertThat(folder.inventory(seen, Optional.empty(), true).currentCopy(machine)).isEmpty();
 
     folder.markComplete(BANK, joined);
 
-    assertThat(folder.inventory(seen, Optional.empty()).currentCopy(machine)).contains(joined);
+    assertThat(folder.inventory(seen, Optional.empty(), true).currentCopy(machine))
+        .contains(joined);
   }
 
   @Test

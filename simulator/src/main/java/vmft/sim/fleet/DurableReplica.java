@@ -141,7 +141,9 @@ final class DurableReplica extends SimReplica {
     openVolume(copy);
     Stored stored = process.folder.life(blueprint).stores.get(storeId);
     if (stored == null) {
-      Violation.unless(node.wasWiped, "no host deletes a store that counts", () -> storeId);
+      // A recover that is cut short has set it aside.
+      Violation.unless(
+          node.wasWiped || truth.chosen, "no host deletes a store that counts", () -> storeId);
       throw new StoreException("the store is missing");
     }
     create(stored);

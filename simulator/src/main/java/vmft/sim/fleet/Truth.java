@@ -494,6 +494,13 @@ final class Truth {
     return world.nodes.stream().anyMatch(it -> hasAllOf(it, writes));
   }
 
+  /** A new backup's volume counts once its replica has marked it; see "Why a restart is safe". */
+  private boolean hasCompleteCopy(Ledger writes) {
+    return world.nodes.stream()
+        .flatMap(it -> world.folder(it, name).disks())
+        .anyMatch(it -> it.hasAllOf(writes) && !it.markedIncomplete);
+  }
+
   /** The ids of the files from which the present run can continue. */
   private Set<String> memoryOnDisks() {
     Set<String> ids = holder == null ? new HashSet<>() : holder.memoryIds();
@@ -542,7 +549,7 @@ final class Truth {
   /** vmft deletes or overwrites files. */
   void destroy(Folder folder, Runnable deletion) {
     boolean hadVolume = hasIntactVolume();
-    List<Ledger> volumes = abandoned.stream().filter(this::exists).toList();
+    List<Ledger> volumes = abandoned.stream().filter(this::hasCompleteCopy).toList();
     List<Set<String>> memories =
         Stream.concat(
                 abandonedMemories.stream(),

@@ -236,6 +236,23 @@ class RecoveryStoriesTest {
   }
 
   @Test
+  void restoredCopyOfAStoppedMachineStopsCountingAndIsReplaced() {
+    protect(VOLUME, Bugs.NONE);
+    Folder.Disk disk = filesOn(primary).copies.values().iterator().next();
+    Progress earlier = disk.progress;
+    world.runFor(10 * SECOND);
+    stop();
+    assertThat(machine().copies().furthest()).hasSize(2);
+
+    primary.cutPower();
+    disk.progress = earlier;
+    faults.start(primary);
+
+    await(() -> machine().copies().furthest().size() == 1);
+    await(() -> machine().copies().furthest().size() == 2);
+  }
+
+  @Test
   void findsStartFromRestoredCopy() {
     Bugs ignoresProgress =
         FleetSimulationTest.insteadOf(
@@ -312,6 +329,26 @@ class RecoveryStoriesTest {
 
     assertThat(filesOn(primary).copies.values()).containsExactly(written);
     assertThat(machine().holder().host()).isEqualTo(primary.name);
+  }
+
+  @Test
+  void adviceBootsAMachineWhoseRemainingVolumesAreAllHalfCopied() {
+    protect(VOLUME, Bugs.NONE);
+    backup.cutPower();
+    await(() -> !filesOn(spare).copies.isEmpty());
+    spare.cutPower();
+    faults.start(backup);
+    await(() -> world.folder(backup, NAME).disks().allMatch(it -> it.markedIncomplete));
+    world.nodes.forEach(Node::cutPower);
+    world.nodes.remove(primary);
+    world.arbiter.remove(primary);
+    truth.afterWipe();
+    faults.startAll();
+    world.runFor(30 * SECOND);
+
+    followAdvice();
+
+    assertThat(hasBooted()).isTrue();
   }
 
   @Test
