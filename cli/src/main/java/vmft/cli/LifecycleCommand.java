@@ -244,6 +244,34 @@ abstract class LifecycleCommand implements Callable<Integer> {
   }
 
   @Command(
+      name = "rollback",
+      description = {
+        "Return a machine's services to their previous healthy version.",
+        "",
+        "That is the last other one that 'up --detach' has started on this host. The volume stays as it is."
+      },
+      mixinStandardHelpOptions = true)
+  static final class Rollback extends LifecycleCommand {
+    @Override
+    String change(Registry registry, String machine, Consumer<String> notes)
+        throws IOException, InterruptedException {
+      new ServiceOperator(registry, machine, notes).rollBack();
+      return UpCommand.awaitProtection(registry, machine, notes);
+    }
+
+    @Override
+    String onThisComputer(LocalMachine machine) throws InterruptedException {
+      if (machine.owner().filter(it -> it.kind() != Owner.Kind.DETACHED).isPresent()
+          || machine.state().isEmpty()) {
+        throw VmftException.badInput(
+            "%s is not detached; repeat the command that has started its previous version",
+            machine.name());
+      }
+      return changeAtHostsOf(machine);
+    }
+  }
+
+  @Command(
       name = "recover",
       description = {
         "Continue a machine from the files that this host has of it.",

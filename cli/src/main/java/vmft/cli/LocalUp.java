@@ -112,7 +112,7 @@ record LocalUp(UpCommand command, WishOptions wishes, Optional<Path> logs) {
             options,
             registry -> {
               describe(registry, machine, order);
-              return UpCommand.awaitProtection(registry, machine.name(), this::print);
+              return UpCommand.awaitProtection(registry, machine.name(), order, this::print);
             });
     if (wishes.detaches()) {
       command.spec().commandLine().getOut().println(protection);

@@ -42,6 +42,7 @@ public final class Main implements Callable<Integer> {
           entry("stop", LifecycleCommand.Stop.class),
           entry("start", LifecycleCommand.Start.class),
           entry("remove", LifecycleCommand.Remove.class),
+          entry("rollback", LifecycleCommand.Rollback.class),
           entry("recover", LifecycleCommand.Recover.class),
           entry("copies", CopiesCommand.class),
           entry("replica", ReplicaOfHostCommand.class),

@@ -92,7 +92,10 @@ class UpCommand extends AgentCommand {
       return runAgent(
           registry, new Agent.Assignment(name, true, order.sources().ownDisk(), givenNetwork()));
     }
-    spec().commandLine().getOut().println(awaitProtection(registry, name, events().sink()::note));
+    spec()
+        .commandLine()
+        .getOut()
+        .println(awaitProtection(registry, name, order, events().sink()::note));
     return ExitStatus.OK.code();
   }
 
@@ -114,6 +117,15 @@ class UpCommand extends AgentCommand {
       throws IOException, InterruptedException {
     String protection = new Outcome(registry, name, notes).protection();
     new ServiceOperator(registry, name, notes).awaitServices();
+    return protection;
+  }
+
+  /** The same for an order, whose services a rollback can then return to. */
+  static String awaitProtection(
+      Registry registry, String name, WishOptions.Order order, Consumer<String> notes)
+      throws IOException, InterruptedException {
+    String protection = awaitProtection(registry, name, notes);
+    new ServiceOperator(registry, name, notes).keepVersion(order.wish(), order.sources());
     return protection;
   }
 

@@ -10,6 +10,7 @@ import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.fleet.Advice;
 import vmft.fleet.Blueprint;
+import vmft.fleet.Description;
 import vmft.fleet.Holder;
 import vmft.fleet.Holder.Phase;
 import vmft.fleet.Inventory;
@@ -235,12 +236,37 @@ public final class MachineController {
     if (step instanceof NextStep.Fetch fetch) {
       return tidy.then(done -> new SecondCopy(context, files, seen, fetch).fetch());
     }
+    if (step instanceof NextStep.UndoReplacement) {
+      return tidy.then(done -> undoReplacement(context, machine));
+    }
     if (!(step instanceof NextStep.RecordSaved)) {
       return tidy;
     }
     Write saved =
         cluster.records().claim(machine, machine.holder().saved().text(), Reliance.NOTHING);
     return tidy.then(done -> cluster.write(saved)).map(won -> null);
+  }
+
+  /** The same two claims as those of {@code vmft start}. */
+  private static Promise<Void> undoReplacement(Context context, MachineRecord machine) {
+    ClusterClient cluster = context.cluster();
+    Description next = machine.description().orElseThrow().changed(Description.Wanted.RUNNING);
+    Holder boot = Holder.booting(cluster.newId(), next.version(), machine.currentCopies());
+    Write describe =
+        cluster
+            .records()
+            .describe(machine.claimed(machine.term() + 1, boot), next, Reliance.DESCRIPTION);
+    return cluster
+        .write(cluster.records().claim(machine, boot.text(), Reliance.DESCRIPTION))
+        .then(won -> won ? cluster.write(describe) : Promise.of(false))
+        .map(
+            won -> {
+              if (won) {
+                context.note(
+                    "An up has not finished replacing %s, so it boots as it was.", machine.name());
+              }
+              return null;
+            });
   }
 
   private Promise<Optional<Exit>> waitFor(Wait wait, Observation seen, Inventory local) {

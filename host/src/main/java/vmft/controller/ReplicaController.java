@@ -193,7 +193,11 @@ final class ReplicaController {
             && status.term() > copyRecordedIn;
     boolean renews = couldTakeOver && loop.since(renewedAt).compareTo(RENEWAL) >= 0;
     Duration period = departure() == Departure.NONE ? READ : DEPARTING_READ;
-    boolean reads = hasNews || loop.since(readAt).compareTo(period) >= 0;
+    // A new term may have been won at a new arbiter, which lacks the description.
+    boolean reads =
+        hasNews
+            || (status.state().isLive() && status.term() > reportedIn)
+            || loop.since(readAt).compareTo(period) >= 0;
     boolean reports =
         (couldTakeOver || status.state().isLive())
             && (status.term() > reportedIn || loop.since(reportedAt).compareTo(REPORT) >= 0);

@@ -68,6 +68,10 @@ public final class Advice {
               + " ./vmft up %1$s --new --discard-memory%2$s")
           .formatted(name, hasDisk ? " --discard-disk none" : "");
     }
+    if (machine.isHalfReplaced()) {
+      return "an up is replacing %s. If that was interrupted, the hosts boot the machine as it was after a minute. To do that now: ./vmft start %1$s"
+          .formatted(name);
+    }
     if (machine.described().filter(it -> it.blueprint().hasServices()).isPresent()) {
       return "%s has powered off, as it may during ./vmft stop and during an up that changes it. Repeat that command, or boot it as it was: ./vmft start %1$s"
           .formatted(name);
@@ -239,6 +243,11 @@ public final class Advice {
     return ("%s ran on %s, which has been silent for long. Type ./vmft up %1$s there. If that host"
             + " is lost, so is the machine's memory: ./vmft up %1$s --new")
         .formatted(machine.name(), machine.holder().host());
+  }
+
+  static String undescribedDisk(MachineRecord machine) {
+    return "this host lacks the disk and the settings of %s; type on %s: ./vmft recover %1$s. If that disk is lost for good: %s"
+        .formatted(machine.name(), machine.hostsOfCopies(" or "), giveUp(machine));
   }
 
   static String savedMemory(MachineRecord machine) {

@@ -73,6 +73,16 @@ public sealed interface Change {
     return now.wanted() == Wanted.RUNNING ? new None() : new Describe(next, Reliance.DESCRIPTION);
   }
 
+  /** Precedes the power-off of a replacing {@code vmft up}, so that hosts can undo it. */
+  static Change beginReplacement(MachineRecord machine) {
+    Description now = machine.described().orElseThrow();
+    return now.detached() && now.wanted() == Wanted.RUNNING && machine.phase() == Phase.RUNNING
+        ? new Describe(
+            new Description(now.version() + 1, Wanted.RUNNING, true, now.blueprint(), true),
+            Reliance.DESCRIPTION)
+        : new None();
+  }
+
   /**
    * {@code vmft stop}: the live replica saves the machine.
    *

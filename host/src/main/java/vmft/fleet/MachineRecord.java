@@ -85,6 +85,13 @@ public record MachineRecord(
     return term == 0 && described().isPresent();
   }
 
+  /** Whether a replacing command has powered the machine off, and has not booted it yet. */
+  public boolean isHalfReplaced() {
+    return term > 0
+        && phase() == Holder.Phase.OFF
+        && description.filter(Description::replacing).isPresent();
+  }
+
   /** Whether the holder or its backup is on a host, if they are alive. */
   public boolean hasReplicaOn(String host) {
     return phase() == Holder.Phase.RUNNING

@@ -45,6 +45,9 @@ public sealed interface NextStep {
    */
   record Fetch(String host, HostAndPort at, KeptCopy files) implements NextStep {}
 
+  /** A replacing command has powered the machine off, and has ended: ask for a boot as it was. */
+  record UndoReplacement() implements NextStep {}
+
   /** The machine has been removed: delete its files. */
   record CleanUp() implements NextStep {}
 
@@ -57,7 +60,7 @@ public sealed interface NextStep {
       return switch (reason) {
         case SAVED_ELSEWHERE -> machine.keepers().contains(here.host());
         case NO_CURRENT_COPY -> hasCopy;
-        case NO_GUEST -> hasCopy || hasStore;
+        case NO_GUEST -> hasCopy || hasStore || machine.keepers().contains(here.host());
 
         default -> false;
       };
@@ -100,6 +103,9 @@ public sealed interface NextStep {
   /** The same for a host that is up, and has a store to recover. */
   Duration RECOVERY = Duration.ofSeconds(20);
 
+  /** The same for a replacing command, between the power-off and its boot. */
+  Duration REPLACEMENT = Duration.ofMinutes(1);
+
   /**
    * How this host takes part.
    *
@@ -136,6 +142,9 @@ public sealed interface NextStep {
             .flatMap(own -> here.progress().flatMap(it -> copies.next(own, it, true)));
     if (news.isPresent()) {
       return new Report(news.get());
+    }
+    if (machine.isHalfReplaced() && machine.silence().compareTo(REPLACEMENT) >= 0) {
+      return new UndoReplacement();
     }
     Optional<Fetch> fetch = fleet.keepers(machine).stepOf(here);
     if (fetch.isPresent() && !part.leaving()) {

@@ -119,6 +119,7 @@ public final class Records {
     Fields text =
         Fields.of(next.wanted().name().toLowerCase(Locale.ROOT))
             .put("detached", next.detached())
+            .put("replacing", next.replacing() ? true : "")
             .put("blueprint", Texts.digest(encode(next.blueprint())));
     return new Write(
         new Term(key(seen.name() + WANT), next.version()),
@@ -309,7 +310,14 @@ public final class Records {
     Blueprint blueprint = blueprints.get(fields.get("blueprint"));
     return Stream.of(Description.Wanted.values())
         .filter(wanted -> blueprint != null && wanted.name().equalsIgnoreCase(fields.word()))
-        .map(it -> new Description(numberOf(record), it, fields.flag("detached"), blueprint))
+        .map(
+            it ->
+                new Description(
+                    numberOf(record),
+                    it,
+                    fields.flag("detached"),
+                    blueprint,
+                    fields.flag("replacing")))
         .findFirst();
   }
 

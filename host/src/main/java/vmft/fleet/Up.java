@@ -109,7 +109,22 @@ public record Up(
       return running ? new Wait(Advice.undescribed(machine)) : new None();
     }
     Optional<Blueprint> old = inherited.or(wish::guest);
+    if (machine.currentCopies().stream()
+        .anyMatch(it -> isForeign(it) && !wish.discardedDisks().contains(it.host()))) {
+      return new Refuse(Advice.undescribedDisk(machine));
+    }
     return old.isPresent() ? boot(old.get(), wish.detach()) : create();
+  }
+
+  /**
+   * Whether this host lacks the settings that belong to a copy, so that a boot would not find it.
+   */
+  private boolean isForeign(Copy copy) {
+    return !copy.id().equals(Copy.UNNAMED)
+        && (inherited.isEmpty()
+            || machine.knownCopies().stream()
+                .anyMatch(
+                    it -> it.copy().equals(copy) && !it.life().equals(inherited.get().life())));
   }
 
   private Change ofDescribed(Description now) {
@@ -200,6 +215,10 @@ public record Up(
         && !able.isEmpty()
         && able.stream().map(Copy::host).noneMatch(wish.stocked()::contains)
         && here.currentCopy(machine).filter(able::contains).isEmpty()) {
+      if (kept.stream()
+          .allMatch(it -> fleet.host(it.host()).flatMap(HostRecord::present).isEmpty())) {
+        return new Refuse(Advice.noCurrentCopy(machine));
+      }
       return new Refuse(
           "this host has another guest than %s, and not its newest disk; type this command on %s%s"
               .formatted(

@@ -55,6 +55,7 @@ import vmft.tls.Hosts;
  * LIFE/store-ID/          the store of a durable machine
  * LIFE/saved-REPLICA.vm   the memory of a stopped machine
  * LIFE/incoming/          while this host fetches a copy of such a machine
+ * LIFE/versions/          see {@link HealthyVersions}
  * </pre>
  */
 public record MachineFolder(String host, Path path) implements MachineFiles {
@@ -253,6 +254,10 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
 
   Path guest(Blueprint blueprint) {
     return life(blueprint).resolve("guest");
+  }
+
+  Path versions(Blueprint blueprint) {
+    return life(blueprint).resolve("versions");
   }
 
   // ---- copies of the disk ----------------------------------------------------------------------

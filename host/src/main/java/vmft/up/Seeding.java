@@ -17,6 +17,7 @@ import vmft.fleet.Copy;
 import vmft.fleet.Inventory;
 import vmft.fleet.Setting;
 import vmft.fleet.VolumeSetting;
+import vmft.image.GuestFiles;
 import vmft.machine.MachineConfig;
 import vmft.nbd.store.BlockStore;
 import vmft.nbd.store.DiskCopy;
@@ -43,7 +44,7 @@ record Seeding(MachineFolder folder, TlsSettings tls, Blueprint blueprint, Sourc
     try {
       checkSettings();
       DurableFile.createFolders(folder.path(), DurableFile.PRIVATE_FOLDER);
-      stockGuest();
+      stock(folder.guest(blueprint), blueprint, sources.guest());
       return switch (seed) {
         case NONE -> Optional.empty();
         case OWN_COPY -> Optional.of(folder.ownCopy(blueprint, here));
@@ -57,7 +58,7 @@ record Seeding(MachineFolder folder, TlsSettings tls, Blueprint blueprint, Sourc
     }
   }
 
-  void checkSettings() {
+  private void checkSettings() {
     if (sources.volumeContent() != null && blueprint.storage() != Blueprint.Storage.COPIES) {
       throw VmftException.badInput("--volume-from needs a --volume");
     }
@@ -85,9 +86,9 @@ record Seeding(MachineFolder folder, TlsSettings tls, Blueprint blueprint, Sourc
   }
 
   /** Copies, because the originals change when a guest is built again. */
-  private void stockGuest() throws IOException {
-    List<Path> originals = sources.guest().parts();
-    GuestCache shelf = new GuestCache(folder.guest(blueprint), Long.MAX_VALUE);
+  static void stock(Path into, Blueprint blueprint, GuestFiles guest) throws IOException {
+    List<Path> originals = guest.parts();
+    GuestCache shelf = new GuestCache(into, Long.MAX_VALUE);
     for (GuestFile file : Blueprints.guestFiles(blueprint)) {
       Optional<Path> original = originals.stream().filter(file::equalsContentOf).findFirst();
       if (original.isPresent()) {

@@ -17,6 +17,7 @@ import vmft.control.Registry;
 import vmft.control.ReplicaReport;
 import vmft.control.ThisHost;
 import vmft.controller.ClusterClient;
+import vmft.controller.MachineCommand;
 import vmft.controller.Notes;
 import vmft.controller.Observation;
 import vmft.core.Failure;
@@ -24,8 +25,10 @@ import vmft.core.VmftException;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Change;
 import vmft.fleet.Description;
+import vmft.fleet.Fleet;
 import vmft.fleet.Holder;
 import vmft.fleet.Holder.Phase;
+import vmft.fleet.Inventory;
 import vmft.fleet.MachineRecord;
 import vmft.fleet.Setting;
 import vmft.fleet.Up;
@@ -39,7 +42,7 @@ import vmft.run.GuestFile;
 /**
  * What {@code up}, {@code start} and {@code stop} do in addition for a machine with services. To
  * the hosts, each step is a guest that powers off, or an {@code up --new}. So a command that is
- * killed leaves a machine that runs or is off, and can be repeated.
+ * killed can be repeated. Otherwise the hosts undo it.
  *
  * @param progress receives lines for the operator
  */
@@ -161,7 +164,9 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
               : name + " cannot be replaced now; repeat the command");
     }
     Blueprint next = boot.next().blueprint();
-    new Seeding(folder, registry.tls(), next, sources).checkSettings();
+    var unused =
+        new Seeding(folder, registry.tls(), next, sources)
+            .prepare(Change.Seed.NONE, Inventory.empty(folder.host()));
     String what =
         wish.differences(old).stream()
             .map(it -> it == Setting.GUEST ? "its program" : it.option())
@@ -170,9 +175,16 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
         "%s boots again to change %s. Its connections will close; its volume stays."
             .formatted(name, what));
     Set<String> stocked = wish.hasOtherGuestThan(old) ? deliver(machine, next, sources) : Set.of();
+    // The hosts of one computer end with their machine.
+    boolean hostsUndo = seen.description().detached() && registry.hosts().localFolder().isEmpty();
+    if (hostsUndo) {
+      new Operator(registry, name, progress).change(it -> Change.beginReplacement(it.machine()));
+    }
     progress.accept(
-        "Stopping its services. If this command is interrupted now, %s stays off until you repeat it."
-            .formatted(name));
+        "Stopping its services. If this command is interrupted now, %s %s."
+            .formatted(
+                name,
+                hostsUndo ? "boots as it was after a minute" : "stays off until you repeat it"));
     if (!powerOff()) {
       throw new IOException(
           "its guest does not answer. To boot it anyway: ./vmft stop %s, then repeat this command with --new --discard-memory"
@@ -272,7 +284,9 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
       }
       Optional<ServicesReport> report =
           seen.holder().map(ReplicaReport::services).filter(it -> !it.isStale());
-      report.ifPresent(this::refuseProblems);
+      if (report.isPresent()) {
+        refuseProblems(report.get(), seen.blueprint());
+      }
       Optional<String> pending =
           report.isEmpty()
               ? Optional.of("its guest is booting")
@@ -284,7 +298,8 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
         pendingAt = System.nanoTime();
         if (pendingAt - began > (report.isEmpty() ? BOOT : SERVICES).toNanos()
             || seen.machine().phase() != Phase.RUNNING) {
-          throw failure(report.isEmpty() ? "its guest reports no services" : pending.get());
+          throw failure(
+              report.isEmpty() ? "its guest reports no services" : pending.get(), seen.blueprint());
         }
         notes.onceItLasts("WAITING for %s: %s".formatted(name, pending.get()));
       }
@@ -292,18 +307,74 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
     }
   }
 
-  private void refuseProblems(ServicesReport report) {
+  private void refuseProblems(ServicesReport report, Blueprint present) throws IOException {
     Optional<Service> failing = report.services().stream().filter(Service::hasProblem).findFirst();
     if (failing.isPresent()) {
       throw failure(
           failing.get().sentence()
-              + (report.isVolumeFull() ? ", and " + report.volumeSentence() : ""));
+              + (report.isVolumeFull() ? ", and " + report.volumeSentence() : ""),
+          present);
     }
   }
 
-  private VmftException failure(String why) {
+  private VmftException failure(String why, Blueprint present) throws IOException {
+    String back =
+        versions(present)
+            .previous()
+            .map(it -> ". To return to the previous version: ./vmft rollback " + name)
+            .orElse("");
     return new VmftException(
         Failure.FAILED,
-        "%s has started, but %s. To see why: ./vmft logs %1$s".formatted(name, why));
+        "%s has started, but %s. To see why: ./vmft logs %1$s%s".formatted(name, why, back));
+  }
+
+  private HealthyVersions versions(Blueprint present) {
+    return new HealthyVersions(MachineFolder.of(registry.hosts(), name), present);
+  }
+
+  /** Keeps the guest of a wish for {@link #rollBack}, after its services have become healthy. */
+  public void keepVersion(Wish wish, Operator.Sources sources) {
+    if (wish.guest().filter(Blueprint::hasServices).isEmpty()) {
+      return;
+    }
+    try {
+      Optional<Blueprint> present =
+          registry.read(name).machine(name).described().map(Description::blueprint);
+      if (present.isPresent() && !wish.hasOtherGuestThan(present.get())) {
+        versions(present.get()).addPresent(sources.guest());
+      }
+    } catch (IOException e) {
+      progress.accept("WARNING: ./vmft rollback will not know this version: " + e.getMessage());
+    }
+  }
+
+  /** Boots the previous healthy version of the services, with the present volume. */
+  public void rollBack() throws IOException, InterruptedException {
+    Fleet fleet = registry.read();
+    MachineRecord machine = fleet.machine(name);
+    HealthyVersions versions =
+        versions(
+            machine
+                .described()
+                .orElseThrow(() -> MachineCommand.noSuchMachine(name, fleet.names()))
+                .blueprint());
+    Blueprint previous =
+        versions
+            .previous()
+            .orElseThrow(
+                () ->
+                    VmftException.badInput(
+                        "this host has no other healthy version of the services of %s; type this where ./vmft up %1$s --detach has started one, or repeat that command",
+                        name));
+    Operator.Sources sources =
+        new Operator.Sources(versions.guestOf(previous), null, Optional.empty());
+    Wish wish = makeWayFor(versions.wishFor(previous), sources);
+    if (!wish.anew()) {
+      throw VmftException.badInput(
+          "%s is saved or does not answer, so its services cannot end; first: ./vmft start %1$s",
+          name);
+    }
+    new Operator(registry, name, progress).up(wish, sources, false);
+    keepVersion(wish, sources);
   }
 }

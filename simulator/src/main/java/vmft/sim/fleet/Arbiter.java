@@ -41,7 +41,7 @@ final class Arbiter {
           HostFacts.DEAD,
           MachineRecord.LOST,
           MachineRecord.LOST.plus(NextStep.TURN),
-          MachineRecord.LOST.multipliedBy(4));
+          NextStep.REPLACEMENT);
 
   private static final String HOSTS = "~";
 

@@ -65,15 +65,29 @@ final class CommandProcess extends Task implements MachineCommand.Inputs {
       boolean discards,
       Function<Observation, Change> decision) {
     world.tell(node, "types:", verb, machine, discards ? "--discard" : "");
-    Wish consent = new Wish(Map.of(), Optional.empty(), false, false, discards, Set.of(), false);
-    return new CommandProcess(world, node, machine, consent)
+    return new CommandProcess(world, node, machine, consent(discards))
         .run(it -> it.change(decision), () -> {});
+  }
+
+  /** An {@code up} that ends after it has told the guest to power off. */
+  static CommandProcess beginReplacement(World world, Node node, String machine) {
+    world.tell(node, "types: up", machine, "with new services");
+    return new CommandProcess(world, node, machine, consent(false))
+        .run(
+            it -> it.change(seen -> Change.beginReplacement(seen.machine())),
+            () ->
+                world.replicas(machine).stream()
+                    .filter(it -> it.answers(node))
+                    .forEach(SimReplica::powerOff));
+  }
+
+  private static Wish consent(boolean discards) {
+    return new Wish(Map.of(), Optional.empty(), false, false, discards, Set.of(), false);
   }
 
   static CommandProcess recover(World world, Node node, String machine, Adoption.Request request) {
     world.tell(node, "types: recover", machine, request);
-    Wish consent = new Wish(Map.of(), Optional.empty(), false, false, false, Set.of(), false);
-    CommandProcess process = new CommandProcess(world, node, machine, consent);
+    CommandProcess process = new CommandProcess(world, node, machine, consent(false));
     process.recovers = true;
     return process.run(it -> it.recover(request), () -> {});
   }

@@ -256,7 +256,7 @@ final class Inspector {
   private boolean needsOperator(Truth truth) {
     MachineRecord machine = world.arbiter.fleet().machine(truth.name);
     Blueprint blueprint = truth.description.blueprint();
-    if (machine.phase() == Phase.OFF || sharesPort(blueprint)) {
+    if ((machine.phase() == Phase.OFF && !machine.isHalfReplaced()) || sharesPort(blueprint)) {
       return true;
     }
     if (!truth.survivors().isEmpty()) {

@@ -83,6 +83,7 @@ final class ModelReplica extends SimReplica {
       onPartnerLost();
     }
     if (hasSickVolume(this) && status().isProtected() && isPaired() && !hasSickVolume(partner)) {
+      crashed = true; // a sick disk is a failed host
       finish(ReplicaState.HALTED);
       return;
     }

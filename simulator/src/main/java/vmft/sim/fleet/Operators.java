@@ -154,6 +154,11 @@ final class Operators {
       anyUp(name, true, same);
       anyUp(oneOf(List.of("extra", "other")), true, same);
       anyUp("extra", true, same);
+    } else if (kind >= 96) {
+      on(node -> CommandProcess.beginReplacement(world, node, name));
+      if (random.chance(50)) {
+        later(() -> anyUp(name, true, Map.of()));
+      }
     } else {
       any(name);
       if (random.chance(30)) {

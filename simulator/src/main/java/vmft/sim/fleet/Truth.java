@@ -110,7 +110,14 @@ final class Truth {
   /** A claim has won the next term. */
   void onTerm(Task writer, Holder claim) {
     switch (claim.phase()) {
-      case NEW -> onBootAsked((CommandProcess) writer, !claim.copies().isEmpty());
+      case NEW -> {
+        if (writer instanceof CommandProcess command) {
+          onBootAsked(command, !claim.copies().isEmpty());
+        } else {
+          checkEndOfRun(writer.node, false);
+          hold(null);
+        }
+      }
       case SAVED -> saveRecorded = true;
       case OFF -> hold(null);
       case RUNNING -> {

@@ -14,6 +14,7 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import vmft.fleet.Adoption;
+import vmft.fleet.Blueprint;
 import vmft.fleet.Change;
 import vmft.fleet.Copies;
 import vmft.fleet.Holder;
@@ -293,6 +294,23 @@ class RecoveryStoriesTest {
             (seen, here) -> new NextStep.Start(Optional.empty(), false, Reliance.DESCRIPTION));
 
     assertThatThrownBy(() -> cutSpareOff(impatient)).hasMessageStartingWith(Truth.RESTART);
+  }
+
+  // ---- a replacement that is cut short ---------------------------------------------------------
+
+  @Test
+  void hostsBootTheOldVersionOnceAndKeepItsVolume() {
+    protect(VOLUME, Bugs.NONE);
+    Blueprint old = truth.description.blueprint();
+    CommandProcess.beginReplacement(world, spare, NAME);
+    await(() -> machine().phase() == Holder.Phase.OFF);
+
+    awaitProtection();
+    assertThat(truth.description.blueprint()).isEqualTo(old);
+
+    truth.survivors().forEach(SimReplica::powerOff);
+    world.runFor(200 * SECOND);
+    assertThat(machine().phase()).isEqualTo(Holder.Phase.OFF);
   }
 
   // ---- advice ----------------------------------------------------------------------------------
