@@ -37,6 +37,8 @@ public final class Sockets {
     System.getProperties().putIfAbsent("io.netty.machineId", "02:00:00:00:00:01");
     // Netty would record a stack trace for some of the buffers of each connection.
     System.getProperties().putIfAbsent("io.netty.leakDetection.level", "disabled");
+    // It would load Java's flight recorder.
+    System.getProperties().putIfAbsent("io.netty.jfr.enabled", "false");
   }
 
   private Sockets() {}

@@ -1,11 +1,7 @@
 package vmft.tls;
 
 import io.netty.channel.Channel;
-import io.netty.handler.ssl.ClientAuth;
-import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
-import io.netty.handler.ssl.SslContextBuilder;
-import io.netty.handler.ssl.SslProvider;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -24,7 +20,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
@@ -231,7 +226,7 @@ public final class TlsSettings {
           null);
     }
     if (files.certificate() != null) {
-      var unused = serverContext(); // reads the files, so that faults are found early
+      var unused = credentials(); // reads the files, so that faults are found early
     }
     return true;
   }
@@ -310,15 +305,13 @@ public final class TlsSettings {
    * @param protocols that the client offers (ALPN)
    */
   public Socket encrypt(Socket connected, String host, String... protocols) throws IOException {
+    TlsContext tls = (TlsContext) clientContext();
     SSLSocket socket =
         (SSLSocket)
-            ((JdkSslContext) clientContext())
-                .context()
+            tls.context()
                 .getSocketFactory()
                 .createSocket(connected, host, connected.getPort(), /* autoClose= */ true);
-    SSLParameters parameters = socket.getSSLParameters();
-    parameters.setProtocols(new String[] {PROTOCOL});
-    parameters.setEndpointIdentificationAlgorithm("HTTPS");
+    SSLParameters parameters = tls.parameters();
     parameters.setApplicationProtocols(protocols);
     socket.setSSLParameters(parameters);
     return socket;
@@ -327,13 +320,7 @@ public final class TlsSettings {
   /** Accepts clients with a certificate of a trusted authority. */
   public synchronized SslContext serverContext() {
     if (server == null) {
-      server =
-          build(
-              () ->
-                  SslContextBuilder.forServer(keys())
-                      .clientAuth(
-                          files.authorities() == null ? ClientAuth.NONE : ClientAuth.REQUIRE),
-              observers);
+      server = build(false);
     }
     return server;
   }
@@ -341,27 +328,19 @@ public final class TlsSettings {
   /** Accepts servers whose certificate names the host that the client connects to. */
   public synchronized SslContext clientContext() {
     if (client == null) {
-      client =
-          build(
-              () -> {
-                SslContextBuilder context =
-                    SslContextBuilder.forClient().endpointIdentificationAlgorithm("HTTPS");
-                return files.certificate() == null ? context : context.keyManager(keys());
-              },
-              false);
+      client = build(true);
     }
     return client;
   }
 
-  private SslContext build(Supplier<SslContextBuilder> builder, boolean anyPurpose) {
-    X509TrustManager trust = trust();
+  private TlsContext build(boolean forClient) {
+    X509TrustManager trust = observers && !forClient ? new Observers(trust()) : trust();
     try {
-      SslContextBuilder context = builder.get();
-      if (files.authorities() != null) {
-        context.trustManager(anyPurpose ? new Observers(trust) : trust);
-      }
-      return context.sslProvider(SslProvider.JDK).protocols(PROTOCOL).build();
-    } catch (IOException | IllegalArgumentException e) {
+      return new TlsContext(
+          forClient,
+          files.certificate() == null ? null : keys(),
+          files.authorities() == null ? null : trust);
+    } catch (GeneralSecurityException e) {
       throw unusable(e);
     }
   }

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.netty.handler.ssl.JdkSslContext;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -20,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.tls.CertificateAuthority;
+import vmft.tls.TlsContext;
 import vmft.tls.TlsSettings;
 import vmft.watch.WatchPages.Page;
 
@@ -74,7 +74,7 @@ class WebServerTest {
           HttpRequest.newBuilder(URI.create("https://localhost:" + server.port() + "/")).build();
       HttpClient observer =
           HttpClient.newBuilder()
-              .sslContext(((JdkSslContext) alice.clientContext()).context())
+              .sslContext(((TlsContext) alice.clientContext()).context())
               .build();
       assertThat(observer.send(page, BodyHandlers.ofString()).body()).isEqualTo("/é");
       HttpClient stranger = HttpClient.newHttpClient();
