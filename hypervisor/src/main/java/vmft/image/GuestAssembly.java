@@ -69,14 +69,15 @@ final class GuestAssembly {
   /**
    * @param lowestEntry whether to start at the lowest address, whatever the file says
    */
-  void kernel(String file, byte[] bytes, boolean lowestEntry) throws BadImageException {
+  void kernel(String file, GuestImage.Content content, boolean lowestEntry)
+      throws BadImageException {
     name = file;
-    ByteBuffer view = ByteBuffer.wrap(bytes);
+    ByteBuffer view = content.bytes();
     boolean hasAddress = ElfFile.isElf(view) || LinuxKernel.isLinux(view);
     boolean underFirmware = firmware != null || GuestFiles.DEFAULT_BIOS.equals(bios);
     AddressRange behindFirmware =
         new AddressRange(ram.base() + KERNEL_OFFSET, ram.length() - KERNEL_OFFSET);
-    kernel = GuestImage.parse(file, bytes, !hasAddress && underFirmware ? behindFirmware : ram);
+    kernel = GuestImage.parse(file, content, !hasAddress && underFirmware ? behindFirmware : ram);
     digests.put("kernel", kernel.sha256());
     if (lowestEntry && kernel.entry() != kernel.lowestAddress()) {
       kernel = kernel.startingAt(kernel.lowestAddress());

@@ -140,7 +140,8 @@ public record GuestFiles(
       assembly.firmware(bios, GuestImage.read(biosFile(), ram));
     }
     if (kernel != null) {
-      assembly.kernel(kernel.toString(), GuestImage.read(kernel, ram), LOWEST_ENTRY.equals(entry));
+      assembly.kernel(
+          kernel.toString(), GuestImage.content(kernel, ram), LOWEST_ENTRY.equals(entry));
     }
     if (initrd != null) {
       GuestImage.Content content = GuestImage.content(initrd, ram);

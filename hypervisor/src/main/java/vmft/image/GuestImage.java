@@ -97,23 +97,31 @@ public record GuestImage(
    * @throws BadImageException if the file cannot be read, is no guest image or does not fit
    */
   public static GuestImage load(Path path, AddressRange ram) throws BadImageException {
-    return parse(path.toString(), read(path, ram), ram);
+    return parse(path.toString(), content(path, ram), ram);
   }
 
   /** Parses a Linux kernel, an ELF file or a flat binary. */
   public static GuestImage parse(String name, byte[] file, AddressRange ram)
       throws BadImageException {
-    ByteBuffer bytes = ByteBuffer.wrap(file).asReadOnlyBuffer();
-    if (ElfFile.isElf(bytes)) {
-      return new ElfFile(name, bytes).load(ram, digest(file));
-    }
-    if (LinuxKernel.isLinux(bytes)) {
-      return new LinuxKernel(name, bytes).load(ram, digest(file));
-    }
-    return FlatBinary.load(name, bytes, ram, digest(file));
+    return parse(name, new Content(file), ram);
   }
 
-  record Content(ByteBuffer bytes, String sha256) {}
+  static GuestImage parse(String name, Content file, AddressRange ram) throws BadImageException {
+    ByteBuffer bytes = file.bytes().asReadOnlyBuffer();
+    if (ElfFile.isElf(bytes)) {
+      return new ElfFile(name, bytes).load(ram, file.sha256());
+    }
+    if (LinuxKernel.isLinux(bytes)) {
+      return new LinuxKernel(name, bytes).load(ram, file.sha256());
+    }
+    return FlatBinary.load(name, bytes, ram, file.sha256());
+  }
+
+  record Content(ByteBuffer bytes, String sha256) {
+    Content(byte[] file) {
+      this(ByteBuffer.wrap(file), digest(file));
+    }
+  }
 
   /**
    * For a large file. One that cannot change is mapped instead of read, because a machine that is
@@ -125,8 +133,7 @@ public record GuestImage(
         ram,
         () -> {
           if (!FileDigest.isFrozen(path) || Files.size(path) > Integer.MAX_VALUE) {
-            byte[] bytes = Files.readAllBytes(path);
-            return new Content(ByteBuffer.wrap(bytes), digest(bytes));
+            return new Content(Files.readAllBytes(path));
           }
           try (FileChannel file = FileChannel.open(path)) {
             return new Content(

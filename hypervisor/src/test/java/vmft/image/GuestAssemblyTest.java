@@ -66,7 +66,7 @@ class GuestAssemblyTest {
             file -> {
               GuestAssembly assembly = new GuestAssembly(RAM);
               boolean isTree = file.length > 0 && file[0] == tree[0];
-              assembly.kernel("k", isTree ? linux() : file, false);
+              assembly.kernel("k", new GuestImage.Content(isTree ? linux() : file), false);
               if (isTree) {
                 assembly.deviceTree("t", file);
               }
