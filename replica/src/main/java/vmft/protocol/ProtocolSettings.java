@@ -86,6 +86,8 @@ public record ProtocolSettings(
   // The other defaults. The records above say what each one means.
   private static final Duration HEARTBEAT_INTERVAL = Duration.ofMillis(25);
   private static final int SIGNALS_PER_LIMIT = 20;
+  private static final int KEEP_ALIVES_PER_SHORT_LIMIT = 10;
+  private static final int HEARTBEATS_PER_SHORT_LIMIT = 5;
   private static final long MAX_SIGNAL_MILLIS = 250;
   private static final long FIRST_SILENCE_MILLIS = 1_000;
   private static final Duration START_GRACE = Duration.ofMillis(2_400);
@@ -139,15 +141,17 @@ public record ProtocolSettings(
 
   /**
    * Sends signs of life only as often as the silence limit needs, which saves an idle machine most
-   * of its CPU time. A partner with the default limit still hears enough.
+   * of its CPU time. A partner with the default limit still hears enough. Heartbeats matter only
+   * while the channel stalls, because each of its messages counts as one.
    */
   public ProtocolSettings withFewSignals() {
-    long millis = silence.limit.toMillis() / SIGNALS_PER_LIMIT;
-    Duration interval =
-        Duration.ofMillis(
-            Math.max(HEARTBEAT_INTERVAL.toMillis(), Math.min(millis, MAX_SIGNAL_MILLIS)));
+    long limit = silence.limit.toMillis();
+    long rare = limit / SIGNALS_PER_LIMIT;
+    long usual = Math.min(limit, DEFAULT_SILENCE_MILLIS);
+    Duration interval = signalInterval(Math.max(rare, usual / KEEP_ALIVES_PER_SHORT_LIMIT));
+    Duration heartbeat = signalInterval(Math.max(rare, usual / HEARTBEATS_PER_SHORT_LIMIT));
     return new ProtocolSettings(
-        new Silence(interval, silence.limit, silence.firstLimit, silence.startGrace, silence.cap),
+        new Silence(heartbeat, silence.limit, silence.firstLimit, silence.startGrace, silence.cap),
         new Log(
             log.flushInterval,
             interval,
@@ -158,6 +162,11 @@ public record ProtocolSettings(
         questions,
         networkLimit,
         digests);
+  }
+
+  private static Duration signalInterval(long millis) {
+    return Duration.ofMillis(
+        Math.max(HEARTBEAT_INTERVAL.toMillis(), Math.min(millis, MAX_SIGNAL_MILLIS)));
   }
 
   /** See {@link Silence#cap}. */

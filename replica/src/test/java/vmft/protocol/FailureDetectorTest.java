@@ -173,11 +173,21 @@ class FailureDetectorTest {
 
   @Test
   void signalsGetRareWithALongLimitButSufficeForAPartnerWithTheDefault() {
-    assertThat(ProtocolSettings.defaults().withFewSignals()).isEqualTo(ProtocolSettings.defaults());
+    ProtocolSettings hasty = ProtocolSettings.withSilenceLimit(100);
+    assertThat(hasty.withFewSignals()).isEqualTo(hasty);
     ProtocolSettings patient = ProtocolSettings.withSilenceLimit(60_000).withFewSignals();
     assertThat(patient.silence().heartbeatInterval())
         .isEqualTo(patient.log().keepAliveInterval())
         .isEqualTo(LIMITS.limit().dividedBy(2));
+  }
+
+  @Test
+  void fewSignalsLeaveQuietHostsAtTheShortestLimit() {
+    ProtocolSettings few = ProtocolSettings.defaults().withFewSignals();
+    patience.onSilence(few.log().keepAliveInterval().toNanos(), 0);
+    patience.onSilence(2 * few.log().keepAliveInterval().toNanos(), HOUR);
+    patience.onSilence(few.silence().heartbeatInterval().toNanos(), HOUR);
+    assertThat(patience.limit(HOUR)).isEqualTo(LIMITS.limit().toNanos());
   }
 
   @Test
