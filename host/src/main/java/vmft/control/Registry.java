@@ -91,8 +91,8 @@ public final class Registry implements AutoCloseable {
   /**
    * Waits until {@link #read()} would find a new record; see {@link RaftTestAndSet#awaitChange}.
    */
-  public boolean awaitChange() throws InterruptedException {
-    return arbiter.awaitChange(Records.EVERYTHING.from(), Records.EVERYTHING.end());
+  public boolean awaitChange(Duration most) throws InterruptedException {
+    return arbiter.awaitChange(Records.EVERYTHING.from(), Records.EVERYTHING.end(), most);
   }
 
   /** Reads all hosts and one machine; otherwise like {@link #read()}. */

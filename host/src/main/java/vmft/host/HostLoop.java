@@ -45,6 +45,9 @@ final class HostLoop implements HostController.Host, AutoCloseable {
   /** Between two early turns. Each machine adds a millisecond, because each turn looks at all. */
   private static final long CHANGE_MILLIS = 100;
 
+  /** Limits the wait for a change at a leader that has vanished. */
+  private static final Duration LONGEST_WATCH = Duration.ofSeconds(10);
+
   /** Free memory is reported in steps, so that the record seldom changes. */
   private static final long MEMORY_STEP_MIB = 128;
 
@@ -146,10 +149,15 @@ final class HostLoop implements HostController.Host, AutoCloseable {
     }
   }
 
+  /** Reports this host's facts without waiting for the next turn. */
+  void onNewFacts() {
+    onChange.run();
+  }
+
   private void watch() {
     try {
       while (true) {
-        if (registry.awaitChange()) {
+        if (registry.awaitChange(LONGEST_WATCH)) {
           onChange.run();
           Fleet fleet = latest;
           TimeUnit.MILLISECONDS.sleep(

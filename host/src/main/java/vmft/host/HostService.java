@@ -141,6 +141,7 @@ public record HostService(
       while (!arbiter.awaitReady(Duration.ofSeconds(1))) {
         // The arbiter says why it waits.
       }
+      loop.onNewFacts();
       int port = arbiter.port();
       sink.ready("%s is ready on port %d".formatted(hosts.self(), port), port);
       if (ArbiterGroup.of(ThisHost.hosts(settings)).members().size() == 2) {

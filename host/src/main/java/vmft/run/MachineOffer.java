@@ -1,5 +1,6 @@
 package vmft.run;
 
+import com.fasterxml.jackson.core.JsonParser;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
@@ -89,7 +90,7 @@ public record MachineOffer(
     MachineOffer offer =
         Json.read(json, MachineOffer.class)
             .filter(MachineOffer::isComplete)
-            .filter(MachineOffer::isPrintable)
+            .filter(it -> isPrintable(json))
             .orElseThrow(() -> new IllegalArgumentException("its description is not valid"));
     offer = offer.continued();
     offer.requireValidAddresses();
@@ -212,8 +213,19 @@ public record MachineOffer(
   }
 
   /** Its text may end up in a terminal, so it must not contain control sequences. */
-  static boolean isPrintable(Record answer) {
-    return answer.toString().chars().noneMatch(c -> Character.isISOControl(c) && c != '\n');
+  static boolean isPrintable(String json) {
+    try (JsonParser tokens = Json.MAPPER.createParser(json)) {
+      while (tokens.nextToken() != null) {
+        for (char c : tokens.getText().toCharArray()) {
+          if (Character.isISOControl(c) && c != '\n') {
+            return false;
+          }
+        }
+      }
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
   }
 
   private boolean isComplete() {

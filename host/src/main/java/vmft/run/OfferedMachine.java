@@ -184,7 +184,7 @@ public record OfferedMachine(
     return Json.read(answer, ReplicaReport.class)
         .filter(it -> it.machine() != null && it.address() != null)
         .filter(it -> it.status() != null && it.status().state() != null)
-        .filter(MachineOffer::isPrintable)
+        .filter(it -> MachineOffer.isPrintable(answer))
         .orElseThrow(() -> new IOException("the replica at " + replica + " sent no valid status"));
   }
 

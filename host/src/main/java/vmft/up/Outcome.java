@@ -3,8 +3,12 @@ package vmft.up;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import vmft.control.Registry;
@@ -23,6 +27,12 @@ import vmft.protocol.ReplicaState;
 public record Outcome(Registry registry, String name, Consumer<String> progress) {
   private static final long POLL_MILLIS = 500;
 
+  /** Between two looks at the replicas, each of which opens connections to them. */
+  private static final long LOOK_MILLIS = 200;
+
+  /** The arbiter's records show each step, but only the replicas can tell why one is missing. */
+  private static final Duration WATCH = Duration.ofSeconds(2);
+
   /** A busy host needs this long to start a replica, and the next one in turn to try instead. */
   private static final Duration REPLICA = Duration.ofMinutes(2);
 
@@ -39,8 +49,17 @@ public record Outcome(Registry registry, String name, Consumer<String> progress)
     Optional<String> reported = Optional.empty();
     Instant began = Instant.now();
     long since = System.nanoTime();
+    Set<String> done = null;
     while (true) {
       Fleet fleet = read(notes);
+      List<String> steps = steps(fleet.machine(name));
+      done = done == null ? new HashSet<>(steps) : done;
+      for (String step : steps) {
+        if (done.add(step)) {
+          double seconds = Duration.between(began, Instant.now()).toMillis() / 1e3;
+          progress.accept(String.format(Locale.ROOT, "%s %s after %.1f s.", name, step, seconds));
+        }
+      }
       Checkup now = Checkup.of(registry, fleet, name);
       Health health = now.health();
       if (health.level() == Health.Level.PROTECTED) {
@@ -73,8 +92,21 @@ public record Outcome(Registry registry, String name, Consumer<String> progress)
         progress.accept(
             "WARNING: the replica of %s says: %s%s".formatted(name, error.get(), limits));
       }
-      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+      TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+      if (now.machine().backup().isEmpty()) {
+        var unused = registry.awaitChange(WATCH);
+      }
     }
+  }
+
+  /** What the hosts have done for a machine so far. */
+  private static List<String> steps(MachineRecord machine) {
+    List<String> steps = new ArrayList<>();
+    if (machine.phase() == Holder.Phase.RUNNING) {
+      steps.add("has started on " + machine.holder().host());
+      machine.backup().ifPresent(it -> steps.add("has a backup on " + it.host()));
+    }
+    return steps;
   }
 
   /** Busy hosts elect a new leader now and then, which does not undo the command. */

@@ -3,6 +3,7 @@ package vmft.tas.raft;
 import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.ReadIndexRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -21,7 +22,11 @@ final class OpenConnections {
   /** After so many questions in a row without an answer, the other end has probably vanished. */
   private static final int MAX_TIMEOUTS = 5;
 
+  /** After an answer. About as long as a replica takes to restart. */
+  private static final long REST_NANOS = TimeUnit.SECONDS.toNanos(3);
+
   private final RaftServer server;
+  private final Map<RaftPeerId, Long> answeredAt = new ConcurrentHashMap<>();
   private final Map<RaftPeerId, Integer> timeouts = new ConcurrentHashMap<>();
 
   OpenConnections(RaftServer server) {
@@ -36,7 +41,9 @@ final class OpenConnections {
       }
       for (RaftPeer other : own.getRaftConf().getAllPeers()) {
         RaftPeerId id = other.getId();
-        if (!id.equals(server.getId()) && !id.equals(own.getInfo().getLeaderId())) {
+        Long answered = answeredAt.get(id);
+        boolean due = answered == null || System.nanoTime() - answered >= REST_NANOS;
+        if (due && !id.equals(server.getId()) && !id.equals(own.getInfo().getLeaderId())) {
           ask(id, group);
         }
       }
@@ -67,6 +74,9 @@ final class OpenConnections {
    */
   private void reconnectAfter(Throwable failure, RaftPeerId other) {
     Status.Code code = failure == null ? Status.Code.OK : Status.fromThrowable(failure).getCode();
+    if (code == Status.Code.OK) {
+      answeredAt.put(other, System.nanoTime());
+    }
     boolean slow = code == Status.Code.DEADLINE_EXCEEDED;
     int inARow = slow ? timeouts.merge(other, 1, Integer::sum) : 0;
     if (code == Status.Code.UNAVAILABLE || inARow >= MAX_TIMEOUTS) {

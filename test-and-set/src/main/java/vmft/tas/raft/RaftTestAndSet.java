@@ -63,9 +63,6 @@ public final class RaftTestAndSet implements TestAndSet {
   /** How often a client reads the list of hosts of its cluster again, while it is in use. */
   private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** Limits the wait for a change at a leader that has vanished. */
-  private static final Duration LONGEST_WATCH = Duration.ofSeconds(10);
-
   /** A process reads a few ranges again and again, and the parts of each blueprint once. */
   private static final int MAX_MIRRORS = 64;
 
@@ -244,14 +241,15 @@ public final class RaftTestAndSet implements TestAndSet {
    * Blocks until a range has a claim that this client has not {@linkplain #winners read}. It is
    * only a hint: without a leader that can tell, it waits for a second and returns false.
    *
-   * @return false also after ten seconds without a change
+   * @param most at most a minute
+   * @return false also after that time
    */
-  public boolean awaitChange(String from, String end) throws InterruptedException {
+  public boolean awaitChange(String from, String end, Duration most) throws InterruptedException {
     Member known = leader;
     Mirror mirror = mirrors.get(Mirror.empty(from, end).next());
     try {
       if (known != null && mirror != null) {
-        return replicas.awaitChange(known, replicas.raftGroupOf(known), mirror, LONGEST_WATCH);
+        return replicas.awaitChange(known, replicas.raftGroupOf(known), mirror, most);
       }
     } catch (IOException | RuntimeException e) {
       LOG.debug("{} reports no changes: {}", known, e.getMessage());

@@ -161,7 +161,7 @@ class QuietClusterTest {
     }
     assertThat(read(LONG)).isPresent();
     assertThat(claim(client, TERM.next().next(), "c", LONG)).isEqualTo(WON);
-    assertThat(client.awaitChange("", "~")).isTrue();
+    assertThat(client.awaitChange("", "~", Duration.ofSeconds(10))).isTrue();
   }
 
   @Test
