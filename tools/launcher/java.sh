@@ -2,6 +2,7 @@
 # Finds the JDK and runs vmft.cli.Main. Processes that vmft starts use the exported variables too:
 #   VMFT_HOME       root of the clone or package
 #   VMFT_JAVA_OPTS  its options, separated by blanks
+#   VMFT_HOST_OPTS  further options for vmft host
 #   VMFT_CLASSPATH  the class path
 #   VMFT_NATIVE     folder of libvmft.so
 #   VMFT_GUESTS     folders of the guest images, separated by colons
@@ -12,16 +13,29 @@
 JARS=$VMFT_HOME/lab/target
 GUESTS=$VMFT_HOME/guest-images/build
 
+# Processes that run no guest seldom repay C2. They cannot do without it, because only its code uses the processor's AES and SHA instructions.
+LATE_C2="-XX:Tier4InvocationThreshold=25000 -XX:Tier4MinInvocationThreshold=5000 -XX:Tier4CompileThreshold=150000"
+LATE_C2+=" -XX:Tier4BackEdgeThreshold=400000 -XX:CompileCommand=quiet"
+LATE_C2+=" -XX:CompileCommand=CompileThresholdScaling,com.sun.crypto.provider.*::*,0.2"
+# A host keeps about 15 MiB of objects. By default, its garbage would fill a 200th of the computer's memory.
+HOST_OPTIONS="$LATE_C2 -Xms48m -Xmn16m"
+
 run_java() {
   export_java_command "$@"
   name_tight_limits
   export VMFT_NATIVE=$VMFT_HOME/hypervisor/target/native
   export VMFT_GUESTS=$GUESTS
   [[ $GUESTS == *:* ]] || VMFT_GUESTS+=:$(data_dir)/guests # guests with services are never in a clone
-  # A test-and-set replica is idle until clients wait for its answer. Compile its code quickly and after a few calls.
-  [[ ${1-} != tas ]] || VMFT_JAVA_OPTS+=" -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=0.1"
+  local own='' # the processes that this command starts do not get these options
+  case ${1-} in
+    # A test-and-set replica is idle until clients wait for its answer. Compile its code quickly and after a few calls.
+    tas) VMFT_JAVA_OPTS+=" -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=0.1" ;;
+    status | stop | remove | failover | unprotect | reprotect | logs | console | certs) own="-XX:TieredStopAtLevel=1 -Xmn32m" ;;
+    host) own=$HOST_OPTIONS ;;
+    up) [[ " $* " != *" --detach "* || " $* " == *" -- "*"--detach "* ]] || own="$LATE_C2 -Xmn32m" ;;
+  esac
   # shellcheck disable=SC2086  # options are words
-  exec "$JAVA_HOME/bin/java" $VMFT_JAVA_OPTS -cp "$VMFT_CLASSPATH" vmft.cli.Main "$@"
+  exec "$JAVA_HOME/bin/java" $own $VMFT_JAVA_OPTS -cp "$VMFT_CLASSPATH" vmft.cli.Main "$@"
 }
 
 # export_java_command COMMAND...: what runs machines for a long time gets no simulator, fuzzer, demos and benchmarks.
@@ -33,6 +47,7 @@ export_java_command() {
     *) CLASS_PATH+=$WORKSHOP ;;
   esac
   export VMFT_JAVA_OPTS=$JAVA_OPTIONS
+  export VMFT_HOST_OPTS=$HOST_OPTIONS
   export VMFT_CLASSPATH=$CLASS_PATH
 }
 
@@ -62,6 +77,8 @@ java_options() {
   fi
   # Netty passes each key through a key store in memory, which would derive a secret from its empty password 10,000 times.
   options+=" -Dkeystore.pkcs12.keyPbeIterationCount=1"
+  # Java would generate a class for each constructor or method that reflection calls 15 times.
+  options+=" -Dsun.reflect.inflationThreshold=1000"
   # JNA would run ldconfig to find the system's libraries; vmft needs only libc and files that it names.
   options+=" -Djna.platform.library.path=/usr/lib"
   # JNA and Netty cause warnings on newer releases; older ones reject the options that silence them.

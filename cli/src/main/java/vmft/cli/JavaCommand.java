@@ -7,7 +7,7 @@ import java.util.List;
 /** Command lines for further vmft processes, run by the same JVM as this one. */
 public final class JavaCommand {
   /**
-   * For replicas. The heap has no limit, because it holds the guest's kernel and initial file
+   * For replicas. The heap has no limit, because it may hold the guest's kernel and initial file
    * system. Little else lives for long, so a small young generation saves memory.
    */
   public static final List<String> REPLICA = List.of("-Xms96m", "-Xmn32m");
@@ -25,6 +25,10 @@ public final class JavaCommand {
   public static List<String> of(List<String> jvmOptions, List<String> arguments) {
     List<String> line = new ArrayList<>();
     line.add(ProcessHandle.current().info().command().orElse("java"));
+    String ofHost = System.getenv("VMFT_HOST_OPTS");
+    if (ofHost != null && arguments.indexOf("host") == 0) {
+      line.addAll(List.of(ofHost.split(" ")));
+    }
     String common = System.getenv().getOrDefault("VMFT_JAVA_OPTS", DEFAULT_OPTIONS);
     line.addAll(List.of(common.strip().split("\\s+")));
     line.addAll(jvmOptions);

@@ -86,6 +86,11 @@ public final class Main implements Callable<Integer> {
   public static void main(String[] args) {
     // The hypervisor is a library, too, and warns through the JDK's logger.
     System.setProperty("java.util.logging.SimpleFormatter.format", "vmft: %4$s: %5$s%n");
+    // Each of these libraries would search all jars, or load classes that no option needs.
+    System.setProperty("picocli.disable.closures", "true");
+    System.setProperty("picocli.converters.excludes", "java.sql.*,java.time.*");
+    System.getProperties().putIfAbsent("slf4j.provider", StderrLog.class.getName());
+    System.getProperties().putIfAbsent("slf4j.internal.verbosity", "WARN");
     CommandLine command = commandLineFor(args);
     try {
       System.exit(command.execute(args));

@@ -4,19 +4,26 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import vmft.control.Registry;
 import vmft.core.Daemon;
 import vmft.core.DurableFile;
 import vmft.core.VmftException;
+import vmft.tas.raft.ArbiterGroup;
+import vmft.tas.raft.HostArbiter;
 import vmft.tls.Hosts;
 import vmft.tls.TlsSettings;
+import vmft.up.Checkup;
 import vmft.up.RemoteCluster;
 
 /** The part of {@link WarmUpCommand} in which a host starts a durable machine, and recovers it. */
 final class WarmUpHost {
   private static final String NAME = "warm-up";
+
+  /** Joins the first host, whose name comes earlier. */
+  private static final String VOTER = "witness";
+
   private static final String GUEST = "kv";
   private static final Duration PATIENCE = Duration.ofSeconds(20);
 
@@ -29,16 +36,35 @@ final class WarmUpHost {
     if (Files.exists(certs) || !certs.toString().equals(System.getenv("VMFT_CERTS"))) {
       throw VmftException.badInput("--host: expected a new folder that VMFT_CERTS names");
     }
-    Hosts hosts = Hosts.create(NAME, List.of(new Hosts.Host(NAME, WarmUpCommand.freeAddress())));
+    Hosts hosts =
+        Hosts.create(
+            NAME,
+            Stream.of(NAME, VOTER)
+                .map(it -> new Hosts.Host(it, WarmUpCommand.freeAddress()))
+                .toList());
     hosts.write(DurableFile.createFolders(certs));
     TlsSettings tls = TlsSettings.betweenHosts(certs);
     Thread host = start("host", "--dir=" + arbiter);
-    try (Registry registry = new Registry(hosts, tls)) {
+    try (Registry registry = new Registry(hosts, tls);
+        HostArbiter voter =
+            new HostArbiter(
+                ArbiterGroup.of(hosts),
+                TlsSettings.LOCAL_ONLY,
+                VOTER,
+                arbiter.resolveSibling(VOTER),
+                Duration.ZERO,
+                line -> {},
+                members -> {})) {
       for (int term = 1; term <= 2; term++) {
         Thread up = start("up", GUEST, "--durable", "--console=/dev/null");
         long end = System.nanoTime() + PATIENCE.toNanos();
         while (up.isAlive() && System.nanoTime() < end && !runs(registry, term)) {
           TimeUnit.MILLISECONDS.sleep(100);
+        }
+        ListedMachines status = ListedMachines.ask(tls, "");
+        for (Checkup machine : status.checkups()) {
+          System.out.println(
+              machine.sentence() + " " + machine.places(status.fleet().orElseThrow()));
         }
         stop(up);
       }
