@@ -81,7 +81,7 @@ final class ReplicaController {
 
   private Fleet fleet;
 
-  /** The last one of this replica's life that the arbiter had. */
+  /** The last one with this replica's blueprint that the arbiter had. */
   private Description description;
 
   private boolean hasNews = true;
@@ -320,10 +320,7 @@ final class ReplicaController {
   private Promise<Void> keepDescription() {
     MachineRecord machine = fleet.machine(name);
     description =
-        machine
-            .description()
-            .filter(it -> it.blueprint().life().equals(blueprint.life()))
-            .orElse(description);
+        machine.description().filter(it -> it.blueprint().equals(blueprint)).orElse(description);
     Optional<Description> next =
         Duty.descriptionToRestore(machine, description, self.replica())
             .filter(it -> replica.status().state().isLive());

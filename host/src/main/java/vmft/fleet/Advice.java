@@ -203,8 +203,8 @@ public final class Advice {
           .formatted(machine.name(), hosts(machine.copies().current(), " and "), giveUp(machine));
     }
     return ("the copy of %s on %s has come furthest, so it starts there. If that host is lost for"
-            + " good, type on the host of the other copy: ./vmft recover %1$s")
-        .formatted(machine.name(), hosts(furthest, " and "));
+            + " good, type on the host of the other copy: ./vmft recover %1$s. If no host has any: %3$s")
+        .formatted(machine.name(), hosts(furthest, " and "), giveUp(machine));
   }
 
   static String cannotSave(MachineRecord machine, String obstacle) {

@@ -19,6 +19,9 @@ public record Copies(MachineRecord machine) {
   /** The recorded term of a volume that is current, until its host has reported its progress. */
   public static final long UNREPORTED = 1;
 
+  /** Terms grow by this much only at the boot of a forgotten machine, which takes the clock's. */
+  private static final long LEAP = 10_000;
+
   /** Whether the machine would start from a store, rather than from a volume. */
   public boolean areStores() {
     return !machine.currentStores().isEmpty();
@@ -156,7 +159,13 @@ public record Copies(MachineRecord machine) {
    */
   public Optional<String> reasonToKeep(String host, long recordedTerm, Progress left) {
     boolean known = machine.knownCopies().stream().anyMatch(it -> it.copy().host().equals(host));
-    if (lastOf(host).map(ProgressRecord::term).orElse(known ? UNREPORTED : 0) < recordedTerm) {
+    // A late report to the old arbiter may have reached the new one.
+    long heard =
+        lastOf(host)
+            .map(ProgressRecord::term)
+            .filter(it -> machine.term() - it < LEAP)
+            .orElse(known ? UNREPORTED : 0);
+    if (heard < recordedTerm) {
       return Optional.of("the arbiter has forgotten it");
     }
     return forkOn(host)

@@ -87,7 +87,8 @@ public enum Duty {
 
   /**
    * What a live replica tells an arbiter that has lost its data, or that describes another machine
-   * of this name although the replica holds the newest term. That one's files are then set aside.
+   * of this name although the replica holds the newest term. That one's files are then set aside. A
+   * replica of an earlier boot may also have told the arbiter its old settings.
    *
    * @param own the last description that the replica has read of its own machine
    */
@@ -99,7 +100,7 @@ public enum Duty {
     String life = own.blueprint().life();
     return machine
         .described()
-        .filter(it -> !it.blueprint().life().equals(life) && !isRemoved(it, life))
+        .filter(it -> !it.blueprint().equals(own.blueprint()) && !isRemoved(it, life))
         .filter(
             it ->
                 machine.phase() == Holder.Phase.RUNNING

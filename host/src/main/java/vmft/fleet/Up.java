@@ -312,7 +312,8 @@ public record Up(
     }
     boolean witness =
         fleet.host(here.host()).flatMap(HostRecord::facts).filter(HostFacts::witness).isPresent();
-    if (change instanceof Boot && next.detached() && witness) {
+    // What an operator has given to a witness must not be stranded there.
+    if (change instanceof Boot boot && boot.seed() != Seed.OWN_COPY && next.detached() && witness) {
       return new Refuse(
           "%s is a witness, which runs no machine; type this command on another host"
               .formatted(here.host()));

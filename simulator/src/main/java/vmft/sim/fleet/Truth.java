@@ -218,8 +218,12 @@ final class Truth {
     Blueprint wanted = description.blueprint();
     if (wanted.storage() == Storage.COPIES) {
       if (replica.node.wasRestored && ledger != null && !replica.disk.hasAllOf(ledger)) {
-        checkNoFurtherCopyAnswers(replica, this::hasCurrentCopy);
         // Only copies that count as current are compared; see "Why a restart is safe".
+        checkNoFurtherCopyAnswers(
+            replica,
+            node ->
+                world.folder(node, name).life(wanted).copies.values().stream()
+                    .anyMatch(it -> it.hasAllOf(ledger)));
         List<Copy> compared = replica.lifecycle.seen().machine().currentCopies();
         if (world.nodes.stream()
             .filter(this::hasCurrentCopy)
