@@ -96,7 +96,7 @@ final class LocalHostsCommand implements Callable<Integer> {
 
   private static void awaitHosts(LocalMachine machine, LocalHostOptions options)
       throws IOException, InterruptedException {
-    long deadline = System.nanoTime() + PATIENCE.toNanos();
+    long deadline = deadline();
     Process started = null;
     while (!machine.hasRunningHosts()) {
       if (machine.owner().filter(it -> it.kind() == Owner.Kind.OTHER).isPresent()) {
@@ -135,14 +135,18 @@ final class LocalHostsCommand implements Callable<Integer> {
 
   /** Waits until this owner of a stopped machine has ended, unless a command starts it again. */
   static void awaitEnd(LocalMachine machine, Optional<Owner> owner) throws InterruptedException {
-    long deadline = System.nanoTime() + PATIENCE.toNanos();
+    long deadline = deadline();
     while (owner.isPresent() && machine.owner().equals(owner)) {
       pause(deadline, machine, "end");
     }
   }
 
-  private static void pause(long deadline, LocalMachine machine, String verb)
-      throws InterruptedException {
+  static long deadline() {
+    return System.nanoTime() + PATIENCE.toNanos();
+  }
+
+  /** Waits before the next look at a machine, or fails after the {@link #deadline}. */
+  static void pause(long deadline, LocalMachine machine, String verb) throws InterruptedException {
     if (System.nanoTime() > deadline) {
       throw new VmftException(
           Failure.UNREACHABLE,

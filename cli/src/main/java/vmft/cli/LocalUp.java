@@ -54,6 +54,7 @@ record LocalUp(UpCommand command, WishOptions wishes, Optional<Path> logs) {
   int run(LocalMachine machine) throws InterruptedException {
     wishes.adoptVolumeOf(machine, command.options().services());
     try {
+      long deadline = LocalHostsCommand.deadline();
       while (true) {
         Optional<Owner> owner = machine.owner();
         if (owner.filter(it -> it.kind() == Owner.Kind.OTHER).isPresent()) {
@@ -61,6 +62,7 @@ record LocalUp(UpCommand command, WishOptions wishes, Optional<Path> logs) {
         } else if (owner.filter(it -> it.kind() == Owner.Kind.FOREGROUND).isPresent()) {
           replaceOther(machine);
           LocalHostsCommand.awaitEnd(machine, owner);
+          deadline = LocalHostsCommand.deadline();
         } else if (owner.isPresent() || wishes.detaches()) {
           return inBackground(machine, owner.isPresent());
         } else {
@@ -68,6 +70,8 @@ record LocalUp(UpCommand command, WishOptions wishes, Optional<Path> logs) {
           if (lock.isPresent()) { // otherwise another command is just starting or ending it
             return inForeground(machine, lock.get());
           }
+          LocalHostsCommand.pause(
+              deadline, machine, "start, because another process holds their lock");
         }
       }
     } catch (IOException e) {

@@ -323,7 +323,7 @@ public final class ControlSocket implements AutoCloseable {
       throws IOException {
     long deadline = System.nanoTime() + patience.toNanos();
     while (System.nanoTime() < deadline) {
-      for (Path socket : Files.exists(folder()) ? sockets(folder()) : List.<Path>of()) {
+      for (Path socket : sockets()) {
         if (socket.getFileName().toString().startsWith(process + "-")) {
           return ask(socket, request, type, patience)
               .orElseThrow(() -> new IOException("process " + process + " does not answer"));
