@@ -37,7 +37,7 @@ class FailoverTest {
 
   @BeforeAll
   static void startCluster() throws Exception {
-    cluster = TestCluster.withArbiterProcesses(folder);
+    cluster = new TestCluster(folder);
   }
 
   @AfterAll

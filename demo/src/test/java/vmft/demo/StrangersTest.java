@@ -54,7 +54,7 @@ class StrangersTest {
 
   /** A host that may connect, and knows the machine's name, but is no replica. */
   @Test
-  void hostThatIsNoReplicaCannotActForAMachine() throws Exception {
+  void strangersCannotActForAMachineOrKeepABackupFromJoining() throws Exception {
     Cluster cluster = test.cluster();
     DiskServer disk =
         cluster.startDiskServer("disk", DiskServer.createImage(folder.resolve("disk.img"), 1));
@@ -76,15 +76,12 @@ class StrangersTest {
               () -> openDisk(disk, new Holder(new Term(MachineId.create("kv"), 999_999), true)))
           .hasMessageContaining("belongs to machine " + machine);
 
-      int answered = clients.answers().count();
-      TestCluster.await("answers arrive", () -> clients.answers().count() > answered + 100);
-      assertThat(pair.isProtected()).isTrue();
-      pair.primary().kill();
-      assertThat(pair.backup().await(Milestone.Kind.LIVE, TIMEOUT)).isPresent();
-      int before = clients.answers().count();
-      TestCluster.await("the backup answers", () -> clients.answers().count() > before + 100);
+      takeOverAndJoinDuringFlood(pair, clients);
       clients.stop();
+
       assertThat(HistoryChecker.check(clients.history())).isEmpty();
+      assertThat(cluster.arbiter()).allMatch(VmftProcess::isAlive);
+      assertThat(cluster.networkSwitch().isAlive()).isTrue();
     }
   }
 
@@ -103,30 +100,24 @@ class StrangersTest {
     NbdClient.open(NbdUri.parse(disk.uri()), Optional.of(holder), settings, state -> {}).close();
   }
 
-  @Test
-  void newBackupJoinsDuringAFloodOnEveryPort() throws Exception {
-    try (Pair pair = test.startPair("kv");
-        KvWorkload clients = test.attachClients(4, 4)) {
-      List<HostAndPort> ports = new ArrayList<>(test.cluster().arbiterAddresses());
-      ports.add(test.cluster().switchAddress());
-      ports.addAll(List.of(pair.primaryAddress(), pair.backupAddress()));
-      ports.addAll(pair.consoles());
-      clients.start();
-      try (Flood flood = new Flood(ports)) {
-        flood.awaitHigh();
-        int answered = clients.answers().count();
-        TestCluster.await("answers arrive", () -> clients.answers().count() > answered + 100);
-        assertThat(pair.isProtected()).isTrue();
+  private static void takeOverAndJoinDuringFlood(Pair pair, KvWorkload clients) throws Exception {
+    List<HostAndPort> ports = new ArrayList<>(test.cluster().arbiterAddresses());
+    ports.add(test.cluster().switchAddress());
+    ports.addAll(List.of(pair.primaryAddress(), pair.backupAddress()));
+    ports.addAll(pair.consoles());
 
-        pair.primary().kill();
-        assertThat(pair.backup().await(Milestone.Kind.LIVE, TIMEOUT)).isPresent();
-        pair.replace(pair.primary());
-        TestCluster.await("a new backup protects the machine", pair::isProtected);
-      }
-      clients.stop();
-      assertThat(HistoryChecker.check(clients.history())).isEmpty();
-      assertThat(test.cluster().arbiter()).allMatch(VmftProcess::isAlive);
-      assertThat(test.cluster().networkSwitch().isAlive()).isTrue();
+    try (Flood flood = new Flood(ports)) {
+      flood.awaitHigh();
+      int answered = clients.answers().count();
+      TestCluster.await("answers arrive", () -> clients.answers().count() > answered + 100);
+      assertThat(pair.isProtected()).isTrue();
+
+      pair.primary().kill();
+      assertThat(pair.backup().await(Milestone.Kind.LIVE, TIMEOUT)).isPresent();
+      int before = clients.answers().count();
+      TestCluster.await("the backup answers", () -> clients.answers().count() > before + 100);
+      pair.replace(pair.primary());
+      TestCluster.await("a new backup protects the machine", pair::isProtected);
     }
   }
 }

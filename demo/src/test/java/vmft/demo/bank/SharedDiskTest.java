@@ -53,6 +53,7 @@ class SharedDiskTest {
     assertThat(result.checks()).as("seed %d: %s", SEED, result.timeline()).allMatch(Check::passed);
   }
 
+  /** Its disk is copied first, while it is in use. */
   @Test
   void bankWaitsForAKilledDiskServerAndLosesNothing() throws Exception {
     try (Pair pair =
@@ -60,6 +61,7 @@ class SharedDiskTest {
       pair.protect();
       try (BankWorkload clients = new BankWorkload(bank.cluster(), CLIENTS, SEED)) {
         AnswerTimes answers = startAndAwaitWork(clients);
+        assertThatCopyIsASnapshotOfOneMoment(answers);
         bank.disk().process().kill();
         long killed = System.nanoTime();
         TestCluster.await("the primary misses its disk", () -> noted(pair, "disk stalled"));
@@ -79,22 +81,15 @@ class SharedDiskTest {
     }
   }
 
-  @Test
-  void copyOfADiskInUseIsASnapshotOfOneMoment() throws Exception {
+  private static void assertThatCopyIsASnapshotOfOneMoment(AnswerTimes answers) throws Exception {
     Path copy = folder.resolve("copy.img");
-    try (Pair pair = bank.startBackup(folder.resolve("copy"), false, "--silence-limit", "5000")) {
-      pair.protect();
-      try (BankWorkload clients = new BankWorkload(bank.cluster(), CLIENTS, SEED)) {
-        AnswerTimes answers = startAndAwaitWork(clients);
-        copyDiskTo(copy);
-        long copied = answers.count();
-        TestCluster.await("the bank keeps working", () -> answers.count() > copied + 50);
-        shutDown(clients, pair);
-        Audit.Result books = new Audit().examine(BankImage.read(copy));
-        assertThat(books.findings()).as("seed %d", SEED).isEmpty();
-        assertThat(books.transfers()).isPositive();
-      }
-    }
+    copyDiskTo(copy);
+    long copied = answers.count();
+    TestCluster.await("the bank keeps working", () -> answers.count() > copied + 50);
+
+    Audit.Result books = new Audit().examine(BankImage.read(copy));
+    assertThat(books.findings()).as("seed %d", SEED).isEmpty();
+    assertThat(books.transfers()).isPositive();
   }
 
   private static AnswerTimes startAndAwaitWork(BankWorkload clients) throws InterruptedException {
