@@ -1,6 +1,7 @@
 package vmft.cli;
 
 import java.io.IOException;
+import java.io.OutputStream;
 import java.util.function.IntConsumer;
 import picocli.CommandLine.Option;
 import vmft.core.Daemon;
@@ -53,9 +54,7 @@ final class EventOptions {
 
   private static void exitAtEndOfInput(IntConsumer exit) {
     try {
-      while (System.in.read() >= 0) {
-        // input has no meaning here
-      }
+      System.in.transferTo(OutputStream.nullOutputStream());
     } catch (IOException e) {
       // a broken stdin counts as closed
     }

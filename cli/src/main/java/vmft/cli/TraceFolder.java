@@ -3,9 +3,9 @@ package vmft.cli;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.stream.Stream;
 import vmft.core.DurableFile;
 import vmft.core.Failure;
+import vmft.core.Folders;
 import vmft.core.VmftException;
 
 /** The folder for recordings: one chosen by the user, or a temporary one that is deleted. */
@@ -47,11 +47,8 @@ public final class TraceFolder implements AutoCloseable {
     if (!delete) {
       return;
     }
-    try (Stream<Path> files = Files.list(folder)) {
-      for (Path file : files.toList()) {
-        Files.delete(file);
-      }
-      Files.delete(folder);
+    try {
+      Folders.delete(folder);
     } catch (IOException e) {
       throw new VmftException(Failure.FAILED, "cannot delete " + folder + ": " + e.getMessage(), e);
     }

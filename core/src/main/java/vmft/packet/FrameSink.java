@@ -1,6 +1,5 @@
 package vmft.packet;
 
-import java.util.Optional;
 import vmft.core.Term;
 
 /** Takes the frames of a machine or host, usually a cable to the switch. */
@@ -26,11 +25,6 @@ public interface FrameSink {
   /** Whether frames reach the other end now. */
   default boolean isConnected() {
     return false;
-  }
-
-  /** What keeps frames from the other end now; empty if nothing is known to. */
-  default Optional<CableFault> fault() {
-    return Optional.empty();
   }
 
   /** Shows a term to the switch, which then drops frames from replicas with earlier ones. */

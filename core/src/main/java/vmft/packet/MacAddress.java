@@ -61,8 +61,6 @@ public record MacAddress(long bits) {
 
   @Override
   public String toString() {
-    ByteBuffer bytes = ByteBuffer.allocate(BYTES);
-    put(bytes);
-    return HexFormat.ofDelimiter(":").formatHex(bytes.array());
+    return HexFormat.ofDelimiter(":").formatHex(toBytes());
   }
 }

@@ -208,10 +208,6 @@ public final class Debugger implements AutoCloseable {
     return new Stop(Reason.WATCHPOINT, access.hart(), access.watched());
   }
 
-  public Stop resume(DebugStops until) throws IOException {
-    return resume(until, hart -> true);
-  }
-
   /**
    * Runs on until one of these stops applies. It does not stop again for the same breakpoint.
    *

@@ -1,10 +1,11 @@
 package vmft.inspect;
 
+import static vmft.inspect.TraceStatistics.text;
+
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
 import vmft.log.EntryCodec;
 import vmft.log.LogEntry;
 import vmft.log.LogEntry.OutputProduced;
@@ -136,9 +137,5 @@ public final class TraceReport {
       }
     }
     return samples;
-  }
-
-  private static String text(String format, Object... values) {
-    return String.format(Locale.ROOT, format, values);
   }
 }

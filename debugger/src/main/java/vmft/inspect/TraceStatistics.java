@@ -121,7 +121,7 @@ public record TraceStatistics(
     return Json.line(object);
   }
 
-  private static String text(String format, Object... values) {
+  static String text(String format, Object... values) {
     return String.format(Locale.ROOT, format, values);
   }
 }

@@ -80,7 +80,7 @@ class DebuggerTest {
           DebugStops stops = breakAt(visit.getKey());
           debugger.goTo(49_999);
           for (Position expected : visit.getValue()) {
-            assertThat(debugger.resume(stops).reason()).isEqualTo(Reason.BREAKPOINT);
+            assertThat(debugger.resume(stops, any -> true).reason()).isEqualTo(Reason.BREAKPOINT);
             assertThat(debugger.position()).isEqualTo(expected);
           }
           debugger.goTo(end.count());
@@ -107,7 +107,7 @@ class DebuggerTest {
         Stop hit = new Stop(Reason.WATCHPOINT, 0, watched);
         debugger.goTo(50_000);
         for (Position change : changes.get(word)) {
-          assertThat(debugger.resume(stops)).isEqualTo(hit);
+          assertThat(debugger.resume(stops, any -> true)).isEqualTo(hit);
           debugger.step(); // as gdb does
           assertThat(debugger.position()).isEqualTo(change);
         }

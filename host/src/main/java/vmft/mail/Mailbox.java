@@ -14,7 +14,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import vmft.core.Term;
-import vmft.packet.CableFault;
 import vmft.packet.FrameSink;
 
 /** A replica's end of the mail. It stands between the machine and its cable. Thread-safe. */
@@ -72,11 +71,6 @@ public final class Mailbox {
       @Override
       public boolean isConnected() {
         return cable.isConnected();
-      }
-
-      @Override
-      public Optional<CableFault> fault() {
-        return cable.fault();
       }
 
       @Override

@@ -35,7 +35,7 @@ public record Holder(Term term, boolean begins) {
    * @param inUse whether a holder that is not shut out has the export open
    * @return the reason for a refusal; empty if the holder becomes the owner
    */
-  public Optional<Denial> refusal(Optional<Term> owner, boolean inUse) {
+  public Optional<String> refusal(Optional<Term> owner, boolean inUse) {
     if (owner.isEmpty()) {
       return Optional.empty();
     }
@@ -44,23 +44,16 @@ public record Holder(Term term, boolean begins) {
       return term.number() >= current.number()
           ? Optional.empty()
           : Optional.of(
-              new Denial(
-                  Denial.Cause.OLD_TERM,
-                  "expected term %d or later, found %d: another replica has taken over machine %s"
-                      .formatted(current.number(), term.number(), term.machine())));
+              "expected term %d or later, found %d: another replica has taken over machine %s"
+                  .formatted(current.number(), term.number(), term.machine()));
     }
     if (!begins) {
       return Optional.of(
-          new Denial(
-              Denial.Cause.OTHER_MACHINE,
-              "the disk belongs to %s; machine %s can take it only when it starts"
-                  .formatted(current, term.machine())));
+          "the disk belongs to %s; machine %s can take it only when it starts"
+              .formatted(current, term.machine()));
     }
     return inUse
-        ? Optional.of(
-            new Denial(
-                Denial.Cause.OTHER_MACHINE,
-                "the disk belongs to %s, which is using it; stop it first".formatted(current)))
+        ? Optional.of("the disk belongs to %s, which is using it; stop it first".formatted(current))
         : Optional.empty();
   }
 }

@@ -10,7 +10,7 @@ final class HolderTest {
   private static final Optional<Term> OWNER = Optional.of(new Term("m", 5));
 
   private static Optional<String> refusal(String machine, long term, boolean begins, boolean use) {
-    return new Holder(new Term(machine, term), begins).refusal(OWNER, use).map(Denial::text);
+    return new Holder(new Term(machine, term), begins).refusal(OWNER, use);
   }
 
   @Test

@@ -248,7 +248,7 @@ final class DiskClient {
         interval,
         () -> {
           if (current != null) {
-            core.onTick(time.now()).ifPresent(reason -> abandon(current, reason.text()));
+            core.onTick(time.now()).ifPresent(reason -> abandon(current, reason));
           }
           checkDeadlines(interval);
         });
@@ -264,7 +264,7 @@ final class DiskClient {
   private void onReply(Connection connection, long cookie, NbdError error, byte[] data) {
     if (current == connection) {
       core.onReply(cookie, error, data, Map.of(), time.now())
-          .ifPresent(reason -> abandon(connection, reason.text()));
+          .ifPresent(reason -> abandon(connection, reason));
     }
   }
 

@@ -13,7 +13,6 @@ import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import vmft.core.Term;
-import vmft.nbd.Denial;
 import vmft.nbd.Holder;
 import vmft.nbd.client.ClientRequest;
 import vmft.nbd.client.ClientRequest.Operation;
@@ -142,17 +141,17 @@ final class SimDiskServer {
   private void handleOpenings() {
     while (opening == null && !openings.isEmpty()) {
       SimDiskConnection next = openings.removeFirst();
-      Optional<Denial> refusal = next.holder.flatMap(this::refusal);
+      Optional<String> refusal = next.holder.flatMap(this::refusal);
       if (refusal.isPresent()) {
-        world.log.add(next.role(), "is refused the disk:", refusal.get().text());
-        next.toClient(() -> next.client.refused(refusal.get().text()));
+        world.log.add(next.role(), "is refused the disk:", refusal.get());
+        next.toClient(() -> next.client.refused(refusal.get()));
       } else {
         grant(next);
       }
     }
   }
 
-  private Optional<Denial> refusal(Holder holder) {
+  private Optional<String> refusal(Holder holder) {
     boolean held = users.stream().anyMatch(it -> it.mayWrite() && it.isOpen());
     return world.bug.diskKeeps(DiskGuarantee.FENCE)
         ? holder.refusal(owner, held)

@@ -104,7 +104,7 @@ public final class SwitchClient implements FrameSink, AutoCloseable {
     return writer != null && !link.cut && link.refusal == null;
   }
 
-  @Override
+  /** What keeps frames from the other end now; empty if nothing is known to. */
   public Optional<CableFault> fault() {
     String address = Sockets.format(connection.server());
     if (writer == null) {

@@ -111,7 +111,7 @@ public final class BridgePort implements FrameSink, AutoCloseable {
     return fault.isEmpty();
   }
 
-  @Override
+  /** What keeps frames from the other end now; empty if nothing is known to. */
   public Optional<CableFault> fault() {
     return fault;
   }

@@ -157,9 +157,9 @@ public final class ClientCore {
    *
    * @return why the connection must be given up, if this is no longer the same export
    */
-  public Optional<Disconnect> onOpened(Link newLink, ExportInfo found, long nowNanos) {
+  public Optional<String> onOpened(Link newLink, ExportInfo found, long nowNanos) {
     if (info != null) {
-      Optional<Disconnect> mismatch =
+      Optional<String> mismatch =
           reopening ? info.sizeMismatch(found) : info.mismatch(found, anonymous);
       if (mismatch.isPresent()) {
         return mismatch;
@@ -238,20 +238,17 @@ public final class ClientCore {
    *
    * @return why the connection must be given up, if the storage did not answer
    */
-  public Optional<Disconnect> onReply(
+  public Optional<String> onReply(
       long cookie, NbdError error, byte[] data, Map<String, List<Extent>> extents, long nowNanos) {
     ClientRequest request = stage().inFlight(cookie).orElseThrow();
     lastReplyNanos = nowNanos;
     pauseNanos = 0;
     if (error == NbdError.ESHUTDOWN) {
-      return Optional.of(
-          new Disconnect(Disconnect.Cause.SERVER_SHUTS_DOWN, "the server is shutting down"));
+      return Optional.of("the server is shutting down");
     }
     if (error == NbdError.EPERM && info.fenced() && request.firstRefusal()) {
       // Probably fenced off; reconnecting tells.
-      return Optional.of(
-          new Disconnect(
-              Disconnect.Cause.REQUEST_REFUSED, "the server refused a " + request.operation()));
+      return Optional.of("the server refused a " + request.operation());
     }
     settle(request, cookie, error, nowNanos);
     request.answer(error, data, extents);
@@ -338,7 +335,7 @@ public final class ClientCore {
    *
    * @return why the connection must be given up
    */
-  public Optional<Disconnect> onTick(long nowNanos) {
+  public Optional<String> onTick(long nowNanos) {
     flushIfNeeded(nowNanos);
     pump(nowNanos);
     long timeout = settings.requestTimeout().toNanos() << timeoutsInARow;
@@ -350,9 +347,7 @@ public final class ClientCore {
     }
     return found.map(
         request ->
-            new Disconnect(
-                Disconnect.Cause.TIMEOUT,
-                "no answer to a %s within %.1f s"
-                    .formatted(request.operation(), (nowNanos - request.sentAtNanos()) / 1e9)));
+            "no answer to a %s within %.1f s"
+                .formatted(request.operation(), (nowNanos - request.sentAtNanos()) / 1e9));
   }
 }

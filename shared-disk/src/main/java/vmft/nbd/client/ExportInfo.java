@@ -29,14 +29,12 @@ public record ExportInfo(
   }
 
   /** Reports a different size, which means another disk. */
-  Optional<Disconnect> sizeMismatch(ExportInfo found) {
+  Optional<String> sizeMismatch(ExportInfo found) {
     return bytes == found.bytes
         ? Optional.empty()
         : Optional.of(
-            new Disconnect(
-                Disconnect.Cause.EXPORT_CHANGED,
-                "the size of the export changed: expected %d bytes, found %d; serve the same disk again"
-                    .formatted(bytes, found.bytes)));
+            "the size of the export changed: expected %d bytes, found %d; serve the same disk again"
+                .formatted(bytes, found.bytes));
   }
 
   /**
@@ -44,7 +42,7 @@ public record ExportInfo(
    *
    * @param anonymous whether write access may be lost, because a machine took the disk
    */
-  Optional<Disconnect> mismatch(ExportInfo found, boolean anonymous) {
+  Optional<String> mismatch(ExportInfo found, boolean anonymous) {
     return sizeMismatch(found)
         .or(() -> lost(fenced && !found.fenced, "fencing"))
         .or(() -> lost(canFlush && !found.canFlush, "FLUSH"))
@@ -56,14 +54,10 @@ public record ExportInfo(
         .or(() -> lost(!anonymous && !readOnly && found.readOnly, "writing"));
   }
 
-  private static Optional<Disconnect> lost(boolean lost, String ability) {
+  private static Optional<String> lost(boolean lost, String ability) {
     return lost
         ? Optional.of(
-            new Disconnect(
-                Disconnect.Cause.EXPORT_CHANGED,
-                "the export no longer supports "
-                    + ability
-                    + "; serve it with the same options again"))
+            "the export no longer supports " + ability + "; serve it with the same options again")
         : Optional.empty();
   }
 }

@@ -11,7 +11,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import vmft.core.Term;
-import vmft.nbd.Denial;
 import vmft.nbd.ExportName;
 import vmft.nbd.Holder;
 import vmft.nbd.NbdException;
@@ -250,9 +249,9 @@ public final class Export implements Closeable {
 
   private void takeOver(Holder holder, String remote) throws NbdException {
     boolean inUse = sessions().stream().anyMatch(it -> it.holder().isPresent() && it.isOpen());
-    Optional<Denial> refusal = holder.refusal(owner, inUse);
+    Optional<String> refusal = holder.refusal(owner, inUse);
     if (refusal.isPresent()) {
-      throw new NbdException(Reason.FENCED, "export '" + name + "': " + refusal.get().text());
+      throw new NbdException(Reason.FENCED, "export '" + name + "': " + refusal.get());
     }
     Term term = holder.term();
     if (owner.equals(Optional.of(term))) {

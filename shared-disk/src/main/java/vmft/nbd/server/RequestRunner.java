@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
-import vmft.nbd.Denial;
 import vmft.nbd.server.ServerHandshake.Agreement;
 import vmft.nbd.store.BlockStore;
 import vmft.nbd.store.BlockStore.StorageFullException;
@@ -110,9 +109,9 @@ public final class RequestRunner {
    */
   public Outcome run(Request request, ByteBuffer data) {
     boolean changes = !request.isReadOnly();
-    Optional<Denial> refusal = session.begin(request.name(), changes);
+    Optional<String> refusal = session.begin(request.name(), changes);
     if (refusal.isPresent()) {
-      return Outcome.failed(NbdError.EPERM, refusal.get().text());
+      return Outcome.failed(NbdError.EPERM, refusal.get());
     }
     try {
       return execute(request, data);

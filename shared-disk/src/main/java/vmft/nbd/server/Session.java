@@ -2,7 +2,6 @@ package vmft.nbd.server;
 
 import java.io.IOException;
 import java.util.Optional;
-import vmft.nbd.Denial;
 import vmft.nbd.Holder;
 import vmft.nbd.store.BlockStore;
 import vmft.nbd.wire.TransmissionFlags;
@@ -77,7 +76,7 @@ public final class Session {
    * @param changes whether the request is not a mere read; anonymous clients may always read
    * @return the reason for a refusal
    */
-  public Optional<Denial> begin(String request, boolean changes) {
+  public Optional<String> begin(String request, boolean changes) {
     boolean first;
     String reason;
     synchronized (this) {
@@ -94,7 +93,7 @@ public final class Session {
     if (first) {
       export.onLate(this, request, reason);
     }
-    return Optional.of(new Denial(Denial.Cause.NO_ACCESS, reason));
+    return Optional.of(reason);
   }
 
   /** A request that began no longer touches the storage. */

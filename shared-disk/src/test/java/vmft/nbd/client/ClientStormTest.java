@@ -87,7 +87,7 @@ final class ClientStormTest {
       } else {
         server.answer(now);
       }
-      core.onTick(now).ifPresent(why -> server.hangUp(why.text(), now));
+      core.onTick(now).ifPresent(why -> server.hangUp(why, now));
     }
 
     private void misfortune() {

@@ -95,7 +95,7 @@ final class WeakServer implements ClientCore.Link {
       Answered one = answered.remove(random.nextInt(answered.size()));
       NbdError error = random.nextInt(300) == 0 ? NbdError.ESHUTDOWN : one.error();
       core.onReply(one.cookie(), error, one.data(), Map.of(), nowNanos)
-          .ifPresent(why -> hangUp(why.text(), nowNanos));
+          .ifPresent(why -> hangUp(why, nowNanos));
     }
   }
 

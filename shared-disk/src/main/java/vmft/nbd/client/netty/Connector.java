@@ -14,7 +14,6 @@ import vmft.nbd.NbdUri;
 import vmft.nbd.client.ClientCore;
 import vmft.nbd.client.ClientHandshake;
 import vmft.nbd.client.ClientSettings;
-import vmft.nbd.client.Disconnect;
 import vmft.nbd.client.ReplyDecoder;
 import vmft.tls.Sockets;
 
@@ -71,7 +70,7 @@ final class Connector {
 
   private void tick() {
     if (current != null) {
-      core.onTick(System.nanoTime()).ifPresent(why -> current.giveUp(unreachable(why.text())));
+      core.onTick(System.nanoTime()).ifPresent(why -> current.giveUp(unreachable(why)));
     }
   }
 
@@ -144,7 +143,7 @@ final class Connector {
    */
   Optional<ReplyDecoder> onAgreed(
       ServerConnection connection, ClientHandshake.Agreement agreement) {
-    Optional<Disconnect> mismatch = core.onOpened(connection, agreement.info(), System.nanoTime());
+    Optional<String> mismatch = core.onOpened(connection, agreement.info(), System.nanoTime());
     if (mismatch.isPresent()) {
       connection.giveUp(new NbdException(Reason.UNFIT, uri + ": " + mismatch.get()));
       return Optional.empty();
@@ -157,7 +156,7 @@ final class Connector {
             core::inFlight,
             (cookie, error, data, extents) ->
                 core.onReply(cookie, error, data, extents, System.nanoTime())
-                    .ifPresent(why -> connection.giveUp(unreachable(why.text())))));
+                    .ifPresent(why -> connection.giveUp(unreachable(why)))));
   }
 
   /** The connection ended. Called once, and last. */
