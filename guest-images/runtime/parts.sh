@@ -1,15 +1,17 @@
 # shellcheck shell=bash disable=SC2034  # image.sh and the scripts in ../linux read the variables
-# Builds what a guest with services needs of Debian: the runtime, which is a small Linux guest that runs containers, and a
-# layer with the packages of a service. The Java module 'service' makes the guest of them.
+# Builds what a guest with services needs of Debian: the runtime, which is a small Linux guest that runs containers, the
+# translator for amd64, and a layer with the packages of a service. The Java module 'service' makes the guest of them.
 
 # Of these and their dependencies, the runtime has only RUNTIME_FILES.
 RUNTIME_PACKAGES=(crun catatonit nftables util-linux)
 RUNTIME_FILES=(usr/bin/{crun,catatonit,flock} usr/sbin/nft
   'usr/lib/*/lib'{m,cap,seccomp,systemd,yajl,nftables,nftnl,mnl,xtables,jansson,gmp,edit,tinfo,bsd,md}'.so.*')
 
-# build_parts_of_service [--refresh] [--package NAME]...: prints the folder of the runtime, then the file of the layer.
+# build_parts_of_service [--amd64] [--refresh] [--package NAME]...: prints the folder of the runtime, then the file of the layer.
+# With --amd64, the folder has translator.tar, and the packages are for that processor.
 build_parts_of_service() {
-  local packages refresh
+  local packages refresh processor=riscv64
+  if [[ ${1-} == --amd64 ]]; then processor=amd64 && shift; fi
   choose_image linux --name layer --service none "$@"
   packages=("${IMAGE_PACKAGES[@]}") refresh=$IMAGE_REFRESH
   choose_image runtime ${refresh:+--refresh}
@@ -18,9 +20,33 @@ build_parts_of_service() {
     lock_images
     if image_is_wanted; then (make_image); fi
   fi
+  if [[ $processor == amd64 && ! -e $IMAGE_FOLDER/translator.tar ]]; then
+    ensure "${IMAGE_NEEDS[@]}"
+    lock_images
+    (make_translator)
+  fi
+  IMAGE_ARCH=$processor
   touch "$IMAGE_FOLDER" # it is in use
   echo "$IMAGE_FOLDER"
   ((${#packages[@]} == 0)) || build_layer "$refresh" "${packages[@]}"
+}
+
+# QEMU is one static program, so it needs nothing of an image. box64 would bring the guest's libraries into the container.
+make_translator() {
+  local work log deb
+  umask 022
+  work=$(mktemp -d "$(image_cache)/work.XXXXXX") log=$(image_cache)/tree.log
+  remove_at_exit "$work"
+  fetch_image_packages qemu-user
+  deb=$(package_file qemu-user "$(sed -n 's/^qemu-user //p' "$PLAN")")
+  say "unpacking the translator for amd64"
+  install -D -m 644 "$IMAGE_FOLDER/binfmt_misc.ko" "$work/tree/binfmt_misc.ko"
+  run_logged "$log" unpack_translator "$deb" "$work/tree" || fail_for_step "unpack the translator" "$log"
+  pack_layer "$work" "$IMAGE_FOLDER/translator.tar"
+}
+
+unpack_translator() {
+  dpkg-deb --fsys-tarfile "$1" | tar -x --no-same-owner -C "$2" --strip-components=3 ./usr/bin/qemu-x86_64
 }
 
 # build_layer REFRESH PACKAGE...
@@ -28,7 +54,7 @@ build_layer() {
   local file refresh=$1
   shift
   IMAGE_KIND=linux IMAGE_PACKAGES=("$@")
-  file=$(cache_dir)/services/layers/$({ printf '%s\n' "$@" | sort -u && cat "$RUNTIME/parts.sh"; } | sha256sum | cut -c 1-32).tar
+  file=$(cache_dir)/services/layers/$({ printf '%s\n' "$@" | sort -u && echo "$IMAGE_ARCH" && cat "$RUNTIME/parts.sh"; } | sha256sum | cut -c 1-32).tar
   if [[ -n $refresh || ! -e $file ]]; then
     ensure "${IMAGE_NEEDS[@]}"
     lock_images
@@ -41,6 +67,8 @@ build_layer() {
 make_layer() {
   local work log
   umask 022
+  [[ $IMAGE_ARCH == riscv64 ]] || IMAGE_CACHE=$(image_cache)/$IMAGE_ARCH TOOL_PACKAGES=()
+  mkdir -p "$(image_cache)"
   work=$(mktemp -d "$(image_cache)/work.XXXXXX") log=$(image_cache)/tree.log
   remove_at_exit "$work"
   fetch_image_packages "${IMAGE_PACKAGES[@]}"
@@ -48,12 +76,20 @@ make_layer() {
   say "unpacking $(wc -l <"$PLAN") packages"
   make_skeleton "$work/tree"
   rmdir "$work/tree/data"
+  [[ $IMAGE_ARCH != amd64 ]] || ln -s usr/lib64 "$work/tree/lib64"
   run_logged "$log" unpack_packages "$work/tree" || fail_for_step "unpack the packages" "$log"
   add_accounts "$work/tree/etc"
   add_authorities "$work/tree"
-  mkdir -p "${1%/*}"
+  pack_layer "$work" "$1"
+}
+
+# pack_layer WORK FILE: of WORK/tree.
+pack_layer() {
+  local work=$1 log
+  log=$(image_cache)/tree.log
+  mkdir -p "${2%/*}"
   run_logged "$log" tar --create --file="$work/layer" --directory="$work/tree" --sort=name --owner=0 --group=0 --numeric-owner \
-    --mtime=@1 . && sync "$work/layer" && mv "$work/layer" "$1" || fail_for_step "pack the packages" "$log"
+    --mtime=@1 . && sync "$work/layer" && mv "$work/layer" "$2" || fail_for_step "pack the packages" "$log"
 }
 
 # What the install script of ca-certificates would do.
@@ -68,5 +104,8 @@ add_authorities() {
 add_runtime_files() {
   install -m 755 "$RUNTIME"/{supervise,request,copy} "$1/usr/lib/vmft/"
   install -m 644 "$RUNTIME"/{container,data} "$1/usr/lib/vmft/"
-  rm -r "$1/usr/lib/vmft/services"
+  rm -r "$1/usr/lib/vmft/services" "$1/usr/lib/vmft/modules-translator"
+  # Only guests with the translator get its module.
+  mkdir "$1/../guest"
+  mv "$1/lib/modules/binfmt_misc.ko" "$1/../guest/"
 }

@@ -56,7 +56,7 @@ final class ServiceOptions {
       names = "--container",
       paramLabel = "IMAGE",
       description =
-          "Run this container image for linux/riscv64: a name in a registry, such as redis:8, an OCI folder (./images:TAG) or a saved archive (./app.tar).")
+          "Run this container image for riscv64 or amd64: a name in a registry, such as redis:8, an OCI folder (./images:TAG) or a saved archive (./app.tar).")
   private String container;
 
   @Option(

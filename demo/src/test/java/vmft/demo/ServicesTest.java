@@ -67,6 +67,11 @@ class ServicesTest {
           stdin_open: true
           command: ["echo local $$(wget -qO- 127.0.0.1:%1$d); exec cat"]
           depends_on: {web: {condition: service_healthy}}
+        pc:
+          <<: *service
+          image: ./images:pc
+          command: ["echo $$(busybox uname -m) $$(wget -qO- web); exec sleep 9999"]
+          depends_on: {web: {condition: service_healthy}}
       configs:
         text: {content: inline}
       volumes:
@@ -84,6 +89,12 @@ class ServicesTest {
       for layer in "$base" one.tar two.tar; do umoci raw add-layer --image images:box "$layer"; done
       umoci config --image images:box --architecture riscv64 --config.entrypoint busybox --config.entrypoint sh --config.entrypoint -c \\
         --config.user nobody --config.workingdir /old --config.env COLOUR=red --config.stopsignal SIGUSR1
+      """;
+
+  private static final String AMD64_IMAGE =
+      """
+      umoci config --image images:box --tag pc --architecture amd64
+      umoci raw add-layer --image images:pc "$("$0" image --parts --amd64 --package busybox-static | tail -n 1)"
       """;
 
   private static final String SANDBOX =
@@ -104,11 +115,19 @@ class ServicesTest {
       import_data; cd /volume/files/project/old && echo $data_problem $(find . | sort) $(cat changed)
       """;
 
+  /** The file fits on the volume once, but not twice. */
+  private static final String COPY_WITHOUT_ROOM =
+      """
+      echo kept >note; fallocate -l $(($(stat -f -c '%a * %S' .) - 1500000)) fill
+      mkdir /run/0; head -c 1000000 /dev/zero >/run/0/content
+      tar -cf - -C /run 0 | /usr/lib/vmft/copy in '' /note note 2>&1; rm fill; head -c 9 note
+      """;
+
   @TempDir private Path folder;
 
   @Test
   void servicesOfAComposeFileStartInOrderFindEachOtherAndEndCleanly() throws Exception {
-    shell(IMAGE);
+    shell(IMAGE + AMD64_IMAGE);
     int port = Cluster.freePort().port();
     Files.writeString(folder.resolve("compose.yaml"), COMPOSE.formatted(port));
     Files.writeString(folder.resolve("page"), "welcome");
@@ -126,14 +145,17 @@ class ServicesTest {
       awaitOutput(up, "service sick is unhealthy");
       awaitOutput(up, "sick | 65534 /old red shown");
       awaitOutput(up, "side | local welcome");
+      awaitOutput(up, "pc | x86_64 welcome");
+      assertThat(up.err()).contains("Service pc is translated from amd64");
       assertThat(get(port)).isEqualTo("welcome");
       TestCluster.await(
           "status shows it",
           () ->
               output("status", "compose-test")
-                  .matches("(?s).*first has completed.*web is healthy.*sick is UNHEALTHY.*"));
+                  .matches(
+                      "(?s).*first has completed.*web is healthy\n.*pc is running: translated from amd64.*sick is UNHEALTHY.*"));
       assertThat(type("exec", "compose-test", "--", "true").err())
-          .contains("--service: first, web, sick, side");
+          .contains("--service: first, web, pc, sick, side");
       assertThat(
               output(
                       "exec",
@@ -153,6 +175,9 @@ class ServicesTest {
       assertThat(output("exec", "compose-test", "--machine", "--", "sh", "-c", MIGRATION))
           .endsWith("\n. ./added ./changed ./emptied ./kept new\n");
       copiesInAndOut();
+      assertThat(output("exec", "compose-test", "--machine", "--", "sh", "-c", COPY_WITHOUT_ROOM))
+          .contains("needs room")
+          .endsWith("\nkept\n");
 
       up.signal("TERM");
       assertThat(up.await()).as(up.err()).isZero();

@@ -46,9 +46,14 @@ public record Service(
    * @param context an absolute path, or the URL of a repository
    * @param dockerfile its text, unless the options name a file
    * @param options that buildah, podman and docker all take. Their values may be secrets
+   * @param processor to try first
    */
   public record Build(
-      String context, Optional<String> dockerfile, List<String> options, String origin)
+      String context,
+      Optional<String> dockerfile,
+      List<String> options,
+      Processor processor,
+      String origin)
       implements Source {
     @Override
     public String toString() {

@@ -6,6 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
+import vmft.service.Processor;
 import vmft.service.Service;
 
 /**
@@ -15,11 +17,16 @@ import vmft.service.Service;
  */
 record ImageSection(Value top) {
   private static final String URL = "(https?|git|ssh)://.*|git@.*";
+  private static final String AMD64 = "linux/(amd64|x86_64)(/v\\d)?";
+  private static final Pattern FROM_AMD64 =
+      Pattern.compile("(?im)^[ \t]*FROM[ \t]+--platform=\"?" + AMD64);
 
   Service.Source read(Value service) {
     Value platform = service.get("platform");
-    if (!platform.isMissing() && !platform.text().matches("|linux(/riscv64)?")) {
-      platform.note("platform has no effect: the machine needs the image for linux/riscv64");
+    if (!platform.isMissing()
+        && !platform.text().matches("|linux(/riscv64)?")
+        && !buildsForAmd64(service)) {
+      platform.note("platform has no effect: vmft takes the image for riscv64, or else for amd64");
     }
     Value policy = service.get("pull_policy");
     if (!policy.isMissing() && !policy.text().matches("always|build")) {
@@ -28,7 +35,7 @@ record ImageSection(Value top) {
     }
     Value image = service.get("image");
     if (!service.get("build").isMissing()) {
-      return build(service.get("build"));
+      return build(service);
     }
     if (image.isMissing()) {
       throw service.refuse("expected an 'image' or a 'build'");
@@ -38,24 +45,33 @@ record ImageSection(Value top) {
         .filter(it -> it.content() instanceof Value.Entries && !it.get("build").isMissing())
         .filter(it -> it.get("image").isText() && it.get("image").text().equals(image.text()))
         .findFirst()
-        .<Service.Source>map(it -> build(it.get("build")))
+        .<Service.Source>map(this::build)
         .orElseGet(
             () -> new Service.Container(image.text(), image.scope().folder(), image.origin()));
   }
 
-  private Service.Build build(Value section) {
+  /** A Dockerfile may download programs for amd64, whatever its base image offers. */
+  private static boolean buildsForAmd64(Value service) {
+    return !service.get("build").isMissing()
+        && service.get("platform").map(Value::text).orElse("").matches(AMD64);
+  }
+
+  private Service.Build build(Value service) {
+    Value section = service.get("build");
     Value build = section.isText() ? section.with(null) : section;
     check(build);
     Value named = section.isText() ? section : build.get("context");
     String context = context(named.isMissing() ? named.withLiteral(".") : named);
     List<String> options = new ArrayList<>();
     Optional<String> inline = build.get("dockerfile_inline").map(Value::text);
+    String steps = inline.orElse("");
     if (inline.isEmpty()) {
       String name = build.get("dockerfile").map(Value::text).orElse("Dockerfile");
       Path file = section.checked(() -> Path.of(context).resolve(name).normalize());
       if (!context.matches(URL) && !Files.isRegularFile(file)) {
         throw section.refuse("there is no file %s", file);
       }
+      steps = context.matches(URL) ? "" : TextFile.read(file);
       options.add("--file=" + (context.matches(URL) ? name : file));
     }
     LaunchSection.variables(build.get("args"), Map.of())
@@ -85,7 +101,11 @@ record ImageSection(Value top) {
         options.add("--" + key.replace('_', '-'));
       }
     }
-    return new Service.Build(context, inline, options, section.origin());
+    Processor processor =
+        buildsForAmd64(service) || FROM_AMD64.matcher(steps).find()
+            ? Processor.AMD64
+            : Processor.RISCV64;
+    return new Service.Build(context, inline, options, processor, section.origin());
   }
 
   private static void check(Value build) {

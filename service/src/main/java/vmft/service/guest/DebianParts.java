@@ -20,9 +20,10 @@ public record DebianParts(Path runtime, Optional<Path> layer) {
   /**
    * The launcher prints its progress and its failures itself.
    *
+   * @param translator whether a service needs it
    * @param refresh whether to look for newer packages
    */
-  public static DebianParts build(List<String> packages, boolean refresh)
+  public static DebianParts build(List<String> packages, boolean translator, boolean refresh)
       throws IOException, InterruptedException {
     String home = System.getenv("VMFT_HOME");
     if (home == null) {
@@ -31,6 +32,9 @@ public record DebianParts(Path runtime, Optional<Path> layer) {
     }
     List<String> line =
         new ArrayList<>(List.of(Path.of(home, "vmft").toString(), "image", "--parts"));
+    if (translator) {
+      line.add("--amd64");
+    }
     packages.forEach(name -> line.add("--package=" + name));
     if (refresh) {
       line.add("--refresh");
@@ -44,6 +48,11 @@ public record DebianParts(Path runtime, Optional<Path> layer) {
       throw new Explained(launcher.exitValue());
     }
     return new DebianParts(paths.get(0), paths.stream().skip(1).findFirst());
+  }
+
+  /** A layer, which exists if the build has asked for it. */
+  Path translator() {
+    return runtime.resolve("translator.tar");
   }
 
   /** The launcher has failed, and has said why. */

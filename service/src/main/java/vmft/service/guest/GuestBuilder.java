@@ -29,6 +29,7 @@ import vmft.core.Folders;
 import vmft.core.VmftException;
 import vmft.service.Application;
 import vmft.service.Names;
+import vmft.service.Processor;
 import vmft.service.Progress;
 import vmft.service.Refusals;
 import vmft.service.Service;
@@ -85,14 +86,35 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
         packages.addAll(withTools(named.names()));
       }
     }
-    DebianParts parts = DebianParts.build(packages, refresh);
+    boolean translates = false;
+    for (Service service : application.services()) {
+      if (images.containsKey(service.name()) && images.get(service.name()).isTranslated()) {
+        translates = true;
+        progress.note(
+            "%s is %s"
+                .formatted(
+                    application.routed() ? "Service " + service.name() : "The service",
+                    Processor.TRANSLATED));
+      }
+    }
+    DebianParts parts = DebianParts.build(packages, translates, refresh);
     if (parts.layer().isPresent()) {
-      Layer layer = new Layer("sha256:" + FileDigest.of(parts.layer().get()), parts.layer().get());
+      Layer layer = layerOf(parts.layer().get());
       Image image =
-          new Image(layer.key(), List.of(layer), Image.Config.withEnvironment(PACKAGE_ENVIRONMENT));
+          new Image(
+              layer.key(),
+              Processor.RISCV64,
+              List.of(layer),
+              Image.Config.withEnvironment(PACKAGE_ENVIRONMENT));
       application.services().forEach(service -> images.putIfAbsent(service.name(), image));
     }
-    return assemble(name, application, images, parts.runtime(), defaults);
+    Optional<Layer> translator =
+        translates ? Optional.of(layerOf(parts.translator())) : Optional.empty();
+    return assemble(name, application, images, translator, parts.runtime(), defaults);
+  }
+
+  private static Layer layerOf(Path file) throws IOException {
+    return new Layer("sha256:" + FileDigest.of(file), file);
   }
 
   /** Names all images that are missing at once. Builds come last, because they take long. */
@@ -143,13 +165,16 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
       String name,
       Application application,
       Map<String, Image> images,
+      Optional<Layer> translator,
       Path runtime,
       Defaults defaults)
       throws IOException, InterruptedException {
     ContainerDisk disk = new ContainerDisk();
     String hostname = name.substring(0, Math.min(name.length(), 63));
     byte[] settings =
-        archive(hostname, new Settings(hostname, application, images, disk, progress).files());
+        archive(
+            hostname,
+            new Settings(hostname, application, images, disk, progress).files(translator));
     String properties = properties(application, images, runtime, defaults);
     String key =
         Names.digest(

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -24,6 +25,7 @@ import vmft.service.Lifecycle;
 import vmft.service.Mount;
 import vmft.service.Names;
 import vmft.service.Networking;
+import vmft.service.Processor;
 import vmft.service.Progress;
 import vmft.service.Sandbox;
 import vmft.service.Service;
@@ -44,6 +46,8 @@ final class Settings {
 
   /** How much longer than on a host a service may take to start, or a check to answer. */
   private static final int SLOWDOWN = 10;
+
+  private static final int TRANSLATED_SLOWDOWN = 100;
 
   /** Less than {@code up} waits for the services. */
   private static final Duration MAX_START = Duration.ofMinutes(8);
@@ -79,9 +83,10 @@ final class Settings {
   /**
    * Returns the text of each file, by its path below the folder.
    *
+   * @param translator empty unless an image needs it
    * @throws VmftException if a service could not start
    */
-  Map<String, String> files() {
+  Map<String, String> files(Optional<Layer> translator) {
     Map<String, String> files = new TreeMap<>();
     Set<String> modules = new TreeSet<>();
     for (Service service : application.services()) {
@@ -109,6 +114,7 @@ final class Settings {
                 "services",
                 application.services().stream().map(Service::name).collect(Collectors.joining(" ")))
             + variable("modules", String.join(" ", modules))
+            + variable("translator", translator.map(it -> "/images/" + disk.add(it)).orElse(""))
             + function("import_all", mounts.imports()));
     if (application.routed()) {
       files.put(".routes", routes.rules());
@@ -217,6 +223,7 @@ final class Settings {
     Launch launch = service.launch();
     Lifecycle lifecycle = service.lifecycle();
     HealthCheck health = health(service);
+    int slowdown = image.isTranslated() ? TRANSLATED_SLOWDOWN : SLOWDOWN;
     Sandbox sandbox = service.sandbox();
     boolean isImage = !(service.source() instanceof Service.Packages);
     return variable("layers", layers(image, isImage))
@@ -225,6 +232,7 @@ final class Settings {
             isImage
                 ? Names.digest(image.layers().stream().map(Layer::key).toList().toString())
                 : "packages")
+        + variable("remark", image.isTranslated() ? Processor.TRANSLATED : "")
         + variable("user", launch.user().or(image.config()::user).orElse("0"))
         + variable("folder", folder(launch, image.config()))
         + variable("version", isImage && application.routed() ? version(service) : "")
@@ -250,8 +258,8 @@ final class Settings {
         + variable("stop_seconds", wholeSeconds(lifecycle.stopTime()))
         + variable("retries", health.command().isEmpty() ? "" : health.retries())
         + variable("interval", seconds(health.interval()))
-        + variable("timeout", wholeSeconds(stretched(health.timeout(), MAX_CHECK)))
-        + variable("start_period", wholeSeconds(startPeriod(health)))
+        + variable("timeout", wholeSeconds(stretched(health.timeout(), slowdown, MAX_CHECK)))
+        + variable("start_period", wholeSeconds(startPeriod(health, slowdown)))
         + variable("start_interval", seconds(startInterval(health)));
   }
 
@@ -291,13 +299,13 @@ final class Settings {
   }
 
   /** Checks are written for native speed. Until the first one has passed, failures count later. */
-  private static Duration startPeriod(HealthCheck health) {
+  private static Duration startPeriod(HealthCheck health, int slowdown) {
     Duration checks =
         shorter(health.interval(), MAX_START)
             .multipliedBy(Math.min(health.retries(), MAX_START.toSeconds()));
     return longer(
         health.startPeriod(),
-        shorter(health.startPeriod().plus(checks).multipliedBy(SLOWDOWN), MAX_START));
+        shorter(health.startPeriod().plus(checks).multipliedBy(slowdown), MAX_START));
   }
 
   private static Duration startInterval(HealthCheck health) {
@@ -306,8 +314,8 @@ final class Settings {
         : health.startInterval();
   }
 
-  private static Duration stretched(Duration time, Duration most) {
-    return longer(time, shorter(time.multipliedBy(SLOWDOWN), most));
+  private static Duration stretched(Duration time, int slowdown, Duration most) {
+    return longer(time, shorter(time.multipliedBy(slowdown), most));
   }
 
   private static Duration shorter(Duration one, Duration other) {

@@ -9,17 +9,22 @@ import vmft.service.HealthCheck;
 import vmft.service.Launch;
 import vmft.service.Lifecycle;
 import vmft.service.Mount;
+import vmft.service.Processor;
 
 /**
- * A container image for RISC-V.
+ * A container image.
  *
  * @param digest of its manifest or index, which pins it
  * @param layers the lowest first
  * @param config what it says about its process
  */
-public record Image(String digest, List<Layer> layers, Config config) {
+public record Image(String digest, Processor processor, List<Layer> layers, Config config) {
   /** Docker's limit. Their list must also fit into the options of a mount. */
   static final int MAX_LAYERS = 127;
+
+  public boolean isTranslated() {
+    return processor != Processor.RISCV64;
+  }
 
   /**
    * The settings of an image that vmft honours.

@@ -8,19 +8,23 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import vmft.core.DurableFile;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.service.FileProblem;
 import vmft.service.Names;
+import vmft.service.Processor;
 import vmft.service.Progress;
 import vmft.service.Service;
 
 /**
- * Builds an image for RISC-V with the buildah, podman or docker that the operator has. That tool
- * keeps the steps that have not changed, so equal inputs give the same image.
+ * Builds an image with the buildah, podman or docker that the operator has. That tool keeps the
+ * steps that have not changed, so equal inputs give the same image.
  *
  * @param folder keeps the archive of each image
  * @param work for temporary files, on the same file system
@@ -28,6 +32,42 @@ import vmft.service.Service;
  */
 public record ImageBuilder(Path folder, Path work, String searchPath, Progress progress) {
   private static final List<String> TOOLS = List.of("buildah", "podman", "docker");
+
+  /** The tools have one exit code for all failures, so their words must tell. */
+  private enum Symptom {
+    NO_BASE("creating build container|no match for platform|no matching manifest"),
+    /** Only a warning, but the result has the name of the wrong processor. */
+    OTHER_BASE("does not match the expected platform|was pulled with platform"),
+    NO_EMULATOR("xec format error"),
+    /** Debian prefers crun, which refuses a host with both versions of cgroups. */
+    HYBRID_CGROUPS("cgroups in hybrid mode");
+
+    private final Pattern words;
+
+    Symptom(String words) {
+      this.words = Pattern.compile(words);
+    }
+  }
+
+  private record Outcome(boolean failed, Set<Symptom> symptoms) {
+    boolean failedWith(Symptom symptom) {
+      return failed && symptoms.contains(symptom);
+    }
+
+    String advice(Processor processor) {
+      if (failedWith(Symptom.HYBRID_CGROUPS)) {
+        return "RUN needs runc on this host: sudo apt-get install runc";
+      }
+      if (failedWith(Symptom.NO_EMULATOR)) {
+        return "RUN needs an emulator for %s on this host: sudo apt-get install qemu-user-static"
+            .formatted(processor.architecture());
+      }
+      return "see its output above"
+          + (processor == Processor.AMD64
+              ? ""
+              : ". If it builds only for amd64, give the service 'platform: linux/amd64'");
+    }
+  }
 
   /**
    * @return the archive, which is as hostile as any other
@@ -39,19 +79,24 @@ public record ImageBuilder(Path folder, Path work, String searchPath, Progress p
         "Building %s with %s".formatted(Names.printable(build.context()), tool.getFileName()));
     try {
       return new Service.Container(
-          "docker-archive:" + saved(tool, built(tool, build), build), folder, build.origin());
+          "docker-archive:" + saved(tool, built(tool, build, build.processor(), false)),
+          folder,
+          build.origin());
     } catch (IOException e) {
       throw new VmftException(
           Failure.FAILED, "%s: %s".formatted(build.origin(), FileProblem.of(e)), e);
     }
   }
 
+  private Stream<Path> installed(String program) {
+    return Stream.of(searchPath.split(File.pathSeparator, -1))
+        .map(it -> Path.of(it, program))
+        .filter(it -> it.isAbsolute() && Files.isExecutable(it));
+  }
+
   private Path tool(Service.Build build) {
     return TOOLS.stream()
-        .flatMap(
-            name ->
-                Stream.of(searchPath.split(File.pathSeparator, -1)).map(it -> Path.of(it, name)))
-        .filter(it -> it.isAbsolute() && Files.isExecutable(it))
+        .flatMap(this::installed)
         .findFirst()
         .orElseThrow(
             () ->
@@ -62,11 +107,16 @@ public record ImageBuilder(Path folder, Path work, String searchPath, Progress p
   }
 
   /** Returns the ID of the image. */
-  private String built(Path tool, Service.Build build) throws IOException, InterruptedException {
+  private String built(Path tool, Service.Build build, Processor processor, boolean withRunc)
+      throws IOException, InterruptedException {
     Path own = Files.createTempDirectory(work, "build");
     List<String> arguments =
         new ArrayList<>(
-            List.of("build", "--platform=linux/riscv64", "--iidfile=" + own.resolve("id")));
+            List.of(
+                "build", "--platform=" + processor.platform(), "--iidfile=" + own.resolve("id")));
+    if (withRunc) {
+      arguments.add("--runtime=runc");
+    }
     // The format of OCI has no health check.
     arguments.addAll(
         tool.endsWith("docker") ? List.of("--load") : List.of("--layers", "--format=docker"));
@@ -76,7 +126,23 @@ public record ImageBuilder(Path folder, Path work, String searchPath, Progress p
           "--file=" + Files.writeString(own.resolve("Dockerfile"), build.dockerfile().get()));
     }
     arguments.add(build.context());
-    run(tool, arguments, build);
+    Outcome outcome = run(tool, arguments);
+    if (processor == Processor.RISCV64
+        && (outcome.failedWith(Symptom.NO_BASE) || outcome.symptoms.contains(Symptom.OTHER_BASE))) {
+      progress.note("Found no base image for riscv64; building for amd64");
+      return built(tool, build, Processor.AMD64, withRunc);
+    }
+    if (outcome.failedWith(Symptom.HYBRID_CGROUPS)
+        && !withRunc
+        && installed("runc").findAny().isPresent()) {
+      progress.note("crun does not support the cgroups of this host; building with runc");
+      return built(tool, build, processor, true);
+    }
+    if (outcome.failed) {
+      throw VmftException.badInput(
+          "%s: '%s build' has failed; %s",
+          build.origin(), tool.getFileName(), outcome.advice(processor));
+    }
     String id = Files.readString(own.resolve("id")).strip().replaceFirst("^sha256:", "");
     if (!id.matches("[0-9a-f]{64}")) {
       throw new IOException(tool.getFileName() + " has not named the image that it has built");
@@ -84,17 +150,17 @@ public record ImageBuilder(Path folder, Path work, String searchPath, Progress p
     return id;
   }
 
-  private Path saved(Path tool, String id, Service.Build build)
-      throws IOException, InterruptedException {
+  private Path saved(Path tool, String id) throws IOException, InterruptedException {
     Path archive = DurableFile.createFolders(folder).resolve(id);
     if (!archive.toFile().setLastModified(System.currentTimeMillis())) {
       Path unfinished = work.resolve(id);
-      run(
-          tool,
+      List<String> arguments =
           tool.endsWith("buildah")
               ? List.of("push", "--quiet", id, "docker-archive:" + unfinished)
-              : List.of("save", "--output=" + unfinished, id),
-          build);
+              : List.of("save", "--output=" + unfinished, id);
+      if (run(tool, arguments).failed) {
+        throw new IOException(tool.getFileName() + " cannot save the image; see its output above");
+      }
       DurableFile.adopt(unfinished);
       DurableFile.rename(unfinished, archive);
     }
@@ -102,31 +168,25 @@ public record ImageBuilder(Path folder, Path work, String searchPath, Progress p
   }
 
   /** Shows the tool's output, because a build can take long. */
-  private void run(Path tool, List<String> arguments, Service.Build build)
-      throws IOException, InterruptedException {
+  private Outcome run(Path tool, List<String> arguments) throws IOException, InterruptedException {
     Process process =
         new ProcessBuilder(Stream.concat(Stream.of(tool.toString()), arguments.stream()).toList())
             .redirectErrorStream(true)
             .start();
     try {
       process.getOutputStream().close();
-      boolean lacksEmulator = false;
+      Set<Symptom> symptoms = EnumSet.noneOf(Symptom.class);
       try (BufferedReader output = process.inputReader(UTF_8)) {
         for (String line = output.readLine(); line != null; line = output.readLine()) {
           progress.note("  " + Names.printable(line));
-          lacksEmulator |= line.contains("xec format error");
+          for (Symptom symptom : Symptom.values()) {
+            if (symptom.words.matcher(line).find()) {
+              symptoms.add(symptom);
+            }
+          }
         }
       }
-      if (process.waitFor() != 0) {
-        throw VmftException.badInput(
-            "%s: '%s %s' has failed; %s",
-            build.origin(),
-            tool.getFileName(),
-            arguments.get(0),
-            lacksEmulator
-                ? "RUN needs an emulator for riscv64 on this host: sudo apt-get install qemu-user-static"
-                : "see its output above. The base image must exist for linux/riscv64");
-      }
+      return new Outcome(process.waitFor() != 0, symptoms);
     } finally {
       process.destroy();
     }

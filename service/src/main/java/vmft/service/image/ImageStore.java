@@ -20,6 +20,7 @@ import vmft.core.VmftException;
 import vmft.json.Json;
 import vmft.service.FileProblem;
 import vmft.service.Names;
+import vmft.service.Processor;
 import vmft.service.Progress;
 import vmft.service.Service;
 
@@ -35,10 +36,12 @@ import vmft.service.Service;
  * @param work for temporary files, on the same file system
  */
 public record ImageStore(Path folder, Path work, Progress progress) {
-  private static final String PLATFORM = "linux/riscv64";
   private static final Pattern DIGEST = Pattern.compile("sha256:[0-9a-f]{64}");
 
-  private record Known(JsonNode config, List<String> layers) {}
+  /**
+   * @param processor null in records of release 8ae2b1e2
+   */
+  private record Known(JsonNode config, List<String> layers, Processor processor) {}
 
   /**
    * Asks where the image is for its present digest, and fetches what is missing.
@@ -105,7 +108,7 @@ public record ImageStore(Path folder, Path work, Progress progress) {
       throws IOException, InterruptedException {
     byte[] manifest;
     try {
-      manifest = skopeo(reference).manifest();
+      manifest = skopeo(reference, Processor.RISCV64).manifest();
     } catch (Skopeo.Unreachable e) {
       if (before.isEmpty()) {
         throw e;
@@ -126,15 +129,15 @@ public record ImageStore(Path folder, Path work, Progress progress) {
     return known(digest).orElseThrow(() -> new IOException("skopeo has not stored all its layers"));
   }
 
-  private Skopeo skopeo(Reference reference) throws IOException {
-    return new Skopeo(reference, Files.createTempDirectory(work, "skopeo"));
+  private Skopeo skopeo(Reference reference, Processor processor) throws IOException {
+    return new Skopeo(reference, processor, Files.createTempDirectory(work, "skopeo"));
   }
 
   private void download(Reference reference, String name, JsonNode manifest, String digest)
       throws IOException, InterruptedException {
-    requirePlatform(manifest.path("manifests").findValues("platform"));
-    JsonNode configuration = json(skopeo(reference).configuration());
-    requirePlatform(List.of(configuration));
+    Processor ofIndex = choose(manifest.path("manifests").findValues("platform"));
+    JsonNode configuration = json(skopeo(reference, ofIndex).configuration());
+    Processor processor = choose(List.of(configuration));
     var unused = Image.Config.of(configuration.path("config"));
     int count = configuration.path("rootfs").path("diff_ids").size();
     if (count > Image.MAX_LAYERS) {
@@ -142,7 +145,8 @@ public record ImageStore(Path folder, Path work, Progress progress) {
           "expected at most %d layers, found %d".formatted(Image.MAX_LAYERS, count));
     }
     progress.note("Fetching %s, %d layer%s".formatted(name, count, count == 1 ? "" : "s"));
-    Path index = skopeo(reference).copyTo(DurableFile.createFolders(folder.resolve("blobs")));
+    Path index =
+        skopeo(reference, ofIndex).copyTo(DurableFile.createFolders(folder.resolve("blobs")));
     JsonNode copied =
         json(
             Files.readAllBytes(
@@ -158,22 +162,25 @@ public record ImageStore(Path folder, Path work, Progress progress) {
     }
     DurableFile.replace(
         recordOf(digest),
-        Json.line(new Known(configuration.path("config"), layers)).getBytes(UTF_8));
+        Json.line(new Known(configuration.path("config"), layers, processor)).getBytes(UTF_8));
   }
 
   /** An index need not name platforms. Attestations have the platform {@code unknown}. */
-  private static void requirePlatform(List<JsonNode> platforms) throws IOException {
+  private static Processor choose(List<JsonNode> platforms) throws IOException {
     List<String> names =
         platforms.stream()
             .map(it -> it.path("os").asText() + "/" + it.path("architecture").asText())
             .filter(it -> !it.startsWith("unknown/"))
             .distinct()
             .toList();
-    if (!platforms.isEmpty() && !names.contains(PLATFORM)) {
-      throw new IOException(
-          "it exists only for %s, and the machine needs %s; build it with: docker buildx build --platform %2$s"
-              .formatted(String.join(", ", names), PLATFORM));
+    for (Processor processor : Processor.values()) {
+      if (platforms.isEmpty() || names.contains(processor.platform())) {
+        return processor;
+      }
     }
+    throw new IOException(
+        "it exists only for %s, and the machine needs linux/riscv64 or linux/amd64; build it with: docker buildx build --platform linux/riscv64"
+            .formatted(String.join(", ", names)));
   }
 
   private static JsonNode json(byte[] text) throws IOException {
@@ -209,6 +216,7 @@ public record ImageStore(Path folder, Path work, Progress progress) {
         it ->
             new Image(
                 digest,
+                it.processor == null ? Processor.RISCV64 : it.processor,
                 layers,
                 Image.Config.of(it.config == null ? Json.MAPPER.createObjectNode() : it.config)));
   }

@@ -10,13 +10,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import vmft.service.Processor;
 
 /**
  * Runs skopeo, which knows the registries and finds the logins of Docker and Podman.
  *
+ * @param processor chooses among the images of an index
  * @param work an empty folder, for its temporary files and for the copy
  */
-record Skopeo(Reference image, Path work) {
+record Skopeo(Reference image, Processor processor, Path work) {
   private static final Duration SILENCE = Duration.ofMinutes(2);
   private static final int MAX_JSON_BYTES = 4 << 20;
   private static final long POLL_MILLIS = 200;
@@ -35,7 +37,7 @@ record Skopeo(Reference image, Path work) {
     return inspect("--raw");
   }
 
-  /** The configuration for RISC-V, in the image's own format. */
+  /** The configuration, in the image's own format. */
   byte[] configuration() throws IOException, InterruptedException {
     return inspect("--raw", "--config");
   }
@@ -88,7 +90,10 @@ record Skopeo(Reference image, Path work) {
     List<String> line =
         new ArrayList<>(
             List.of(
-                "skopeo", "--override-os=linux", "--override-arch=riscv64", "--tmpdir=" + work));
+                "skopeo",
+                "--override-os=linux",
+                "--override-arch=" + processor.architecture(),
+                "--tmpdir=" + work));
     line.addAll(arguments);
     Path errors = work.resolve("errors");
     Process skopeo =

@@ -19,6 +19,7 @@ import vmft.core.VmftException;
 import vmft.service.Application;
 import vmft.service.Lifecycle;
 import vmft.service.Mount;
+import vmft.service.Processor;
 import vmft.service.Sandbox;
 import vmft.service.Service;
 
@@ -251,6 +252,18 @@ final class KeysTest {
         .containsExactly("postgres", "own");
     assertThat(application.service("web").launch().init()).isTrue();
     assertThatThrownBy(() -> read("include: [compose.yaml]")).hasMessageContaining("circle");
+  }
+
+  @Test
+  void buildIsForAmd64IfTheServiceOrItsDockerfileSaysSo() throws IOException {
+    write("Dockerfile", "FROM base");
+    write("pc/Dockerfile", "ARG A\nFROM --platform=linux/amd64 base");
+
+    assertThat(
+            read("services: {a: {build: .}, b: {build: ., platform: linux/amd64}, c: {build: pc}}")
+                .services())
+        .map(it -> ((Service.Build) it.source()).processor())
+        .containsExactly(Processor.RISCV64, Processor.AMD64, Processor.AMD64);
   }
 
   @Test

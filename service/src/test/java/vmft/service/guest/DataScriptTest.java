@@ -130,7 +130,8 @@ final class DataScriptTest {
   @Test
   void changedFileStaysAlthoughAPowerCutHasLostItsNewTime() throws Exception {
     shell("put host/a.db old; boot 'use rw a.db'");
-    shell("put volume/files/project/a.db new; touch -r host/a.db volume/files/project/a.db; boot 'use rw a.db'");
+    shell(
+        "put volume/files/project/a.db new; touch -r host/a.db volume/files/project/a.db; boot 'use rw a.db'");
 
     assertThat(files()).isEqualTo("./a.db:new");
   }

@@ -23,6 +23,7 @@ import vmft.json.Json;
 import vmft.service.Application;
 import vmft.service.HealthCheck;
 import vmft.service.Names;
+import vmft.service.Processor;
 import vmft.service.Service;
 import vmft.service.compose.ComposeFile;
 import vmft.service.image.ContainerDisk;
@@ -59,9 +60,10 @@ final class SettingsTest {
         List.of("low", "middle", "low").stream().map(it -> new Layer(it, folder)).toList();
     Map<String, Image> images = new HashMap<>();
     for (Service service : application.services()) {
-      images.put(service.name(), new Image("digest", layers, config));
+      images.put(service.name(), new Image("digest", Processor.RISCV64, layers, config));
     }
-    return new Settings("shop", application, images, new ContainerDisk(), line -> {}).files();
+    return new Settings("shop", application, images, new ContainerDisk(), line -> {})
+        .files(Optional.empty());
   }
 
   private Map<String, String> web(String keys) throws IOException {
@@ -308,10 +310,10 @@ final class SettingsTest {
         new Settings(
                 "shop",
                 Application.of(any.source(), any.launch(), List.of()),
-                Map.of(Application.ONLY, new Image("digest", List.of(), FULL)),
+                Map.of(Application.ONLY, new Image("digest", Processor.RISCV64, List.of(), FULL)),
                 new ContainerDisk(),
                 line -> {})
-            .files();
+            .files(Optional.empty());
 
     assertThat(files).doesNotContainKey(".routes");
     assertThat(files.get("main/settings")).contains("\naddresses=''\n");

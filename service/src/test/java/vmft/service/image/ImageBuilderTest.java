@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import vmft.service.Processor;
 import vmft.service.Service;
 
 /** A script stands for the operator's tool. */
@@ -43,7 +44,9 @@ final class ImageBuilderTest {
 
   private Service.Container build() throws InterruptedException {
     return new ImageBuilder(folder.resolve("built"), folder, folder.toString(), notes::add)
-        .build(new Service.Build("/app", Optional.empty(), List.of("--target=small"), "here"));
+        .build(
+            new Service.Build(
+                "/app", Optional.empty(), List.of("--target=small"), Processor.RISCV64, "here"));
   }
 
   @ParameterizedTest
@@ -57,6 +60,38 @@ final class ImageBuilderTest {
         .startsWith("  build --platform=linux/riscv64 ")
         .endsWith(" --target=small /app");
     assertThat(notes).filteredOn(it -> it.startsWith("  " + saving)).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "buildah, Error: creating build container: localhost/pc: image not known, exit 125",
+    "buildah, WARNING: image platform (amd64) does not match the expected platform (riscv64), true",
+    "docker, ERROR: failed to solve: no match for platform in manifest, exit 1"
+  })
+  void buildsForAmd64IfTheBaseImageHasNoRiscV(String tool, String words, String end)
+      throws Exception {
+    install(tool, "case $* in *riscv64*) echo '%s'; %s ;; esac\n".formatted(words, end) + TOOL);
+    build();
+
+    assertThat(notes)
+        .filteredOn(it -> it.startsWith("  build"))
+        .last()
+        .asString()
+        .contains("--platform=linux/amd64");
+  }
+
+  @Test
+  void takesRuncWhereCrunRefusesTheHost() throws Exception {
+    install(
+        "buildah",
+        "case $* in push* | *=runc*) ;; *) echo cgroups in hybrid mode not supported; exit 1 ;; esac\n"
+            + TOOL);
+    assertThatThrownBy(this::build).hasMessageEndingWith("apt-get install runc");
+    install("runc", "");
+    build();
+
+    assertThat(folder.resolve("built/" + ID)).hasContent("archive");
+    assertThat(notes).noneMatch(it -> it.contains("amd64"));
   }
 
   @Test

@@ -131,17 +131,29 @@ final class ImageStoreTest {
 
     assertIs(image, "ours");
     assertThat(image.digest()).isEqualTo(index.digest());
+    assertThat(image.isTranslated()).isFalse();
+  }
+
+  @Test
+  void takesAmd64IfThereIsNoRiscV() throws Exception {
+    TinyImage pc = TinyImage.oci("amd64", "pc");
+    for (TinyImage each : List.of(pc, TinyImage.index(TinyImage.oci("arm64", "arm"), pc))) {
+      Image image = fetch(registry.put("translated", "1", each));
+
+      assertIs(image, "pc");
+      assertThat(image.isTranslated()).isTrue();
+    }
   }
 
   @Test
   void imageForOtherPlatformsNamesThemAndFetchesNoLayer() throws Exception {
-    TinyImage pc = TinyImage.oci("amd64", "pc");
+    TinyImage pc = TinyImage.oci("386", "pc");
     TinyImage index =
         TinyImage.index(pc, TinyImage.oci("arm64", "arm"), TinyImage.oci("unknown", "attestation"));
 
     refusalOf(registry.put("foreign", "index", index))
-        .contains("only for linux/amd64, linux/arm64, and", "--platform linux/riscv64");
-    refusalOf(registry.put("foreign", "single", pc)).contains("only for linux/amd64, and");
+        .contains("only for linux/386, linux/arm64, and", "--platform linux/riscv64");
+    refusalOf(registry.put("foreign", "single", pc)).contains("only for linux/386, and");
     assertThat(folder.resolve("store/blobs")).doesNotExist();
   }
 
