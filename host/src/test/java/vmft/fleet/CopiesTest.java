@@ -92,6 +92,21 @@ class CopiesTest {
   }
 
   @Test
+  void lateReportToANewArbiterDoesNotMakeAForgottenCopyKnown() {
+    Situation founded = new Situation().described(NAME, Situation.VOLUME);
+    Progress has = new Progress(3, 111);
+    founded.write(
+        founded.records.progress(
+            NAME, new ProgressRecord(new Copy("a", "disk"), "life", has, has, 4, true, 4)));
+    String boot = Holder.booting("command", 1, List.of()).text();
+    founded.write(
+        founded.records.claim(founded.machine(), 1_800_000_000, boot, Records.Reliance.NOTHING));
+
+    assertThat(founded.machine().copies().reasonToKeep("a", 3, Progress.NONE))
+        .contains("the arbiter has forgotten it");
+  }
+
+  @Test
   void stoppedMachineKeepsItsHostFromLeaving() {
     assertThat(hosts.fleet().keptOnlyOn("a")).isEmpty();
 

@@ -76,6 +76,47 @@ class UpTest {
   }
 
   @Test
+  void witnessBootsOnlyFromItsOwnDisk() {
+    Situation lost = new Situation().described(Situation.NAME, Situation.VOLUME);
+    lost.runsOn("a").knowsCopyOn("w").runsOn("a").passes(60);
+
+    assertThat(lost.up("w", false, Situation.wish(Map.of(), true, "a")))
+        .isInstanceOf(Change.Boot.class);
+    assertThat(refusal(lost.up("w", false, Situation.wish(Map.of(), true, "a", "w"))))
+        .contains("w is a witness");
+  }
+
+  @Test
+  void newDoesNotStrandTheDiskOfAMachineThatANewArbiterKnowsWithoutItsSettings() {
+    Situation lost = new Situation().runsOn("a").passes(60);
+
+    assertThat(refusal(lost.up("c", false, NEW))).contains("type on a: ./vmft recover bank");
+    assertThat(lost.up("c", false, Situation.wish(Map.of(), true, "a")))
+        .isInstanceOf(Change.Boot.class);
+  }
+
+  @Test
+  void newGuestIsNotSentToAHostThatIsDown() {
+    Situation lost = lostAfterTwoBackups();
+    Wish other = Situation.wish(Map.of(Setting.GUEST, "two"), true);
+    assertThat(refusal(lost.up("b", false, other))).endsWith("type this command on a");
+
+    lost.down.add("a");
+    assertThat(refusal(lost.passes(60).up("b", false, other))).endsWith("--discard-disk a");
+  }
+
+  @Test
+  void holderCorrectsTheSettingsThatAnEarlierBootHasToldANewArbiter() {
+    MachineRecord machine = Situation.protectedWith(Map.of()).machine();
+    Description own =
+        new Description(7, Description.Wanted.RUNNING, true, Situation.blueprint(MEMORY));
+
+    assertThat(Duty.descriptionToRestore(machine, own, "ra").map(Description::blueprint))
+        .contains(own.blueprint());
+    assertThat(Duty.descriptionToRestore(machine, own, "rb")).isEmpty();
+  }
+
+  @Test
   void drainedHostBootsNothing() {
     assertThat(refusal(new Situation().drains("c").up("c", false, NEW)))
         .contains("c is drained", "drain --cancel");
