@@ -228,7 +228,7 @@ abstract class LifecycleCommand implements Callable<Integer> {
                 return Change.start(seen.machine(), seen.holder().isPresent());
               });
       return detached
-          ? UpCommand.awaitProtection(registry, machine, notes)
+          ? UpCommand.awaitProtection(registry, machine, false, notes)
           : "%s starts where ./vmft up %1$s runs. To leave it to the hosts: ./vmft up %1$s --detach"
               .formatted(machine);
     }
@@ -246,9 +246,9 @@ abstract class LifecycleCommand implements Callable<Integer> {
   @Command(
       name = "rollback",
       description = {
-        "Return a machine's services to their previous healthy version.",
+        "Return a machine's services to their previous version.",
         "",
-        "That is the last other one that 'up --detach' has started on this host. The volume stays as it is."
+        "That is the last other one that 'up' has started on this host. The volume stays as it is."
       },
       mixinStandardHelpOptions = true)
   static final class Rollback extends LifecycleCommand {
@@ -256,7 +256,7 @@ abstract class LifecycleCommand implements Callable<Integer> {
     String change(Registry registry, String machine, Consumer<String> notes)
         throws IOException, InterruptedException {
       new ServiceOperator(registry, machine, notes).rollBack();
-      return UpCommand.awaitProtection(registry, machine, notes);
+      return UpCommand.awaitProtection(registry, machine, false, notes);
     }
 
     @Override

@@ -115,8 +115,8 @@ record LocalUp(UpCommand command, WishOptions wishes, Optional<Path> logs) {
             machine,
             options,
             registry -> {
-              describe(registry, machine, order);
-              return UpCommand.awaitProtection(registry, machine.name(), order, this::print);
+              boolean isUpdate = describe(registry, machine, order);
+              return UpCommand.awaitProtection(registry, machine.name(), isUpdate, this::print);
             });
     if (wishes.detaches()) {
       command.spec().commandLine().getOut().println(protection);
@@ -186,12 +186,11 @@ record LocalUp(UpCommand command, WishOptions wishes, Optional<Path> logs) {
   }
 
   /** A machine that is off boots without {@code --new}: no other host can be about to do that. */
-  private Wish describe(Registry registry, LocalMachine machine, WishOptions.Order order)
+  private boolean describe(Registry registry, LocalMachine machine, WishOptions.Order order)
       throws IOException, InterruptedException {
     boolean off = registry.read(machine.name()).machine(machine.name()).phase() == Holder.Phase.OFF;
     Wish wish = off ? order.wish().booting(Set.of()) : order.wish();
-    command.describe(registry, machine.name(), new WishOptions.Order(wish, order.sources()));
-    return wish;
+    return command.describe(registry, machine.name(), new WishOptions.Order(wish, order.sources()));
   }
 
   /** Hosts would keep trying, because on a list another one may have the port. */

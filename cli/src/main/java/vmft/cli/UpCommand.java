@@ -14,12 +14,10 @@ import vmft.control.Registry;
 import vmft.control.ThisHost;
 import vmft.core.MachineId;
 import vmft.core.VmftException;
-import vmft.fleet.Wish;
 import vmft.host.HostService;
 import vmft.local.LocalMachine;
 import vmft.up.Agent;
 import vmft.up.Blueprints;
-import vmft.up.Operator;
 import vmft.up.Outcome;
 import vmft.up.ServiceOperator;
 
@@ -87,7 +85,7 @@ class UpCommand extends AgentCommand {
     if (wishes.detaches()) {
       HostService.requireRunning(registry.hosts());
     }
-    describe(registry, name, order);
+    boolean isUpdate = describe(registry, name, order);
     if (!wishes.detaches()) {
       return runAgent(
           registry, new Agent.Assignment(name, true, order.sources().ownDisk(), givenNetwork()));
@@ -95,7 +93,7 @@ class UpCommand extends AgentCommand {
     spec()
         .commandLine()
         .getOut()
-        .println(awaitProtection(registry, name, order, events().sink()::note));
+        .println(awaitProtection(registry, name, isUpdate, events().sink()::note));
     return ExitStatus.OK.code();
   }
 
@@ -103,29 +101,21 @@ class UpCommand extends AgentCommand {
     return wishes.order(options(), givenNetwork(), local, this::isGiven);
   }
 
-  /** Makes the machine's description at the arbiter fit the options. */
-  final void describe(Registry registry, String name, WishOptions.Order order)
+  /**
+   * Makes the machine's description at the arbiter fit the options; see {@link ServiceOperator#up}.
+   */
+  final boolean describe(Registry registry, String name, WishOptions.Order order)
       throws InterruptedException {
-    Consumer<String> notes = events().sink()::note;
-    Wish wish =
-        new ServiceOperator(registry, name, notes).makeWayFor(order.wish(), order.sources());
-    new Operator(registry, name, notes).up(wish, order.sources(), !wish.detach());
+    ServiceOperator operator = new ServiceOperator(registry, name, events().sink()::note);
+    return operator.up(operator.makeWayFor(order.wish(), order.sources()), order.sources());
   }
 
   /** Returns one line, when the machine is protected and its services have started. */
-  static String awaitProtection(Registry registry, String name, Consumer<String> notes)
+  static String awaitProtection(
+      Registry registry, String name, boolean isUpdate, Consumer<String> notes)
       throws IOException, InterruptedException {
     String protection = new Outcome(registry, name, notes).protection();
-    new ServiceOperator(registry, name, notes).awaitServices();
-    return protection;
-  }
-
-  /** The same for an order, whose services a rollback can then return to. */
-  static String awaitProtection(
-      Registry registry, String name, WishOptions.Order order, Consumer<String> notes)
-      throws IOException, InterruptedException {
-    String protection = awaitProtection(registry, name, notes);
-    new ServiceOperator(registry, name, notes).keepVersion(order.wish(), order.sources());
+    new ServiceOperator(registry, name, notes).awaitServices(isUpdate);
     return protection;
   }
 

@@ -55,7 +55,7 @@ import vmft.tls.Hosts;
  * LIFE/store-ID/          the store of a durable machine
  * LIFE/saved-REPLICA.vm   the memory of a stopped machine
  * LIFE/incoming/          while this host fetches a copy of such a machine
- * LIFE/versions/          see {@link HealthyVersions}
+ * LIFE/versions/          see {@link ServiceVersions}
  * </pre>
  */
 public record MachineFolder(String host, Path path) implements MachineFiles {

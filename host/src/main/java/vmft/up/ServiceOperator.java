@@ -58,6 +58,9 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
   /** A service that fails at once does so within this time. */
   private static final Duration SETTLED = Duration.ofSeconds(2);
 
+  /** The same for one that loads an interpreter first. */
+  private static final Duration UPDATE_SETTLED = Duration.ofSeconds(10);
+
   /**
    * Ends the run of a machine with services if a wish would change it.
    *
@@ -271,21 +274,23 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
   /**
    * Waits until the services of the machine have started, if it has any.
    *
+   * @param isUpdate whether they replace others. They are then watched for longer.
    * @throws VmftException if one of them fails
    */
-  public void awaitServices() throws IOException, InterruptedException {
+  public void awaitServices(boolean isUpdate) throws IOException, InterruptedException {
     Notes notes = new Notes(System::nanoTime, progress);
     long began = System.nanoTime();
     long pendingAt = began;
-    while (System.nanoTime() - pendingAt < SETTLED.toNanos()) {
+    while (System.nanoTime() - pendingAt < (isUpdate ? UPDATE_SETTLED : SETTLED).toNanos()) {
       Observation seen = RemoteCluster.observe(registry, name, false, ClusterClient.PATIENCE);
       if (seen.machine().described().filter(it -> it.blueprint().hasServices()).isEmpty()) {
         return;
       }
       Optional<ServicesReport> report =
           seen.holder().map(ReplicaReport::services).filter(it -> !it.isStale());
-      if (report.isPresent()) {
-        refuseProblems(report.get(), seen.blueprint());
+      Optional<String> problem = report.flatMap(ServiceOperator::problemOf);
+      if (problem.isPresent()) {
+        throw failure(problem.get(), seen, isUpdate);
       }
       Optional<String> pending =
           report.isEmpty()
@@ -299,7 +304,7 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
         if (pendingAt - began > (report.isEmpty() ? BOOT : SERVICES).toNanos()
             || seen.machine().phase() != Phase.RUNNING) {
           throw failure(
-              report.isEmpty() ? "its guest reports no services" : pending.get(), seen.blueprint());
+              report.isEmpty() ? "its guest reports no services" : pending.get(), seen, isUpdate);
         }
         notes.onceItLasts("WAITING for %s: %s".formatted(name, pending.get()));
       }
@@ -307,52 +312,62 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
     }
   }
 
-  private void refuseProblems(ServicesReport report, Blueprint present) throws IOException {
-    Optional<Service> failing = report.services().stream().filter(Service::hasProblem).findFirst();
-    if (failing.isPresent()) {
-      throw failure(
-          failing.get().sentence()
-              + (report.isVolumeFull() ? ", and " + report.volumeSentence() : ""),
-          present);
-    }
+  private static Optional<String> problemOf(ServicesReport report) {
+    return report.services().stream()
+        .filter(Service::hasProblem)
+        .findFirst()
+        .map(
+            it ->
+                it.sentence() + (report.isVolumeFull() ? ", and " + report.volumeSentence() : ""));
   }
 
-  private VmftException failure(String why, Blueprint present) throws IOException {
-    String back =
-        versions(present)
-            .previous()
-            .map(it -> ". To return to the previous version: ./vmft rollback " + name)
-            .orElse("");
+  private VmftException failure(String why, Observation seen, boolean isUpdate) throws IOException {
+    ServiceVersions versions = versions(seen.blueprint());
+    String back = "";
+    if (isUpdate && versions.previous().isPresent()) {
+      versions.forgetPresent();
+      back = ". To return to the previous version: ./vmft rollback " + name;
+    }
     return new VmftException(
         Failure.FAILED,
         "%s has started, but %s. To see why: ./vmft logs %1$s%s".formatted(name, why, back));
   }
 
-  private HealthyVersions versions(Blueprint present) {
-    return new HealthyVersions(MachineFolder.of(registry.hosts(), name), present);
+  private ServiceVersions versions(Blueprint present) {
+    return new ServiceVersions(MachineFolder.of(registry.hosts(), name), present);
   }
 
-  /** Keeps the guest of a wish for {@link #rollBack}, after its services have become healthy. */
-  public void keepVersion(Wish wish, Operator.Sources sources) {
+  /**
+   * Makes the machine's description fit a wish, and keeps a guest with services for {@link
+   * #rollBack}.
+   *
+   * @return whether that guest replaces another one that this host has kept
+   */
+  public boolean up(Wish wish, Operator.Sources sources) throws InterruptedException {
+    new Operator(registry, name, progress).up(wish, sources, !wish.detach());
     if (wish.guest().filter(Blueprint::hasServices).isEmpty()) {
-      return;
+      return false;
     }
     try {
       Optional<Blueprint> present =
-          registry.read(name).machine(name).described().map(Description::blueprint);
-      if (present.isPresent() && !wish.hasOtherGuestThan(present.get())) {
-        versions(present.get()).addPresent(sources.guest());
-      }
+          registry
+              .read(name)
+              .machine(name)
+              .described()
+              .map(Description::blueprint)
+              .filter(it -> !wish.hasOtherGuestThan(it));
+      return present.isPresent() && versions(present.get()).addPresent(sources.guest());
     } catch (IOException e) {
       progress.accept("WARNING: ./vmft rollback will not know this version: " + e.getMessage());
+      return false;
     }
   }
 
-  /** Boots the previous healthy version of the services, with the present volume. */
+  /** Boots the previous version of the services, with the present volume. */
   public void rollBack() throws IOException, InterruptedException {
     Fleet fleet = registry.read();
     MachineRecord machine = fleet.machine(name);
-    HealthyVersions versions =
+    ServiceVersions versions =
         versions(
             machine
                 .described()
@@ -364,7 +379,7 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
             .orElseThrow(
                 () ->
                     VmftException.badInput(
-                        "this host has no other healthy version of the services of %s; type this where ./vmft up %1$s --detach has started one, or repeat that command",
+                        "this host has no other version of the services of %s; type this where ./vmft up %1$s has started one, or repeat that command",
                         name));
     Operator.Sources sources =
         new Operator.Sources(versions.guestOf(previous), null, Optional.empty());
@@ -374,7 +389,6 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
           "%s is saved or does not answer, so its services cannot end; first: ./vmft start %1$s",
           name);
     }
-    new Operator(registry, name, progress).up(wish, sources, false);
-    keepVersion(wish, sources);
+    var unused = up(wish, sources);
   }
 }

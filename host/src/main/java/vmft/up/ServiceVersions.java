@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import vmft.core.DurableFile;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Setting;
@@ -23,12 +24,12 @@ import vmft.run.GuestCache;
 import vmft.run.GuestFile;
 
 /**
- * The last two versions of a machine's services that an {@code up} on this host has seen healthy,
- * with their guests. {@code vmft rollback} returns to one of them.
+ * The last two versions of a machine's services that an {@code up} on this host has started, with
+ * their guests. {@code vmft rollback} returns to one of them.
  *
  * @param present what the machine is made of now
  */
-record HealthyVersions(MachineFolder folder, Blueprint present) {
+record ServiceVersions(MachineFolder folder, Blueprint present) {
   /** One blueprint on each line, the newest first. */
   private Path list() {
     return folder.versions(present).resolve("blueprints.jsonl");
@@ -40,22 +41,40 @@ record HealthyVersions(MachineFolder folder, Blueprint present) {
 
   /** The newest one with another guest than the present one. */
   Optional<Blueprint> previous() throws IOException {
+    return all().filter(this::isOther).findFirst();
+  }
+
+  private Stream<Blueprint> all() throws IOException {
     return (Files.exists(list()) ? new String(Files.readAllBytes(list()), UTF_8) : "")
         .lines()
-        .flatMap(line -> Blueprint.parse(line).stream())
-        .filter(it -> !it.get(Setting.GUEST).equals(present.get(Setting.GUEST)))
-        .findFirst();
+        .flatMap(line -> Blueprint.parse(line).stream());
+  }
+
+  private boolean isOther(Blueprint version) {
+    return !version.get(Setting.GUEST).equals(present.get(Setting.GUEST));
   }
 
   /**
    * Adds the present one, and forgets all others but the previous one.
    *
    * @param guest its files on this host
+   * @return whether the newest one has been another
    */
-  void addPresent(GuestFiles guest) throws IOException {
+  boolean addPresent(GuestFiles guest) throws IOException {
+    boolean replaces = all().limit(1).anyMatch(this::isOther);
     Seeding.stock(guests(), present, guest);
     List<Blueprint> kept = new ArrayList<>(List.of(present));
     previous().ifPresent(kept::add);
+    keepOnly(kept);
+    return replaces;
+  }
+
+  /** The present one has failed to start, so no rollback returns to it. */
+  void forgetPresent() throws IOException {
+    keepOnly(previous().stream().toList());
+  }
+
+  private void keepOnly(List<Blueprint> kept) throws IOException {
     String text = kept.stream().map(Json::line).collect(Collectors.joining("\n", "", "\n"));
     DurableFile.replace(list(), text.getBytes(UTF_8), DurableFile.PRIVATE);
     new GuestCache(guests(), 0)

@@ -17,11 +17,11 @@ import vmft.machine.MachineConfig;
 import vmft.setup.Engine;
 import vmft.setup.TestGuests;
 
-class HealthyVersionsTest {
+class ServiceVersionsTest {
   @TempDir private Path path;
 
   /** Each version is built at the same path, as a guest that is built again is. */
-  private HealthyVersions deploy(String guest, String volume, boolean healthy) throws Exception {
+  private ServiceVersions deploy(String guest, String volume, boolean healthy) throws Exception {
     Path original = path.resolve("guest.elf");
     Files.deleteIfExists(original);
     GuestFiles files = GuestFiles.of(Files.copy(TestGuests.path(guest), original));
@@ -30,10 +30,11 @@ class HealthyVersionsTest {
     settings.put(Setting.VOLUME, volume);
     Blueprint blueprint =
         new Blueprint("life", List.of(), files.text(), settings, Set.of(Setting.VOLUME));
-    HealthyVersions versions =
-        new HealthyVersions(new MachineFolder("a", path.resolve("machine")), blueprint);
-    if (healthy) {
-      versions.addPresent(files);
+    ServiceVersions versions =
+        new ServiceVersions(new MachineFolder("a", path.resolve("machine")), blueprint);
+    versions.addPresent(files);
+    if (!healthy) {
+      versions.forgetPresent();
     }
     return versions;
   }
@@ -42,7 +43,7 @@ class HealthyVersionsTest {
   void rollbackSkipsVersionsThatWereNeverHealthyAndKeepsTheLargerVolume() throws Exception {
     assertThat(deploy("kv", "/data:1G", true).previous()).isEmpty();
     deploy("bank", "/data:1G", false);
-    HealthyVersions versions = deploy("torture", "/data:2G", false);
+    ServiceVersions versions = deploy("torture", "/data:2G", false);
 
     Blueprint previous = versions.previous().orElseThrow();
 
@@ -57,7 +58,7 @@ class HealthyVersionsTest {
     Blueprint second = deploy("bank", "/data:1G", true).present();
     assertThat(deploy("bank", "/data:1G", true).previous()).contains(first);
 
-    HealthyVersions versions = deploy("torture", "/data:1G", true);
+    ServiceVersions versions = deploy("torture", "/data:1G", true);
 
     assertThat(versions.previous()).contains(second);
     assertThatThrownBy(() -> versions.guestOf(first)).hasMessageContaining("is missing");
