@@ -73,6 +73,8 @@ public final class BenchCommand implements Callable<Integer> {
     SERVICES,
     /** Redis with and without a store; needs a guest built by {@code vmft image}. */
     DURABLE,
+    /** Idle hosts and machines, starts and commands; needs the guest of LINUX, and passt. */
+    COST,
     /** The disk server next to nbdkit; needs fio and nbdkit. */
     NBD;
 
@@ -98,6 +100,7 @@ public final class BenchCommand implements Callable<Integer> {
         "DISK: a network disk, alone and protected",
         "STREAM: a TCP connection, alone and protected",
         "DURABLE: Redis with --durable, and with its own sync",
+        "COST: idle hosts and machines, starts and commands",
         "NBD: the disk server, compared with nbdkit",
         "(default: the first four)"
       })
@@ -122,7 +125,7 @@ public final class BenchCommand implements Callable<Integer> {
       paramLabel = "NAME",
       defaultValue = "linux",
       description =
-          "Guest for LINUX, DISK, STREAM and the boot in PROGRAMS, built by 'vmft image'"
+          "Guest for LINUX, DISK, STREAM, COST and the boot in PROGRAMS, built by 'vmft image'"
               + " (default ${DEFAULT-VALUE}).")
   private String guest;
 
@@ -130,13 +133,14 @@ public final class BenchCommand implements Callable<Integer> {
       names = "--only",
       paramLabel = "NAME",
       split = ",",
-      description = "Measure only these PROGRAMS or SERVICES, such as lua,boot or redis.")
+      description =
+          "Measure only these PROGRAMS or SERVICES, such as lua,boot or redis; of COST, hosts or folder.")
   private List<String> only = List.of();
 
   @Option(
       names = "--beside",
       paramLabel = "LAUNCHER",
-      description = "In PROGRAMS and SERVICES, also measure the vmft that this file starts.")
+      description = "In PROGRAMS, SERVICES and COST, also measure the vmft that this file starts.")
   private Path beside;
 
   @Option(
@@ -211,6 +215,9 @@ public final class BenchCommand implements Callable<Integer> {
       case LATENCY -> latency(bench, 2000).measure();
       case TAKEOVER -> new TakeoverBenchmark(bench, images.resolve("kv.elf")).measure();
       case DISK -> new DiskBenchmark(bench, linux, quick ? 1 : 4).measure();
+      case COST ->
+          CostBenchmark.measure(
+              lineup, selected(CostBenchmark.PARTS), LinuxBoot.guest("linux", guest));
       case NBD -> new NbdBenchmark(bench).measure();
       case STREAM -> {
         try (StreamBenchmark stream = new StreamBenchmark(bench)) {
@@ -250,10 +257,14 @@ public final class BenchCommand implements Callable<Integer> {
 
   private void checkComparison(Set<Topic> chosen) {
     Ranges.require("--qemu-runs", qemuRuns, 0, repetitions);
-    if (Collections.disjoint(chosen, Topic.REAL)
-        && (beside != null || isGiven("--only") || isGiven("--qemu-runs"))) {
-      throw VmftException.badInput(
-          "--only, --beside and --qemu-runs need the topic PROGRAMS or SERVICES");
+    if (Collections.disjoint(chosen, Topic.REAL)) {
+      if (isGiven("--qemu-runs")) {
+        throw VmftException.badInput("--qemu-runs needs the topic PROGRAMS or SERVICES");
+      }
+      if (!chosen.contains(Topic.COST) && (beside != null || isGiven("--only"))) {
+        throw VmftException.badInput(
+            "--only and --beside need the topic PROGRAMS, SERVICES or COST");
+      }
     }
     if (beside != null && !(Files.isRegularFile(beside) && Files.isExecutable(beside))) {
       throw VmftException.badInput(
@@ -270,7 +281,14 @@ public final class BenchCommand implements Callable<Integer> {
 
   private void checkSelection(Set<Topic> chosen) {
     Map<Topic, List<String>> names =
-        new EnumMap<>(Map.of(Topic.PROGRAMS, ProgramsBenchmark.ALL, Topic.SERVICES, Service.NAMES));
+        new EnumMap<>(
+            Map.of(
+                Topic.PROGRAMS,
+                ProgramsBenchmark.ALL,
+                Topic.SERVICES,
+                Service.NAMES,
+                Topic.COST,
+                CostBenchmark.PARTS));
     names.keySet().retainAll(chosen);
     List<String> known = names.values().stream().flatMap(List::stream).toList();
     for (String name : only.isEmpty() ? List.of("") : only) {

@@ -32,12 +32,16 @@ record Lineup(Workbench bench, Optional<Path> other, int qemuRuns) {
     void take(String contender) throws IOException, InterruptedException;
   }
 
+  /** Each vmft in one way. */
+  List<String> releases(String way) {
+    return other.isPresent() ? List.of(way, OTHER + way) : List.of(way);
+  }
+
   /** Each vmft in each of these ways, and QEMU. */
   List<String> machines(String... ways) {
     List<String> all = new ArrayList<>();
     for (String way : ways) {
-      all.add(way);
-      other.ifPresent(launcher -> all.add(OTHER + way));
+      all.addAll(releases(way));
     }
     if (qemuRuns > 0 && Workbench.isInstalled(Guest.QEMU)) {
       all.add(QEMU);
@@ -59,12 +63,20 @@ record Lineup(Workbench bench, Optional<Path> other, int qemuRuns) {
 
   /** The command line for the vmft of a contender. */
   List<String> vmft(String contender, List<String> arguments) {
-    if (!contender.startsWith(OTHER)) {
-      return JavaCommand.of(List.of(), arguments);
-    }
+    return contender.startsWith(OTHER)
+        ? launcher(contender, arguments)
+        : JavaCommand.of(List.of(), arguments);
+  }
+
+  /** The same through its launcher. */
+  List<String> launcher(String contender, List<String> arguments) {
+    Path launcher =
+        contender.startsWith(OTHER)
+            ? other.orElseThrow()
+            : Path.of(System.getenv().getOrDefault("VMFT_HOME", "."), "vmft");
     List<String> line = new ArrayList<>(List.of("env"));
     OWN_VARIABLES.forEach(variable -> line.add("--unset=" + variable));
-    line.add(other.orElseThrow().toAbsolutePath().toString());
+    line.add(launcher.toAbsolutePath().toString());
     return Programs.concat(line, arguments);
   }
 

@@ -5,12 +5,61 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** What Linux tells about processes; see proc(5). A process that has ended has nothing to tell. */
 public final class Proc {
+  private static final double TICKS_PER_SECOND = 100;
+
+  // Fields of the file stat. The time in the kernel follows each.
+  private static final int OWN_TIME = 14;
+  private static final int CHILDREN_TIME = 16;
+
+  /**
+   * @param mebibytes proportional set size
+   */
+  public record Cost(double mebibytes, double percentOfCore) {}
+
   private Proc() {}
+
+  /** What processes cost together during the next seconds. */
+  public static Cost watch(List<ProcessHandle> processes, int seconds) throws InterruptedException {
+    double before = cpuSeconds(processes);
+    TimeUnit.SECONDS.sleep(seconds);
+    double cores = (cpuSeconds(processes) - before) / seconds;
+    // The memory keeper has the memory of its replica.
+    long kibibytes =
+        processes.stream()
+            .filter(it -> !read(it.pid(), "comm").startsWith("vmft-memory"))
+            .mapToLong(it -> number(it.pid(), "smaps_rollup", "Pss"))
+            .sum();
+    return new Cost(kibibytes / 1024.0, 100 * cores);
+  }
+
+  /** Includes their children that have ended. */
+  static double cpuSeconds(List<ProcessHandle> processes) {
+    return processes.stream()
+        .mapToDouble(it -> seconds(it, OWN_TIME) + childrenCpuSeconds(it))
+        .sum();
+  }
+
+  /** Of those that have ended. */
+  static double childrenCpuSeconds(ProcessHandle parent) {
+    return seconds(parent, CHILDREN_TIME);
+  }
+
+  private static double seconds(ProcessHandle process, int field) {
+    String stat = read(process.pid(), "stat");
+    // The second field is the name, which may have blanks.
+    String[] fromSecond = stat.substring(stat.lastIndexOf(')') + 1).split(" ", -1);
+    return stat.isEmpty()
+        ? 0
+        : (Long.parseLong(fromSecond[field - 2]) + Long.parseLong(fromSecond[field - 1]))
+            / TICKS_PER_SECOND;
+  }
 
   /** One of a process's files, or an empty text. */
   public static String read(long pid, String file) {

@@ -1,12 +1,11 @@
 package vmft.soak;
 
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import vmft.bench.Proc;
+import vmft.bench.Proc.Cost;
 import vmft.channel.HostAndPort;
 import vmft.check.Operation.Request;
 import vmft.check.Operation.Request.Kind;
@@ -51,16 +50,9 @@ public final class SoakMachinesCommand extends Demo {
   private int hostSilence;
 
   /**
-   * What each machine costs all hosts together, with its share of {@code vmft host} and passt.
-   *
-   * @param mebibytes proportional set size
-   * @param percentOfCore CPU time while no client asks
-   */
-  private record Cost(double mebibytes, double percentOfCore) {}
-
-  /**
    * The outcome, also printed by {@code --json}.
    *
+   * @param each what an idle machine costs all hosts, with its share of {@code vmft host} and passt
    * @param secondsToAnswer from the power cut until all have answered
    * @param secondsToBackups from the power cut until all have a backup on the remaining hosts
    * @param secondsToProtection from the return of the host, with its vote, until all are PROTECTED
@@ -97,7 +89,7 @@ public final class SoakMachinesCommand extends Demo {
       screen()
           .progress(
               "each machine: %.0f MiB, and %.1f %% of a core while it is idle",
-              each.mebibytes, each.percentOfCore);
+              each.mebibytes(), each.percentOfCore());
 
       hosts.awaitProtection();
       long struck = System.nanoTime();
@@ -147,21 +139,7 @@ public final class SoakMachinesCommand extends Demo {
   private Cost measureIdle() throws InterruptedException {
     List<ProcessHandle> processes =
         ProcessHandle.allProcesses().filter(it -> !it.equals(ProcessHandle.current())).toList();
-    long before = cpuNanos(processes);
-    TimeUnit.SECONDS.sleep(IDLE_SECONDS);
-    double cores = (cpuNanos(processes) - before) / 1e9 / IDLE_SECONDS;
-    // The memory keeper has the memory of its replica.
-    long kibibytes =
-        processes.stream()
-            .filter(it -> !Proc.read(it.pid(), "comm").startsWith("vmft-memory"))
-            .mapToLong(it -> Proc.number(it.pid(), "smaps_rollup", "Pss"))
-            .sum();
-    return new Cost(kibibytes / 1024.0 / count, 100 * cores / count);
-  }
-
-  private static long cpuNanos(List<ProcessHandle> processes) {
-    return processes.stream()
-        .mapToLong(it -> it.info().totalCpuDuration().orElse(Duration.ZERO).toNanos())
-        .sum();
+    Cost all = Proc.watch(processes, IDLE_SECONDS);
+    return new Cost(all.mebibytes() / count, all.percentOfCore() / count);
   }
 }

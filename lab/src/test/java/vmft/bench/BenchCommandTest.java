@@ -12,6 +12,8 @@ class BenchCommandTest {
   void refusesOptionsThatItCouldNotHonour() {
     assertRefused("bench PROGRAMS --only ,", "--only: expected");
     assertRefused("bench PROGRAMS SERVICES --only boot", "none of the SERVICES");
+    assertRefused("bench COST --only redis", "hosts, folder");
+    assertRefused("bench COST --qemu-runs 0", "--qemu-runs");
     assertRefused("bench PROGRAMS --qemu-runs 4", "--qemu-runs");
   }
 

@@ -1,0 +1,172 @@
+package vmft.bench;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import vmft.cluster.Await;
+import vmft.cluster.ClusterException;
+import vmft.cluster.HostGroup;
+import vmft.cluster.Programs;
+import vmft.core.FreePorts;
+
+/**
+ * What hosts, an idle machine and commands cost with default settings. All commands go through a
+ * launcher, because that chooses the options of their JVMs.
+ */
+record CostBenchmark(Lineup lineup, String contender) {
+  static final List<String> PARTS = List.of("hosts", "folder");
+
+  /** The first start of a service downloads its packages. */
+  private static final Duration BUILD = Duration.ofMinutes(15);
+
+  private static final int ANSWER_MILLIS = 1000;
+
+  static void measure(Lineup lineup, List<String> parts, Path guest)
+      throws IOException, InterruptedException {
+    for (int run = 1; run <= lineup.bench().repetitions(); run++) {
+      for (String contender : lineup.releases(Lineup.VMFT)) {
+        CostBenchmark cost = new CostBenchmark(lineup, contender);
+        if (parts.contains("hosts")) {
+          cost.hosts(guest);
+        }
+        if (parts.contains("folder")) {
+          cost.folder();
+        }
+      }
+    }
+  }
+
+  private void hosts(Path guest) throws IOException, InterruptedException {
+    try (HostGroup hosts = lineup.bench().hosts(HostGroup.Site.LOOPBACK_WITH_TLS)) {
+      hosts.use(arguments -> lineup.launcher(contender, arguments));
+      double before = cpuSeconds();
+      hosts.startAll();
+      add("CPU time until three hosts are ready", "s", cpuSeconds() - before);
+      idle("three idle hosts");
+
+      before = cpuSeconds();
+      String publish = "--publish=127.0.0.1:%d:80".formatted(FreePorts.next());
+      hosts.up(
+          "a", List.of(guest.toAbsolutePath().toString(), "--name=cost", "--memory=256", publish));
+      add("CPU time of up --detach until PROTECTED", "s", cpuSeconds() - before);
+      idle("the same with an idle machine");
+      hosts.requireProtection("cost");
+
+      before = Proc.childrenCpuSeconds(ProcessHandle.current());
+      hosts.type("a", "status");
+      add("CPU time of status", "s", Proc.childrenCpuSeconds(ProcessHandle.current()) - before);
+    }
+  }
+
+  private void idle(String what) throws InterruptedException {
+    int seconds = lineup.bench().quick() ? 1 : 10;
+    TimeUnit.SECONDS.sleep(2L * seconds); // the guest boots, and the JVMs compile
+    Proc.Cost cost = Proc.watch(ProcessHandle.current().descendants().toList(), seconds);
+    add(what + ", of a core", "%", cost.percentOfCore());
+    add(what + ", memory", "MiB", cost.mebibytes());
+  }
+
+  /** Of all that this process has started. */
+  private static double cpuSeconds() {
+    ProcessHandle self = ProcessHandle.current();
+    return Proc.childrenCpuSeconds(self) + Proc.cpuSeconds(self.descendants().toList());
+  }
+
+  /** The README's folder on one computer. Only the second start counts. */
+  private void folder() throws IOException, InterruptedException {
+    Path home = Files.createTempDirectory(lineup.bench().scratch(""), "folder");
+    Files.writeString(
+        Files.createDirectory(home.resolve("shop")).resolve("app.py"),
+        """
+        import sqlite3, http.server as h
+        sqlite3.connect('/data/shop.db').execute('create table if not exists orders (n)')
+        h.HTTPServer(('', 8000), h.SimpleHTTPRequestHandler).serve_forever()
+        """);
+    int port = FreePorts.next();
+    String up =
+        "up shop --package python3 --copy ./shop:/shop --volume /data:1G --publish 127.0.0.1:%d:8000 -- python3 /shop/app.py"
+            .formatted(port);
+    List<String> own =
+        List.of("env", "XDG_DATA_HOME=" + home, "VMFT_CERTS=" + home.resolve("none"));
+    ProcessBuilder command =
+        new ProcessBuilder(Programs.concat(own, lineup.launcher(contender, List.of(up.split(" ")))))
+            .directory(home.toFile())
+            .redirectErrorStream(true)
+            .redirectOutput(home.resolve("up.log").toFile());
+    var unused = start(command, port);
+    Start second = start(command, port);
+    add("a folder, second time: first answer", "s", second.answer);
+    add("a folder, second time: PROTECTED", "s", second.protection);
+    add("a folder, second time: CPU time until both", "s", second.cpu);
+  }
+
+  /** In seconds; 0 until it has happened. */
+  private static final class Start {
+    double answer;
+    double protection;
+    double cpu;
+  }
+
+  private static Start start(ProcessBuilder command, int port)
+      throws IOException, InterruptedException {
+    Start start = new Start();
+    double before = cpuSeconds();
+    long began = System.nanoTime();
+    Process up = command.start();
+    try {
+      return Await.success(
+          () -> {
+            String log = Proc.read(command.redirectOutput().file().toPath()).strip();
+            String last = log.substring(log.lastIndexOf('\n') + 1);
+            if (!up.isAlive()) {
+              throw new ClusterException("up has ended: " + last);
+            }
+            if (start.protection == 0 && log.replace("NOT PROTECTED", "").contains("PROTECTED:")) {
+              start.protection = (System.nanoTime() - began) / 1e9;
+            }
+            if (start.answer == 0 && answers(port)) {
+              start.answer = (System.nanoTime() - began) / 1e9;
+            }
+            if (start.answer == 0 || start.protection == 0) {
+              throw new IOException(last);
+            }
+            start.cpu = cpuSeconds() - before;
+            return start;
+          },
+          BUILD,
+          "the service did not start");
+    } finally {
+      List<ProcessHandle> parts = up.descendants().toList();
+      up.toHandle().destroy();
+      var unused = up.waitFor(HostGroup.PATIENCE.toSeconds(), TimeUnit.SECONDS);
+      up.destroyForcibly();
+      parts.forEach(ProcessHandle::destroyForcibly);
+    }
+  }
+
+  private static boolean answers(int port) throws IOException {
+    try (Socket client = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      client.setSoTimeout(ANSWER_MILLIS);
+      client.getOutputStream().write("GET / HTTP/1.0\r\n\r\n".getBytes(US_ASCII));
+      return client.getInputStream().readAllBytes().length > 0;
+    }
+  }
+
+  private void add(String name, String unit, double value) {
+    lineup.bench().progress("%s: %s: %.1f %s".formatted(contender, name, value, unit));
+    lineup
+        .bench()
+        .sheet(
+            "Cost of " + contender,
+            "how many machines fit on small hosts, and how long their operator waits")
+        .note("all processes together, except for status; memory is the proportional set size")
+        .add(name, unit, value);
+  }
+}
