@@ -52,11 +52,16 @@ record CostBenchmark(Lineup lineup, String contender) {
       idle("three idle hosts");
 
       before = cpuSeconds();
-      String publish = "--publish=127.0.0.1:%d:80".formatted(FreePorts.next());
-      hosts.up(
-          "a", List.of(guest.toAbsolutePath().toString(), "--name=cost", "--memory=256", publish));
+      List<String> machine =
+          List.of(guest.toAbsolutePath().toString(), "--name=cost", "--memory=256");
+      // Only one of these hosts can open a port, which 8ae2b1e2 does not call PROTECTED.
+      List<String> port =
+          lineup.other().isPresent()
+              ? List.of()
+              : List.of("--publish=127.0.0.1:%d:80".formatted(FreePorts.next()));
+      hosts.up("a", Programs.concat(machine, port));
       add("CPU time of up --detach until PROTECTED", "s", cpuSeconds() - before);
-      idle("the same with an idle machine");
+      idle(port.isEmpty() ? "with an idle machine, no port" : "with an idle machine and its port");
       hosts.requireProtection("cost");
 
       before = Proc.childrenCpuSeconds(ProcessHandle.current());
