@@ -94,6 +94,8 @@ final class Adviser {
   boolean bringBack() {
     boolean waited = false;
     int typed = 0;
+Set<Command> refused = new HashSet<>();
+Set<Command> refusedEarlier = new HashSet<>(); // before the last change, so worth another try
     while (isDown()) {
       readStatus();
       Optional<Command> next =
@@ -105,12 +107,17 @@ final class Adviser {
         waited = true;
         continue;
       }
-      Violation.unless(
-          next.isPresent() && typed++ < MAX_COMMANDS, DEAD_END, () -> String.join(" | ", lines));
+      if (next.isEmpty() && tried.removeAll(refusedEarlier)) {
+refusedEarlier.clear();
+continue;
+}
+Violation.unless( next.isPresent() && typed++ < MAX_COMMANDS, DEAD_END, () -> String.join(" | ", lines));
       CommandProcess command = type(next.get());
       await(command::isAlive);
       if (command.hasChanged) {
-        advised.clear();
+        refusedEarlier.addAll(refused);
+refused.clear();
+advised.clear();
         lines.clear();
         operators.upEverywhere(truth);
         await(this::isDown);
@@ -119,6 +126,7 @@ final class Adviser {
         break; // only the operator knows which of the two machines matters
       } else {
         command.kill();
+refused.add(next.get());
         readRefusal(next.get(), command.lastWords);
       }
     }

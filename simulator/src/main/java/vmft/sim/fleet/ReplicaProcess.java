@@ -46,7 +46,8 @@ final class ReplicaProcess extends Task implements MachineController.Runner, Sup
   @Override
   void say(String line) {
     super.say(line);
-    node.lastWords.put(truth.name, line);
+    // A second up prints to a terminal of its own.
+if (folder.owner == this || !folder.isLocked()) { node.lastWords.put(truth.name, line); }
   }
 
   @Override

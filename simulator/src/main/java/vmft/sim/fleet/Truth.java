@@ -1,5 +1,6 @@
 package vmft.sim.fleet;
 
+import vmft.protocol.ReplicaState;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -338,7 +339,9 @@ final class Truth {
     // Its partner saves the machine, or has done so. Only a failure can take that file.
     boolean saving =
         holder != null && holder != replica && (holder.process.isAlive() || holder.isSaved());
-    boolean couldSave = replica.node.sickUntil <= replica.decidedAt;
+    // Both limits are under "Why a restart is safe".
+boolean missesVerdict = replica == holder && replica.state == ReplicaState.CLAIMING_TO_TAKE_OVER;
+boolean couldSave = replica.node.sickUntil <= replica.decidedAt && !missesVerdict;
     if (exists() && couldSave && !struck && !saving && replica.blueprint.life().equals(life())) {
       require(
           !survivors().equals(List.of(replica)) || replica.hasMemoryOnDisk(),
