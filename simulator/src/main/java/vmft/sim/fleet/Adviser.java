@@ -94,8 +94,8 @@ final class Adviser {
   boolean bringBack() {
     boolean waited = false;
     int typed = 0;
-Set<Command> refused = new HashSet<>();
-Set<Command> refusedEarlier = new HashSet<>(); // before the last change, so worth another try
+    Set<Command> refused = new HashSet<>();
+    Set<Command> refusedEarlier = new HashSet<>(); // before the last change, so worth another try
     while (isDown()) {
       readStatus();
       Optional<Command> next =
@@ -108,16 +108,17 @@ Set<Command> refusedEarlier = new HashSet<>(); // before the last change, so wor
         continue;
       }
       if (next.isEmpty() && tried.removeAll(refusedEarlier)) {
-refusedEarlier.clear();
-continue;
-}
-Violation.unless( next.isPresent() && typed++ < MAX_COMMANDS, DEAD_END, () -> String.join(" | ", lines));
+        refusedEarlier.clear();
+        continue;
+      }
+      Violation.unless(
+          next.isPresent() && typed++ < MAX_COMMANDS, DEAD_END, () -> String.join(" | ", lines));
       CommandProcess command = type(next.get());
       await(command::isAlive);
       if (command.hasChanged) {
         refusedEarlier.addAll(refused);
-refused.clear();
-advised.clear();
+        refused.clear();
+        advised.clear();
         lines.clear();
         operators.upEverywhere(truth);
         await(this::isDown);
@@ -126,7 +127,7 @@ advised.clear();
         break; // only the operator knows which of the two machines matters
       } else {
         command.kill();
-refused.add(next.get());
+        refused.add(next.get());
         readRefusal(next.get(), command.lastWords);
       }
     }

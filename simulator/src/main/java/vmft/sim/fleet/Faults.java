@@ -305,6 +305,7 @@ final class Faults {
     healed = true;
     begin("world", "heals");
     world.arbiter.lostAnswers = 0;
+    world.givenUp.forEach(it -> it.cutFrom.clear());
     for (Node node : world.nodes) {
       node.cutFrom.clear();
       node.fuse = 0;

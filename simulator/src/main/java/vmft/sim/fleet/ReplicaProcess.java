@@ -47,7 +47,9 @@ final class ReplicaProcess extends Task implements MachineController.Runner, Sup
   void say(String line) {
     super.say(line);
     // A second up prints to a terminal of its own.
-if (folder.owner == this || !folder.isLocked()) { node.lastWords.put(truth.name, line); }
+    if (folder.owner == this || !folder.isLocked()) {
+      node.lastWords.put(truth.name, line);
+    }
   }
 
   @Override

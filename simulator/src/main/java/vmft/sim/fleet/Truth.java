@@ -1,6 +1,5 @@
 package vmft.sim.fleet;
 
-import vmft.protocol.ReplicaState;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -18,6 +17,7 @@ import vmft.fleet.Description;
 import vmft.fleet.Holder;
 import vmft.fleet.MachineRecord;
 import vmft.fleet.Wish;
+import vmft.protocol.ReplicaState;
 import vmft.sim.Report.Figure;
 import vmft.sim.Violation;
 import vmft.sim.fleet.Folder.Disk;
@@ -204,6 +204,7 @@ final class Truth {
     abandonMemory();
     Set<String> sources = replica.memoryIds();
     sources.add(replica.lifecycle.seen().machine().holder().replica());
+    replica.lifecycle.store().ifPresent(it -> sources.add(it.id()));
     abandonedMemories.removeIf(it -> !Collections.disjoint(it, sources));
     startLedger(replica);
     if (replica instanceof DurableReplica durable) {
@@ -340,8 +341,9 @@ final class Truth {
     boolean saving =
         holder != null && holder != replica && (holder.process.isAlive() || holder.isSaved());
     // Both limits are under "Why a restart is safe".
-boolean missesVerdict = replica == holder && replica.state == ReplicaState.CLAIMING_TO_TAKE_OVER;
-boolean couldSave = replica.node.sickUntil <= replica.decidedAt && !missesVerdict;
+    boolean missesVerdict =
+        replica == holder && replica.state == ReplicaState.CLAIMING_TO_TAKE_OVER;
+    boolean couldSave = replica.node.sickUntil <= replica.decidedAt && !missesVerdict;
     if (exists() && couldSave && !struck && !saving && replica.blueprint.life().equals(life())) {
       require(
           !survivors().equals(List.of(replica)) || replica.hasMemoryOnDisk(),
