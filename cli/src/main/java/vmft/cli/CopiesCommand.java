@@ -12,6 +12,7 @@ import picocli.CommandLine.Spec;
 import vmft.control.Registry;
 import vmft.controller.Disposal;
 import vmft.core.VmftException;
+import vmft.fleet.Fleet;
 import vmft.fleet.MachineRecord;
 import vmft.up.FolderLock;
 import vmft.up.SetAsideCopy;
@@ -34,21 +35,26 @@ final class CopiesCommand implements Callable<Integer> {
 
   private int run(Registry registry) throws IOException {
     PrintWriter out = spec.commandLine().getOut();
-    List<SetAsideCopy> copies = SetAsideCopy.all(registry.hosts(), registry.read());
+    Fleet fleet = registry.read();
+    List<SetAsideCopy> copies = SetAsideCopy.all(registry.hosts(), fleet);
     if (deleted != null) {
       out.println("Deleted " + delete(registry, copies));
     } else if (copies.isEmpty()) {
       out.println("This host has set no copy aside.");
     } else {
-      print(copies, out);
+      print(copies, fleet, out);
     }
     return ExitStatus.OK.code();
   }
 
-  static void print(List<SetAsideCopy> copies, PrintWriter out) throws IOException {
+  static void print(List<SetAsideCopy> copies, Fleet fleet, PrintWriter out) throws IOException {
     out.println("This host has set aside:");
     for (SetAsideCopy copy : copies) {
       out.println("  " + copy.describe());
+      if (fleet.machine(copy.machine()).description().isEmpty()) {
+        out.printf(
+            "    The arbiter does not know %s, so this may be its newest copy.%n", copy.machine());
+      }
     }
     out.println(
         "To continue a machine from a copy: ./vmft recover NAME COPY. To delete one: ./vmft copies --delete COPY");

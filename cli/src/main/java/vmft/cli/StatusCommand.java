@@ -153,7 +153,7 @@ final class StatusCommand implements Callable<Integer> {
     try {
       List<SetAsideCopy> copies = SetAsideCopy.all(hosts, fleet);
       if (!copies.isEmpty()) {
-        CopiesCommand.print(copies, out);
+        CopiesCommand.print(copies, fleet, out);
       }
     } catch (IOException e) {
       out.println("Whether this host has set copies aside is UNKNOWN: " + TraceException.reason(e));

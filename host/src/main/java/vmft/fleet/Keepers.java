@@ -185,7 +185,9 @@ public record Keepers(Fleet fleet, MachineRecord machine) {
     }
     String count =
         switch (places.size()) {
-          case 0 -> "It has no usable copy on the hosts";
+          case 0 ->
+              "It has no usable copy on the hosts, so a start would wait. Bring the newest files back, or accept older ones on their host with ./vmft recover "
+                  + machine.name();
           case 1 -> "It has only 1 copy, on " + places.get(0);
           default ->
               "It has %d copies, on %s".formatted(places.size(), String.join(" and ", places));

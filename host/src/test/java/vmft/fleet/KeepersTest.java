@@ -122,7 +122,9 @@ class KeepersTest {
     reports("a", new Progress(1, 20));
 
     assertThat(keepers().candidates()).isEmpty();
-    assertThat(keepers().sentence()).contains("It has no usable copy on the hosts.");
+    assertThat(keepers().sentence().orElseThrow())
+        .startsWith("It has no usable copy on the hosts")
+        .endsWith("./vmft recover bank.");
   }
 
   @Test
