@@ -15,7 +15,7 @@ import vmft.core.FreePorts;
 import vmft.core.VmftException;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Holder;
-import vmft.fleet.Wish;
+import vmft.fleet.UpRequest;
 import vmft.local.EmbeddedHosts;
 import vmft.local.LocalMachine;
 import vmft.local.LocalMachine.Owner;
@@ -33,7 +33,7 @@ import vmft.up.ServiceOperator;
  *
  * @param logs empty for the machine's own folder
  */
-record LocalUp(UpCommand command, WishOptions wishes, Optional<Path> logs) {
+record LocalUp(UpCommand command, UpOptions upOptions, Optional<Path> logs) {
   static final String LIMIT = "One computer protects against the loss of a process only.";
 
   /** Runs a new machine that is named after its guest: NAME, or else NAME-2 and so on. */
@@ -52,7 +52,7 @@ record LocalUp(UpCommand command, WishOptions wishes, Optional<Path> logs) {
   }
 
   int run(LocalMachine machine) throws InterruptedException {
-    wishes.adoptVolumeOf(machine, command.options().services());
+    upOptions.adoptVolumeOf(machine, command.options().services());
     try {
       long deadline = LocalHostsCommand.deadline();
       while (true) {
@@ -63,7 +63,7 @@ record LocalUp(UpCommand command, WishOptions wishes, Optional<Path> logs) {
           replaceOther(machine);
           LocalHostsCommand.awaitEnd(machine, owner);
           deadline = LocalHostsCommand.deadline();
-        } else if (owner.isPresent() || wishes.detaches()) {
+        } else if (owner.isPresent() || upOptions.detaches()) {
           return inBackground(machine, owner.isPresent());
         } else {
           Optional<FolderLock> lock = machine.lock();
@@ -81,15 +81,15 @@ record LocalUp(UpCommand command, WishOptions wishes, Optional<Path> logs) {
 
   /** Ends the services that another {@code up} runs if this one changes them, or else refuses. */
   private void replaceOther(LocalMachine machine) throws InterruptedException {
-    WishOptions.Order order = command.order(true);
-    Wish next =
+    UpOptions.Order order = command.order(true);
+    UpRequest next =
         LocalHostsCommand.withHosts(
             machine,
             LocalHostOptions.of(machine),
             registry ->
                 new ServiceOperator(registry, machine.name(), this::print)
-                    .makeWayFor(order.wish(), order.sources()));
-    if (next.equals(order.wish())) {
+                    .makeWayFor(order.request(), order.sources()));
+    if (next.equals(order.request())) {
       throw VmftException.badInput(
           "%s is running, in process %s. To see it: ./vmft console %1$s; to end it: ./vmft stop %1$s; for a second machine, add --name",
           machine.name(), machine.owner().map(it -> Long.toString(it.process())).orElse("?"));
@@ -106,7 +106,7 @@ record LocalUp(UpCommand command, WishOptions wishes, Optional<Path> logs) {
           "%s runs in the background, and its replicas keep their options. To change them, first: ./vmft stop %1$s",
           machine.name());
     }
-    WishOptions.Order order = command.order(true);
+    UpOptions.Order order = command.order(true);
     if (!runs) {
       requireFreePorts(order);
     }
@@ -118,7 +118,7 @@ record LocalUp(UpCommand command, WishOptions wishes, Optional<Path> logs) {
               boolean isUpdate = describe(registry, machine, order);
               return UpCommand.awaitProtection(registry, machine.name(), isUpdate, this::print);
             });
-    if (wishes.detaches()) {
+    if (upOptions.detaches()) {
       command.spec().commandLine().getOut().println(protection);
       print(LIMIT);
       return ExitStatus.OK.code();
@@ -142,14 +142,14 @@ record LocalUp(UpCommand command, WishOptions wishes, Optional<Path> logs) {
             .hosts(machine, lock, folder, this::replicaOptions)) {
       MachineOptions guest = command.options();
       boolean temporary =
-          !machine.keepsHosts() && guest.services().isEmpty() && !wishes.keepsData();
+          !machine.keepsHosts() && guest.services().isEmpty() && !upOptions.keepsData();
       Optional<EmbeddedHosts.Image> image =
           temporary && !command.isGiven("--disk")
               ? Optional.ofNullable(guest.files().disk())
                   .map(it -> new EmbeddedHosts.Image(it, FreePorts.next()))
               : Optional.empty();
       image.ifPresent(it -> guest.devices().useServer(it.uri()));
-      WishOptions.Order order = command.order(true);
+      UpOptions.Order order = command.order(true);
       if (!machine.hasReplicas()) {
         requireFreePorts(order);
       }
@@ -186,16 +186,17 @@ record LocalUp(UpCommand command, WishOptions wishes, Optional<Path> logs) {
   }
 
   /** A machine that is off boots without {@code --new}: no other host can be about to do that. */
-  private boolean describe(Registry registry, LocalMachine machine, WishOptions.Order order)
+  private boolean describe(Registry registry, LocalMachine machine, UpOptions.Order order)
       throws IOException, InterruptedException {
     boolean off = registry.read(machine.name()).machine(machine.name()).phase() == Holder.Phase.OFF;
-    Wish wish = off ? order.wish().booting(Set.of()) : order.wish();
-    return command.describe(registry, machine.name(), new WishOptions.Order(wish, order.sources()));
+    UpRequest request = off ? order.request().booting(Set.of()) : order.request();
+    return command.describe(
+        registry, machine.name(), new UpOptions.Order(request, order.sources()));
   }
 
   /** Hosts would keep trying, because on a list another one may have the port. */
-  private static void requireFreePorts(WishOptions.Order order) {
-    for (Publication port : order.wish().guest().map(Blueprint::ports).orElse(List.of())) {
+  private static void requireFreePorts(UpOptions.Order order) {
+    for (Publication port : order.request().guest().map(Blueprint::ports).orElse(List.of())) {
       var unused = PasstUplink.program();
       InetSocketAddress address = new InetSocketAddress(port.host(), port.port());
       try (ServerSocket tcp = new ServerSocket();

@@ -51,7 +51,7 @@ class UpCommand extends AgentCommand {
   /** What a machine on one computer takes besides that, and besides the options of its hosts. */
   private static final Set<String> LOCAL = Set.of("--trace", "--interactive", "--dir");
 
-  @Mixin private WishOptions wishes;
+  @Mixin private UpOptions upOptions;
   @Mixin private ServiceOptions service;
 
   @Parameters(index = "1..*", paramLabel = "-- COMMAND", description = ServiceOptions.COMMAND)
@@ -66,7 +66,7 @@ class UpCommand extends AgentCommand {
     refuse(
         option -> option.longestName().equals("--tas"),
         " cannot be combined with a list of hosts, who are the arbiter");
-    if (wishes.detaches()) {
+    if (upOptions.detaches()) {
       refuse(
           option -> !isForHosts(option),
           " is for the replica of this command, so it cannot be combined with --detach; see ./vmft host --help");
@@ -78,15 +78,15 @@ class UpCommand extends AgentCommand {
   }
 
   private int up(Registry registry) throws IOException, InterruptedException {
-    String name = wishes.name(options());
+    String name = upOptions.name(options());
     options().useMac(Blueprints.macOf(registry.hosts().machine(name)));
-    WishOptions.Order order = order(false);
-    wishes.refusePortsOf(registry.hosts());
-    if (wishes.detaches()) {
+    UpOptions.Order order = order(false);
+    upOptions.refusePortsOf(registry.hosts());
+    if (upOptions.detaches()) {
       HostService.requireRunning(registry.hosts());
     }
     boolean isUpdate = describe(registry, name, order);
-    if (!wishes.detaches()) {
+    if (!upOptions.detaches()) {
       return runAgent(
           registry, new Agent.Assignment(name, true, order.sources().ownDisk(), givenNetwork()));
     }
@@ -97,17 +97,17 @@ class UpCommand extends AgentCommand {
     return ExitStatus.OK.code();
   }
 
-  final WishOptions.Order order(boolean local) {
-    return wishes.order(options(), givenNetwork(), local, this::isGiven);
+  final UpOptions.Order order(boolean local) {
+    return upOptions.order(options(), givenNetwork(), local, this::isGiven);
   }
 
   /**
    * Makes the machine's description at the arbiter fit the options; see {@link ServiceOperator#up}.
    */
-  final boolean describe(Registry registry, String name, WishOptions.Order order)
+  final boolean describe(Registry registry, String name, UpOptions.Order order)
       throws InterruptedException {
     ServiceOperator operator = new ServiceOperator(registry, name, events().sink()::note);
-    return operator.up(operator.makeWayFor(order.wish(), order.sources()), order.sources());
+    return operator.up(operator.makeWayFor(order.request(), order.sources()), order.sources());
   }
 
   /** Returns one line, when the machine is protected and its services have started. */
@@ -124,7 +124,7 @@ class UpCommand extends AgentCommand {
     return MachineOptions.isSetting(option)
         || MachineOptions.isFile(option)
         || ServiceOptions.isOne(option)
-        || MachineOptions.belongsTo(WishOptions.class, option)
+        || MachineOptions.belongsTo(UpOptions.class, option)
         || DETACHED.contains(option.longestName());
   }
 
@@ -141,13 +141,13 @@ class UpCommand extends AgentCommand {
                     && !LOCAL.contains(option.longestName())
                     && !MachineOptions.belongsTo(ProtocolOptions.class, option)),
         " needs a list of hosts, which './vmft certs' writes");
-    if (wishes.detaches()) {
+    if (upOptions.detaches()) {
       refuse(option -> LOCAL.contains(option.longestName()), " cannot be combined with --detach");
     }
     var unused = settings(); // refuses wrong values before anything starts
     OutputFiles.requireOwn(spec().commandLine().getParseResult());
     service.buildFor(options());
-    LocalMachine machine = LocalMachine.named(wishes.name(options()));
+    LocalMachine machine = LocalMachine.named(upOptions.name(options()));
     if (!options().hasGuest() && !machine.keepsHosts() && machine.owner().isEmpty()) {
       if (machine.exists()) {
         throw VmftException.badInput(
@@ -158,9 +158,9 @@ class UpCommand extends AgentCommand {
     if (givenNetwork().hasNetwork()) { // other machines may be in that network
       options().useMac(Blueprints.macOf(MachineId.create(machine.name())));
     }
-    LocalUp local = new LocalUp(this, wishes, logs);
-    boolean keepsNothing = options().services().isEmpty() && !wishes.keepsData();
-    return anotherOne && keepsNothing && !wishes.detaches() && !isGiven("--name")
+    LocalUp local = new LocalUp(this, upOptions, logs);
+    boolean keepsNothing = options().services().isEmpty() && !upOptions.keepsData();
+    return anotherOne && keepsNothing && !upOptions.detaches() && !isGiven("--name")
         ? local.runAnother(machine.name())
         : local.run(machine);
   }

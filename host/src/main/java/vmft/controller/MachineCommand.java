@@ -25,7 +25,7 @@ import vmft.fleet.Records.Reliance;
 import vmft.fleet.Records.Write;
 import vmft.fleet.Setting;
 import vmft.fleet.Up;
-import vmft.fleet.Wish;
+import vmft.fleet.UpRequest;
 import vmft.log.Invariants;
 
 /**
@@ -89,13 +89,13 @@ public final class MachineCommand {
   // ---- deciding --------------------------------------------------------------------------------
 
   /**
-   * Makes the machine's description fit a wish. Waits while the arbiter has no majority, and fails
-   * with a {@link VmftException} if the wish is refused.
+   * Makes the machine's description fit a request. Waits while the arbiter has no majority, and
+   * fails with a {@link VmftException} if the request is refused.
    *
    * @param waitsForGuest whether to wait until another host creates a machine that this one cannot,
    *     and for a majority without a limit
    */
-  public Promise<Change> up(Wish typed, boolean waitsForGuest) {
+  public Promise<Change> up(UpRequest typed, boolean waitsForGuest) {
     return Promise.repeat(
         () ->
             observer
@@ -110,7 +110,8 @@ public final class MachineCommand {
                             : Promise.failed(e)));
   }
 
-  private Promise<Optional<Change>> tryUp(Observation seen, Wish typed, boolean waitsForGuest) {
+  private Promise<Optional<Change>> tryUp(
+      Observation seen, UpRequest typed, boolean waitsForGuest) {
     answeredAt = loop.now();
     MachineRecord machine = seen.machine();
     firstTerm = firstTerm < 0 ? machine.term() : firstTerm;
@@ -139,7 +140,7 @@ public final class MachineCommand {
   }
 
   /** Adds what this host's files say. */
-  private Up gather(Observation seen, Wish wish) throws IOException {
+  private Up gather(Observation seen, UpRequest request) throws IOException {
     MachineRecord machine = seen.machine();
     Optional<Blueprint> inherited =
         machine.description().isEmpty() ? inherited(seen) : Optional.empty();
@@ -159,7 +160,7 @@ public final class MachineCommand {
         inherited,
         local,
         hasMemory,
-        wish);
+        request);
   }
 
   private static Optional<Blueprint> known(MachineRecord machine, Optional<Blueprint> inherited) {
@@ -177,13 +178,13 @@ public final class MachineCommand {
   }
 
   /** The command has not booted the machine. */
-  private void sayWhatStays(Wish wish, Blueprint blueprint) {
-    if (wish.hasOtherGuestThan(blueprint) && !blueprint.chosen().contains(Setting.GUEST)) {
+  private void sayWhatStays(UpRequest request, Blueprint blueprint) {
+    if (request.hasOtherGuestThan(blueprint) && !blueprint.chosen().contains(Setting.GUEST)) {
       context.note(
           "%s keeps its guest, which differs from the one of that name here. --new boots this host's.",
           name);
     }
-    if (wish.anew() && wish.detach()) {
+    if (request.anew() && request.detach()) {
       context.note(
           "--new leaves %s as it is, because it runs or continues by itself. To boot it anew: ./vmft stop %1$s, then add --discard-memory",
           name);

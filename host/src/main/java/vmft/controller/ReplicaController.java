@@ -8,7 +8,7 @@ import java.util.function.Supplier;
 import vmft.channel.HostAndPort;
 import vmft.control.ControlSocket.Request.Kind;
 import vmft.controller.MachineFiles.Item;
-import vmft.fleet.Backup;
+import vmft.fleet.BackupRecord;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Copies;
 import vmft.fleet.Copy;
@@ -281,7 +281,8 @@ final class ReplicaController {
 
   private Promise<Void> recordBackup(long term) {
     long began = loop.now();
-    Backup backup = new Backup(files.host(), Optional.of(replica.address()), copy, self.store());
+    BackupRecord backup =
+        new BackupRecord(files.host(), Optional.of(replica.address()), copy, self.store());
     return write(cluster.records().backup(name, term, backup), () -> renewedAt = began);
   }
 

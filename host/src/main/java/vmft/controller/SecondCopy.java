@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import vmft.controller.MachineFiles.Item;
-import vmft.fleet.Backup;
+import vmft.fleet.BackupRecord;
 import vmft.fleet.Copies;
 import vmft.fleet.Copy;
 import vmft.fleet.Holder;
@@ -39,7 +39,7 @@ record SecondCopy(Context context, MachineFiles files, Observation seen, Fetch s
                   ? keepOnlySource().map(next -> null)
                   : context
                       .loop()
-                      .<Backup>call(() -> copy(original))
+                      .<BackupRecord>call(() -> copy(original))
                       .then(own -> record(own, original));
             });
   }
@@ -51,7 +51,7 @@ record SecondCopy(Context context, MachineFiles files, Observation seen, Fetch s
         .allMatch(original.progress(item)::equals);
   }
 
-  private Backup copy(Original original) throws IOException {
+  private BackupRecord copy(Original original) throws IOException {
     ClusterClient cluster = context.cluster();
     Disposal disposal =
         Disposal.setAsideUnlessOlder(context, files, seen, original.progress(Item.COPY));
@@ -74,11 +74,11 @@ record SecondCopy(Context context, MachineFiles files, Observation seen, Fetch s
           seen.blueprint(), volume.get().id(), own.store().or(own::savedBy).orElse(""));
       files.markComplete(seen.blueprint(), volume.get());
     }
-    return new Backup(files.host(), Optional.empty(), volume, own.store().orElse(""));
+    return new BackupRecord(files.host(), Optional.empty(), volume, own.store().orElse(""));
   }
 
   /** A term has one backup, so replacing a keeper takes a new term. */
-  private Promise<Void> record(Backup own, Original original) {
+  private Promise<Void> record(BackupRecord own, Original original) {
     ClusterClient cluster = context.cluster();
     String name = seen.machine().name();
     Promise<Optional<MachineRecord>> vacant =

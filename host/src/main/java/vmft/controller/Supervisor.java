@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 import vmft.channel.HostAndPort;
 import vmft.control.ControlSocket.Request.Kind;
 import vmft.fleet.Advice;
-import vmft.fleet.Backup;
+import vmft.fleet.BackupRecord;
 import vmft.fleet.Copy;
 import vmft.fleet.Description;
 import vmft.fleet.Fleet;
@@ -204,7 +204,7 @@ public final class Supervisor {
               : machine
                   .backup()
                   .filter(it -> it.host().equals(files.host()))
-                  .flatMap(Backup::address);
+                  .flatMap(BackupRecord::address);
       if (news.equals(delivered) || replica.isEmpty()) {
         return Promise.done();
       }

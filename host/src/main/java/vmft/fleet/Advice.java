@@ -180,8 +180,8 @@ public final class Advice {
   /**
    * @param hosts with newer copies than this one, the newest first
    */
-  static String betterCopy(MachineRecord machine, List<String> hosts, Wish wish) {
-    Set<String> all = new TreeSet<>(wish.discardedDisks());
+  static String betterCopy(MachineRecord machine, List<String> hosts, UpRequest request) {
+    Set<String> all = new TreeSet<>(request.discardedDisks());
     all.addAll(hosts);
     return "%s has a newer disk of %s than this host; type this command there. To give that up, too: --discard-disk %s"
         .formatted(hosts.get(0), machine.name(), String.join(",", all));
@@ -269,13 +269,13 @@ public final class Advice {
 
   /** Says how a command differs from a machine, and how to get either. */
   static String differences(
-      MachineRecord machine, Blueprint blueprint, Wish wish, List<Setting> differences) {
+      MachineRecord machine, Blueprint blueprint, UpRequest request, List<Setting> differences) {
     String name = machine.name();
     String what =
         differences.stream()
-            .map(setting -> difference(setting, blueprint, wish))
+            .map(setting -> difference(setting, blueprint, request))
             .collect(Collectors.joining("; "));
-    boolean keepsMemory = differences.stream().allMatch(it -> wish.keepsMemory(it, blueprint));
+    boolean keepsMemory = differences.stream().allMatch(it -> request.keepsMemory(it, blueprint));
     String stop =
         machine.phase() == Holder.Phase.RUNNING ? "type ./vmft stop " + name + ", then " : "";
     String change =
@@ -290,7 +290,7 @@ public final class Advice {
             .formatted(name, what, other, change);
   }
 
-  private static String difference(Setting setting, Blueprint blueprint, Wish wish) {
+  private static String difference(Setting setting, Blueprint blueprint, UpRequest request) {
     if (setting == Setting.GUEST) {
       return "another guest";
     }
@@ -299,9 +299,9 @@ public final class Advice {
     }
     if (setting == Setting.KEEP && blueprint.isDurable()) {
       return "--keep %s, not %s"
-          .formatted(new TimeSpan(blueprint.keep()), wish.given().get(setting));
+          .formatted(new TimeSpan(blueprint.keep()), request.given().get(setting));
     }
-    String wanted = wish.given().get(setting);
+    String wanted = request.given().get(setting);
     return blueprint
         .get(setting)
         .map(has -> "%s %s, not %s".formatted(setting.option(), has, wanted))

@@ -7,7 +7,7 @@ import java.util.function.Predicate;
 import vmft.fleet.Description.Wanted;
 import vmft.protocol.ReplicaState;
 
-/** What a running replica does next about the operators' wishes. */
+/** What a running replica does next about the operators' commands. */
 public enum Duty {
   CONTINUE,
   /** Let the backup take over. */
@@ -117,7 +117,7 @@ public enum Duty {
   /** Without a spare host the replica stays, because it still protects the machine's memory. */
   private static Duty leavingDisk(Fleet fleet, MachineRecord machine, ReplicaState state) {
     List<String> able = fleet.candidates(machine);
-    String backup = machine.backup().map(Backup::host).orElse("");
+    String backup = machine.backup().map(BackupRecord::host).orElse("");
     if (able.stream().allMatch(backup::equals)) {
       return CONTINUE;
     }

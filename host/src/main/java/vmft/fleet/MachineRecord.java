@@ -25,7 +25,7 @@ public record MachineRecord(
     Optional<Description> description,
     long term,
     Holder holder,
-    Optional<Backup> backup,
+    Optional<BackupRecord> backup,
     String lastBackup,
     Duration silence,
     List<KnownCopy> knownCopies,
@@ -95,13 +95,13 @@ public record MachineRecord(
   /** Whether the holder or its backup is on a host, if they are alive. */
   public boolean hasReplicaOn(String host) {
     return phase() == Holder.Phase.RUNNING
-        && (holder.host().equals(host) || backup.map(Backup::host).equals(Optional.of(host)));
+        && (holder.host().equals(host) || backup.map(BackupRecord::host).equals(Optional.of(host)));
   }
 
   /** The copies of the disk that have everything that clients were told. */
   public List<Copy> currentCopies() {
     List<Copy> copies = new ArrayList<>(holder.copies());
-    backup.flatMap(Backup::copy).ifPresent(copies::add);
+    backup.flatMap(BackupRecord::copy).ifPresent(copies::add);
     return copies;
   }
 
@@ -110,7 +110,7 @@ public record MachineRecord(
     return switch (phase()) {
       case RUNNING -> List.of();
       case SAVED ->
-          Stream.concat(Stream.of(holder.host()), backup.map(Backup::host).stream()).toList();
+          Stream.concat(Stream.of(holder.host()), backup.map(BackupRecord::host).stream()).toList();
       case NEW, OFF -> copies().current().stream().map(Copy::host).toList();
     };
   }
@@ -188,7 +188,8 @@ public record MachineRecord(
     return time.compareTo(silence) < 0 ? with(term, holder, backup, time) : this;
   }
 
-  private MachineRecord with(long term, Holder holder, Optional<Backup> backup, Duration silence) {
+  private MachineRecord with(
+      long term, Holder holder, Optional<BackupRecord> backup, Duration silence) {
     return new MachineRecord(
         name,
         description,

@@ -37,7 +37,7 @@ import vmft.tls.Hosts.Host;
  * <pre>
  * key                 number    text
  * NAME                term      {@link Holder}
- * NAME+backup         term      {@link Backup}
+ * NAME+backup         term      {@link BackupRecord}
  * NAME+copy/CHECKSUM  term      {@link KnownCopy} of the host with that checksum
  * NAME+store/CHECKSUM version   {@link StoreRecord} of the host with that checksum
  * NAME+has/CHECKSUM   version   {@link ProgressRecord} of the host with that checksum
@@ -155,12 +155,12 @@ public final class Records {
   }
 
   /** Records the backup of a term, or repeats that. */
-  public Write backup(String machine, long term, Backup backup) {
+  public Write backup(String machine, long term, BackupRecord backup) {
     return new Write(new Term(key(machine + BACKUP), term), backup.text(), List.of());
   }
 
   /** Records the second copy of a machine that does not run, unless that has changed. */
-  public Write keeper(MachineRecord seen, Backup backup) {
+  public Write keeper(MachineRecord seen, BackupRecord backup) {
     Term term = new Term(key(seen.name() + BACKUP), seen.term());
     return new Write(term, backup.text(), conditions(seen, Reliance.DESCRIPTION));
   }
@@ -283,8 +283,8 @@ public final class Records {
         description,
         numberOf(held),
         Holder.parse(held.claim().claimant(), address -> nameOf(address, members)),
-        backup.map(it -> Backup.parse(it.claim().claimant())),
-        last.map(it -> Backup.parse(it.claim().claimant()).host()).orElse(""),
+        backup.map(it -> BackupRecord.parse(it.claim().claimant())),
+        last.map(it -> BackupRecord.parse(it.claim().claimant()).host()).orElse(""),
         Collections.min(List.of(held.silence(), backup.orElse(held).silence())),
         parseAll(byKey, name + COPY, KnownCopy::parse).stream()
             .filter(it -> members.stream().anyMatch(host -> host.name().equals(it.copy().host())))

@@ -34,7 +34,7 @@ public record Up(
     Optional<Blueprint> inherited,
     Inventory here,
     boolean hasMemory,
-    Wish wish) {
+    UpRequest request) {
   /** A host that has missed more removals than this keeps the files of the oldest ones. */
   private static final int MAX_FORMER_LIVES = 8;
 
@@ -56,7 +56,7 @@ public record Up(
   }
 
   private Change create() {
-    if (wish.guest().isEmpty()) {
+    if (request.guest().isEmpty()) {
       return new Wait(
           "no host runs %s, and this one has no such guest. Type the command on a host that has"
               .formatted(name()));
@@ -70,7 +70,7 @@ public record Up(
               lives.add(removed.life());
               removed.formerLives().stream().limit(MAX_FORMER_LIVES - 1).forEach(lives::add);
             });
-    Blueprint guest = wish.guest().get();
+    Blueprint guest = request.guest().get();
     // The hosts would delete its files as those of the removed one.
     if (lives.contains(guest.life())) {
       return new Refuse(
@@ -83,7 +83,7 @@ public record Up(
   }
 
   private Description first(Blueprint blueprint) {
-    return new Description(machine.version() + 1, Wanted.RUNNING, wish.detach(), blueprint);
+    return new Description(machine.version() + 1, Wanted.RUNNING, request.detach(), blueprint);
   }
 
   /** An older release has started the machine, or the arbiter has lost its folders. */
@@ -99,21 +99,21 @@ public record Up(
     if (running && (answers || !machine.isLost(Duration.ZERO))) {
       return new Wait(Advice.noAnswer(machine));
     }
-    if (wish.anew() && hasMemory && !wish.discardsMemory()) {
+    if (request.anew() && hasMemory && !request.discardsMemory()) {
       return new Refuse(Advice.forgottenMemory(name()));
     }
-    if (machine.term() == 0 && (!wish.anew() || watched.compareTo(MachineRecord.LOST) < 0)) {
+    if (machine.term() == 0 && (!request.anew() || watched.compareTo(MachineRecord.LOST) < 0)) {
       return new Wait(Advice.forgotten(name()));
     }
-    if (!wish.anew()) {
+    if (!request.anew()) {
       return running ? new Wait(Advice.undescribed(machine)) : new None();
     }
-    Optional<Blueprint> old = inherited.or(wish::guest);
+    Optional<Blueprint> old = inherited.or(request::guest);
     if (machine.currentCopies().stream()
-        .anyMatch(it -> isForeign(it) && !wish.discardedDisks().contains(it.host()))) {
+        .anyMatch(it -> isForeign(it) && !request.discardedDisks().contains(it.host()))) {
       return new Refuse(Advice.undescribedDisk(machine));
     }
-    return old.isPresent() ? boot(old.get(), wish.detach()) : create();
+    return old.isPresent() ? boot(old.get(), request.detach()) : create();
   }
 
   /**
@@ -128,28 +128,29 @@ public record Up(
   }
 
   private Change ofDescribed(Description now) {
-    List<Setting> differences = wish.differences(now.blueprint());
-    boolean discards = wish.discardsMemory() || !wish.discardedDisks().isEmpty() || wish.restores();
+    List<Setting> differences = request.differences(now.blueprint());
+    boolean discards =
+        request.discardsMemory() || !request.discardedDisks().isEmpty() || request.restores();
     boolean running = machine.phase() == Phase.RUNNING;
-    if (differences.isEmpty() && !discards && !(wish.anew() && needsBoot(now))) {
+    if (differences.isEmpty() && !discards && !(request.anew() && needsBoot(now))) {
       return keep(now, now.blueprint());
     }
     if (!differences.isEmpty()
-        && differences.stream().allMatch(it -> wish.keepsMemory(it, now.blueprint()))
+        && differences.stream().allMatch(it -> request.keepsMemory(it, now.blueprint()))
         && machine.phase() == Phase.SAVED
-        && !wish.anew()) {
-      return keep(now, wish.applyTo(now.blueprint(), false));
+        && !request.anew()) {
+      return keep(now, request.applyTo(now.blueprint(), false));
     }
-    if (!wish.anew() || (running && answers)) {
-      return new Refuse(Advice.differences(machine, now.blueprint(), wish, differences));
+    if (!request.anew() || (running && answers)) {
+      return new Refuse(Advice.differences(machine, now.blueprint(), request, differences));
     }
     if (running && !machine.isLost(Duration.ZERO)) {
       return new Wait(Advice.noAnswer(machine));
     }
-    if (machine.isHalfRecovered() && !wish.discardsMemory()) {
+    if (machine.isHalfRecovered() && !request.discardsMemory()) {
       return new Refuse(Advice.off(machine));
     }
-    return boot(now.blueprint(), wish.detach() || now.detached());
+    return boot(now.blueprint(), request.detach() || now.detached());
   }
 
   /** Whether {@code --new} has anything to replace, or the machine continues by itself. */
@@ -167,7 +168,7 @@ public record Up(
   }
 
   private Change keep(Description now, Blueprint blueprint) {
-    Description next = now.changed(Wanted.RUNNING, now.detached() || wish.detach(), blueprint);
+    Description next = now.changed(Wanted.RUNNING, now.detached() || request.detach(), blueprint);
     boolean same =
         now.wanted() == next.wanted()
             && now.detached() == next.detached()
@@ -180,32 +181,33 @@ public record Up(
         machine.phase() == Phase.SAVED
             || here.hasMemoryOf(machine)
             || !machine.currentStores().isEmpty();
-    if (saved && !wish.discardsMemory()) {
+    if (saved && !request.discardsMemory()) {
       return new Refuse(Advice.savedMemory(machine));
     }
     List<Copy> current = old.storage() == Storage.COPIES ? machine.currentCopies() : List.of();
     // The keepers of a stopped machine have the same volume, so a restore need name only one.
     boolean replacesAll =
-        wish.restores()
+        request.restores()
             && machine.backup().isPresent()
-            && machine.keepers().stream().anyMatch(wish.discardedDisks()::contains);
+            && machine.keepers().stream().anyMatch(request.discardedDisks()::contains);
     List<Copy> kept =
         current.stream()
-            .filter(it -> !replacesAll && !wish.discardedDisks().contains(it.host()))
+            .filter(it -> !replacesAll && !request.discardedDisks().contains(it.host()))
             .toList();
     boolean hasRun = machine.term() > 0 || machine.isHalfRecovered();
     boolean unknown = old.storage() == Storage.COPIES && current.isEmpty() && hasRun;
-    if (unknown && wish.discardedDisks().isEmpty()) {
+    if (unknown && request.discardedDisks().isEmpty()) {
       return new Refuse(Advice.noCurrentCopy(machine));
     }
     // A guest that boots from its volume needs the kernel that belongs to it.
     boolean keepsRoot = old.volume().filter(VolumeSetting::isRoot).isPresent() && !kept.isEmpty();
     // The name of a machine means a guest only if no other guest was chosen for it.
     boolean keepsGuest = keepsRoot || old.chosen().contains(Setting.GUEST);
-    Blueprint next = wish.applyTo(old, !keepsGuest || wish.given().containsKey(Setting.GUEST));
+    Blueprint next =
+        request.applyTo(old, !keepsGuest || request.given().containsKey(Setting.GUEST));
     boolean sameDisk =
         next.storage() == Storage.COPIES && next.hasSeparateDisks() == old.hasSeparateDisks();
-    if (!kept.isEmpty() && (!sameDisk || wish.restores())) {
+    if (!kept.isEmpty() && (!sameDisk || request.restores())) {
       return new Refuse(Advice.replacedDisk(machine));
     }
     boolean newGuest = !next.get(Setting.GUEST).equals(old.get(Setting.GUEST));
@@ -213,7 +215,7 @@ public record Up(
     List<Copy> able = furthest.isEmpty() ? kept : furthest;
     if (newGuest
         && !able.isEmpty()
-        && able.stream().map(Copy::host).noneMatch(wish.stocked()::contains)
+        && able.stream().map(Copy::host).noneMatch(request.stocked()::contains)
         && here.currentCopy(machine).filter(able::contains).isEmpty()) {
       if (kept.stream()
           .allMatch(it -> fleet.host(it.host()).flatMap(HostRecord::present).isEmpty())) {
@@ -230,16 +232,18 @@ public record Up(
     if (next.storage() == Storage.COPIES && kept.isEmpty()) {
       boolean own =
           sameDisk
-              && !wish.restores()
+              && !request.restores()
               && !here.copies().isEmpty()
-              && !wish.discardedDisks().contains(here.host());
+              && !request.discardedDisks().contains(here.host());
       seed = own ? Seed.OWN_COPY : Seed.FRESH;
-      List<String> better = sameDisk && !wish.restores() ? hostsWithBetterCopies(own) : List.of();
+      List<String> better =
+          sameDisk && !request.restores() ? hostsWithBetterCopies(own) : List.of();
       if (!better.isEmpty()) {
-        return new Refuse(Advice.betterCopy(machine, better, wish));
+        return new Refuse(Advice.betterCopy(machine, better, request));
       }
       if (!here.hasGuest()
-          && !wish.guest()
+          && !request
+              .guest()
               .map(it -> it.get(Setting.GUEST))
               .equals(Optional.of(next.get(Setting.GUEST)))) {
         return new Refuse(
@@ -278,7 +282,7 @@ public record Up(
     return machine.olderCopies().stream()
         .filter(it -> it.term() > ownTerm)
         .map(it -> it.copy().host())
-        .filter(host -> !host.equals(here.host()) && !wish.discardedDisks().contains(host))
+        .filter(host -> !host.equals(here.host()) && !request.discardedDisks().contains(host))
         .toList();
   }
 
@@ -307,7 +311,7 @@ public record Up(
           "--durable cannot be combined with a disk on a server, which a recovery could not take"
               + " back; use --volume instead");
     }
-    if (!parts.isDurable() && wish.given().containsKey(Setting.KEEP)) {
+    if (!parts.isDurable() && request.given().containsKey(Setting.KEEP)) {
       return new Refuse("--keep needs --durable");
     }
     boolean witness =

@@ -19,7 +19,7 @@ import vmft.control.ReplicaReport;
 import vmft.controller.ClusterClient;
 import vmft.core.Daemon;
 import vmft.core.MachineId;
-import vmft.fleet.Backup;
+import vmft.fleet.BackupRecord;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Copy;
 import vmft.fleet.Description;
@@ -61,7 +61,7 @@ public record Checkup(
     TlsSettings tls = registry.tls();
     Optional<ReplicaReport> holder = machine.holder().address().flatMap(at -> ask(at, id, tls));
     Optional<ReplicaReport> backup =
-        machine.backup().flatMap(Backup::address).flatMap(at -> ask(at, id, tls));
+        machine.backup().flatMap(BackupRecord::address).flatMap(at -> ask(at, id, tls));
     return of(fleet, true, voting.get(), name, holder, backup);
   }
 

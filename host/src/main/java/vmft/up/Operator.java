@@ -23,7 +23,7 @@ import vmft.fleet.Blueprint;
 import vmft.fleet.Change;
 import vmft.fleet.Copy;
 import vmft.fleet.Inventory;
-import vmft.fleet.Wish;
+import vmft.fleet.UpRequest;
 import vmft.image.GuestFiles;
 import vmft.run.MachineOffer;
 import vmft.run.RemoteDiskArgument;
@@ -36,7 +36,7 @@ import vmft.tls.Hosts;
  */
 public record Operator(Registry registry, String name, Consumer<String> log) {
   /**
-   * The files on this host that a wish names.
+   * The files on this host that a request names.
    *
    * @param guest those files of the guest that this host has
    * @param volumeContent image for a new volume; null for zeros
@@ -46,8 +46,9 @@ public record Operator(Registry registry, String name, Consumer<String> log) {
       GuestFiles guest, Path volumeContent, Optional<RemoteDiskArgument> ownDisk) {}
 
   /** See {@link MachineCommand#up}. */
-  public void up(Wish wish, Sources sources, boolean waitsForGuest) throws InterruptedException {
-    run(sources, command -> command.up(wish, waitsForGuest));
+  public void up(UpRequest request, Sources sources, boolean waitsForGuest)
+      throws InterruptedException {
+    run(sources, command -> command.up(request, waitsForGuest));
   }
 
   /** See {@link MachineCommand#change}. */

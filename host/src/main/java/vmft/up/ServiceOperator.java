@@ -32,8 +32,8 @@ import vmft.fleet.Inventory;
 import vmft.fleet.MachineRecord;
 import vmft.fleet.Setting;
 import vmft.fleet.Up;
+import vmft.fleet.UpRequest;
 import vmft.fleet.VolumeSetting;
-import vmft.fleet.Wish;
 import vmft.mail.GuestCommand;
 import vmft.mail.ServicesReport;
 import vmft.mail.ServicesReport.Service;
@@ -62,46 +62,48 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
   private static final Duration UPDATE_SETTLED = Duration.ofSeconds(10);
 
   /**
-   * Ends the run of a machine with services if a wish would change it.
+   * Ends the run of a machine with services if a request would change it.
    *
-   * @return the wish that boots it; for other machines, the same one
+   * @return the request that boots it; for other machines, the same one
    * @throws VmftException if that boot would be refused; the machine then runs on
    */
-  public Wish makeWayFor(Wish wish, Operator.Sources sources) throws InterruptedException {
+  public UpRequest makeWayFor(UpRequest request, Operator.Sources sources)
+      throws InterruptedException {
     Observation seen;
     try {
-      seen = observeFor(wish);
+      seen = observeFor(request);
     } catch (IOException e) {
-      return wish; // the operator waits for a majority
+      return request; // the operator waits for a majority
     }
     MachineRecord machine = seen.machine();
     Optional<Blueprint> old =
         machine.described().map(Description::blueprint).filter(Blueprint::hasServices);
     if (old.isEmpty()
-        || (wish.given().containsKey(Setting.GUEST) && !wish.guest().orElseThrow().hasServices())) {
-      return wish;
+        || (request.given().containsKey(Setting.GUEST)
+            && !request.guest().orElseThrow().hasServices())) {
+      return request;
     }
     String services =
-        (wish.given().containsKey(Setting.GUEST) ? wish.guest().orElseThrow() : old.get())
+        (request.given().containsKey(Setting.GUEST) ? request.guest().orElseThrow() : old.get())
             .get(Setting.SERVICES)
             .orElseThrow();
     if (services.startsWith(ServicesReport.ONLY + "=")
-        && wish.given().containsKey(Setting.VOLUME)) {
+        && request.given().containsKey(Setting.VOLUME)) {
       old.get()
           .volume()
           .ifPresent(
               it ->
                   it.requireSameFolder(
-                      VolumeSetting.parse(wish.given().get(Setting.VOLUME)), name));
+                      VolumeSetting.parse(request.given().get(Setting.VOLUME)), name));
     }
     if (machine.phase() == Phase.OFF) {
-      return wish.booting(Set.of());
+      return request.booting(Set.of());
     }
-    if (seen.holder().isEmpty() || wish.differences(old.get()).isEmpty()) {
-      return wish;
+    if (seen.holder().isEmpty() || request.differences(old.get()).isEmpty()) {
+      return request;
     }
     try {
-      return replace(seen, old.get(), wish, sources);
+      return replace(seen, old.get(), request, sources);
     } catch (IOException e) {
       throw new VmftException(
           Failure.UNREACHABLE, "%s was not replaced: %s".formatted(name, e.getMessage()), e);
@@ -109,10 +111,10 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
   }
 
   /**
-   * Waits for a live replica that is only slow, or is taking over. Otherwise a wish that would
+   * Waits for a live replica that is only slow, or is taking over. Otherwise a request that would
    * replace its services would be refused with the advice {@code --new}.
    */
-  private Observation observeFor(Wish wish) throws IOException, InterruptedException {
+  private Observation observeFor(UpRequest request) throws IOException, InterruptedException {
     Notes notes = new Notes(System::nanoTime, progress);
     long deadline = System.nanoTime() + BOOT.toNanos();
     while (true) {
@@ -122,10 +124,10 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
           machine
               .described()
               .map(Description::blueprint)
-              .filter(it -> it.hasServices() && !wish.differences(it).isEmpty())
+              .filter(it -> it.hasServices() && !request.differences(it).isEmpty())
               .isPresent();
       if (!replaces
-          || wish.anew()
+          || request.anew()
           || machine.phase() != Phase.RUNNING
           || seen.holder().isPresent()
           || System.nanoTime() > deadline) {
@@ -136,11 +138,12 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
     }
   }
 
-  private Wish replace(Observation seen, Blueprint old, Wish wish, Operator.Sources sources)
+  private UpRequest replace(
+      Observation seen, Blueprint old, UpRequest request, Operator.Sources sources)
       throws IOException, InterruptedException {
     MachineRecord machine = seen.machine();
     MachineFolder folder = MachineFolder.of(registry.hosts(), name);
-    if (!wish.detach()
+    if (!request.detach()
         && !machine.described().orElseThrow().detached()
         && !machine.holder().host().equals(folder.host())) {
       throw VmftException.badInput(
@@ -148,7 +151,7 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
           name, machine.holder().host());
     }
     MachineRecord off = machine.claimed(machine.term() + 1, Holder.off(machine.holder().copies()));
-    Wish booting = wish.booting(Set.of(machine.holder().host()));
+    UpRequest booting = request.booting(Set.of(machine.holder().host()));
     Change change =
         new Up(
                 seen.fleet(),
@@ -171,13 +174,14 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
         new Seeding(folder, registry.tls(), next, sources)
             .prepare(Change.Seed.NONE, Inventory.empty(folder.host()));
     String what =
-        wish.differences(old).stream()
+        request.differences(old).stream()
             .map(it -> it == Setting.GUEST ? "its program" : it.option())
             .collect(Collectors.joining(", "));
     progress.accept(
         "%s boots again to change %s. Its connections will close; its volume stays."
             .formatted(name, what));
-    Set<String> stocked = wish.hasOtherGuestThan(old) ? deliver(machine, next, sources) : Set.of();
+    Set<String> stocked =
+        request.hasOtherGuestThan(old) ? deliver(machine, next, sources) : Set.of();
     // The hosts of one computer end with their machine.
     boolean hostsUndo = seen.description().detached() && registry.hosts().localFolder().isEmpty();
     if (hostsUndo) {
@@ -193,7 +197,7 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
           "its guest does not answer. To boot it anyway: ./vmft stop %s, then repeat this command with --new --discard-memory"
               .formatted(name));
     }
-    return wish.booting(stocked);
+    return request.booting(stocked);
   }
 
   /** The backup gets the guest too, because it may take over before the machine is off. */
@@ -338,14 +342,14 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
   }
 
   /**
-   * Makes the machine's description fit a wish, and keeps a guest with services for {@link
+   * Makes the machine's description fit a request, and keeps a guest with services for {@link
    * #rollBack}.
    *
    * @return whether that guest replaces another one that this host has kept
    */
-  public boolean up(Wish wish, Operator.Sources sources) throws InterruptedException {
-    new Operator(registry, name, progress).up(wish, sources, !wish.detach());
-    if (wish.guest().filter(Blueprint::hasServices).isEmpty()) {
+  public boolean up(UpRequest request, Operator.Sources sources) throws InterruptedException {
+    new Operator(registry, name, progress).up(request, sources, !request.detach());
+    if (request.guest().filter(Blueprint::hasServices).isEmpty()) {
       return false;
     }
     try {
@@ -355,7 +359,7 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
               .machine(name)
               .described()
               .map(Description::blueprint)
-              .filter(it -> !wish.hasOtherGuestThan(it));
+              .filter(it -> !request.hasOtherGuestThan(it));
       return present.isPresent() && versions(present.get()).addPresent(sources.guest());
     } catch (IOException e) {
       progress.accept("WARNING: ./vmft rollback will not know this version: " + e.getMessage());
@@ -383,12 +387,12 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
                         name));
     Operator.Sources sources =
         new Operator.Sources(versions.guestOf(previous), null, Optional.empty());
-    Wish wish = makeWayFor(versions.wishFor(previous), sources);
-    if (!wish.anew()) {
+    UpRequest request = makeWayFor(versions.requestFor(previous), sources);
+    if (!request.anew()) {
       throw VmftException.badInput(
           "%s is saved or does not answer, so its services cannot end; first: ./vmft start %1$s",
           name);
     }
-    var unused = up(wish, sources);
+    var unused = up(request, sources);
   }
 }

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 import vmft.core.DurableFile;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Setting;
-import vmft.fleet.Wish;
+import vmft.fleet.UpRequest;
 import vmft.image.GuestFiles;
 import vmft.json.Json;
 import vmft.run.GuestCache;
@@ -82,12 +82,12 @@ record ServiceVersions(MachineFolder folder, Blueprint present) {
             kept.stream().flatMap(it -> paths(it).values().stream()).collect(Collectors.toSet()));
   }
 
-  /** What {@code up} would wish for that version. The volume keeps its size. */
-  Wish wishFor(Blueprint version) {
+  /** What {@code up} would request for that version. The volume keeps its size. */
+  UpRequest requestFor(Blueprint version) {
     Map<Setting, String> given = new TreeMap<>(version.settings());
     given.keySet().removeIf(it -> it != Setting.GUEST && !present.chosen().contains(it));
     given.keySet().removeAll(Set.of(Setting.VOLUME, Setting.DURABLE, Setting.KEEP));
-    return new Wish(given, Optional.of(version), true, false, false, Set.of(), false);
+    return new UpRequest(given, Optional.of(version), true, false, false, Set.of(), false);
   }
 
   /**

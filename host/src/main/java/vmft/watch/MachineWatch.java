@@ -28,7 +28,7 @@ import vmft.control.MachineReport;
 import vmft.control.Registry;
 import vmft.control.ReplicaReport;
 import vmft.core.Daemon;
-import vmft.fleet.Backup;
+import vmft.fleet.BackupRecord;
 import vmft.fleet.Fleet;
 import vmft.fleet.Health;
 import vmft.fleet.MachineRecord;
@@ -259,7 +259,7 @@ public final class MachineWatch implements AutoCloseable {
     for (String name : last == null ? List.<String>of() : last.fleet.names()) {
       MachineRecord machine = last.fleet.machine(name);
       machine.holder().address().ifPresent(found::add);
-      machine.backup().flatMap(Backup::address).ifPresent(found::add);
+      machine.backup().flatMap(BackupRecord::address).ifPresent(found::add);
     }
     sources.forEach(
         (key, source) -> {
@@ -341,7 +341,7 @@ public final class MachineWatch implements AutoCloseable {
               last.voting,
               name,
               machine.holder().address().flatMap(at),
-              machine.backup().flatMap(Backup::address).flatMap(at));
+              machine.backup().flatMap(BackupRecord::address).flatMap(at));
       Watched watched = listedMachines.computeIfAbsent(name, it -> new Watched(id, now));
       if (checkup.health().level() != Health.Level.SILENT) {
         watched.heardNanos = now;

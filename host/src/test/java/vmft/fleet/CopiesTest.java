@@ -141,7 +141,7 @@ class CopiesTest {
             Optional.of(DURABLE),
             here("c"),
             true,
-            Situation.wish(Map.of(), true));
+            Situation.request(Map.of(), true));
 
     assertThat(((Change.Refuse) up.change()).why())
         .contains("./vmft recover bank", "--discard-memory");

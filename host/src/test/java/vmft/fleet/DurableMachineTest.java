@@ -28,8 +28,8 @@ class DurableMachineTest {
     Situation at = new Situation().described(Situation.NAME, settings);
     Holder holder = Holder.running("ra", "a", Optional.of(new Copy("a", "disk")), true);
     at.claimed(holder.storedIn(ON_A.id()).text() + " " + Situation.at("a"));
-    Backup backup =
-        new Backup(
+    BackupRecord backup =
+        new BackupRecord(
             "b", Optional.of(Situation.at("b")), Optional.of(new Copy("b", "disk")), ON_B.id());
     return at.write(at.records.backup(Situation.NAME, at.machine().term(), backup));
   }
@@ -133,10 +133,12 @@ class DurableMachineTest {
   @Test
   void storedMemoryIsGivenUpOnlyIfTheOperatorNamesIt() {
     Situation at = durable(Map.of()).passes(60);
-    Wish smaller = Situation.wish(Map.of(Setting.MEMORY, "64"), true);
-    Wish discarding = new Wish(Map.of(), Optional.empty(), false, true, true, Set.of(), false);
+    UpRequest smaller = Situation.request(Map.of(Setting.MEMORY, "64"), true);
+    UpRequest discarding =
+        new UpRequest(Map.of(), Optional.empty(), false, true, true, Set.of(), false);
 
-    assertThat(at.up("c", false, Situation.wish(Map.of(), true))).isInstanceOf(Change.None.class);
+    assertThat(at.up("c", false, Situation.request(Map.of(), true)))
+        .isInstanceOf(Change.None.class);
     assertThat(at.up("c", false, smaller)).isInstanceOf(Change.Refuse.class);
     assertThat(Change.remove(at.machine(), false, false)).isInstanceOf(Change.Refuse.class);
     assertThat(Change.start(at.machine(), false)).isInstanceOf(Change.None.class);
@@ -148,7 +150,7 @@ class DurableMachineTest {
     Situation at = Situation.protectedWith(Map.of());
     at.claimed(at.machine().holder().saved().text());
 
-    assertThat(at.up("a", false, Situation.wish(Map.of(Setting.DURABLE, Setting.YES), false)))
+    assertThat(at.up("a", false, Situation.request(Map.of(Setting.DURABLE, Setting.YES), false)))
         .isInstanceOfSatisfying(
             Change.Describe.class, it -> assertThat(it.next().blueprint().isDurable()).isTrue());
   }
@@ -157,7 +159,8 @@ class DurableMachineTest {
   void stoppedMachineIsNotCalledRunning() {
     Situation at = durable(Map.of());
     at.claimed(at.machine().holder().saved().text());
-    Wish discarding = new Wish(Map.of(), Optional.empty(), false, false, true, Set.of(), false);
+    UpRequest discarding =
+        new UpRequest(Map.of(), Optional.empty(), false, false, true, Set.of(), false);
 
     assertThat(at.up("a", false, discarding)).asString().contains("is not running", "--new");
   }
@@ -168,7 +171,7 @@ class DurableMachineTest {
         Map.of(Setting.DURABLE, Setting.YES, Setting.DISK, "nbd://nas/one");
 
     for (Map<Setting, String> given : List.of(onServer, Map.of(Setting.KEEP, "5m"))) {
-      assertThat(new Situation().up("a", false, Situation.wish(given, false)))
+      assertThat(new Situation().up("a", false, Situation.request(given, false)))
           .isInstanceOf(Change.Refuse.class);
     }
   }

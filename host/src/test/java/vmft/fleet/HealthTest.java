@@ -138,7 +138,7 @@ class HealthTest {
   void backupThatDoesNotAnswerAtItsRecordedAddressIsNoProtection() {
     Situation pair = Situation.protectedWith(Map.of());
 
-    assertThat(pair.machine().backup().flatMap(Backup::address)).contains(Situation.at("b"));
+    assertThat(pair.machine().backup().flatMap(BackupRecord::address)).contains(Situation.at("b"));
     assertGap(
         ofOnly(pair, ReplicaState.PRIMARY, new Reach(true, List.of(), null)),
         Health.Level.NOT_PROTECTED,

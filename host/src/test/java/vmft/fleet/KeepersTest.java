@@ -34,8 +34,8 @@ class KeepersTest {
     hosts.write(hosts.records.progress(NAME, next));
   }
 
-  private static Backup copyOn(String host) {
-    return new Backup(host, Optional.empty(), Optional.of(new Copy(host, "disk")));
+  private static BackupRecord copyOn(String host) {
+    return new BackupRecord(host, Optional.empty(), Optional.of(new Copy(host, "disk")));
   }
 
   private void fetchedBy(String host) {
@@ -151,8 +151,8 @@ class KeepersTest {
   @Test
   void restoreNeedsToNameOnlyOneKeeper() {
     fetchedBy("b");
-    Wish restore =
-        new Wish(
+    UpRequest restore =
+        new UpRequest(
             Map.of(),
             Optional.of(Situation.blueprint(Map.of())),
             false,

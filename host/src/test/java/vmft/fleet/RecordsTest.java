@@ -81,7 +81,9 @@ class RecordsTest {
       MachineRecord seen = hostile.machine();
       Write backup =
           hostile.records.backup(
-              Situation.NAME, seen.term(), new Backup("", Optional.empty(), Optional.empty()));
+              Situation.NAME,
+              seen.term(),
+              new BackupRecord("", Optional.empty(), Optional.empty()));
       hostile.write(new Write(backup.term(), text, List.of()));
       Write host = hostile.records.host(hostile.fleet().hosts().get(0), HostFacts.parse(""));
       hostile.write(new Write(host.term(), text, List.of())).passes(60);

@@ -99,7 +99,7 @@ public final class Situation {
   }
 
   Situation followedBy(String host) {
-    Backup backup = new Backup(host, Optional.of(at(host)), copyOn(host));
+    BackupRecord backup = new BackupRecord(host, Optional.of(at(host)), copyOn(host));
     return write(records.backup(NAME, machine().term(), backup));
   }
 
@@ -194,18 +194,19 @@ public final class Situation {
         ReplicaStatus.Tolerance.NONE);
   }
 
-  static Wish wish(Map<Setting, String> given, boolean anew, String... discarded) {
-    return new Wish(
+  static UpRequest request(Map<Setting, String> given, boolean anew, String... discarded) {
+    return new UpRequest(
         given, Optional.of(blueprint(given)), false, anew, false, Set.of(discarded), false);
   }
 
-  Change up(String host, boolean answers, Wish wish) {
-    return up(here(host), answers, wish);
+  Change up(String host, boolean answers, UpRequest request) {
+    return up(here(host), answers, request);
   }
 
-  Change up(Inventory here, boolean answers, Wish wish) {
+  Change up(Inventory here, boolean answers, UpRequest request) {
     MachineRecord machine = machine();
-    return new Up(fleet(), machine, machine.silence(), answers, Optional.empty(), here, false, wish)
+    return new Up(
+            fleet(), machine, machine.silence(), answers, Optional.empty(), here, false, request)
         .change();
   }
 }

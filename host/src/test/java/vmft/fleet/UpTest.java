@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import vmft.fleet.Description.Wanted;
 
 class UpTest {
-  private static final Wish NEW = Situation.wish(Map.of(), true);
+  private static final UpRequest NEW = Situation.request(Map.of(), true);
   private static final Map<Setting, String> MEMORY = Map.of(Setting.MEMORY, "128");
 
   private static String refusal(Change change) {
@@ -23,7 +23,7 @@ class UpTest {
   @Test
   void newOnTheHostWithTheOlderDiskKeepsTheNewerOne() {
     Situation lost = Situation.protectedWith(Situation.VOLUME).runsOn("b").passes(60);
-    Change.Boot boot = (Change.Boot) lost.up("a", false, Situation.wish(MEMORY, true));
+    Change.Boot boot = (Change.Boot) lost.up("a", false, Situation.request(MEMORY, true));
 
     assertThat(lost.up("a", false, NEW)).isEqualTo(new Change.None());
     assertThat(boot.copies()).containsExactly(new Copy("b", "disk"));
@@ -33,10 +33,10 @@ class UpTest {
   @Test
   void diskIsGivenUpOnlyByName() {
     Situation lost = Situation.protectedWith(Situation.VOLUME).runsOn("b").passes(60);
-    Change.Boot boot = (Change.Boot) lost.up("a", false, Situation.wish(Map.of(), true, "b"));
+    Change.Boot boot = (Change.Boot) lost.up("a", false, Situation.request(Map.of(), true, "b"));
 
     assertThat(boot.seed()).isEqualTo(Change.Seed.OWN_COPY);
-    assertThat(refusal(lost.up("a", false, Situation.wish(Situation.SHARED, true))))
+    assertThat(refusal(lost.up("a", false, Situation.request(Situation.SHARED, true))))
         .contains("--discard-disk b");
     assertThat(refusal(Change.remove(lost.machine(), false, false))).contains("its volume on b");
   }
@@ -51,7 +51,7 @@ class UpTest {
   @Test
   void lostDiskIsReplacedByTheNewestOfTheOthers() {
     Situation lost = lostAfterTwoBackups();
-    Wish withoutA = Situation.wish(Map.of(), true, "a");
+    UpRequest withoutA = Situation.request(Map.of(), true, "a");
     Inventory blank = new Inventory("c", Set.of(), Optional.empty(), true);
 
     assertThat(Advice.noCurrentCopy(lost.machine())).contains("type on b", "--discard-disk a");
@@ -60,16 +60,16 @@ class UpTest {
     assertThat(refusal(lost.up("c", false, withoutA)))
         .contains("b has a newer disk", "--discard-disk a,b");
     assertThat(refusal(lost.up(blank, false, withoutA))).contains("b has a newer disk");
-    assertThat(refusal(lost.up("b", false, Situation.wish(Map.of(), true, "a", "b"))))
+    assertThat(refusal(lost.up("b", false, Situation.request(Map.of(), true, "a", "b"))))
         .contains("--discard-disk a,b,c");
-    assertThat(lost.up("c", false, Situation.wish(Map.of(), true, "a", "b")))
+    assertThat(lost.up("c", false, Situation.request(Map.of(), true, "a", "b")))
         .isInstanceOf(Change.Boot.class);
   }
 
   @Test
   void hostWithoutTheGuestDoesNotTakeTheOnlyDisk() {
-    Wish all =
-        new Wish(Map.of(), Optional.empty(), true, true, false, Set.of("a", "b", "c"), false);
+    UpRequest all =
+        new UpRequest(Map.of(), Optional.empty(), true, true, false, Set.of("a", "b", "c"), false);
     Inventory bare = new Inventory("c", Set.of(), Optional.empty(), false);
 
     assertThat(refusal(lostAfterTwoBackups().up(bare, false, all))).contains("lacks the guest");
@@ -80,9 +80,9 @@ class UpTest {
     Situation lost = new Situation().described(Situation.NAME, Situation.VOLUME);
     lost.runsOn("a").knowsCopyOn("w").runsOn("a").passes(60);
 
-    assertThat(lost.up("w", false, Situation.wish(Map.of(), true, "a")))
+    assertThat(lost.up("w", false, Situation.request(Map.of(), true, "a")))
         .isInstanceOf(Change.Boot.class);
-    assertThat(refusal(lost.up("w", false, Situation.wish(Map.of(), true, "a", "w"))))
+    assertThat(refusal(lost.up("w", false, Situation.request(Map.of(), true, "a", "w"))))
         .contains("w is a witness");
   }
 
@@ -91,14 +91,14 @@ class UpTest {
     Situation lost = new Situation().runsOn("a").passes(60);
 
     assertThat(refusal(lost.up("c", false, NEW))).contains("type on a: ./vmft recover bank");
-    assertThat(lost.up("c", false, Situation.wish(Map.of(), true, "a")))
+    assertThat(lost.up("c", false, Situation.request(Map.of(), true, "a")))
         .isInstanceOf(Change.Boot.class);
   }
 
   @Test
   void newGuestIsNotSentToAHostThatIsDown() {
     Situation lost = lostAfterTwoBackups();
-    Wish other = Situation.wish(Map.of(Setting.GUEST, "two"), true);
+    UpRequest other = Situation.request(Map.of(Setting.GUEST, "two"), true);
     assertThat(refusal(lost.up("b", false, other))).endsWith("type this command on a");
 
     lost.down.add("a");
@@ -145,7 +145,7 @@ class UpTest {
     Map<Setting, String> settings = new TreeMap<>(Situation.PORT);
     settings.putAll(Situation.SHARED);
     Situation off = Situation.protectedWith(settings).claimed("off");
-    Change.Boot boot = (Change.Boot) off.up("c", false, Situation.wish(MEMORY, true));
+    Change.Boot boot = (Change.Boot) off.up("c", false, Situation.request(MEMORY, true));
 
     assertThat(boot.next().blueprint().settings())
         .containsAllEntriesOf(settings)
@@ -156,9 +156,9 @@ class UpTest {
   void otherOptionsOrAnotherGuestAreRefusedWithWhatToType() {
     Situation runs = Situation.protectedWith(Map.of(Setting.MEMORY, "64"));
 
-    assertThat(refusal(runs.up("c", true, Situation.wish(MEMORY, false))))
+    assertThat(refusal(runs.up("c", true, Situation.request(MEMORY, false))))
         .contains("--memory 64, not 128", "./vmft stop bank", "--new");
-    assertThat(refusal(runs.up("c", true, Situation.wish(Map.of(Setting.GUEST, "two"), false))))
+    assertThat(refusal(runs.up("c", true, Situation.request(Map.of(Setting.GUEST, "two"), false))))
         .contains("another guest", "--name");
   }
 
@@ -184,7 +184,7 @@ class UpTest {
   void portOfAnotherMachineIsRefusedAndOneThatTwoHaveIsNotPublished() {
     Situation other = new Situation().described("zulu", Situation.PORT);
 
-    assertThat(refusal(other.up("a", false, Situation.wish(Situation.PORT, false))))
+    assertThat(refusal(other.up("a", false, Situation.request(Situation.PORT, false))))
         .contains("port 80 belongs to zulu");
     assertThat(other.fleet().published()).containsOnlyKeys("zulu");
     assertThat(other.described(Situation.NAME, Situation.PORT).fleet().published()).isEmpty();
@@ -200,7 +200,7 @@ class UpTest {
   @Test
   void anotherGuestIsTakenOnlyOnHostWithCurrentCopy() {
     Situation off = Situation.protectedWith(Situation.VOLUME).passes(60);
-    Wish other = Situation.wish(Map.of(Setting.GUEST, "two"), true);
+    UpRequest other = Situation.request(Map.of(Setting.GUEST, "two"), true);
 
     assertThat(refusal(off.up("c", false, other))).contains("on a or b");
     assertThat(off.up("b", false, other)).isInstanceOf(Change.Boot.class);
@@ -209,14 +209,14 @@ class UpTest {
   @Test
   void anotherGuestIsTakenAnywhereOnceAHostWithTheDiskHasIt() {
     Situation off = Situation.protectedWith(Situation.VOLUME).passes(60);
-    Wish other = Situation.wish(Map.of(Setting.GUEST, "two"), false);
+    UpRequest other = Situation.request(Map.of(Setting.GUEST, "two"), false);
     assertThat(refusal(off.up("c", false, other.booting(Set.of("w"))))).contains("on a or b");
     Change.Boot boot = (Change.Boot) off.up("c", false, other.booting(Set.of("a")));
     assertThat(boot.copies()).isEqualTo(off.machine().currentCopies());
     assertThat(boot.seed()).isEqualTo(Change.Seed.NONE);
   }
 
-  private static Change undescribed(Situation at, Duration watched, Wish wish) {
+  private static Change undescribed(Situation at, Duration watched, UpRequest request) {
     Blueprint separate = Situation.blueprint(Map.of(Setting.DISK, Setting.SEPARATE_DISKS));
     return new Up(
             at.fleet(),
@@ -226,7 +226,7 @@ class UpTest {
             Optional.of(separate),
             Situation.here("a"),
             false,
-            wish)
+            request)
         .change();
   }
 
@@ -235,7 +235,7 @@ class UpTest {
     Situation off = new Situation().claimed("off");
 
     assertThat(refusal(undescribed(off, Duration.ZERO, NEW))).contains("--discard-disk none");
-    Change chosen = undescribed(off, Duration.ZERO, Situation.wish(Map.of(), true, "none"));
+    Change chosen = undescribed(off, Duration.ZERO, Situation.request(Map.of(), true, "none"));
     assertThat(((Change.Boot) chosen).seed()).isEqualTo(Change.Seed.OWN_COPY);
   }
 
@@ -253,7 +253,7 @@ class UpTest {
   void commandDoesNotCreateAgainWhatItHasCreatedAndAnotherHasRemoved() {
     Situation removed = Situation.protectedWith(Map.of()).wanted(Description.Wanted.REMOVED);
 
-    assertThat(refusal(removed.up("a", false, Situation.wish(Map.of(), false))))
+    assertThat(refusal(removed.up("a", false, Situation.request(Map.of(), false))))
         .contains("has removed bank meanwhile");
   }
 }

@@ -48,7 +48,7 @@ class ServiceVersionsTest {
     Blueprint previous = versions.previous().orElseThrow();
 
     assertThat(versions.guestOf(previous).kernel()).hasSameBinaryContentAs(TestGuests.path("kv"));
-    assertThat(versions.wishFor(previous).differences(versions.present()))
+    assertThat(versions.requestFor(previous).differences(versions.present()))
         .containsExactly(Setting.GUEST);
   }
 

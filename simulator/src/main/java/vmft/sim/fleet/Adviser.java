@@ -244,7 +244,7 @@ final class Adviser {
               world,
               node,
               name,
-              operators.wish(
+              operators.request(
                   node,
                   Map.of(),
                   command.options.contains("--new"),

@@ -13,7 +13,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import vmft.controller.Observation;
 import vmft.controller.ReplicaLifecycle;
-import vmft.fleet.Backup;
+import vmft.fleet.BackupRecord;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Copy;
 import vmft.fleet.Description;
@@ -118,7 +118,7 @@ public record ArbiterLoad(int machines, int hosts, long reads, long claims, long
             records.backup(
                 name,
                 1,
-                new Backup(second.name, Optional.of(backup.address()), Optional.of(copy))));
+                new BackupRecord(second.name, Optional.of(backup.address()), Optional.of(copy))));
       }
       replica.process.replica = replica;
       replica.process.after(0, replica::onStarted);

@@ -15,13 +15,13 @@ import vmft.fleet.Blueprint;
 import vmft.fleet.Change;
 import vmft.fleet.Copy;
 import vmft.fleet.Inventory;
-import vmft.fleet.Wish;
+import vmft.fleet.UpRequest;
 import vmft.sim.fleet.Folder.Disk;
 
 /** An operator's command about one machine: runs a {@link MachineCommand}. */
 final class CommandProcess extends Task implements MachineCommand.Inputs {
   /** What the operator has typed, and thus agreed to lose. */
-  final Wish typed;
+  final UpRequest typed;
 
   /** The first copy of the last boot that it has prepared; null if that keeps the current ones. */
   Disk seed;
@@ -35,20 +35,20 @@ final class CommandProcess extends Task implements MachineCommand.Inputs {
   private final Folder folder;
   private final MachineCommand command;
 
-  private CommandProcess(World world, Node node, String machine, Wish typed) {
+  private CommandProcess(World world, Node node, String machine, UpRequest typed) {
     super(world, node);
     this.typed = typed;
     this.folder = world.folder(node, machine);
     this.command = new MachineCommand(context, machine, folder, this);
   }
 
-  static CommandProcess up(World world, Node node, String machine, Wish wish) {
-    world.tell(node, "types: up", machine, wish);
-    return new CommandProcess(world, node, machine, wish)
+  static CommandProcess up(World world, Node node, String machine, UpRequest request) {
+    world.tell(node, "types: up", machine, request);
+    return new CommandProcess(world, node, machine, request)
         .run(
-            it -> it.up(wish, !wish.detach()),
+            it -> it.up(request, !request.detach()),
             () -> {
-              if (!wish.detach()) {
+              if (!request.detach()) {
                 var unused = new ReplicaProcess(world, node, machine, true).start();
               }
             });
@@ -81,8 +81,8 @@ final class CommandProcess extends Task implements MachineCommand.Inputs {
                     .forEach(SimReplica::powerOff));
   }
 
-  private static Wish consent(boolean discards) {
-    return new Wish(Map.of(), Optional.empty(), false, false, discards, Set.of(), false);
+  private static UpRequest consent(boolean discards) {
+    return new UpRequest(Map.of(), Optional.empty(), false, false, discards, Set.of(), false);
   }
 
   static CommandProcess recover(World world, Node node, String machine, Adoption.Request request) {

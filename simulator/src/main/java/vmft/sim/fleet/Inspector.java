@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import vmft.channel.HostAndPort;
-import vmft.fleet.Backup;
+import vmft.fleet.BackupRecord;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Blueprint.Storage;
 import vmft.fleet.Copy;
@@ -120,7 +120,7 @@ final class Inspector {
             true,
             voting,
             machine.holder().address().flatMap(ask),
-            machine.backup().flatMap(Backup::address).flatMap(ask)));
+            machine.backup().flatMap(BackupRecord::address).flatMap(ask)));
   }
 
   private Health.Sighting sighting(SimReplica replica) {

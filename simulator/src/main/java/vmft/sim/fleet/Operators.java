@@ -16,7 +16,7 @@ import vmft.fleet.Blueprint;
 import vmft.fleet.Change;
 import vmft.fleet.Description;
 import vmft.fleet.Setting;
-import vmft.fleet.Wish;
+import vmft.fleet.UpRequest;
 import vmft.sim.SimRandom;
 
 /** Types any command on any host. */
@@ -58,7 +58,7 @@ final class Operators {
       }
       boolean detach = random.chance(65);
       Node first = oneOf(world.nodes.stream().filter(it -> !it.witness).toList());
-      CommandProcess.up(world, first, name, wish(first, given, detach, false, false, Set.of()));
+      CommandProcess.up(world, first, name, request(first, given, detach, false, false, Set.of()));
       for (Node node : world.nodes) {
         if (!detach && node != first && !node.witness && random.chance(80)) {
           world.queue.after(random.between(0, 3 * SECOND), () -> plainUp(node, name));
@@ -69,7 +69,7 @@ final class Operators {
 
   /** Creates a detached machine. */
   void create(Node node, String name, Map<Setting, String> given) {
-    CommandProcess.up(world, node, name, wish(node, given, true, false, false, Set.of()));
+    CommandProcess.up(world, node, name, request(node, given, true, false, false, Set.of()));
   }
 
   /** Has every host take part in a machine that is not detached. */
@@ -92,7 +92,7 @@ final class Operators {
 
   private void plainUp(Node node, String name) {
     if (world.nodes.contains(node) && node.powered && !node.shuttingDown) {
-      CommandProcess.up(world, node, name, wish(node, Map.of(), false, false, false, Set.of()));
+      CommandProcess.up(world, node, name, request(node, Map.of(), false, false, false, Set.of()));
     }
   }
 
@@ -109,17 +109,17 @@ final class Operators {
   }
 
   /** What an advice says, word for word. */
-  Wish wish(
+  UpRequest request(
       Node node,
       Map<Setting, String> given,
       boolean anew,
       boolean discardsMemory,
       Set<String> disks) {
-    Wish any = wish(node, given, false, anew, discardsMemory, disks);
-    return new Wish(given, any.guest(), false, anew, discardsMemory, disks, false);
+    UpRequest any = request(node, given, false, anew, discardsMemory, disks);
+    return new UpRequest(given, any.guest(), false, anew, discardsMemory, disks, false);
   }
 
-  private Wish wish(
+  private UpRequest request(
       Node node,
       Map<Setting, String> given,
       boolean detach,
@@ -132,7 +132,7 @@ final class Operators {
     Blueprint guest =
         new Blueprint("l" + world.nextNumber(), List.of(), "kernel", settings, given.keySet());
     boolean restores = !disks.isEmpty() && random.chance(15);
-    return new Wish(given, Optional.of(guest), detach, anew, discardsMemory, disks, restores);
+    return new UpRequest(given, Optional.of(guest), detach, anew, discardsMemory, disks, restores);
   }
 
   /** One command, or two at once, or a sequence from the guide. */
@@ -252,6 +252,7 @@ final class Operators {
     boolean memory = anew && random.chance(50);
     on(
         node ->
-            CommandProcess.up(world, node, name, wish(node, given, detach, anew, memory, disks)));
+            CommandProcess.up(
+                world, node, name, request(node, given, detach, anew, memory, disks)));
   }
 }

@@ -16,7 +16,7 @@ import vmft.fleet.Copy;
 import vmft.fleet.Description;
 import vmft.fleet.Holder;
 import vmft.fleet.MachineRecord;
-import vmft.fleet.Wish;
+import vmft.fleet.UpRequest;
 import vmft.protocol.ReplicaState;
 import vmft.sim.Report.Figure;
 import vmft.sim.Violation;
@@ -385,7 +385,7 @@ final class Truth {
    */
   private void onBootAsked(CommandProcess command, boolean hasCopies) {
     Node by = command.node;
-    Wish typed = command.typed;
+    UpRequest typed = command.typed;
     Disk seed = command.seed;
     if (forgotten) {
       abandonMemory();
@@ -430,7 +430,7 @@ final class Truth {
       }
       return;
     }
-    Wish typed = command.typed;
+    UpRequest typed = command.typed;
     if (next.wanted() == Description.Wanted.REMOVED) {
       removedLives.add(next.blueprint().life());
     }

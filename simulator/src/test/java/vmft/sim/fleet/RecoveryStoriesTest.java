@@ -25,7 +25,7 @@ import vmft.fleet.NextStep;
 import vmft.fleet.Progress;
 import vmft.fleet.Records.Reliance;
 import vmft.fleet.Setting;
-import vmft.fleet.Wish;
+import vmft.fleet.UpRequest;
 import vmft.sim.SimRandom;
 
 /**
@@ -423,7 +423,7 @@ class RecoveryStoriesTest {
 
     CommandProcess up =
         CommandProcess.up(
-            world, primary, NAME, operators.wish(primary, Map.of(), true, false, Set.of()));
+            world, primary, NAME, operators.request(primary, Map.of(), true, false, Set.of()));
     await(() -> !up.isAlive());
 
     assertThat(up.lastWords).startsWith("fails").contains("./vmft recover bank");
@@ -505,7 +505,7 @@ class RecoveryStoriesTest {
         world,
         loser,
         NAME,
-        new Wish(Map.of(), Optional.empty(), true, true, false, Set.of(), false));
+        new UpRequest(Map.of(), Optional.empty(), true, true, false, Set.of(), false));
     await(() -> truth.survivors().size() == 1);
     majority.end(it -> true);
     spare.draining = true;

@@ -17,8 +17,8 @@ import vmft.core.VmftException;
 import vmft.fleet.Blueprint;
 import vmft.fleet.Setting;
 import vmft.fleet.TimeSpan;
+import vmft.fleet.UpRequest;
 import vmft.fleet.VolumeSetting;
-import vmft.fleet.Wish;
 import vmft.image.GuestFiles;
 import vmft.local.LocalMachine;
 import vmft.local.LocalVolume;
@@ -33,7 +33,7 @@ import vmft.up.MachineFolder;
 import vmft.up.Operator;
 
 /** What {@code vmft up} describes besides the machine itself, and what it may replace. */
-final class WishOptions {
+final class UpOptions {
   static final String NEW = "--new";
   static final String PUBLISH = "--publish";
 
@@ -159,8 +159,8 @@ final class WishOptions {
             Publication.ALL_ADDRESSES, parsed.port(), parsed.guestPort(), parsed.protocol());
   }
 
-  /** A wish, and the files that belong to it. */
-  record Order(Wish wish, Operator.Sources sources) {}
+  /** A request, and the files that belong to it. */
+  record Order(UpRequest request, Operator.Sources sources) {}
 
   boolean detaches() {
     return detach;
@@ -284,7 +284,7 @@ final class WishOptions {
       boolean local,
       MachineOptions machine) {
     return new Order(
-        new Wish(
+        new UpRequest(
             given,
             guest,
             detach || local,

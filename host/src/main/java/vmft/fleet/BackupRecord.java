@@ -11,10 +11,10 @@ import vmft.channel.HostAndPort;
  * @param copy its disk, which has every flushed write that a client may have heard of
  * @param store id of its store, which has the log of every output; empty if it has none
  */
-public record Backup(
+public record BackupRecord(
     String host, Optional<HostAndPort> address, Optional<Copy> copy, String store) {
   /** Of a machine that is not durable. */
-  public Backup(String host, Optional<HostAndPort> address, Optional<Copy> copy) {
+  public BackupRecord(String host, Optional<HostAndPort> address, Optional<Copy> copy) {
     this(host, address, copy, "");
   }
 
@@ -27,9 +27,9 @@ public record Backup(
         .toString();
   }
 
-  static Backup parse(String text) {
+  static BackupRecord parse(String text) {
     Fields fields = Fields.parse(text);
-    return new Backup(
+    return new BackupRecord(
         fields.get("host"),
         Fields.address(fields.get("at")),
         Copy.parse(fields.get("copy")),

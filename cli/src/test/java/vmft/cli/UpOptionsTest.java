@@ -14,13 +14,13 @@ import vmft.fleet.VolumeSetting;
 import vmft.run.MachineOffer.Services;
 import vmft.setup.TestGuests;
 
-class WishOptionsTest {
+class UpOptionsTest {
   @TempDir private Path guest;
 
   @CommandLine.Command
   private static final class Options {
     @Mixin private MachineOptions machine;
-    @Mixin private WishOptions wishes;
+    @Mixin private UpOptions upOptions;
   }
 
   @Test
@@ -31,10 +31,10 @@ class WishOptionsTest {
     Options options = new Options();
     Main.configured(new CommandLine(options)).parseArgs(guest.toString());
 
-    WishOptions.Order order =
-        options.wishes.order(options.machine, Services.NONE, false, given -> false);
+    UpOptions.Order order =
+        options.upOptions.order(options.machine, Services.NONE, false, given -> false);
 
-    Blueprint machine = order.wish().guest().orElseThrow();
+    Blueprint machine = order.request().guest().orElseThrow();
     assertThat(machine.volume()).contains(VolumeSetting.parse("/:8M"));
     assertThat(machine.storage()).isEqualTo(Blueprint.Storage.COPIES);
     assertThat(order.sources().volumeContent()).isEqualTo(disk);

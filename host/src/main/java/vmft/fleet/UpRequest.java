@@ -18,7 +18,7 @@ import java.util.TreeSet;
  * @param restores whether a file replaces the content of the volume
  * @param stocked other hosts that have been given the guest
  */
-public record Wish(
+public record UpRequest(
     Map<Setting, String> given,
     Optional<Blueprint> guest,
     boolean detach,
@@ -28,7 +28,7 @@ public record Wish(
     boolean restores,
     Set<String> stocked) {
   /** As it is typed. */
-  public Wish(
+  public UpRequest(
       Map<Setting, String> given,
       Optional<Blueprint> guest,
       boolean detach,
@@ -39,14 +39,15 @@ public record Wish(
     this(given, guest, detach, anew, discardsMemory, discardedDisks, restores, Set.of());
   }
 
-  /** The same wish for a machine that has powered off, after these hosts have got the guest. */
-  public Wish booting(Set<String> hosts) {
-    return new Wish(given, guest, detach, true, discardsMemory, discardedDisks, restores, hosts);
+  /** The same request for a machine that has powered off, after these hosts have got the guest. */
+  public UpRequest booting(Set<String> hosts) {
+    return new UpRequest(
+        given, guest, detach, true, discardsMemory, discardedDisks, restores, hosts);
   }
 
-  /** The same wish once the run that {@code --new} meant has been replaced or continued. */
-  public Wish lapsed() {
-    return new Wish(given, guest, detach, false, false, Set.of(), false);
+  /** The same request once the run that {@code --new} meant has been replaced or continued. */
+  public UpRequest lapsed() {
+    return new UpRequest(given, guest, detach, false, false, Set.of(), false);
   }
 
   /** Whether this host has a guest of the machine's name that is not the machine's. */
