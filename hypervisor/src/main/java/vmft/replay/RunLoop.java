@@ -60,6 +60,11 @@ public final class RunLoop {
    * @throws DivergenceException if machine and log disagree
    */
   public Turn turn(long now, long bound) {
+    return turn(now, bound, () -> {});
+  }
+
+  /** The same with a step before the guest runs, which a turn of an idle guest is spared. */
+  public Turn turn(long now, long bound, Runnable beforeRun) {
     long requests = machine.diskRequestsMade();
     boolean more = applyEvents(now);
     if (machine.poweredOff()) {
@@ -76,6 +81,7 @@ public final class RunLoop {
     if (limit <= machine.count()) {
       return Turn.AT_HORIZON;
     }
+    beforeRun.run();
     StopReason reason = machine.run(limit);
     events.settle(machine, outputs);
     return switch (reason) {

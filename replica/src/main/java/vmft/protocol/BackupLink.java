@@ -115,6 +115,11 @@ final class BackupLink {
   private boolean flushAtOnce;
   private long lastBatchAt;
   private long lastHorizon;
+  private LogPosition lastReleasedEnd = LogPosition.START;
+
+  /** Whether the next batch would repeat the last one, apart from entries and time. */
+  private boolean idle;
+
   private long executed;
 
   /** For how long the backup has executed nothing although it could. */
@@ -258,6 +263,15 @@ final class BackupLink {
     flushAtOnce |= entry instanceof LogEntry.OutputProduced || entry instanceof LogEntry.PoweredOff;
   }
 
+  /** The arguments are those that {@link #takeBatch} would get now. */
+  void onProgress(long count, LogPosition released) {
+    idle = protectedFrom != null && count == lastHorizon && released.equals(lastReleasedEnd);
+  }
+
+  private long keepAliveInterval() {
+    return (idle ? settings.log().idleInterval() : settings.log().keepAliveInterval()).toNanos();
+  }
+
   /** Makes the next batch due. */
   void sendAtOnce() {
     flushAtOnce = true;
@@ -274,7 +288,7 @@ final class BackupLink {
     long waited = now - lastBatchAt;
     return flushAtOnce
         || unsent.sizeInBytes() >= settings.log().maxBatchBytes()
-        || waited >= settings.log().keepAliveInterval().toNanos()
+        || waited >= keepAliveInterval()
         || (waited >= settings.log().flushInterval().toNanos()
             && !takesOver
             && (unsent.sizeInBytes() > 0 || (running && count > lastHorizon)));
@@ -303,6 +317,8 @@ final class BackupLink {
     flushAtOnce = false;
     lastBatchAt = now;
     lastHorizon = horizon;
+    lastReleasedEnd = releasedEnd;
+    onProgress(count, released);
     lag.onHorizon(horizon, now);
     return batch;
   }
@@ -500,7 +516,7 @@ final class BackupLink {
         lastBatchAt
             + (unsent.sizeInBytes() > 0
                 ? settings.log().flushInterval().toNanos()
-                : settings.log().keepAliveInterval().toNanos());
+                : keepAliveInterval());
     return Math.min(Math.min(partner.nextDeadline(), flushAt), throttle.restsUntil());
   }
 

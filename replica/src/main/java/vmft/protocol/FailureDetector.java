@@ -39,7 +39,7 @@ final class FailureDetector {
   }
 
   /** TCP waits longer with each retry, so it is silent for longer than the network was down. */
-  private static final int TCP_FACTOR = 3;
+  static final int TCP_FACTOR = 3;
 
   private final Patience patience;
 

@@ -20,6 +20,9 @@ abstract sealed class Following extends WithPrimary permits Joining, Backup {
   boolean acknowledgeAtOnce;
   long lastAcknowledgementAt;
 
+  /** The last acknowledgement, while the next one would repeat it; otherwise null. */
+  private Acknowledgement unchanged;
+
   Following(
       FollowerProtocol follower, ReplicaState name, Partner primary, long lastAcknowledgementAt) {
     super(follower, name, primary);
@@ -119,6 +122,10 @@ abstract sealed class Following extends WithPrimary permits Joining, Backup {
       follower.onSuspicion(primary.suspicion(now));
     }
     if (follower.current == this) {
+      if (unchanged != null
+          && !(hasReplayed(count) && unchanged.equals(acknowledgement(now, count)))) {
+        unchanged = null;
+      }
       if (acknowledgeAtOnce || now >= keepAliveAt()) {
         acknowledge(now, hasState() ? count : 0);
       }
@@ -127,17 +134,25 @@ abstract sealed class Following extends WithPrimary permits Joining, Backup {
   }
 
   private void acknowledge(long now, long count) {
-    follower.act(
-        new Action.Send(
-            new Acknowledgement(
-                follower.log.receivedEnd(),
-                count,
-                follower.networkConnected(),
-                obstacle().wireText(),
-                (int) TimeUnit.NANOSECONDS.toMillis(shared.patience().limit(now)),
-                Objects.requireNonNullElse(follower.storedEnd, follower.log.receivedEnd()))));
+    Acknowledgement next = acknowledgement(now, count);
+    follower.act(new Action.Send(next));
+    unchanged = hasReplayed(count) ? next : null;
     acknowledgeAtOnce = false;
     lastAcknowledgementAt = now;
+  }
+
+  private boolean hasReplayed(long count) {
+    return name == ReplicaState.BACKUP && count >= follower.log.horizon();
+  }
+
+  private Acknowledgement acknowledgement(long now, long count) {
+    return new Acknowledgement(
+        follower.log.receivedEnd(),
+        count,
+        follower.networkConnected(),
+        obstacle().wireText(),
+        (int) TimeUnit.NANOSECONDS.toMillis(shared.patience().limit(now)),
+        Objects.requireNonNullElse(follower.storedEnd, follower.log.receivedEnd()));
   }
 
   final Obstacle obstacle() {
@@ -157,7 +172,9 @@ abstract sealed class Following extends WithPrimary permits Joining, Backup {
   }
 
   private long keepAliveAt() {
-    return lastAcknowledgementAt + shared.settings().log().keepAliveInterval().toNanos();
+    ProtocolSettings.Log log = shared.settings().log();
+    return lastAcknowledgementAt
+        + (unchanged == null ? log.keepAliveInterval() : log.idleInterval()).toNanos();
   }
 
   @Override

@@ -33,6 +33,9 @@ final class Patience {
   /** A shorter cap would expire between the heartbeats of a healthy partner. */
   private final long shortestCap;
 
+  /** The part of each silence that comes from rare heartbeats, and says nothing about the hosts. */
+  private final long planned;
+
   private long cap = NO_CAP;
   private long longestSilence;
 
@@ -48,6 +51,9 @@ final class Patience {
     minimum = limits.limit().toNanos();
     longestSilence = limits.firstLimit().toNanos() / MARGIN;
     shortestCap = 3 * limits.heartbeatInterval().toNanos();
+    planned =
+        Math.max(
+            0, limits.heartbeatInterval().minus(ProtocolSettings.HEARTBEAT_INTERVAL).toNanos());
     capAt(limits.cap().toNanos());
   }
 
@@ -70,8 +76,8 @@ final class Patience {
 
   /** Records a silence of a partner that is alive. */
   void onSilence(long nanos, long now) {
-    if (nanos > longestSilence(now)) {
-      longestSilence = nanos;
+    if (nanos - planned > longestSilence(now)) {
+      longestSilence = nanos - planned;
       halvedAt = now;
     }
   }

@@ -44,6 +44,7 @@ public record ProtocolSettings(
    *
    * @param flushInterval how long log entries may wait to share a batch
    * @param keepAliveInterval maximum time between two batches, and between two acknowledgements
+   * @param idleInterval the same while a protected machine has nothing new to report
    * @param maxBatchBytes approximate size of a batch
    * @param maxUnacknowledgedBytes unacknowledged log at which the guest waits; some seconds of a
    *     busy guest
@@ -54,6 +55,7 @@ public record ProtocolSettings(
   public record Log(
       Duration flushInterval,
       Duration keepAliveInterval,
+      Duration idleInterval,
       int maxBatchBytes,
       long maxUnacknowledgedBytes,
       long maxHeldOutputBytes,
@@ -84,7 +86,7 @@ public record ProtocolSettings(
   public static final int DEFAULT_SILENCE_MILLIS = 500;
 
   // The other defaults. The records above say what each one means.
-  private static final Duration HEARTBEAT_INTERVAL = Duration.ofMillis(25);
+  static final Duration HEARTBEAT_INTERVAL = Duration.ofMillis(25);
   private static final int SIGNALS_PER_LIMIT = 20;
   private static final int KEEP_ALIVES_PER_SHORT_LIMIT = 10;
   private static final int HEARTBEATS_PER_SHORT_LIMIT = 5;
@@ -130,6 +132,7 @@ public record ProtocolSettings(
         new Log(
             FLUSH_INTERVAL,
             KEEP_ALIVE_INTERVAL,
+            KEEP_ALIVE_INTERVAL,
             MAX_BATCH_BYTES,
             MAX_UNACKNOWLEDGED_BYTES,
             MAX_HELD_OUTPUT_BYTES,
@@ -141,8 +144,8 @@ public record ProtocolSettings(
 
   /**
    * Sends signs of life only as often as the silence limit needs, which saves an idle machine most
-   * of its CPU time. A partner with the default limit still hears enough. Heartbeats matter only
-   * while the channel stalls, because each of its messages counts as one.
+   * of its CPU time. A partner with the default limit still hears enough. The channel may be silent
+   * for longer than the heartbeats, so an idle pair mostly sends those.
    */
   public ProtocolSettings withFewSignals() {
     long limit = silence.limit.toMillis();
@@ -155,6 +158,7 @@ public record ProtocolSettings(
         new Log(
             log.flushInterval,
             interval,
+            Duration.ofMillis(FailureDetector.TCP_FACTOR * usual / HEARTBEATS_PER_SHORT_LIMIT),
             log.maxBatchBytes,
             log.maxUnacknowledgedBytes,
             log.maxHeldOutputBytes,

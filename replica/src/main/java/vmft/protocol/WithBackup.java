@@ -83,6 +83,7 @@ abstract sealed class WithBackup extends LiveState
     if (running) {
       backup.onGuestRan();
     }
+    backup.onProgress(count, shared.outputs().releasedEnd());
     boolean changes = wantsChange && live.offReason == null && backup.isCloseBehind(now);
     if (changes || backup.flushDue(now, count, running)) {
       flush(now, count);

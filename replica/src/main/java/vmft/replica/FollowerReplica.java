@@ -231,9 +231,10 @@ public final class FollowerReplica extends Replica {
    */
   private boolean replay(long now) {
     try {
-      ports.stopGuestAt(protocol.nextDeadline());
+
       disk.retryIfDue(now);
-      RunLoop.Turn turn = loop.turn(now, Long.MAX_VALUE);
+      RunLoop.Turn turn =
+          loop.turn(now, Long.MAX_VALUE, () -> ports.stopGuestAt(protocol.nextDeadline()));
       if (!protocol.takesOver()) { // otherwise the successor repeats the outstanding requests
         disk.submitNew();
       }

@@ -574,12 +574,11 @@ public final class LiveReplica extends Replica {
    * @return whether the guest may run on at once
    */
   private boolean runGuest(long now) {
-    long deadline = Math.min(protocol.runDeadline(now), recorder.timerDue(machine));
-    ports.stopGuestAt(Math.min(deadline, announceAt));
+
     boolean debugged = state() == ReplicaState.UNPROTECTED && ports.tether().keepsMachine();
     boolean follows = protocol.maySetWallClock() && !debugged;
     recorder.followWallClock(follows ? ports.wallClockAt(now) : OptionalLong.empty(), now);
-    RunLoop.Turn turn = loop.turn(now, Long.MAX_VALUE);
+    RunLoop.Turn turn = loop.turn(now, Long.MAX_VALUE, () -> limitRun(now));
     disk.submitNew();
     if (disk.takeFlushRequested()) {
       protocol.onFlushRequested();
@@ -592,6 +591,11 @@ public final class LiveReplica extends Replica {
       offReason = "the guest is dead";
     }
     return turn == RunLoop.Turn.RAN;
+  }
+
+  private void limitRun(long now) {
+    long deadline = Math.min(protocol.runDeadline(now), recorder.timerDue(machine));
+    ports.stopGuestAt(Math.min(deadline, announceAt));
   }
 
   /** Whether the machine writes to a disk that is not part of a snapshot. */

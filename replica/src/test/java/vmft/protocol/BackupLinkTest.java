@@ -138,4 +138,21 @@ class BackupLinkTest {
   private boolean acknowledge(long end) {
     return link.acknowledge(new Acknowledgement(new LogPosition(end), 0, true), 0);
   }
+
+  @Test
+  void batchesAreRareOnlyWhileTheyWouldSayNothingNew() {
+    ProtocolSettings few = SETTINGS.withFewSignals();
+    BackupLink idle =
+        new BackupLink(link.identity(), false, few, clock, new Patience(few.silence()));
+    idle.onSnapshotTaken(LogPosition.START, 0, 0);
+    idle.beginProtection();
+    idle.takeBatch(0, 50, LogPosition.START);
+    assertThat(idle.flushDue(299 * MS, 50, false)).isFalse();
+    assertThat(idle.flushDue(300 * MS, 50, false)).isTrue();
+
+    idle.onProgress(51, LogPosition.START);
+    assertThat(idle.flushDue(50 * MS, 51, false)).isTrue();
+    idle.onProgress(50, new LogPosition(1));
+    assertThat(idle.flushDue(50 * MS, 50, false)).isTrue();
+  }
 }

@@ -174,7 +174,7 @@ class FailureDetectorTest {
   @Test
   void signalsGetRareWithALongLimitButSufficeForAPartnerWithTheDefault() {
     ProtocolSettings hasty = ProtocolSettings.withSilenceLimit(100);
-    assertThat(hasty.withFewSignals()).isEqualTo(hasty);
+    assertThat(hasty.withFewSignals().silence()).isEqualTo(hasty.silence());
     ProtocolSettings patient = ProtocolSettings.withSilenceLimit(60_000).withFewSignals();
     assertThat(patient.silence().heartbeatInterval())
         .isEqualTo(patient.log().keepAliveInterval())
@@ -230,5 +230,14 @@ class FailureDetectorTest {
     }
     partner.onSignal(Signal.HEARTBEAT, to);
     return false;
+  }
+
+  @Test
+  void rareHeartbeatsDoNotLengthenTheLimitOfABusyHost() {
+    ProtocolSettings.Silence few = ProtocolSettings.defaults().withFewSignals().silence();
+    Patience withFew = new Patience(few);
+    withFew.onSilence(few.heartbeatInterval().toNanos() + 400 * MS, 0);
+    patience.onSilence(LIMITS.heartbeatInterval().toNanos() + 400 * MS, 0);
+    assertThat(withFew.limit(0)).isEqualTo(patience.limit(0)).isEqualTo(1_700 * MS);
   }
 }

@@ -17,7 +17,14 @@ final class Settings {
               Duration.ofMillis(300),
               Duration.ZERO,
               Duration.ZERO),
-          new Log(Duration.ofMillis(5), Duration.ofMillis(25), 500, 1000, 100, 1000),
+          new Log(
+              Duration.ofMillis(5),
+              Duration.ofMillis(25),
+              Duration.ofMillis(25),
+              500,
+              1000,
+              100,
+              1000),
           new Questions(Duration.ofSeconds(1), Duration.ofMillis(100)),
           Duration.ofMillis(200),
           DigestSchedule.OFF);

@@ -140,6 +140,7 @@ final class SimWorld {
             new Log(
                 Duration.ofNanos(keepAlive / random.between(1, 5)),
                 Duration.ofNanos(keepAlive),
+                Duration.ofNanos(3 * keepAlive),
                 realBuffers ? real.maxBatchBytes() : (int) random.between(50, 4_000),
                 realBuffers ? real.maxUnacknowledgedBytes() : random.between(400, 20_000),
                 realBuffers ? real.maxHeldOutputBytes() : random.between(400, 20_000),

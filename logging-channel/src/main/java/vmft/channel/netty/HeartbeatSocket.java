@@ -14,6 +14,7 @@ import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
+import java.util.Arrays;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
@@ -35,6 +36,11 @@ public final class HeartbeatSocket implements AutoCloseable {
   private final EventLoopGroup network = Sockets.thread("heartbeat");
   private final Supplier<byte[]> key;
   private Channel socket;
+
+  /** Set up for {@link #macSecret}, which costs more than a heartbeat. Guarded by this. */
+  private Mac mac;
+
+  private byte[] macSecret;
 
   private HeartbeatSocket(Supplier<byte[]> key) {
     this.key = key;
@@ -76,10 +82,13 @@ public final class HeartbeatSocket implements AutoCloseable {
     var unused = socket.writeAndFlush(new DatagramPacket(datagram, to));
   }
 
-  private static byte[] mac(byte[] secret, ByteBuffer content) {
+  private synchronized byte[] mac(byte[] secret, ByteBuffer content) {
     try {
-      Mac mac = Mac.getInstance(MAC);
-      mac.init(new SecretKeySpec(secret, MAC));
+      if (!Arrays.equals(secret, macSecret)) {
+        mac = Mac.getInstance(MAC);
+        mac.init(new SecretKeySpec(secret, MAC));
+        macSecret = secret;
+      }
       mac.update(content);
       return mac.doFinal();
     } catch (GeneralSecurityException e) {

@@ -240,9 +240,8 @@ public final class SwitchClient implements FrameSink, AutoCloseable {
       cut = returnsProbes && unanswered >= PROBES_UNTIL_CUT;
       if (channel != null && returnsProbes && unanswered >= PROBES_UNTIL_CLOSED) {
         channel.pipeline().fireExceptionCaught(new IOException("it does not answer"));
-      } else {
-        unanswered++;
-        sendControl(SwitchServer.PROBE);
+      } else if (unanswered++ > 0 || !returnsProbes || refusal != null) {
+        sendControl(SwitchServer.PROBE); // a frame since the last check has proved as much
       }
     }
 

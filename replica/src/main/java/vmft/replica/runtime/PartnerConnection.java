@@ -136,7 +136,7 @@ final class PartnerConnection implements AutoCloseable {
       return;
     }
     partner = new Heard(heartbeat, from);
-    agent.deposit((to, now) -> to.onHeartbeat(heartbeat, now));
+    agent.deliverQuietly((to, now) -> to.onHeartbeat(heartbeat, now));
   }
 
   /** Deposits what arrives on one channel. */

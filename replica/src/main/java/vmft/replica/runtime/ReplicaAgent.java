@@ -97,27 +97,39 @@ final class ReplicaAgent implements AutoCloseable {
    * because to wake a thread takes longer than a round trip on a fast network.
    */
   void deliver(Deposit urgent) {
+    deliver(urgent, true);
+  }
+
+  private void deliver(Deposit urgent, boolean needsAnswer) {
     if (!asleep.tryAcquire()) {
       deposit(urgent);
       return;
     }
     Optional<Deposit> rest;
     try {
-      rest = applyWhileAsleep(urgent);
+      rest = applyWhileAsleep(urgent, needsAnswer);
     } finally {
       asleep.release();
     }
     rest.ifPresent(this::deposit);
   }
 
+  /** Like {@link #deliver}, for what only moves a deadline to later, and so needs no turn. */
+  void deliverQuietly(Deposit sign) {
+    deliver(sign, false);
+  }
+
   /** Returns what is left to do for the replica's thread. */
-  private Optional<Deposit> applyWhileAsleep(Deposit urgent) {
+  private Optional<Deposit> applyWhileAsleep(Deposit urgent, boolean needsAnswer) {
     if (closed || !inbox.isEmpty()) { // earlier deposits come first
       return Optional.of(urgent);
     }
     try {
       long now = System.nanoTime();
       urgent.applyTo(replica, now);
+      if (!needsAnswer) {
+        return Optional.empty();
+      }
       replica.acknowledge(now);
       return replica.needsTurn(now) ? Optional.of(NOTHING) : Optional.empty();
     } catch (Throwable e) { // as in run
