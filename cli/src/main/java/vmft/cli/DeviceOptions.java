@@ -93,7 +93,7 @@ final class DeviceOptions {
       paramLabel = VirtioSlots.SYNTAX,
       description =
           "The virtio devices in the order of their addresses, from 0x10001000 on: disk, net, rng,"
-              + " console, or none for an empty slot (default disk,net,rng,console). With legacy,"
+              + " console, balloon, or none for an empty slot (default disk,net,rng,console, and balloon for the guests of vmft image). With legacy,"
               + " they speak the protocol from before virtio 1.0.")
   private String virtio;
 
@@ -119,6 +119,11 @@ final class DeviceOptions {
   /** See {@link TlsOptions#useHostsIn}. */
   void useHostsIn(Path folder) {
     tls.useHostsIn(folder);
+  }
+
+  /** Further disks may need all slots. */
+  boolean hasSpareSlot() {
+    return furtherDisks.isEmpty();
   }
 
   /** Adds the devices to a configuration. */

@@ -23,6 +23,7 @@ import vmft.log.MachineIdentity;
 import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
 import vmft.machine.MachineConfig.Cpu;
+import vmft.machine.VirtioSlots;
 import vmft.packet.MacAddress;
 import vmft.run.DiskAttachment;
 import vmft.run.RemoteDiskArgument;
@@ -255,11 +256,18 @@ public final class MachineOptions {
               .withBootArguments(bootArguments())
               .withCpu(cpu == null ? engine.cpu() : Cpu.of(cpu))
               .withHarts(harts)
+              .withSlots(reportsFreeMemory() ? VirtioSlots.WITH_BALLOON : VirtioSlots.DEFAULT)
               .withSemihosting(semihosting);
       return devices.addTo(noReboot ? config.withoutRestart() : config, withOutsideDisk);
     } catch (IllegalArgumentException e) {
       throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
     }
+  }
+
+  private boolean reportsFreeMemory() {
+    return folder().files().initrd() != null
+        && devices.hasSpareSlot()
+        && GuestFolder.understood(Guests.resolve(guest)).contains("balloon");
   }
 
   /** The files that options name; null where there is none. */

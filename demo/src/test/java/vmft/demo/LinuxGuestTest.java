@@ -3,13 +3,16 @@ package vmft.demo;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.Map;
 import java.util.Properties;
 import java.util.Random;
 import java.util.regex.Pattern;
@@ -49,6 +52,43 @@ class LinuxGuestTest {
         .contains("jit: 540 rewrites, 0 stale")
         .anyMatch(line -> line.startsWith("vmft: ended with 0 after "));
     vmft("replay", trace.toString());
+  }
+
+  @Test
+  void hostGetsBackWhatTheGuestFreesAndTheRunReplays() throws Exception {
+    String trace = folder.resolve("linux.trace").toString();
+    String arguments =
+        argumentsToRun(
+            "dd if=/dev/zero of=/var/lib/data bs=1M count=200; rm /var/lib/data; sleep 600");
+    try (UserCommand run =
+        UserCommand.start(
+            folder,
+            Map.of(),
+            "run",
+            GUEST.toString(),
+            "--memory=512",
+            "--append",
+            arguments,
+            "--trace",
+            trace)) {
+      TestCluster.await(
+          "the guest fills its memory", () -> run.out().contains("200+0 records out"));
+      long full = mebibytesOf(run);
+      TestCluster.await("the host gets memory back", () -> mebibytesOf(run) < full - 100);
+      run.signal("TERM");
+      run.await();
+    }
+    vmft("replay", trace);
+  }
+
+  /** The proportional set size. */
+  private static long mebibytesOf(UserCommand command) {
+    try {
+      String sizes = Files.readString(Path.of("/proc/" + command.handle().pid() + "/smaps_rollup"));
+      return Long.parseLong(sizes.replaceFirst("(?s).*?\\nPss: +(\\d+).*", "$1")) >> 10;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** PostgreSQL creates its database there. Linux's own limit is less than half of the memory. */

@@ -10,11 +10,27 @@ import java.nio.ByteBuffer;
  * <p>Confined to the thread that owns the engine. Write only while the hart is stopped.
  */
 public final class GuestMemory {
+  /** The unit in which memory is {@linkplain #release released}: a huge page of guest and host. */
+  public static final int BLOCK_BYTES = 2 << 20;
+
+  private static final byte[] ZERO_PAGE = new byte[MemorySnapshot.PAGE_BYTES];
 
   /** The engine's hook for writes by the host, called before each of them. */
   @FunctionalInterface
   public interface WriteListener {
     void writing(long address, long length);
+
+    /** Replaces a write of zeros to a whole block. Returns false if the engine cannot do that. */
+    default boolean release(long block) {
+      return false;
+    }
+
+    /**
+     * Whether the block around an address has only zeros. Reading it would cost the host memory.
+     */
+    default boolean isBlank(long address) {
+      return false;
+    }
   }
 
   private final AddressRange range;
@@ -98,9 +114,23 @@ public final class GuestMemory {
     bytes.put(writable(address, length), source, from, length);
   }
 
-  /** A page, read-only. */
+  /** Fills the whole blocks within a range with zeros, and gives their memory back to the host. */
+  public void release(long address, int length) {
+    long start = offset(address, length);
+    long end = (start + length) & -BLOCK_BYTES;
+    for (long at = (start + BLOCK_BYTES - 1) & -BLOCK_BYTES; at < end; at += BLOCK_BYTES) {
+      if (!listener.release(base() + at)) {
+        write(base() + at, new byte[BLOCK_BYTES], 0, BLOCK_BYTES);
+      }
+    }
+  }
+
+  /** A page as it is now, read-only. */
   public ByteBuffer page(int number) {
     long at = (long) number * MemorySnapshot.PAGE_BYTES;
+    if (listener.isBlank(base() + at)) {
+      return ByteBuffer.wrap(ZERO_PAGE).asReadOnlyBuffer();
+    }
     int index = LargeBuffer.index(at);
     return bytes.part(at).slice(index, MemorySnapshot.PAGE_BYTES).asReadOnlyBuffer();
   }

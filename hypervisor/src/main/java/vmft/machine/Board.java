@@ -31,6 +31,7 @@ import vmft.device.disk.ImageDisk;
 import vmft.device.disk.OverlayDisk;
 import vmft.device.disk.RemoteDisk;
 import vmft.device.virtio.RemoteDisks;
+import vmft.device.virtio.VirtioBalloon;
 import vmft.device.virtio.VirtioConsole;
 import vmft.device.virtio.VirtioDevice;
 import vmft.device.virtio.VirtioImageDisk;
@@ -113,6 +114,7 @@ final class Board implements Bus {
 
     net = plug(Kind.NET, slot -> new VirtioNet(slot, outputs, config.mac().toBytes()));
     rng = plug(Kind.RNG, VirtioRng::new);
+    plug(Kind.BALLOON, VirtioBalloon::new);
     consoleInput =
         config.console() == MachineConfig.Console.VIRTIO
             ? plug(Kind.CONSOLE, slot -> new VirtioConsole(slot, outputs))

@@ -23,6 +23,9 @@ public record VirtioSlots(List<Kind> devices, boolean legacy) {
   public static final VirtioSlots DEFAULT =
       new VirtioSlots(List.of(Kind.DISK, Kind.NET, Kind.RNG, Kind.CONSOLE), false);
 
+  /** For guests that report their free memory. */
+  public static final VirtioSlots WITH_BALLOON = parse(DEFAULT.text() + ",balloon");
+
   private static final String LEGACY = "legacy";
 
   /** What a slot may hold. */
@@ -31,6 +34,7 @@ public record VirtioSlots(List<Kind> devices, boolean legacy) {
     NET,
     RNG,
     CONSOLE,
+    BALLOON,
     NONE
   }
 

@@ -94,7 +94,7 @@ public record GuestFolder(GuestFiles files, String append, Integer memoryMiB) {
     return VmftException.badInput(file + ": " + problem);
   }
 
-  /** The kernel arguments {@code vmft.NAME} that a folder's guest says it reads. */
+  /** The kernel arguments {@code vmft.NAME} and the optional devices that a folder's guest uses. */
   public static Set<String> understood(Path folder) {
     return Set.copyOf(List.of(property(folder, "understands").orElse("").split(",", -1)));
   }

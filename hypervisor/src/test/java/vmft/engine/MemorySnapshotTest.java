@@ -168,4 +168,34 @@ class MemorySnapshotTest extends EveryEngineTest {
     }
     snapshot.close();
   }
+
+  @Test
+  void releasedMemoryIsZeroUntilTheGuestStoresThereAgain() {
+    try (Guest releasing = paged(Pages.MANY);
+        Guest writing = paged(Pages.MANY)) {
+      long block = Guest.RAM + GuestMemory.BLOCK_BYTES;
+      GuestMemory memory = releasing.engine.memory();
+      byte[] copy = new byte[Guest.RAM_BYTES];
+      runWithDevice(releasing, 100_000, new Random(6));
+      runWithDevice(writing, 100_000, new Random(6));
+      for (int round = 0; round < 6; round++) {
+        try (MemorySnapshot earlier = snapshot(releasing)) {
+          byte[] before = ram(writing);
+          releasing.run(releasing.engine.count() + 50_000);
+          writing.run(releasing.engine.count());
+          memory.release(block, GuestMemory.BLOCK_BYTES);
+          writing
+              .engine
+              .memory()
+              .write(block, new byte[GuestMemory.BLOCK_BYTES], 0, GuestMemory.BLOCK_BYTES);
+          releasing.run(releasing.engine.count() + round % 2 * 50_000L);
+          writing.run(releasing.engine.count());
+          assertThat(Arrays.mismatch(read(earlier), before)).isEqualTo(-1);
+        }
+        releasing.engine.takeChangedPages().stream()
+            .forEach(page -> memory.page(page).get(copy, page * PAGE, PAGE));
+        assertThat(Arrays.mismatch(copy, ram(writing))).isEqualTo(-1);
+      }
+    }
+  }
 }

@@ -73,7 +73,7 @@ public abstract class VirtioDevice implements Device {
 
   /** By device ID. */
   private static final List<String> NAMES =
-      List.of("slot", "network card", "disk", "console", "entropy source");
+      List.of("slot", "network card", "disk", "console", "entropy source", "balloon");
 
   /**
    * What a device is plugged into.

@@ -1,5 +1,6 @@
 package vmft.engine.jit;
 
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import vmft.engine.LargeBuffer;
@@ -23,6 +24,7 @@ final class CopyOnWrite implements MemorySnapshot {
   private final LargeBuffer ram;
   final NativeMemory.Large copies;
   private final BitSet changed;
+  private final BitSet filled;
   private final AtomicIntegerArray pages;
   private int copied;
   private boolean closed;
@@ -31,8 +33,10 @@ final class CopyOnWrite implements MemorySnapshot {
   /**
    * @param copies as large as RAM; the host allocates the pages that are used
    * @param changed see {@link #isChanged}
+   * @param filled the huge pages that may hold more than zeros. Reading others would allocate them
    */
-  CopyOnWrite(LargeBuffer ram, NativeMemory.Large copies, BitSet changed) {
+  CopyOnWrite(LargeBuffer ram, NativeMemory.Large copies, BitSet changed, BitSet filled) {
+    this.filled = filled;
     this.ram = ram;
     this.copies = copies;
     this.changed = changed;
@@ -41,7 +45,7 @@ final class CopyOnWrite implements MemorySnapshot {
 
   /** The page is about to change. Only the engine's thread calls this. */
   void copy(int page) {
-    if (pages.get(page) == UNCHANGED) {
+    if (isInRam(page)) {
       long at = (long) page * PAGE_BYTES;
       long to = (long) copied++ * PAGE_BYTES;
       copies
@@ -50,6 +54,10 @@ final class CopyOnWrite implements MemorySnapshot {
           .put(LargeBuffer.index(to), ram.part(at), LargeBuffer.index(at), PAGE_BYTES);
       pages.compareAndSet(page, UNCHANGED, copied);
     }
+  }
+
+  private boolean isInRam(int page) {
+    return filled.get(page / Ram.PAGES_OF_HUGE) && pages.get(page) == UNCHANGED;
   }
 
   @Override
@@ -68,7 +76,11 @@ final class CopyOnWrite implements MemorySnapshot {
       throw new IllegalStateException("memory snapshot: the machine ended before it was read");
     }
     long from = (long) page * PAGE_BYTES;
-    ram.get(from, into, at, PAGE_BYTES);
+    if (isInRam(page)) {
+      ram.get(from, into, at, PAGE_BYTES);
+    } else {
+      Arrays.fill(into, at, at + PAGE_BYTES, (byte) 0);
+    }
     int state = pages.compareAndExchange(page, UNCHANGED, READ);
     if (state == READ) {
       throw new IllegalStateException("memory snapshot: page " + page + " has been read before");

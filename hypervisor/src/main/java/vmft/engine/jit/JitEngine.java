@@ -129,17 +129,37 @@ public final class JitEngine implements CpuEngine {
     generator = generating ? new CodeGenerator(ram, cache, assembler, stubs) : null;
     cores.add(core(hart));
     select(0);
-    memory =
-        new GuestMemory(
-            ramBase,
-            ram.bytes,
-            (address, length) -> {
-              ram.changing(address, length);
-              cache.hostWrote(address, length);
-              forgetTraps();
-              observer.hostWrites(address, length);
-            });
+    memory = new GuestMemory(ramBase, ram.bytes, new HostWrites());
     dropCaches();
+  }
+
+  private final class HostWrites implements GuestMemory.WriteListener {
+    @Override
+    public void writing(long address, long length) {
+      ram.changing(address, length);
+      announce(address, length);
+    }
+
+    private void announce(long address, long length) {
+      cache.hostWrote(address, length);
+      forgetTraps();
+      observer.hostWrites(address, length);
+    }
+
+    @Override
+    public boolean release(long block) {
+      announce(block, GuestMemory.BLOCK_BYTES);
+      if (!ram.isBlank(block)) {
+        cores.forEach(core -> core.spaces.protectAll());
+        ram.release(block);
+      }
+      return true;
+    }
+
+    @Override
+    public boolean isBlank(long address) {
+      return ram.isBlank(address);
+    }
   }
 
   private void forgetTraps() {

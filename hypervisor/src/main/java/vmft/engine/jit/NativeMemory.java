@@ -127,9 +127,15 @@ record NativeMemory(ByteBuffer bytes, long address) {
       discardFrom(0);
     }
 
+    void discard(long offset, long length) {
+      if (!advise(address + offset, length, isFile() ? REMOVE : DONT_NEED)) {
+        new Pointer(address).setMemory(offset, length, (byte) 0); // such as locked memory
+      }
+    }
+
     void discardFrom(long offset) {
       if (offset < bytes.size()) {
-        advise(address + offset, bytes.size() - offset, isFile() ? REMOVE : DONT_NEED);
+        discard(offset, bytes.size() - offset);
       }
     }
 

@@ -18,7 +18,7 @@ import vmft.engine.MemorySnapshot;
  * page table walk, and the entry of a writable page into a TLB or a window.
  */
 final class Ram {
-  private static final int PAGES_OF_HUGE = NativeMemory.HUGE_PAGE / MemorySnapshot.PAGE_BYTES;
+  static final int PAGES_OF_HUGE = NativeMemory.HUGE_PAGE / MemorySnapshot.PAGE_BYTES;
 
   final long base;
   final long size;
@@ -31,6 +31,9 @@ final class Ram {
 
   /** Earlier changes since RAM was full of zeros. */
   private final BitSet used = new BitSet();
+
+  /** The huge pages that may hold more than zeros. */
+  private final BitSet filled = new BitSet();
 
   private int snapshotsTaken;
 
@@ -159,7 +162,7 @@ final class Ram {
       pages.or(changed);
     }
     NativeMemory.Large copies = unused.isEmpty() ? NativeMemory.Large.data(size) : unused.pop();
-    CopyOnWrite snapshot = new CopyOnWrite(bytes, copies, pages);
+    CopyOnWrite snapshot = new CopyOnWrite(bytes, copies, pages, (BitSet) filled.clone());
     snapshots.add(snapshot);
     snapshotsTaken++;
     watched = true;
@@ -196,6 +199,7 @@ final class Ram {
     int first = page(physical);
     int last = page(physical + length - 1);
     changed.set(first, last + 1);
+    filled.set(first / PAGES_OF_HUGE, last / PAGES_OF_HUGE + 1);
     markChanged(first, last);
     if (!snapshots.isEmpty()) {
       copy(first, last);
@@ -235,8 +239,21 @@ final class Ram {
     }
     used.clear();
     changed.clear();
+    filled.clear();
     memory.discard();
     Arrays.stream(allocated).forEach(it -> it.set(false));
+  }
+
+  /** Fills one huge page with zeros, and frees it. The TLBs must hold no writable page. */
+  void release(long physical) {
+    changing(physical, NativeMemory.HUGE_PAGE);
+    memory.discard(physical - base, NativeMemory.HUGE_PAGE);
+    filled.clear(page(physical) / PAGES_OF_HUGE);
+    allocated[page(physical) / PAGES_OF_HUGE].set(false);
+  }
+
+  boolean isBlank(long physical) {
+    return !filled.get(page(physical) / PAGES_OF_HUGE);
   }
 
   int page(long physical) {

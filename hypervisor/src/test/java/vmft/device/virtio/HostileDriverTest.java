@@ -36,6 +36,7 @@ class HostileDriverTest {
     BLOCK,
     REMOTE_BLOCK,
     RNG,
+    BALLOON,
     CONSOLE
   }
 
@@ -76,6 +77,10 @@ class HostileDriverTest {
                   (what, data) -> output(data));
           device = disk;
           input = () -> answer(disk, inputs);
+        }
+        case BALLOON -> {
+          device = new VirtioBalloon(new Slot(this::line, driver.dma, false));
+          input = () -> offerChain(inputs, VirtioBalloon.REPORTS);
         }
         case RNG -> {
           VirtioRng rng = new VirtioRng(new Slot(this::line, driver.dma, false));
@@ -127,14 +132,14 @@ class HostileDriverTest {
       switch (random.nextInt(12)) {
         case 0 -> {
           driver.features = random.nextBoolean() ? 0 : random.nextInt() & ALL_OFFLOADS;
-          driver.start(2);
+          driver.start(device instanceof VirtioBalloon ? 3 : 2);
         }
         case 1 -> driver.negotiate();
         case 2, 3 -> pokeRegister(random);
         case 4 -> driver.setAddresses(random.nextInt(4), sizeFrom(random), addressFrom(random));
         case 5 -> driver.register(VirtioDevice.QUEUE_READY, random.nextInt(2));
         case 6 -> pokeRam(random);
-        case 7, 8 -> offerChain(random);
+        case 7, 8 -> offerChain(random, random.nextInt(2));
         case 9 -> driver.setAvailableIndex(random.nextInt(2), random.nextInt(1 << 16));
         case 10 -> input.run();
         default -> driver.register(VirtioDevice.QUEUE_NOTIFY, random.nextInt(5) - 1);
@@ -161,8 +166,7 @@ class HostileDriverTest {
       driver.memory.putInt(FakeDriver.RAM + (random.nextInt(0x2000) & ~3), random.nextInt());
     }
 
-    private void offerChain(Random random) {
-      int queue = random.nextInt(2);
+    private void offerChain(Random random, int queue) {
       for (int index = 0; index < FakeDriver.QUEUE_SIZE; index++) {
         driver.descriptor(
             queue,
@@ -258,7 +262,7 @@ class HostileDriverTest {
     Random random = new Random(seed);
     bench.driver.start(2);
     for (int step = 0; step < 5; step++) {
-      bench.offerChain(random);
+      bench.offerChain(random, random.nextInt(2));
       bench.device.service();
     }
     return RoundTrip.save(bench.device);
