@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import vmft.channel.HostAndPort;
 import vmft.channel.netty.Inquiry;
+import vmft.channel.netty.RepeatedInquiry;
 import vmft.control.ReplicaReport;
 import vmft.core.MachineId;
 import vmft.core.Term;
@@ -162,7 +163,7 @@ public record OfferedMachine(
    */
   public static ReplicaReport status(HostAndPort replica, TlsSettings tls, Duration patience)
       throws IOException {
-    return report(replica, Inquiry.ask(replica, tls, STATUS, patience, patience));
+    return report(replica, RepeatedInquiry.ask(replica, tls, STATUS, patience));
   }
 
   /**

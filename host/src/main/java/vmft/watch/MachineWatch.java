@@ -46,8 +46,8 @@ import vmft.watch.WatchPages.Page;
 public final class MachineWatch implements AutoCloseable {
   private static final long PERIOD_MILLIS = 250;
 
-  /** Each question costs another host a TLS handshake. */
-  private static final long ELSEWHERE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  /** With a list of hosts, each of them asks every replica. */
+  private static final long LISTED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private static final long RECORDS_MILLIS = 1_000;
   private static final Duration PATIENCE = Duration.ofSeconds(1);
@@ -244,8 +244,10 @@ public final class MachineWatch implements AutoCloseable {
               it instanceof HostAndPort address
                   ? new Source(
                       () -> Optional.of(OfferedMachine.status(address, tls, PATIENCE).elsewhere()),
-                      ELSEWHERE_NANOS)
-                  : new Source(() -> ControlSocket.status((Path) it, PATIENCE), 0));
+                      LISTED_NANOS)
+                  : new Source(
+                      () -> ControlSocket.status((Path) it, PATIENCE),
+                      arbiter.isPresent() ? LISTED_NANOS : 0));
     }
   }
 

@@ -5,6 +5,8 @@ import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.Queue;
+import java.util.concurrent.ArrayBlockingQueue;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -118,6 +120,9 @@ public final class ChannelServer implements AutoCloseable {
     private final LogChannel channel;
     private boolean asked;
 
+    /** The first is being answered. The other end may have that answer before this end knows. */
+    private final Queue<Question> questions = new ArrayBlockingQueue<>(2);
+
     Newcomer(Channel connection, LogChannel channel) {
       this.connection = connection;
       this.channel = channel;
@@ -125,11 +130,11 @@ public final class ChannelServer implements AutoCloseable {
 
     @Override
     public void onMessage(Message message) {
-      if (message instanceof Question question && !asked) {
+      if (message instanceof Question question && questions.offer(question)) {
         asked = true;
-        newcomers.admit(connection);
-        // The other end closes the connection when it has the answer.
-        visitors.answer(question, channel, () -> newcomers.add(connection));
+        if (questions.size() == 1) {
+          answerNext();
+        }
       } else if (asked || !(message instanceof Hello || message instanceof Join)) {
         channel.close(
             "expected Hello, Join or one Question, found " + message.getClass().getSimpleName());
@@ -143,6 +148,21 @@ public final class ChannelServer implements AutoCloseable {
         LogChannel.Listener listener = onPartner.apply(channel);
         channel.setListener(listener);
         listener.onMessage(message);
+      }
+    }
+
+    private void answerNext() {
+      newcomers.admit(connection);
+      visitors.answer(questions.element(), channel, () -> network.execute(this::onAnswered));
+    }
+
+    /** The other end has a limited time to ask again, or to close the connection. */
+    private void onAnswered() {
+      questions.remove();
+      if (questions.isEmpty()) {
+        newcomers.add(connection);
+      } else {
+        answerNext();
       }
     }
 

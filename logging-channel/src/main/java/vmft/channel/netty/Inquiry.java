@@ -21,14 +21,14 @@ import vmft.tls.TlsSettings;
 
 /** Asks a replica a question without becoming its partner. */
 public final class Inquiry implements LogChannel.Listener {
-  private static final int MAX_TEXT_BYTES = 1 << 20;
+  static final int MAX_TEXT_BYTES = 1 << 20;
 
   private final OutputStream answer;
   private final long maxBytes;
   private final CompletableFuture<Void> end = new CompletableFuture<>();
   private final AtomicLong received = new AtomicLong();
 
-  private Inquiry(OutputStream answer, long maxBytes) {
+  Inquiry(OutputStream answer, long maxBytes) {
     this.answer = answer;
     this.maxBytes = maxBytes;
   }
@@ -66,7 +66,14 @@ public final class Inquiry implements LogChannel.Listener {
     Inquiry inquiry = new Inquiry(answer, maxBytes);
     try (ChannelClient client = new ChannelClient(tls)) {
       client.connect(replica, 0, patience, inquiry).send(new Question(subject));
-      inquiry.await(silence);
+      inquiry.await(replica, silence);
+    }
+  }
+
+  /** The cause of the exception is an {@link ExecutionException} unless the replica is silent. */
+  void await(HostAndPort replica, Duration silence) throws IOException {
+    try {
+      await(silence);
     } catch (ExecutionException e) {
       throw new IOException(
           "the replica at %s gave no answer: %s".formatted(replica, e.getCause().getMessage()), e);

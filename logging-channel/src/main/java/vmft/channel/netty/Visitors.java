@@ -54,8 +54,12 @@ final class Visitors implements AutoCloseable {
     try {
       threads.execute(
           () -> {
-            if (answer(question.subject(), channel)) {
-              done.run();
+            try {
+              if (answer(question.subject(), channel)) {
+                done.run();
+              }
+            } catch (RejectedExecutionException e) {
+              // the server has just closed
             }
           });
     } catch (RejectedExecutionException e) {

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import vmft.channel.HostAndPort;
+import vmft.channel.Message.Answer;
 import vmft.channel.Message.Hello;
 import vmft.channel.Message.Question;
 import vmft.channel.Message.Welcome;
@@ -200,5 +201,34 @@ class InquiryTest {
     } finally {
       waiting.forEach(visitor -> visitor.close("the test ends"));
     }
+  }
+
+  @Test
+  void oneConnectionServesOneQuestionAfterAnother() throws Exception {
+    try (ChannelClient client = new ChannelClient(TlsSettings.LOCAL_ONLY)) {
+      Deposits answers = new Deposits();
+      LogChannel visitor = client.connect(replica, 0, PATIENCE, answers);
+      for (int i = 0; i < 100; i++) {
+        visitor.send(new Question("nothing"));
+        assertThat(answers.message()).isInstanceOf(Answer.class);
+      }
+    }
+  }
+
+  @Test
+  void repeatedQuestionReachesTheSuccessorAtTheSameAddress() throws Exception {
+    for (int i = 0; i < 3; i++) {
+      assertThat(RepeatedInquiry.ask(replica, TlsSettings.LOCAL_ONLY, "nothing", PATIENCE))
+          .isEmpty();
+    }
+    server.close();
+    server =
+        ChannelServer.listen(
+            replica,
+            TlsSettings.LOCAL_ONLY,
+            subject -> new ByteArrayInputStream(new byte[] {'2'}),
+            partner -> received);
+    assertThat(RepeatedInquiry.ask(replica, TlsSettings.LOCAL_ONLY, "nothing", PATIENCE))
+        .isEqualTo("2");
   }
 }

@@ -1,0 +1,135 @@
+package vmft.channel.netty;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import vmft.channel.HostAndPort;
+import vmft.channel.Message;
+import vmft.channel.Message.Question;
+import vmft.core.Daemon;
+import vmft.tls.Newcomers;
+import vmft.tls.TlsSettings;
+
+/**
+ * Asks replicas questions that change nothing, and keeps each connection for the next one. A TLS
+ * handshake costs both ends far more than such an answer. Thread-safe.
+ */
+public final class RepeatedInquiry implements LogChannel.Listener {
+  /** Before the replica would close a silent connection. */
+  private static final Duration KEPT = Newcomers.TIMEOUT.dividedBy(2);
+
+  /** A new connection shows whether the replica still accepts one, and has a valid certificate. */
+  private static final Duration MAX_AGE = Duration.ofMinutes(1);
+
+  /** Replicas of 8ae2b1e2 answer one question, and log a warning about the second. */
+  private static final Duration NOT_KEPT = Duration.ofMinutes(10);
+
+  private record Peer(HostAndPort replica, TlsSettings tls) {}
+
+  /** One wait for the next question. */
+  private record Pause(RepeatedInquiry connection, long sinceNanos) {}
+
+  private static final Map<Peer, Pause> UNUSED = new ConcurrentHashMap<>();
+  private static final Set<Peer> ANSWER_ONCE = ConcurrentHashMap.newKeySet();
+  private static final ScheduledExecutorService TIMER =
+      Executors.newSingleThreadScheduledExecutor(Daemon.threads("kept-connections"));
+
+  private final Peer peer;
+  private final ChannelClient client;
+  private final long createdNanos = System.nanoTime();
+
+  /** Null before the first question, like the next one. */
+  private LogChannel channel;
+
+  private volatile Inquiry last;
+
+  private RepeatedInquiry(Peer peer) {
+    this.peer = peer;
+    this.client = new ChannelClient(peer.tls);
+  }
+
+  /**
+   * Asks for a short text. The replica may get the question twice.
+   *
+   * @param patience how long to retry the connection, and how long to wait for the answer
+   * @throws IOException with one line if there is no answer
+   */
+  public static String ask(HostAndPort replica, TlsSettings tls, String subject, Duration patience)
+      throws IOException {
+    Peer peer = new Peer(replica, tls);
+    Pause kept = UNUSED.remove(peer);
+    try {
+      if (kept != null) {
+        return kept.connection.ask(subject, patience);
+      }
+    } catch (IOException e) {
+      if (!(e.getCause() instanceof ExecutionException)) {
+        throw e; // it is silent, and the patience is used up
+      }
+      ANSWER_ONCE.add(peer);
+      after(NOT_KEPT, () -> ANSWER_ONCE.remove(peer));
+    }
+    return new RepeatedInquiry(peer).ask(subject, patience);
+  }
+
+  private String ask(String subject, Duration patience) throws IOException {
+    ByteArrayOutputStream text = new ByteArrayOutputStream();
+    last = new Inquiry(text, Inquiry.MAX_TEXT_BYTES);
+    boolean kept = false;
+    try {
+      if (channel == null) {
+        channel = client.connect(peer.replica, 0, patience, this);
+      } else if (!channel.isOpen()) {
+        last.onClosed("it has closed the connection");
+      }
+      channel.send(new Question(subject));
+      last.await(peer.replica, patience);
+      kept = keep();
+      return text.toString(UTF_8);
+    } finally {
+      if (!kept) {
+        client.close();
+      }
+    }
+  }
+
+  private boolean keep() {
+    Pause pause = new Pause(this, System.nanoTime());
+    if (pause.sinceNanos - createdNanos > MAX_AGE.toNanos()
+        || ANSWER_ONCE.contains(peer)
+        || UNUSED.putIfAbsent(peer, pause) != null) {
+      return false;
+    }
+    after(
+        KEPT,
+        () -> {
+          if (UNUSED.remove(peer, pause)) {
+            client.close();
+          }
+        });
+    return true;
+  }
+
+  private static void after(Duration delay, Runnable task) {
+    var unused = TIMER.schedule(task, delay.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  @Override
+  public void onMessage(Message message) {
+    last.onMessage(message);
+  }
+
+  @Override
+  public void onClosed(String reason) {
+    last.onClosed(reason);
+  }
+}
