@@ -152,9 +152,28 @@ public record Health(Level level, List<Gap> gaps) {
         gaps.add(new Gap(Kind.HOST_DISK, Advice.sickDisk(host.name(), disk)));
       } else if (disk != null && user.filter(disk::isAlmostFullFor).isPresent()) {
         gaps.add(new Gap(Kind.HOST_DISK, disk.describe(host.name()) + "; make room there"));
+      } else if (lacksMore && host.present().isEmpty()) {
+        host.facts()
+            .flatMap(it -> sickness(host.name(), it))
+            .ifPresent(
+                it ->
+                    gaps.add(
+                        new Gap(
+                            Kind.HOST_DISK,
+                            "the last report of %s said that %s".formatted(host.name(), it))));
       }
     }
     return fleet.isOneComputer() && !gaps.isEmpty() ? gaps.subList(0, 1) : gaps;
+  }
+
+  /** It may be the reason why a host has fallen silent. */
+  private static Optional<String> sickness(String host, HostFacts last) {
+    return last.disk()
+        .filter(HostDisk::isSick)
+        .map(it -> it.describe(host))
+        .or(
+            () ->
+                Optional.of("the disk of its arbiter fails").filter(it -> last.arbiterDiskSick()));
   }
 
   private static Gap absence(MachineRecord machine, Evidence seen) {

@@ -81,7 +81,14 @@ public record Outcome(Registry registry, String name, Consumer<String> progress)
               .filter(it -> it.kind() == Health.Kind.HOST_DISK)
               .findFirst()
               .orElse(gap);
-      notes.onceItLasts("WAITING for %s: %s".formatted(name, cause.text()));
+      // The advice for a boot that cannot happen would alarm during one that is only slow.
+      boolean boots =
+          cause.kind() == Health.Kind.REPLICA
+              && now.machine().phase() == Holder.Phase.NEW
+              && System.nanoTime() - since < SERVICES.toNanos();
+      notes.onceItLasts(
+          "WAITING for %s: %s"
+              .formatted(name, boots ? "a host is about to boot it" : cause.text()));
       Optional<String> error = lastError(gap, began);
       if (error.isPresent() && !error.equals(reported)) {
         reported = error;

@@ -116,4 +116,13 @@ class SickDiskTest {
     assertThat(Change.stop(large.fleet(), large.machine(), false))
         .isInstanceOf(Change.Describe.class);
   }
+
+  @Test
+  void statusKeepsNamingTheDiskOfAHostThatFallsSilent() {
+    reports(at, "b", State.HANGS, 900);
+    at.down.add("b");
+    at.runsOn("a").passes(HostFacts.DEAD.toSeconds());
+    assertThat(status(at))
+        .contains("the last report of b said that the disk /data of b does not answer");
+  }
 }
