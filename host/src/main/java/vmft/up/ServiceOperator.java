@@ -329,7 +329,12 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
     ServiceVersions versions = versions(seen.blueprint());
     String back = "";
     if (isUpdate && versions.previous().isPresent()) {
-      versions.forgetPresent();
+      try {
+        versions.forgetPresent();
+      } catch (IOException e) {
+        progress.accept(
+            "WARNING: a second ./vmft rollback would return to this version: " + e.getMessage());
+      }
       back = ". To return to the previous version: ./vmft rollback " + name;
     }
     return new VmftException(

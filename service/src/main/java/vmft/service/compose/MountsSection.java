@@ -197,10 +197,13 @@ record MountsSection(Value top, String service) {
     if (!path.startsWith(project) && path.toString().matches(OF_HOST)) {
       throw source.refuse("the machine moves between hosts, so it cannot use their %s", path);
     }
-    // Docker would make a folder of a mistyped nginx.conf, too.
-    if (Files.notExists(path)
-        && (!mayBeMissing || (target.matches(LIKE_A_FILE) && written.matches(LIKE_A_FILE)))) {
+    if (Files.notExists(path) && !mayBeMissing) {
       throw source.refuse("there is no file or folder %s", path);
+    }
+    if (Files.notExists(path) && target.matches(LIKE_A_FILE) && written.matches(LIKE_A_FILE)) {
+      source.note(
+          "WARNING: there is no %s, so it becomes a folder, as in Docker. If the service expects a file, create that first",
+          path);
     }
     boolean isRelative = path.startsWith(project) || !written.matches("[/~].*");
     String name = isRelative ? project.relativize(path).toString() : written;

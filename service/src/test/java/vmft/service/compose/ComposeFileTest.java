@@ -569,7 +569,7 @@ final class ComposeFileTest {
           volumes: [data:/data]               | volumes         | 'volumes' lacks data
           volumes: [.:/proc]                  | volumes         | nothing can be mounted
           volumes: [~anna/a:/a]               | volumes         | ~/FOLDER
-          volumes: [./typo.conf:/nginx.conf]  | volumes         | there is no file
+          volumes: [{type: bind, source: ./typo, target: /a}] | volumes.source         | there is no file
           volumes: [{type: npipe, target: /a}] | volumes.type   | only volume, bind and tmpfs
           secrets: [key]                      | secrets         | 'secrets' lacks key
           networks: [back]                    | networks        | 'networks' lacks back

@@ -170,4 +170,11 @@ final class DataScriptTest {
     assertThat(shell("mv away host\n" + USE_OLD)).isEmpty();
     assertThat(files()).isEqualTo(MIGRATED.replace("./data/changed:new ", ""));
   }
+
+  @Test
+  void missingFileIsImportedOnceTheHostHasItAndThenStays() throws Exception {
+    shell(
+        "boot 'use rw a.conf'; put host/a.conf 1; boot 'use rw a.conf'; rm host/a.conf; boot 'use rw a.conf'");
+    assertThat(files()).isEqualTo("./a.conf:1");
+  }
 }
