@@ -14,7 +14,6 @@ import vmft.tas.raft.ArbiterGroup;
 import vmft.tas.raft.HostArbiter;
 import vmft.tls.Hosts;
 import vmft.tls.TlsSettings;
-import vmft.up.Checkup;
 import vmft.up.RemoteCluster;
 
 /** The part of {@link WarmUpCommand} in which a host starts a durable machine, and recovers it. */
@@ -61,11 +60,7 @@ final class WarmUpHost {
         while (up.isAlive() && System.nanoTime() < end && !runs(registry, term)) {
           TimeUnit.MILLISECONDS.sleep(100);
         }
-        ListedMachines status = ListedMachines.ask(tls, "");
-        for (Checkup machine : status.checkups()) {
-          System.out.println(
-              machine.sentence() + " " + machine.places(status.fleet().orElseThrow()));
-        }
+        start("status", GUEST).join(PATIENCE.toMillis());
         stop(up);
       }
     } catch (IOException e) {
