@@ -140,6 +140,15 @@ public final class HostGroup implements AutoCloseable {
     return arguments -> JavaCommand.of(List.of(options), arguments);
   }
 
+  /** The release that a launcher starts, without what this one's has exported; see java.sh. */
+  public static UnaryOperator<List<String>> withLauncher(Path launcher) {
+    List<String> line = new ArrayList<>(List.of("env"));
+    Stream.of("HOME", "JAVA_OPTS", "CLASSPATH", "NATIVE", "GUESTS")
+        .forEach(it -> line.add("--unset=VMFT_" + it));
+    line.add(launcher.toAbsolutePath().toString());
+    return arguments -> concat(line, arguments);
+  }
+
   /** This release, pretending that the version of its machine is so much higher. */
   public static UnaryOperator<List<String>> laterRelease(int later) {
     return withJava("-Dvmft.later=" + later);
@@ -249,12 +258,26 @@ public final class HostGroup implements AutoCloseable {
     }
   }
 
+  /** Stops all processes of a host. Like a host without power, it closes no connection. */
+  public void freeze(String host) throws IOException, InterruptedException {
+    if (site.isLab()) {
+      Lab.run("freeze", host);
+    } else {
+      List<String> numbers =
+          processesOn(List.of(host)).stream().map(it -> Long.toString(it.pid())).toList();
+      Programs.run("sh", "-c", "kill -STOP " + String.join(" ", numbers));
+    }
+  }
+
+  private List<ProcessHandle> processesOn(List<String> hosts) {
+    return hosts.stream()
+        .flatMap(host -> processes.getOrDefault(host, Map.of()).values().stream())
+        .flatMap(process -> process.tree().stream())
+        .toList();
+  }
+
   private void kill(List<String> hosts) {
-    List<ProcessHandle> all =
-        hosts.stream()
-            .flatMap(host -> processes.getOrDefault(host, Map.of()).values().stream())
-            .flatMap(process -> process.tree().stream())
-            .toList();
+    List<ProcessHandle> all = processesOn(hosts);
     all.forEach(ProcessHandle::destroyForcibly);
     all.forEach(process -> process.onExit().join());
   }

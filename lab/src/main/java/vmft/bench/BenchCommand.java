@@ -140,7 +140,8 @@ public final class BenchCommand implements Callable<Integer> {
   @Option(
       names = "--beside",
       paramLabel = "LAUNCHER",
-      description = "In PROGRAMS, SERVICES and COST, also measure the vmft that this file starts.")
+      description =
+          "In PROGRAMS, SERVICES, TAKEOVER and COST, also measure the vmft that this file starts.")
   private Path beside;
 
   @Option(
@@ -213,7 +214,7 @@ public final class BenchCommand implements Callable<Integer> {
           new IdleBenchmark(bench, images.resolve("idle.elf"))
               .measure(Duration.ofSeconds(quick ? 3 : 10));
       case LATENCY -> latency(bench, 2000).measure();
-      case TAKEOVER -> new TakeoverBenchmark(bench, images.resolve("kv.elf")).measure();
+      case TAKEOVER -> new TakeoverBenchmark(lineup, images.resolve("kv.elf")).measure();
       case DISK -> new DiskBenchmark(bench, linux, quick ? 1 : 4).measure();
       case COST ->
           CostBenchmark.measure(
@@ -261,9 +262,10 @@ public final class BenchCommand implements Callable<Integer> {
       if (isGiven("--qemu-runs")) {
         throw VmftException.badInput("--qemu-runs needs the topic PROGRAMS or SERVICES");
       }
-      if (!chosen.contains(Topic.COST) && (beside != null || isGiven("--only"))) {
+      if (!chosen.contains(Topic.COST)
+          && ((beside != null && !chosen.contains(Topic.TAKEOVER)) || isGiven("--only"))) {
         throw VmftException.badInput(
-            "--only and --beside need the topic PROGRAMS, SERVICES or COST");
+            "--only and --beside need the topic PROGRAMS, SERVICES or COST; --beside also works with TAKEOVER");
       }
     }
     if (beside != null && !(Files.isRegularFile(beside) && Files.isExecutable(beside))) {

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import vmft.cli.JavaCommand;
+import vmft.cluster.HostGroup;
 import vmft.cluster.Programs;
 
 /**
@@ -22,10 +23,6 @@ record Lineup(Workbench bench, Optional<Path> other, int qemuRuns) {
 
   /** Precedes the name of a way to run the other vmft. */
   static final String OTHER = "other ";
-
-  /** What this vmft's launcher has exported; see tools/launcher/java.sh. */
-  private static final List<String> OWN_VARIABLES =
-      List.of("VMFT_HOME", "VMFT_JAVA_OPTS", "VMFT_CLASSPATH", "VMFT_NATIVE", "VMFT_GUESTS");
 
   /** A step of one contender. */
   interface Turn {
@@ -74,10 +71,7 @@ record Lineup(Workbench bench, Optional<Path> other, int qemuRuns) {
         contender.startsWith(OTHER)
             ? other.orElseThrow()
             : Path.of(System.getenv().getOrDefault("VMFT_HOME", "."), "vmft");
-    List<String> line = new ArrayList<>(List.of("env"));
-    OWN_VARIABLES.forEach(variable -> line.add("--unset=" + variable));
-    line.add(launcher.toAbsolutePath().toString());
-    return Programs.concat(line, arguments);
+    return HostGroup.withLauncher(launcher).apply(arguments);
   }
 
   /** Adds what to know about the conditions. */

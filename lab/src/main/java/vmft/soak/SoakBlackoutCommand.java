@@ -6,13 +6,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
-import vmft.cli.JavaCommand;
 import vmft.cli.Ranges;
 import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
 import vmft.cluster.Programs;
+import vmft.core.VmftException;
 import vmft.demo.linux.LinuxBoot;
 import vmft.demo.scenario.Demo;
 
@@ -76,6 +77,12 @@ public final class SoakBlackoutCommand extends Demo {
           "Pass an option on to 'vmft host', without its dashes, such as silence-limit=3000.")
   private List<String> hostOptions = List.of();
 
+  @Option(
+      names = "--launcher",
+      paramLabel = "FILE",
+      description = "Let the hosts run the vmft that this file starts, to compare two releases.")
+  private Path launcher;
+
   private Path guest;
 
   /**
@@ -91,6 +98,10 @@ public final class SoakBlackoutCommand extends Demo {
     Ranges.require("--times", times, 1, 100_000);
     Ranges.require("--fill", fillMiB, 0, 3000);
     Ranges.require("--stretch", stretch, 1, 100);
+    if (launcher != null && !(Files.isRegularFile(launcher) && Files.isExecutable(launcher))) {
+      throw VmftException.badInput(
+          "--launcher: expected a file such as ../old/vmft, found %s", launcher);
+    }
     Lab.require("--fast ./vmft soak blackout");
     guest = LinuxBoot.guest(BUILD, GUEST);
   }
@@ -99,7 +110,9 @@ public final class SoakBlackoutCommand extends Demo {
   protected Result run() throws IOException, InterruptedException {
     List<String> environment = environment();
     try (HostGroup hosts = new HostGroup(folder(), HostGroup.Site.LAB_WITH_BRIDGES)) {
-      hosts.use(arguments -> Programs.concat(environment, JavaCommand.of(List.of(), arguments)));
+      UnaryOperator<List<String>> release =
+          launcher == null ? HostGroup.withJava() : HostGroup.withLauncher(launcher);
+      hosts.use(arguments -> Programs.concat(environment, release.apply(arguments)));
       hosts.startAll(hostOptions.stream().map(it -> "--" + it).toArray(String[]::new));
       List<String> up =
           List.of(

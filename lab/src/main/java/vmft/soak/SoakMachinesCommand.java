@@ -2,6 +2,9 @@ package vmft.soak;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import vmft.bench.Proc;
@@ -15,6 +18,7 @@ import vmft.cluster.Lab;
 import vmft.demo.kv.KvClient;
 import vmft.demo.scenario.Demo;
 import vmft.fleet.Fleet;
+import vmft.fleet.MachineRecord;
 
 /** {@code vmft soak machines}: what many small machines cost, and how they survive a host. */
 @Command(
@@ -44,14 +48,21 @@ public final class SoakMachinesCommand extends Demo {
   @Option(
       names = "--host-silence",
       paramLabel = "MS",
-      defaultValue = "5000",
+      description = "The --silence-limit of 'vmft host' (default: its own).")
+  private Integer hostSilence;
+
+  @Option(
+      names = "--minutes",
+      paramLabel = "N",
+      defaultValue = "0",
       description =
-          "The --silence-limit of 'vmft host' (default ${DEFAULT-VALUE}, for many machines on few cores).")
-  private int hostSilence;
+          "Leave the machines idle for so long first. None may change a replica meanwhile (default ${DEFAULT-VALUE}).")
+  private int minutes;
 
   /**
    * The outcome, also printed by {@code --json}.
    *
+   * @param disturbed the machines that have changed a replica while they were idle
    * @param each what an idle machine costs all hosts, with its share of {@code vmft host} and passt
    * @param secondsToAnswer from the power cut until all have answered
    * @param secondsToBackups from the power cut until all have a backup on the remaining hosts
@@ -60,6 +71,7 @@ public final class SoakMachinesCommand extends Demo {
   private record Results(
       boolean verdict,
       int machines,
+      long disturbed,
       Cost each,
       double secondsToAnswer,
       double secondsToBackups,
@@ -69,7 +81,10 @@ public final class SoakMachinesCommand extends Demo {
   @Override
   protected void checkOptions() {
     Ranges.require("--count", count, 1, 100);
-    Ranges.require("--host-silence", hostSilence, 100, 60_000);
+    Ranges.require("--minutes", minutes, 0, 100_000);
+    if (hostSilence != null) {
+      Ranges.require("--host-silence", hostSilence, 100, 60_000);
+    }
     Lab.require("--fast ./vmft soak machines");
   }
 
@@ -77,7 +92,8 @@ public final class SoakMachinesCommand extends Demo {
   protected Result run() throws IOException, InterruptedException {
 
     try (HostGroup hosts = new HostGroup(folder(), HostGroup.Site.LAB_WITH_DISKS)) {
-      hosts.startAll("--silence-limit=" + hostSilence);
+      hosts.startAll(
+          hostSilence == null ? new String[0] : new String[] {"--silence-limit=" + hostSilence});
       for (int number = 0; number < count; number++) {
         String publish = "--publish=%d:7000/udp".formatted(FIRST_PORT + number);
         String host = HostGroup.NAMES.get(number % HostGroup.NAMES.size());
@@ -85,7 +101,13 @@ public final class SoakMachinesCommand extends Demo {
       }
       hosts.awaitProtection();
       boolean kept = countUpTo(1);
+      Map<String, Long> terms = terms(hosts);
+      screen().progress("all are PROTECTED, and stay idle for %d minutes", minutes);
+      TimeUnit.MINUTES.sleep(minutes);
       Cost each = measureIdle();
+      long disturbed =
+          terms(hosts).entrySet().stream().filter(it -> !terms.entrySet().contains(it)).count();
+      screen().progress("%d machines have changed a replica without a fault", disturbed);
       screen()
           .progress(
               "each machine: %.0f MiB, and %.1f %% of a core while it is idle",
@@ -104,9 +126,18 @@ public final class SoakMachinesCommand extends Demo {
       hosts.awaitProtection();
       double toProtection = report(back, VICTIM + " is back; all are PROTECTED");
       kept &= countUpTo(3);
-      screen().verdict(kept, "%d machines have kept their memory.".formatted(count));
-      return new Results(kept, count, each, toAnswer, toBackups, toProtection);
+      boolean verdict = kept && disturbed == 0;
+      screen()
+          .verdict(
+              verdict,
+              "%d machines have kept their memory, and had no false takeover.".formatted(count));
+      return new Results(verdict, count, disturbed, each, toAnswer, toBackups, toProtection);
     }
+  }
+
+  private static Map<String, Long> terms(HostGroup hosts) throws InterruptedException {
+    return hosts.awaitFleet("the arbiter did not answer", any -> true).machines().values().stream()
+        .collect(Collectors.toMap(MachineRecord::name, MachineRecord::term));
   }
 
   /** Prints and returns the seconds since a moment. */
