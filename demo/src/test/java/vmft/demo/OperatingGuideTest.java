@@ -39,12 +39,37 @@ class OperatingGuideTest {
   /** Tasks and mistakes that the manual does not type out. They share their hosts. */
   @Test
   @Tag("campaign")
-  void maintenanceServicesFirewallsAndBridgesWorkOnThreeHosts() throws Exception {
+  void maintenanceFirewallsAndBridgesWorkOnThreeHosts() throws Exception {
+    followOnHosts("maintenance.md", "unreachable.md", "bridges.md");
+  }
+
+  @Test
+  @Tag("campaign")
+  void serviceIsReplacedAndRolledBackOnThreeHosts() throws Exception {
     buildImage("--parts", "--package", "busybox");
+    followOnHosts("services.md");
+  }
+
+  @Test
+  @Tag("campaign")
+  void hostsUndoAnInterruptedReplacement() throws Exception {
+    buildImage("--parts", "--package", "busybox");
+    followOnHosts("interrupted.md");
+  }
+
+  @Test
+  @Tag("campaign")
+  void translatedServersSurviveEachHostAndReplay() throws Exception {
+    run(
+        List.of(
+            RESOURCES.resolve("translated/build-images").toString(),
+            folder.resolve("project").toString()));
+    followOnHosts("translated.md");
+  }
+
+  private void followOnHosts(String... guides) throws Exception {
     follow(
-        Stream.of("hosts.md", "maintenance.md", "services.md", "unreachable.md", "bridges.md")
-            .map(RESOURCES::resolve)
-            .toList());
+        Stream.concat(Stream.of("hosts.md"), Stream.of(guides)).map(RESOURCES::resolve).toList());
   }
 
   /** The lab cannot reach Debian's mirrors, so a guide's command must find its guest built. */
