@@ -35,8 +35,8 @@ import vmft.tls.TlsSettings;
 import vmft.up.Checkup;
 
 /**
- * The hosts a, b and c, set up as in docs/OPERATING.md: each has its own home folder and runs
- * {@code vmft host}. This process is their operator and their client. Confined to one thread.
+ * The hosts a, b and c, set up as in docs/PROTECT.md: each has its own home folder and runs {@code
+ * vmft host}. This process is their operator and their client. Confined to one thread.
  */
 public final class HostGroup implements AutoCloseable {
   public static final List<String> NAMES = List.of("a", "b", "c");
