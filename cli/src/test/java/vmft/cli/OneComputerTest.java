@@ -38,7 +38,7 @@ class OneComputerTest {
     kill(processes());
   }
 
-  /** The folder example of README.md, with busybox for Python. */
+  /** The section "On your laptop" of docs/PROTECT.md, with further kills and stops. */
   @Test
   @Tag("end-to-end")
   void durableServiceKeepsItsDataThroughEveryKillAndStop() throws Exception {
@@ -46,14 +46,15 @@ class OneComputerTest {
     int port = FreePorts.next();
     String service = "web --copy www:/www --env TOKEN=hush-hush --memory 192";
     String up =
-        "up %s --volume /data:32M --publish %d:80 --durable --detach -- httpd -f -h /www"
-            .formatted(service, port);
+        fromTutorial("up").replace("web --copy www:/www", service).replace("8080", "" + port);
     assertThat(computer.run(0, up)).contains("web is PROTECTED", "127.0.0.1:" + port);
     assertThat(processes())
         .filteredOn(it -> !isMemoryKeeper(it))
         .as("the hosts and two replicas")
         .hasSize(3);
     String boot = exec("cat /proc/sys/kernel/random/boot_id");
+    String[] note = fromTutorial("exec").split("'", -1);
+    computer.run(0, note[0].strip(), note[1]);
 
     Computer.Command waiting =
         computer
@@ -68,15 +69,15 @@ class OneComputerTest {
     assertThat(waiting.awaitExit(7).lines())
         .containsExactlyElementsOf(
             IntStream.rangeClosed(0, 30_000).mapToObj(Integer::toString).toList());
-    assertThat(get(port)).isEqualTo("hello");
+    assertThat(get(port, "/note")).isEqualTo("still here\n");
 
     kill(List.of(computer.awaitProtected("web", "BACKUP")));
     assertThat(exec("echo backup >>/data/log; cat /data/log").lines())
         .containsExactly("hush-hush", "primary", "backup");
-    assertThat(get(port)).isEqualTo("hello");
+    assertThat(get(port, "/")).isEqualTo("hello");
     computer.awaitProtected("web", "PRIMARY");
     String shown =
-        computer.run(0, "status web")
+        computer.run(0, fromTutorial("status"))
             + computer.run(0, "status --json")
             + computer.run(0, "logs web");
     assertThat(shown)
@@ -89,12 +90,12 @@ class OneComputerTest {
     assertThat(exec("cat /proc/sys/kernel/random/boot_id /data/log"))
         .as("its memory and its data")
         .isEqualTo(boot + "hush-hush\nprimary\nbackup\n");
-    assertThat(get(port)).isEqualTo("hello");
+    assertThat(get(port, "/")).isEqualTo("hello");
     computer.run(0, "snapshot web past.vm --at -1s");
     assertThat(folder.resolve("past.vm.volume")).isNotEmptyFile();
-    computer.run(2, "remove web --discard");
+    computer.run(2, fromTutorial("remove"));
 
-    computer.run(0, "stop web");
+    computer.run(0, fromTutorial("stop"));
     assertThat(computer.run(0, "status web")).contains("web is STOPPED");
     computer.run(2, "stop web --power-off");
     computer.run(0, "start web");
@@ -150,6 +151,16 @@ class OneComputerTest {
     computer.start("stop kv").awaitMessage("no machine named 'kv'").awaitExit(2);
   }
 
+  /** The arguments with which the tutorial types this command on one computer. */
+  private static String fromTutorial(String command) throws IOException {
+    String prompt = "    $ ./vmft ";
+    return Files.readAllLines(Release.CLONE.resolve("docs/PROTECT.md")).stream()
+        .filter(line -> line.startsWith(prompt + command + " "))
+        .findFirst()
+        .orElseThrow()
+        .substring(prompt.length());
+  }
+
   private String exec(String script) throws Exception {
     return computer.run(0, "exec web -- sh -c", script);
   }
@@ -184,8 +195,8 @@ class OneComputerTest {
     processes.forEach(process -> process.onExit().join());
   }
 
-  private static String get(int port) throws IOException {
-    try (InputStream page = URI.create("http://127.0.0.1:" + port).toURL().openStream()) {
+  private static String get(int port, String path) throws IOException {
+    try (InputStream page = URI.create("http://127.0.0.1:" + port + path).toURL().openStream()) {
       return new String(page.readAllBytes(), UTF_8);
     }
   }

@@ -14,9 +14,9 @@ import vmft.log.LogEntry;
 import vmft.log.LogEntry.Command;
 import vmft.setup.TestGuests;
 
-/** The story with which docs/DEBUGGING.md begins, on a run that has hung. */
+/** Types the gdb commands of docs/FIND_A_BUG.md, on a run that has hung. */
 class DebuggingGuideTest {
-  private static final Path GUIDE = Path.of("../docs/DEBUGGING.md");
+  private static final Path GUIDE = Path.of("../docs/FIND_A_BUG.md");
   private static final String PROMPT = "    (gdb) ";
   private static final int MAX_RUNS = 100;
 
@@ -30,7 +30,6 @@ class DebuggingGuideTest {
   void guideFindsLostWakeup() throws Exception {
     List<String> commands =
         Files.readAllLines(GUIDE).stream()
-            .takeWhile(line -> !line.startsWith("## Look at a guest"))
             .filter(line -> line.startsWith(PROMPT))
             .map(line -> line.substring(PROMPT.length()))
             .filter(command -> !command.startsWith("target remote"))

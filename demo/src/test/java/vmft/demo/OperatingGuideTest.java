@@ -33,7 +33,7 @@ class OperatingGuideTest {
   @Test
   void everyCommandOfTheManualPrintsWhatItSays() throws Exception {
     buildImage("linux", "--package", "postgresql");
-    follow(List.of(Path.of("../docs/OPERATING.md")));
+    follow(List.of(Path.of("../docs/PROTECT.md")));
   }
 
   /** Tasks and mistakes that the manual does not type out. They share their hosts. */
