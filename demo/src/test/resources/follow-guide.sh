@@ -7,7 +7,7 @@ set -euo pipefail
 shopt -s extglob
 
 VMFT=$1 FOLDER=$2
-PATIENCE=480 # seconds for each line of output; Linux boots slowly on a busy computer
+PATIENCE=${PATIENCE:-240} # seconds for each line of output; Linux boots slowly on a busy computer
 
 # install HOST: a new host has vmft and nothing else. Its own name leads to 127.0.1.1, as on Debian.
 install() {

@@ -42,12 +42,12 @@ class LabTest {
     assertThat(run(log, line)).as(() -> text(log)).isZero();
   }
 
-  /** The exit code; -1 after half an hour. */
+  /** The exit code; -1 after an hour. */
   static int run(Path log, List<String> line) throws Exception {
     Process process =
         new ProcessBuilder(line).redirectErrorStream(true).redirectOutput(log.toFile()).start();
     try {
-      return process.waitFor(30, TimeUnit.MINUTES) ? process.exitValue() : -1;
+      return process.waitFor(60, TimeUnit.MINUTES) ? process.exitValue() : -1;
     } finally {
       process.destroyForcibly();
     }

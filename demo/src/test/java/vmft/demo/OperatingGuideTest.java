@@ -24,6 +24,9 @@ class OperatingGuideTest {
 
   @TempDir private Path folder;
 
+/** For each line of output. */
+private int patienceSeconds = 240;
+
   @BeforeEach
   void requireLab() throws Exception {
     LabTest.requireLab(folder.resolve("probe"));
@@ -64,7 +67,8 @@ class OperatingGuideTest {
         List.of(
             RESOURCES.resolve("translated/build-images").toString(),
             folder.resolve("project").toString()));
-    followOnHosts("translated.md");
+    patienceSeconds = 1500; // the three servers start at once
+followOnHosts("translated.md");
   }
 
   private void followOnHosts(String... guides) throws Exception {
@@ -81,7 +85,7 @@ class OperatingGuideTest {
     List<String> line =
         new ArrayList<>(
             List.of(
-                "env",
+                "env", "PATIENCE=" + patienceSeconds,
                 "XDG_CACHE_HOME=" + UserFolders.cache(System.getenv()).getParent(),
                 LabTest.LAB,
                 "up",
