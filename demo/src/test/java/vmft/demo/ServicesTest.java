@@ -179,7 +179,9 @@ class ServicesTest {
           .contains("needs room")
           .endsWith("\nkept\n");
 
-      up.signal("TERM");
+      type("exec", "compose-test", "--machine", "--", "sh", "-c", "echo test >/sys/fs/ext4/vda/trigger_fs_error");
+TestCluster.await("status shows the error", () -> output("status", "compose-test").contains("web is UNHEALTHY: its volume is read-only"));
+up.signal("TERM");
       assertThat(up.await()).as(up.err()).isZero();
       assertThat(up.out()).containsSubsequence("sick | good bye", "leaving", "service web exited");
     }
@@ -191,7 +193,8 @@ class ServicesTest {
     new Random(1).nextBytes(content);
     Files.write(Files.createDirectories(folder.resolve("in/sub")).resolve("file"), content);
 
-    assertThat(type("cp", "in", "compose-test:/db", "--service", "web").err()).isEmpty();
+    Files.createSymbolicLink(folder.resolve("in/link"), Path.of("sub"));
+for (int time = 0; time < 2; time++) { assertThat(type("cp", "in", "compose-test:/db", "--service", "web").err()).isEmpty(); }
     assertThat(type("cp", "compose-test:/source/db", "out", "--service", "sick").err()).isEmpty();
     assertThat(folder.resolve("out/in/sub/file")).hasBinaryContent(content);
     assertThat(folder.resolve("out/hook")).exists();
@@ -206,19 +209,20 @@ class ServicesTest {
     String compose =
         """
         services:
+          late: {image: "./images:box", volumes: [./late.conf:/late.conf], command: ["cat /late.conf; true"]}
           migrate: {image: "./images:box", user: root, volumes: [./files:/files], command: ["%s; exit 3"], restart: no}
           web: {image: "./images:box", command: [echo too early], depends_on: {migrate: {condition: service_completed_successfully}}}
         """;
     runUntilWebFails(
         compose.formatted(
             "touch /old/left /files/new; ls -di /files/folder >/files/before; mv /files/folder /files/renamed"));
-    shell("rm -r files");
+    shell("rm -r files; echo forgotten >late.conf");
 
     assertThat(
             runUntilWebFails(
                 compose.formatted(
                     "echo $$(ls /old /files); ls -di /files/renamed | sed s/renamed/folder/ | cmp - /files/before && echo moved")))
-        .contains("migrate | /files: before new renamed /old: shown", "migrate | moved");
+        .contains("migrate | /files: before new renamed /old: shown", "migrate | moved", "late | forgotten");
   }
 
   /** A service whose dependency has failed ends the run. */
