@@ -11,6 +11,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import vmft.core.Daemon;
 import vmft.core.Term;
 import vmft.device.disk.DiskAnswer;
@@ -19,9 +20,12 @@ import vmft.nbd.store.BlockStore;
 import vmft.replica.runtime.DiskLink;
 
 /**
- * A machine's link to an image file that it changes. A thread carries out the requests in their
- * order, because a flush can take seconds. While it has nothing to do, transfers within the host's
- * memory happen at once: passing them on would take longer.
+ * A machine's link to an image file that it changes. One thread carries out reads and changes in
+ * their order. Flushes can take seconds, so they have another one: a flush begins after all earlier
+ * requests, and later reads and changes do not wait for it.
+ *
+ * <p>While both threads are idle, transfers within the host's memory happen at once: passing them
+ * on would take longer. During a flush even those can block, on the file system's journal.
  */
 public final class FileDiskLink implements DiskLink, AutoCloseable {
   /** Longer than a flush takes on a busy disk. */
@@ -33,20 +37,56 @@ public final class FileDiskLink implements DiskLink, AutoCloseable {
     void onFlushed(long request) throws IOException;
   }
 
-  private final BlockStore store;
-  private final ExecutorService worker = Executors.newSingleThreadExecutor(Daemon.threads("disk"));
+  /** A thread that waits for the storage in the replica's place. */
+  private static final class Worker {
+    private final ExecutorService thread;
+    private final LongSupplier clock;
+    private final AtomicInteger unfinished = new AtomicInteger();
 
-  /** Requests that the worker has not answered. */
-  private final AtomicInteger passedOn = new AtomicInteger();
+    /** When it began its present task; null while it has none. */
+    private volatile Long busySince;
+
+    Worker(String name, LongSupplier clock) {
+      thread = Executors.newSingleThreadExecutor(Daemon.threads(name));
+      this.clock = clock;
+    }
+
+    boolean isIdle() {
+      return unfinished.get() == 0;
+    }
+
+    void execute(Runnable task) {
+      unfinished.incrementAndGet();
+      try {
+        thread.execute(
+            () -> {
+              busySince = clock.getAsLong();
+              task.run();
+              busySince = null;
+              unfinished.decrementAndGet();
+            });
+      } catch (RejectedExecutionException e) {
+        // The link is closed, so its requests are dropped.
+      }
+    }
+
+    /** Takes no more tasks. Returns whether the others have ended by the deadline. */
+    boolean finish(long deadline) throws InterruptedException {
+      thread.shutdown();
+      return thread.awaitTermination(deadline - clock.getAsLong(), TimeUnit.NANOSECONDS);
+    }
+  }
+
+  private final BlockStore store;
+  private final LongSupplier clock;
+  private final Worker transfers;
+  private final Worker flushes;
 
   private volatile Listener listener;
   private volatile FlushListener afterFlush = request -> {};
   private volatile boolean machineSaved;
   private final FailedRequests failures =
       new FailedRequests("unless a backup takes over, the guest gets I/O errors");
-
-  /** When the worker began its present request, in monotonic nanoseconds; null while it is idle. */
-  private volatile Long busySince;
 
   /** When the last request has failed; null if none has. */
   private volatile Long failedAt;
@@ -55,7 +95,17 @@ public final class FileDiskLink implements DiskLink, AutoCloseable {
    * @param store is closed by the link
    */
   public FileDiskLink(BlockStore store) {
+    this(store, System::nanoTime);
+  }
+
+  /**
+   * @param clock monotonic nanoseconds
+   */
+  FileDiskLink(BlockStore store, LongSupplier clock) {
     this.store = Objects.requireNonNull(store, "store");
+    this.clock = clock;
+    transfers = new Worker("disk", clock);
+    flushes = new Worker("disk-flush", clock);
   }
 
   /** Sets the listener that receives one line for each fault. */
@@ -69,7 +119,7 @@ public final class FileDiskLink implements DiskLink, AutoCloseable {
 
   /** Why the disk does not serve the guest now, in one line. */
   public Optional<String> fault() {
-    long seconds = secondsSince(busySince, 0);
+    long seconds = busySeconds();
     return seconds >= HANG_SECONDS
         ? Optional.of("the storage has not answered for %d s".formatted(seconds))
         : failures.current();
@@ -78,12 +128,15 @@ public final class FileDiskLink implements DiskLink, AutoCloseable {
   /** A full disk still takes some requests, so one failure counts for a while. */
   @Override
   public boolean isSick() {
-    return secondsSince(busySince, 0) >= HANG_SECONDS
-        || secondsSince(failedAt, Long.MAX_VALUE) < HANG_SECONDS;
+    return busySeconds() >= HANG_SECONDS || secondsSince(failedAt, Long.MAX_VALUE) < HANG_SECONDS;
   }
 
-  private static long secondsSince(Long nanos, long never) {
-    return nanos == null ? never : TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - nanos);
+  private long busySeconds() {
+    return Math.max(secondsSince(transfers.busySince, 0), secondsSince(flushes.busySince, 0));
+  }
+
+  private long secondsSince(Long nanos, long never) {
+    return nanos == null ? never : TimeUnit.NANOSECONDS.toSeconds(clock.getAsLong() - nanos);
   }
 
   @Override
@@ -103,25 +156,28 @@ public final class FileDiskLink implements DiskLink, AutoCloseable {
 
   @Override
   public void submit(DiskRequest request) {
+    if (request.operation() == DiskRequest.Operation.FLUSH) {
+      afterTransfers(() -> flushes.execute(() -> answer(request)));
+    } else if (transfers.isIdle() && flushes.isIdle() && isInMemory(request)) {
+      answer(request);
+    } else {
+      transfers.execute(() -> answer(request));
+    }
+  }
+
+  private void afterTransfers(Runnable step) {
+    if (transfers.isIdle()) {
+      step.run();
+    } else {
+      transfers.execute(step);
+    }
+  }
+
+  private boolean isInMemory(DiskRequest request) {
     boolean transfer =
         request.operation() == DiskRequest.Operation.READ
             || request.operation() == DiskRequest.Operation.WRITE;
-    if (transfer && passedOn.get() == 0 && store.isCached(request.offset(), request.length())) {
-      answer(request);
-      return;
-    }
-    passedOn.incrementAndGet();
-    try {
-      worker.execute(
-          () -> {
-            busySince = System.nanoTime();
-            answer(request);
-            busySince = null;
-            passedOn.decrementAndGet();
-          });
-    } catch (RejectedExecutionException e) {
-      // The link is closed, so its requests are dropped.
-    }
+    return transfer && store.isCached(request.offset(), request.length());
   }
 
   private void answer(DiskRequest request) {
@@ -130,12 +186,17 @@ public final class FileDiskLink implements DiskLink, AutoCloseable {
     try {
       carryOut(request, data);
       failures.onSuccess(request);
-      listener.onAnswer(new DiskAnswer(request.number(), true, data));
+      deliver(new DiskAnswer(request.number(), true, data));
     } catch (IOException e) {
-      failedAt = System.nanoTime();
+      failedAt = clock.getAsLong();
       failures.onFailure(request, String.valueOf(e.getMessage()));
-      listener.onAnswer(DiskAnswer.failed(request.number()));
+      deliver(DiskAnswer.failed(request.number()));
     }
+  }
+
+  /** The listener takes one call at a time. */
+  private synchronized void deliver(DiskAnswer answer) {
+    listener.onAnswer(answer);
   }
 
   private void carryOut(DiskRequest request, byte[] data) throws IOException {
@@ -157,10 +218,11 @@ public final class FileDiskLink implements DiskLink, AutoCloseable {
   /** Carries out what has been submitted, unless the storage hangs. */
   @Override
   public void close() {
-    boolean mustFlush = machineSaved && !worker.isShutdown();
-    worker.shutdown();
+    boolean mustFlush = machineSaved && !transfers.thread.isShutdown();
+    long deadline = clock.getAsLong() + TimeUnit.SECONDS.toNanos(HANG_SECONDS);
     try (BlockStore last = store) {
-      if (!worker.awaitTermination(HANG_SECONDS, TimeUnit.SECONDS)) {
+      // In this order, because flushes may still wait among the transfers.
+      if (!transfers.finish(deadline) || !flushes.finish(deadline)) {
         failures.report("the storage hangs, the last writes may be lost");
       }
       if (mustFlush) {
@@ -170,6 +232,8 @@ public final class FileDiskLink implements DiskLink, AutoCloseable {
       Thread.currentThread().interrupt();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
+    } finally {
+      flushes.thread.shutdown();
     }
   }
 }
