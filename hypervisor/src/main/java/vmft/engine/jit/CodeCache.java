@@ -93,6 +93,7 @@ final class CodeCache {
   private final NativeMemory tables;
 
   final FaultExits faultExits;
+  private final PerfMap names = PerfMap.ON ? PerfMap.create() : null;
 
   /** By position: the offset in RAM of blocks that have been dropped. */
   private final Map<Integer, Integer> dropped = new HashMap<>();
@@ -170,6 +171,9 @@ final class CodeCache {
     x.position(stubs.end);
     exitsEnd = half;
     faultExits.clear();
+    if (PerfMap.ON) {
+      names.clear(stubs.end, half, 2 * half);
+    }
     dropped.clear();
     contexts.reset();
     spaces.forEach(hart -> hart.forgetCode(code.address() + stubs.unknownReturn));
@@ -486,7 +490,17 @@ final class CodeCache {
     return dropped.get(position);
   }
 
+  /** Tells profilers that the newest code translates the guest's code at this virtual address. */
+  void nameNewCode(long pc) {
+    if (PerfMap.ON) {
+      names.name(x.position(), pc);
+    }
+  }
+
   void free() {
+    if (PerfMap.ON) {
+      names.write(code.address());
+    }
     faultExits.free();
     tables.free();
   }

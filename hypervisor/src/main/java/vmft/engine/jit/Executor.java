@@ -102,6 +102,7 @@ final class Executor {
         && !cache.full()
         && cache.countSample(jumpedTo) == hot) {
       generator.translateLoop(jumpedTo, jumpedTo == hart.pc());
+      cache.nameNewCode(hart.pc());
     }
   }
 
@@ -206,6 +207,7 @@ final class Executor {
 
   /** Runs generated code; returns the position of the words that describe its exit. */
   private int enter(int position) {
+    cache.nameNewCode(hart.pc());
     Window window = spaces.window();
     if (window != null) {
       window.settle();

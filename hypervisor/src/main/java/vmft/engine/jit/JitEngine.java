@@ -116,10 +116,7 @@ public final class JitEngine implements CpuEngine {
     int trial = slice == SLICE ? SLICES_BEFORE_WINDOW : SHORT_SLICES_BEFORE_WINDOW;
     windows = new Windows.Shared(ram, tuning.mmu, trial);
     releases.push(windows::free);
-    code =
-        generating
-            ? NativeMemory.code("vmft-code", tuning.codeBytes)
-            : NativeMemory.data(tuning.codeBytes);
+    code = generating ? codeMemory(tuning.codeBytes) : NativeMemory.data(tuning.codeBytes);
     releases.push(code::free);
     hart = newHart();
     X86Assembler assembler = new X86Assembler(code.bytes());
@@ -160,6 +157,10 @@ public final class JitEngine implements CpuEngine {
     public boolean isBlank(long address) {
       return ram.isBlank(address);
     }
+  }
+
+  private static NativeMemory codeMemory(int size) {
+    return PerfMap.ON ? NativeMemory.anonymousCode(size) : NativeMemory.code("vmft-code", size);
   }
 
   private void forgetTraps() {

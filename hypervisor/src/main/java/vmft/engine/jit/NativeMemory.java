@@ -191,6 +191,14 @@ record NativeMemory(ByteBuffer bytes, long address) {
     }
   }
 
+  /**
+   * As {@link #code}, but in one mapping that is writable and executable. {@code perf} uses a
+   * {@link PerfMap} only for memory without a file.
+   */
+  static NativeMemory anonymousCode(int size) {
+    return of(mapAligned(size, READ | WRITE | EXECUTE), size);
+  }
+
   private static NativeMemory of(long address, int size) {
     ByteBuffer bytes = new Pointer(address).getByteBuffer(0, size);
     return new NativeMemory(bytes.order(ByteOrder.LITTLE_ENDIAN), address);
