@@ -130,7 +130,7 @@ ensure_guest_for() {
       ensure_linux_guest --name linux-bench --memory 2048 --native "${BENCH_PACKAGES[@]/#/--package=}"
       ensure_linux_guest
       ;;&
-    " bench"*" services "*) ensure_bench_services "$@" ;;&
+    " bench"*" services "* | " bench"*" replay "*) ensure_bench_services "$@" ;;&
     " bench"*" durable "*) ensure_linux_guest --package redis-server ;;&
     " soak hosts"*" --bank "*) ;;
     " soak blackout "*) ensure_linux_guest --name linux-blackout --package postgresql --package redis-server ;;

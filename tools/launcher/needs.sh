@@ -121,6 +121,7 @@ extra_needs() {
     # Without apt-get the tests that want these tools are skipped.
     "test "*) on_debian && echo passt e2fsprogs nbdinfo nbdkit qemu-io fio wirefilter dtc chromedriver gdb-multiarch postgresql sqfstar skopeo umoci docker-registry ;;
     "demo shop "*) echo passt e2fsprogs sqfstar skopeo umoci ;;
+    "bench "*[rR][eE][pP][lL][aA][yY]*) echo passt ;;&
     "bench "*[nN][bB][dD]*) echo nbdkit fio ;;&
     "bench "*[sS][eE][rR][vV][iI][cC][eE][sS]* | "bench "*[dD][uU][rR][aA][bB][lL][eE]*) echo passt ;;
   esac

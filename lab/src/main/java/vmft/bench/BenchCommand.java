@@ -26,6 +26,7 @@ import vmft.cli.ExitStatus;
 import vmft.cli.Ranges;
 import vmft.cluster.ClusterException;
 import vmft.core.Failure;
+import vmft.core.UserFolders;
 import vmft.core.VmftException;
 import vmft.demo.linux.LinuxBoot;
 import vmft.json.Json;
@@ -71,6 +72,8 @@ public final class BenchCommand implements Callable<Integer> {
     PROGRAMS,
     /** Real services under their own clients, compared in the same way. */
     SERVICES,
+    /** Recordings of those services. */
+    REPLAY,
     /** Redis with and without a store; needs a guest built by {@code vmft image}. */
     DURABLE,
     /** Idle hosts and machines, starts and commands; needs the guest of LINUX, and passt. */
@@ -96,6 +99,7 @@ public final class BenchCommand implements Callable<Integer> {
         "CORNERS: rounding modes, and stores beside code",
         "PROGRAMS: real programs, compared with native code",
         "SERVICES: Redis, PostgreSQL and nginx, likewise",
+        "REPLAY: CPU time to replay recordings of them",
         "LINUX: a complete Linux, compared with QEMU",
         "DISK: a network disk, alone and protected",
         "STREAM: a TCP connection, alone and protected",
@@ -134,14 +138,14 @@ public final class BenchCommand implements Callable<Integer> {
       paramLabel = "NAME",
       split = ",",
       description =
-          "Measure only these PROGRAMS or SERVICES, such as lua,boot or redis; of COST, hosts or folder.")
+          "Measure only these PROGRAMS, or services of SERVICES and REPLAY, such as lua,boot or redis; of COST, hosts or folder.")
   private List<String> only = List.of();
 
   @Option(
       names = "--beside",
       paramLabel = "LAUNCHER",
       description =
-          "In PROGRAMS, SERVICES, TAKEOVER and COST, also measure the vmft that this file starts.")
+          "In PROGRAMS, SERVICES, REPLAY, TAKEOVER and COST, also measure the vmft that this file starts.")
   private Path beside;
 
   @Option(
@@ -238,6 +242,7 @@ public final class BenchCommand implements Callable<Integer> {
         NativePackages packages = NativePackages.of(Guests.resolve("linux-bench"), "PROGRAMS");
         new ProgramsBenchmark(lineup, names).measure(packages, Guest.linuxBoot(linux));
       }
+      case REPLAY -> replay(lineup);
       case SERVICES -> {
         for (String name : selected(Service.NAMES)) {
           Path folder = Guests.resolve("linux-bench-" + name);
@@ -246,6 +251,18 @@ public final class BenchCommand implements Callable<Integer> {
         }
       }
     }
+  }
+
+  private void replay(Lineup lineup) throws IOException, InterruptedException {
+    Path cache = UserFolders.cache(System.getenv()).resolve("recordings");
+    List<Service> services = selected(Service.NAMES).stream().map(Service::named).toList();
+    ReplayBenchmark replays = new ReplayBenchmark(lineup);
+    for (Service service : services) {
+      Path folder = Guests.resolve("linux-bench-" + service.lowerCase());
+      NativePackages packages = NativePackages.of(folder, "REPLAY");
+      replays.measure(service, new ServiceRecording(lineup, service, packages).in(cache));
+    }
+    replays.compare(services);
   }
 
   private LatencyBenchmark latency(Workbench bench, int quickPings) {
@@ -262,10 +279,10 @@ public final class BenchCommand implements Callable<Integer> {
       if (isGiven("--qemu-runs")) {
         throw VmftException.badInput("--qemu-runs needs the topic PROGRAMS or SERVICES");
       }
-      if (!chosen.contains(Topic.COST)
+      if (Collections.disjoint(chosen, EnumSet.of(Topic.REPLAY, Topic.COST))
           && ((beside != null && !chosen.contains(Topic.TAKEOVER)) || isGiven("--only"))) {
         throw VmftException.badInput(
-            "--only and --beside need the topic PROGRAMS, SERVICES or COST; --beside also works with TAKEOVER");
+            "--only and --beside need the topic PROGRAMS, SERVICES, REPLAY or COST; --beside also works with TAKEOVER");
       }
     }
     if (beside != null && !(Files.isRegularFile(beside) && Files.isExecutable(beside))) {
@@ -289,10 +306,12 @@ public final class BenchCommand implements Callable<Integer> {
                 ProgramsBenchmark.ALL,
                 Topic.SERVICES,
                 Service.NAMES,
+                Topic.REPLAY,
+                Service.NAMES,
                 Topic.COST,
                 CostBenchmark.PARTS));
     names.keySet().retainAll(chosen);
-    List<String> known = names.values().stream().flatMap(List::stream).toList();
+    List<String> known = names.values().stream().flatMap(List::stream).distinct().toList();
     for (String name : only.isEmpty() ? List.of("") : only) {
       if (!known.contains(name)) {
         throw VmftException.badInput(

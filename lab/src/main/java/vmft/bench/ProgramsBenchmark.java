@@ -4,10 +4,8 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.ToDoubleFunction;
 import java.util.regex.Pattern;
 import vmft.bench.Guest.Phase;
-import vmft.bench.Section.Figure;
 import vmft.cluster.ClusterException;
 import vmft.cluster.Programs;
 
@@ -129,23 +127,12 @@ final class ProgramsBenchmark {
             .bench()
             .sheet(
                 "Real programs: geometric mean", "elapsed time of " + String.join(", ", counted));
-    machines.forEach(machine -> addMean(means, machine + " / native", counted));
-    lineup.other().ifPresent(it -> addMean(means, "vmft / other vmft", counted));
+    List<Sheet> sheets = counted.stream().map(this::sheet).toList();
+    machines.forEach(machine -> means.addMean(machine + " / native", sheets));
+    lineup.other().ifPresent(it -> means.addMean("vmft / other vmft", sheets));
     if (counted.containsAll(PROGRAMS)) {
       means.add("vmft / native", "").atMost(GOAL_MEAN);
     }
     return means;
-  }
-
-  /** The geometric mean of the median ratios, between those of the lowest and the highest ones. */
-  private void addMean(Sheet means, String ratio, List<String> programs) {
-    List<Figure> ratios = programs.stream().map(it -> sheet(it).figure(ratio)).toList();
-    for (ToDoubleFunction<Figure> value :
-        List.<ToDoubleFunction<Figure>>of(Figure::low, Figure::median, Figure::high)) {
-      means.add(
-          ratio,
-          "",
-          Math.exp(ratios.stream().mapToDouble(value).map(Math::log).average().orElseThrow()));
-    }
   }
 }

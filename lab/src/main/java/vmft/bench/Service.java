@@ -81,6 +81,11 @@ enum Service {
     return guestPort;
   }
 
+  /** The option of vmft that leads a port of this computer to the service. */
+  String publication(int port) {
+    return "--publish=127.0.0.1:" + port + ":" + guestPort;
+  }
+
   /** Requests a second that are expected before the first run. */
   double coldRate() {
     return coldRate;

@@ -8,10 +8,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import vmft.bench.Service.Load;
-import vmft.cluster.Await;
 import vmft.cluster.Cluster;
 import vmft.cluster.ClusterException;
-import vmft.cluster.Programs;
 import vmft.demo.scenario.Demo;
 
 /**
@@ -24,15 +22,11 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
   /** vmft's own code, which the JVM compiles under load, needs the longest. */
   private static final Duration WARM_UP = Duration.ofSeconds(8);
 
-  private static final Pattern PASSWORD = Pattern.compile("password of the user \\w+ is (\\w+)");
   private static final String PROTECTED = "vmft: PROTECTED";
   private static final Pattern UNPROTECTED = Pattern.compile("(NOT PROTECTED: .*)");
 
-  /** A guest reports that it is ready after a minute, even if its database still initializes. */
-  private static final Duration ANSWER_TIMEOUT = Duration.ofMinutes(10);
-
   /** A contender's server on a port of this computer, with the last rate of each load. */
-  private record Server(Session session, int port, Map<Load, Double> rates) {}
+  private record Server(Session session, ServiceClient client, Map<Load, Double> rates) {}
 
   /** One section for each load. */
   void measure() throws IOException, InterruptedException {
@@ -56,9 +50,14 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
   private void run(String contender) throws IOException, InterruptedException {
     int port = Cluster.freePort().port();
     try (Session session = new Session(contender, command(contender, port))) {
-      Server server = new Server(session, port, new LinkedHashMap<>());
+      Server server =
+          new Server(
+              session, new ServiceClient(service, packages, session, port), new LinkedHashMap<>());
       service.loads().forEach(load -> server.rates.put(load, service.coldRate()));
-      prepare(server);
+      if (contender.endsWith(Lineup.PROTECTED)) {
+        session.await(PROTECTED);
+      }
+      server.client.prepare();
       if (!lineup.bench().quick()) {
         long end = System.nanoTime() + (contender.contains(Lineup.VMFT) ? WARM_UP.toNanos() : 0);
         do {
@@ -72,7 +71,7 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
 
   private List<String> command(String contender, int port) throws IOException {
     Guest guest = Guest.linuxWith(packages.guest(), packages.guest().append(), List.of());
-    List<String> publish = List.of("--publish=127.0.0.1:" + port + ":" + service.guestPort());
+    List<String> publish = List.of(service.publication(port));
     List<String> logs = List.of("--dir=" + lineup.bench().scratch("pair-" + port));
     return switch (contender) {
       case Lineup.NATIVE -> packages.command(service.script("", "serve", port));
@@ -83,24 +82,6 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
           lineup.vmft(contender, guest.arguments("run", publish));
       default -> lineup.vmft(contender, guest.arguments("protect", publish, logs));
     };
-  }
-
-  /** Waits until the server answers, and creates its data. */
-  private void prepare(Server server) throws IOException, InterruptedException {
-    server.session.await("vmft: ready");
-    if (server.session.name().endsWith(Lineup.PROTECTED)) {
-      server.session.await(PROTECTED);
-    }
-    Await.success(
-        () -> {
-          if (!server.session.isAlive()) {
-            throw server.session.failure("the server does not answer");
-          }
-          return Programs.output(new ProcessBuilder(client(server, "probe", server.port)));
-        },
-        ANSWER_TIMEOUT,
-        server.session.name() + " did not answer");
-    Session.run("client of " + server.session.name(), client(server, "prepare", server.port));
   }
 
   /** A client that fails with QEMU must not cost the other figures; only its load is left out. */
@@ -133,15 +114,7 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
     do {
       start = System.nanoTime();
       long requests = (long) Math.ceil(seconds * server.rates.get(load));
-      List<String> client =
-          client(server, "load", server.port, load.connections(), seconds, requests);
-      server.rates.put(
-          load, service.rate(Session.run("client of " + server.session.name(), client)));
+      server.rates.put(load, server.client.apply(load, seconds, requests));
     } while (Demo.secondsSince(start) < seconds / 2.0);
-  }
-
-  private List<String> client(Server server, Object... arguments) throws IOException {
-    String password = server.session.transcript().find(PASSWORD).orElse("");
-    return packages.command(service.script(password, arguments));
   }
 }

@@ -1,5 +1,7 @@
 package vmft.bench;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -62,16 +64,27 @@ final class Session extends ChildProcess {
     }
   }
 
+  /** Types a line on the guest's console. */
+  void type(String line) throws IOException {
+    input().write((line + "\n").getBytes(UTF_8));
+    input().flush();
+  }
+
   /** Runs a process, which must succeed, and returns all its lines. */
   static Transcript run(String name, List<String> command)
       throws IOException, InterruptedException {
     try (Session session = new Session(name, command)) {
-      var unused = session.awaitOutput(Optional::empty, TIMEOUT);
-      if (session.awaitExit(EXIT_TIMEOUT).orElse(-1) != 0) {
-        throw session.failure("failed");
-      }
-      return session.transcript();
+      return session.finish();
     }
+  }
+
+  /** Waits until the process has succeeded, and returns all its lines. */
+  Transcript finish() throws InterruptedException {
+    var unused = awaitOutput(Optional::empty, TIMEOUT);
+    if (awaitExit(EXIT_TIMEOUT).orElse(-1) != 0) {
+      throw failure("failed");
+    }
+    return transcript();
   }
 
   /** Waits until a guest has gone through its phases, and lets it power off. */

@@ -7,6 +7,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.ToDoubleFunction;
 import java.util.function.UnaryOperator;
 import vmft.bench.Section.Figure;
 
@@ -59,6 +60,18 @@ final class Sheet {
         name + " / " + reference,
         "",
         Arrays.stream(all.get(name).values()).map(it -> it / median).toArray());
+  }
+
+  /** Adds the geometric mean of a figure's medians, between those of its lows and its highs. */
+  void addMean(String ratio, List<Sheet> sheets) {
+    List<Figure> ratios = sheets.stream().map(it -> it.figure(ratio)).toList();
+    for (ToDoubleFunction<Figure> value :
+        List.<ToDoubleFunction<Figure>>of(Figure::low, Figure::median, Figure::high)) {
+      add(
+          ratio,
+          "",
+          Math.exp(ratios.stream().mapToDouble(value).map(Math::log).average().orElseThrow()));
+    }
   }
 
   boolean has(String name) {

@@ -13,6 +13,8 @@ class BenchCommandTest {
     assertRefused("bench PROGRAMS --only ,", "--only: expected");
     assertRefused("bench PROGRAMS SERVICES --only boot", "none of the SERVICES");
     assertRefused("bench COST --only redis", "hosts, folder");
+    assertRefused("bench REPLAY --only lua", "redis, postgresql, nginx");
+    assertRefused("bench REPLAY --qemu-runs 1", "--qemu-runs");
     assertRefused("bench COST --qemu-runs 0", "--qemu-runs");
     assertRefused("bench PROGRAMS --qemu-runs 4", "--qemu-runs");
   }

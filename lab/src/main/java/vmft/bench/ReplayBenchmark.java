@@ -1,0 +1,76 @@
+package vmft.bench;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import vmft.bench.Guest.Phase;
+import vmft.cluster.ClusterException;
+
+/**
+ * The CPU time that replays of services take. A replay runs the same instructions every time and
+ * never waits, so it shows the engine rather than the host's scheduler.
+ */
+record ReplayBenchmark(Lineup lineup) {
+  private static final Pattern HANDED_OVER =
+      Pattern.compile("was recorded by vmft (\\S+), which replays it");
+  private static final String OTHER = Lineup.OTHER + Lineup.VMFT;
+
+  /** One section for each load, and one for all that precedes them. */
+  void measure(Service service, Path trace) throws IOException, InterruptedException {
+    List<String> replay = List.of("replay", trace.toString(), "--console");
+    int runs = lineup.bench().repetitions();
+    for (int run = 1; run <= runs; run++) {
+      for (String contender : lineup.releases(Lineup.VMFT)) {
+        lineup.bench().progress("%d of %d: %s".formatted(run, runs, contender));
+        add(service, Session.run(contender, lineup.launcher(contender, replay)));
+      }
+    }
+  }
+
+  /**
+   * @throws ClusterException if the contender has left the replay to another release
+   */
+  void add(Service service, Transcript replay) {
+    Optional<String> release = replay.find(HANDED_OVER);
+    if (release.isPresent()) {
+      throw new ClusterException(
+          "%s cannot replay traces of %s on its own engine; name a later release with --beside"
+              .formatted(replay.contender(), release.get()));
+    }
+    for (Phase phase : phases(service)) {
+      sheet(phase).add(replay.contender(), "s", replay.lap(phase).cpuNanos() / 1e9);
+    }
+  }
+
+  /** Adds the ratios to the other vmft, if there is one. */
+  void compare(List<Service> services) {
+    if (lineup.other().isEmpty()) {
+      return;
+    }
+    List<Sheet> loads = new ArrayList<>();
+    for (Service service : services) {
+      phases(service).forEach(it -> sheet(it).addRatio(Lineup.VMFT, OTHER).atMost(1));
+      service.loads().forEach(it -> loads.add(sheet(ServiceRecording.phase(it))));
+    }
+    lineup
+        .bench()
+        .sheet("Replay: geometric mean", "CPU time under the loads, without the starts")
+        .note("the other vmft is " + lineup.other().get())
+        .addMean(Lineup.VMFT + " / " + OTHER, loads);
+  }
+
+  private static List<Phase> phases(Service service) {
+    List<Phase> phases = new ArrayList<>();
+    service.loads().forEach(load -> phases.add(ServiceRecording.phase(load)));
+    String start = "boot and start of " + service.lowerCase();
+    phases.add(0, new Phase(start, "Linux version", phases.get(0).from()));
+    return phases;
+  }
+
+  private Sheet sheet(Phase phase) {
+    return lineup.bench().sheet("Replay: " + phase.name(), "CPU time of the whole process");
+  }
+}
