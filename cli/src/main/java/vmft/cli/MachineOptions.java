@@ -89,10 +89,10 @@ public final class MachineOptions {
 
   @Option(
       names = "--cpu",
-      paramLabel = "full|rv64gc",
+      paramLabel = "full|crypto|rv64gc",
       description =
-          "Instruction set: rv64gc, which every engine has, or full, which is faster but unknown to unicorn"
-              + " (default: all that the engine has).")
+          "Instruction set: rv64gc, which every engine has; full, which is faster but unknown to unicorn;"
+              + " or crypto, which adds AES and GCM for TLS (default: full; on unicorn, rv64gc).")
   private String cpu;
 
   @Option(

@@ -61,6 +61,14 @@ public interface CpuEngine extends AutoCloseable {
    */
   void restrictToRv64gc();
 
+  /**
+   * Adds the extensions for AES and carry-less multiplication. Only in reset state, and only if
+   * {@link #isa} is more than {@link #RV64GC}.
+   */
+  default void addCryptography() {
+    throw new IllegalStateException("no extensions: engine=" + identity());
+  }
+
   /** Guest RAM. */
   GuestMemory memory();
 

@@ -101,6 +101,8 @@ final class Board implements Bus {
           "this machine has instructions that engine "
               + identity
               + " lacks; use --engine jit, or start the machine with --cpu rv64gc");
+    } else if (config.cpu() == MachineConfig.Cpu.CRYPTO) {
+      engine.addCryptography();
     }
     slots = config.slots();
     clint = new Clint(new HartClock(engine), config.harts());

@@ -44,10 +44,12 @@ public record MachineConfig(
     /** What all engines have, so that a guest runs alike on each of them. */
     RV64GC,
     /** With bit manipulation, Sstc and more. */
-    FULL;
+    FULL,
+    /** Also with AES and carry-less multiplication. Not every release of this board has it. */
+    CRYPTO;
 
     /**
-     * @param word {@code rv64gc} or {@code full}, as on the command line
+     * @param word {@code rv64gc}, {@code full} or {@code crypto}, as on the command line
      * @throws IllegalArgumentException with a message for the user
      */
     public static Cpu of(String word) {

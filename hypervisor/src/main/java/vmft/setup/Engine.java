@@ -32,7 +32,9 @@ public enum Engine {
     return this == JIT ? JitEngine::withoutWindows : factory();
   }
 
-  /** The largest instruction set that it has. */
+  /**
+   * The default: the largest instruction set with which it pairs with all releases of its board.
+   */
   public MachineConfig.Cpu cpu() {
     return this == UNICORN ? MachineConfig.Cpu.RV64GC : MachineConfig.Cpu.FULL;
   }

@@ -212,6 +212,8 @@ public final class Fuzzer implements AutoCloseable {
       engine.setHarts(harts);
       if (restricted) {
         engine.restrictToRv64gc();
+      } else {
+        engine.addCryptography();
       }
       reset = engine.exportState();
     }

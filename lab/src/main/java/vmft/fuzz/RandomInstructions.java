@@ -61,7 +61,7 @@ final class RandomInstructions {
       return floating();
     }
     if (mix == Mix.EVERYTHING && random.nextInt(4) == 0) {
-      return extension(rd, rs1, rs2);
+      return random.nextInt(4) == 0 ? cryptography(rd, rs1, rs2) : extension(rd, rs1, rs2);
     }
     return switch (random.nextInt(14)) {
       case 0, 1 -> word(0x33, rd, f3, rs1, rs2, f3 == 0 || f3 == 5 ? random.nextInt(2) << 5 : 0);
@@ -112,6 +112,17 @@ final class RandomInstructions {
               word(0x1b, rd, 1, rs1, 0, 0) | (0x80 | shift) << 20,
               word(0x1b, rd, 5, rs1, rs2, 0x30));
     };
+  }
+
+  /** An instruction of Zbkb, Zbc, Zkne or Zknd. One round of the key schedule is reserved. */
+  private int cryptography(int rd, int rs1, int rs2) {
+    return pick(
+        word(0x33, rd, pick(4, 7), rs1, rs2, 4),
+        word(0x3b, rd, 4, rs1, rs2, 4),
+        word(0x13, rd, 5, rs1, 7, 0x34),
+        word(0x33, rd, pick(1, 2, 3), rs1, rs2, 5),
+        word(0x33, rd, 0, rs1, rs2, pick(0x19, 0x1b, 0x1d, 0x1f, 0x3f)),
+        word(0x13, rd, 1, rs1, pick(0, 16 + random.nextInt(12)), 0x18));
   }
 
   private int arithmetic(int f3) {

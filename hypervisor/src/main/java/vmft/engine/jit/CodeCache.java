@@ -107,6 +107,7 @@ final class CodeCache {
 
   private int tablesUsed;
   private int drops;
+  private boolean cryptography;
   private Form form = Form.CHECKED;
 
   /**
@@ -329,6 +330,16 @@ final class CodeCache {
     return Instruction.lengthOf(word) == 4 ? word | ram.half(physical + 2) << 16 : word;
   }
 
+  /** Makes the instructions of {@link Cryptography} legal. */
+  void addCryptography() {
+    cryptography = true;
+    clear();
+  }
+
+  boolean hasCryptography() {
+    return cryptography;
+  }
+
   boolean hasExtensions() {
     return Csrs.hasExtensions(hart);
   }
@@ -349,7 +360,7 @@ final class CodeCache {
     boolean extensions = hasExtensions();
     return extensions && spaces.size() > 1 && Interpreter.isPause(word)
         ? new Instruction(Op.SYSTEM, 0, 0, 0, word, 4, word)
-        : Instruction.decode(word, extensions);
+        : Instruction.decode(word, extensions, cryptography);
   }
 
   /**

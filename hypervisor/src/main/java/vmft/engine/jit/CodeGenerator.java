@@ -31,6 +31,7 @@ final class CodeGenerator {
   private final RoundingCode rounding;
   private final StatusCode status;
   private final BitCode bits;
+  private CryptographyCode cryptography; // null to interpret it
   private int page; // any offset in the page of the block
 
   // The last jump that has no target yet: its site, and the position of its block
@@ -65,6 +66,11 @@ final class CodeGenerator {
     floats = new FloatCode(b, rounding);
     status = new StatusCode(b);
     bits = new BitCode(b);
+  }
+
+  /** Requires a host that {@link CryptographyCode#runsOn}. */
+  void translateCryptography() {
+    cryptography = new CryptographyCode(b);
   }
 
   /** Returns the position of the code. */
@@ -297,6 +303,12 @@ final class CodeGenerator {
   }
 
   private boolean extension(Instruction i, int index) {
+    if (i.op().isCryptography()) {
+      if (cryptography != null) {
+        cryptography.generate(i);
+      }
+      return cryptography != null;
+    }
     switch (i.op()) {
       case CACHE_BLOCK -> {
         return memory.zeroBlock(i);

@@ -107,6 +107,21 @@ public record Instruction(Op op, int rd, int rs1, int rs2, int imm, int length, 
     BSET,
     BSETI,
 
+    // Zbkb beyond Zbb, Zbc, Zkne and Zknd; see Cryptography
+    PACK,
+    PACKH,
+    PACKW,
+    BREV8,
+    CLMUL,
+    CLMULR,
+    CLMULH,
+    AES64ES,
+    AES64ESM,
+    AES64DS,
+    AES64DSM,
+    AES64IM,
+    AES64KS1I,
+    AES64KS2,
     // Zicond
     CZERO_EQZ,
     CZERO_NEZ,
@@ -175,6 +190,11 @@ public record Instruction(Op op, int rd, int rs1, int rs2, int imm, int length, 
       return ordinal() >= SH_ADD.ordinal() && ordinal() <= CACHE_BLOCK.ordinal();
     }
 
+    /** Whether it belongs to those extensions that a hart has only on demand. */
+    boolean isCryptography() {
+      return ordinal() >= PACK.ordinal() && ordinal() <= AES64KS2.ordinal();
+    }
+
     public boolean isBranch() {
       return ordinal() >= BEQ.ordinal() && ordinal() <= BGEU.ordinal();
     }
@@ -193,8 +213,8 @@ public record Instruction(Op op, int rd, int rs1, int rs2, int imm, int length, 
   private static final Op[] INVERTED = {
     Op.SUB, Op.ILLEGAL, Op.ILLEGAL, Op.ILLEGAL, Op.XNOR, Op.SRA, Op.ORN, Op.ANDN
   };
-  private static final Op[] EXTREMES = {
-    Op.ILLEGAL, Op.ILLEGAL, Op.ILLEGAL, Op.ILLEGAL, Op.MIN, Op.MINU, Op.MAX, Op.MAXU
+  private static final Op[] CARRYLESS_AND_EXTREMES = {
+    Op.ILLEGAL, Op.CLMUL, Op.CLMULR, Op.CLMULH, Op.MIN, Op.MINU, Op.MAX, Op.MAXU
   };
   private static final Op[] MULTIPLY_WORD = {
     Op.MULW, Op.ILLEGAL, Op.ILLEGAL, Op.ILLEGAL, Op.DIVW, Op.DIVUW, Op.REMW, Op.REMUW
@@ -278,12 +298,10 @@ public record Instruction(Op op, int rd, int rs1, int rs2, int imm, int length, 
     return decode(word, 4, word);
   }
 
-  /**
-   * As {@link #decode(int)}, but without extensions, instructions that belong to them are illegal.
-   */
-  static Instruction decode(int word, boolean extensions) {
+  /** As {@link #decode(int)}, but instructions of extensions that the hart lacks are illegal. */
+  static Instruction decode(int word, boolean extensions, boolean cryptography) {
     Instruction i = decode(word);
-    return extensions || !i.isExtension()
+    return (extensions || !i.isExtension()) && (cryptography || !i.op.isCryptography())
         ? i
         : new Instruction(Op.ILLEGAL, 0, 0, 0, 0, i.length, i.word);
   }
@@ -378,12 +396,19 @@ public record Instruction(Op op, int rd, int rs1, int rs2, int imm, int length, 
     return switch (imm >> 6) {
       case 0 -> choose(f3, Op.SLLI, Op.SRLI);
       case 0x0a -> choose(f3, Op.BSETI, imm == 0x287 ? Op.ORC_B : Op.ILLEGAL);
+      case 0x0c -> choose(f3, keySchedule(imm), Op.ILLEGAL);
       case 0x10 -> choose(f3, Op.ILLEGAL, Op.SRAI);
       case 0x12 -> choose(f3, Op.BCLRI, Op.BEXTI);
       case 0x18 -> choose(f3, choose(UNARY, imm & 63), Op.RORI);
-      case 0x1a -> choose(f3, Op.BINVI, imm == 0x6b8 ? Op.REV8 : Op.ILLEGAL);
+      case 0x1a ->
+          choose(f3, Op.BINVI, imm == 0x6b8 ? Op.REV8 : imm == 0x687 ? Op.BREV8 : Op.ILLEGAL);
       default -> Op.ILLEGAL;
     };
+  }
+
+  private static Op keySchedule(int imm) {
+    boolean hasRound = imm >= 0x310 && imm <= 0x310 + Cryptography.PLAIN_ROUND;
+    return imm == 0x300 ? Op.AES64IM : hasRound ? Op.AES64KS1I : Op.ILLEGAL;
   }
 
   private static Op shiftWord(int f3, int imm) {
@@ -400,14 +425,20 @@ public record Instruction(Op op, int rd, int rs1, int rs2, int imm, int length, 
     return switch (f7) {
       case 0 -> ARITHMETIC[f3];
       case 1 -> MULTIPLY[f3];
-      case 5 -> EXTREMES[f3];
+      case 4 -> f3 == 4 ? Op.PACK : f3 == 7 ? Op.PACKH : Op.ILLEGAL;
+      case 5 -> CARRYLESS_AND_EXTREMES[f3];
       case 7 -> f3 == 5 ? Op.CZERO_EQZ : f3 == 7 ? Op.CZERO_NEZ : Op.ILLEGAL;
       case 0x10 -> f3 == 2 || f3 == 4 || f3 == 6 ? Op.SH_ADD : Op.ILLEGAL;
       case 0x14 -> choose(f3, Op.BSET, Op.ILLEGAL);
+      case 0x19 -> f3 == 0 ? Op.AES64ES : Op.ILLEGAL;
+      case 0x1b -> f3 == 0 ? Op.AES64ESM : Op.ILLEGAL;
+      case 0x1d -> f3 == 0 ? Op.AES64DS : Op.ILLEGAL;
+      case 0x1f -> f3 == 0 ? Op.AES64DSM : Op.ILLEGAL;
       case 0x20 -> INVERTED[f3];
       case 0x24 -> choose(f3, Op.BCLR, Op.BEXT);
       case 0x30 -> choose(f3, Op.ROL, Op.ROR);
       case 0x34 -> choose(f3, Op.BINV, Op.ILLEGAL);
+      case 0x3f -> f3 == 0 ? Op.AES64KS2 : Op.ILLEGAL;
       default -> Op.ILLEGAL;
     };
   }
@@ -416,7 +447,7 @@ public record Instruction(Op op, int rd, int rs1, int rs2, int imm, int length, 
     return switch (f7) {
       case 0 -> f3 == 0 ? Op.ADDW : choose(f3, Op.SLLW, Op.SRLW);
       case 1 -> MULTIPLY_WORD[f3];
-      case 4 -> f3 == 0 ? Op.SH_ADD_UW : f3 == 4 && rs2 == 0 ? Op.ZEXT_H : Op.ILLEGAL;
+      case 4 -> f3 == 0 ? Op.SH_ADD_UW : f3 != 4 ? Op.ILLEGAL : rs2 == 0 ? Op.ZEXT_H : Op.PACKW;
       case 0x10 -> f3 == 2 || f3 == 4 || f3 == 6 ? Op.SH_ADD_UW : Op.ILLEGAL;
       case 0x20 -> f3 == 0 ? Op.SUBW : choose(f3, Op.ILLEGAL, Op.SRAW);
       case 0x30 -> choose(f3, Op.ROLW, Op.RORW);

@@ -203,7 +203,7 @@ final class Interpreter {
       case DIVUW -> (int) b == 0 ? -1 : Integer.divideUnsigned((int) a, (int) b);
       case REMW -> (int) b == 0 ? (int) a : (int) a % (int) b;
       case REMUW -> (int) b == 0 ? (int) a : Integer.remainderUnsigned((int) a, (int) b);
-      default -> computeBits(i, a, b);
+      default -> i.op().isCryptography() ? Cryptography.compute(i, a, b) : computeBits(i, a, b);
     };
   }
 

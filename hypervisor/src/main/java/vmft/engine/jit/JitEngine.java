@@ -35,8 +35,11 @@ public final class JitEngine implements CpuEngine {
           + "_zimop_za64rs_zawrs_zfa_zfhmin_zca_zcb_zcd_zcmop_zba_zbb_zbs_zkr"
           + "_sstc_svadu_svinval_svpbmt_svvptc";
 
-  /** The largest instruction set, as {@link #isa} describes it. */
+  /** The usual instruction set, as {@link #isa} describes it. */
   public static final String FULL_ISA = RV64GC + EXTENSIONS;
+
+  /** The same after {@link #addCryptography}. The names have a prescribed order. */
+  private static final String CRYPTO_ISA = FULL_ISA.replace("_zbs", "_zbc_zbkb_zbkc_zbs_zknd_zkne");
 
   private static final int PAGE = 4096;
   private static final int CODE_BYTES = 128 << 20;
@@ -309,7 +312,22 @@ public final class JitEngine implements CpuEngine {
 
   @Override
   public String isa() {
-    return csrs.hasExtensions() ? FULL_ISA : RV64GC;
+    return !csrs.hasExtensions() ? RV64GC : cache.hasCryptography() ? CRYPTO_ISA : FULL_ISA;
+  }
+
+  @Override
+  public void addCryptography() {
+    addCryptography(generator == null ? "" : processorFlags());
+  }
+
+  /**
+   * @param flags as in {@link #checkProcessor}
+   */
+  void addCryptography(String flags) {
+    cache.addCryptography();
+    if (CryptographyCode.runsOn(flags)) {
+      generator.translateCryptography();
+    }
   }
 
   @Override
