@@ -141,7 +141,7 @@ ensure_guest_for() {
       ensure_guest debian --name debian-compilers --memory 1536 --size 8G --package openjdk-21-jdk-headless \
         --package nodejs --package gcc --package libc6-dev
       ;;
-    " soak "* | " bench"*" linux "* | " bench"*" disk "* | " bench"*" stream "* | " bench"*" cost "*) ensure_linux_guest ;;
+    " soak "* | " bench"*" linux "* | " bench"*" disk "* | " bench"*" volume "* | " bench"*" stream "* | " bench"*" cost "*) ensure_linux_guest ;;
   esac
 }
 

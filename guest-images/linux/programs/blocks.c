@@ -1,8 +1,8 @@
 // Reads or writes blocks of a disk one after another, past the kernel's cache, so that each block is one request.
 //
-// Usage: blocks read|write sequential|random DEVICE BYTES COUNT [SEED]
+// Usage: blocks read|write|commit sequential|random DEVICE BYTES COUNT [SEED]
 // BYTES is the size of a block, a multiple of 4096. The random order depends only on SEED. Written data is
-// incompressible.
+// incompressible. "write" syncs once, at the end; "commit" syncs after each block.
 
 #include "io.h"
 
@@ -41,7 +41,8 @@ static void transfer(long call, int disk, uint64_t bytes, uint64_t block) {
 
 int main(int argc, char **argv) {
   if (argc < 6) refuse("five arguments", "fewer");
-  int reading = chosen(argv[1], "read", "write");
+  int committing = is(argv[1], "commit");
+  int reading = !committing && chosen(argv[1], "read", "write");
   int random = chosen(argv[2], "random", "sequential");
   uint64_t bytes = number_of(argv[4]), count = number_of(argv[5]);
   if (bytes == 0 || bytes > MOST_BYTES || bytes % PAGE != 0) refuse("blocks of 4096 bytes to 1 MiB, in steps of 4096", argv[4]);
@@ -51,6 +52,7 @@ int main(int argc, char **argv) {
     for (uint64_t at = 0; !reading && at < bytes / sizeof *buffer; at++) buffer[at] = noise = next_of(noise);
     noise = next_of(noise);
     transfer(reading ? SYS_pread64 : SYS_pwrite64, disk, bytes, (random ? noise : i) % blocks);
+    if (committing) sync_file(disk);
   }
   if (!reading) sync_file(disk);
   return 0;

@@ -66,6 +66,8 @@ public final class BenchCommand implements Callable<Integer> {
     LINUX,
     /** The network disk of the same guest. */
     DISK,
+    /** A volume of the same guest. */
+    VOLUME,
     /** A TCP connection of the same guest; needs passt. */
     STREAM,
     /** Real programs, compared with the same packages on the host. */
@@ -84,8 +86,8 @@ public final class BenchCommand implements Callable<Integer> {
     /** Topics that need only the guests that come with vmft. */
     static final Set<Topic> COMMON = EnumSet.of(SPIN, MEMORY, IDLE, LATENCY);
 
-    /** Topics that compare with native packages. */
-    static final Set<Topic> REAL = EnumSet.of(PROGRAMS, SERVICES);
+    /** Topics that run QEMU as often as an option says. */
+    static final Set<Topic> WITH_QEMU = EnumSet.of(PROGRAMS, SERVICES, VOLUME);
   }
 
   @Parameters(
@@ -102,6 +104,7 @@ public final class BenchCommand implements Callable<Integer> {
         "REPLAY: CPU time to replay recordings of them",
         "LINUX: a complete Linux, compared with QEMU",
         "DISK: a network disk, alone and protected",
+        "VOLUME: a volume, likewise, compared with QEMU",
         "STREAM: a TCP connection, alone and protected",
         "DURABLE: Redis with --durable, and with its own sync",
         "COST: idle hosts and machines, starts and commands",
@@ -129,7 +132,7 @@ public final class BenchCommand implements Callable<Integer> {
       paramLabel = "NAME",
       defaultValue = "linux",
       description =
-          "Guest for LINUX, DISK, STREAM, COST and the boot in PROGRAMS, built by 'vmft image'"
+          "Guest for LINUX, DISK, VOLUME, STREAM, COST and the boot in PROGRAMS, built by 'vmft image'"
               + " (default ${DEFAULT-VALUE}).")
   private String guest;
 
@@ -138,14 +141,15 @@ public final class BenchCommand implements Callable<Integer> {
       paramLabel = "NAME",
       split = ",",
       description =
-          "Measure only these PROGRAMS, or services of SERVICES and REPLAY, such as lua,boot or redis; of COST, hosts or folder.")
+          "Measure only these PROGRAMS, or services of SERVICES and REPLAY, such as lua,boot or redis; of COST, hosts or folder;"
+              + " of VOLUME, alone or protected.")
   private List<String> only = List.of();
 
   @Option(
       names = "--beside",
       paramLabel = "LAUNCHER",
       description =
-          "In PROGRAMS, SERVICES, REPLAY, TAKEOVER and COST, also measure the vmft that this file starts.")
+          "In PROGRAMS, SERVICES, REPLAY, VOLUME, TAKEOVER and COST, also measure the vmft that this file starts.")
   private Path beside;
 
   @Option(
@@ -153,7 +157,7 @@ public final class BenchCommand implements Callable<Integer> {
       paramLabel = "N",
       defaultValue = "1",
       description =
-          "In PROGRAMS and SERVICES, run QEMU in only N of the repetitions; 0 leaves it out"
+          "In PROGRAMS, SERVICES and VOLUME, run QEMU in only N of the repetitions; 0 leaves it out"
               + " (default ${DEFAULT-VALUE}).")
   private int qemuRuns;
 
@@ -172,7 +176,7 @@ public final class BenchCommand implements Callable<Integer> {
     checkComparison(chosen);
     images = images();
     if (!Collections.disjoint(
-        chosen, EnumSet.of(Topic.LINUX, Topic.DISK, Topic.STREAM, Topic.PROGRAMS))) {
+        chosen, EnumSet.of(Topic.LINUX, Topic.DISK, Topic.VOLUME, Topic.STREAM, Topic.PROGRAMS))) {
       linux = GuestFolder.read(LinuxBoot.guest("linux", guest));
     }
     List<Section> sections = new ArrayList<>();
@@ -220,6 +224,9 @@ public final class BenchCommand implements Callable<Integer> {
       case LATENCY -> latency(bench, 2000).measure();
       case TAKEOVER -> new TakeoverBenchmark(lineup, images.resolve("kv.elf")).measure();
       case DISK -> new DiskBenchmark(bench, linux, quick ? 1 : 4).measure();
+      case VOLUME ->
+          new VolumeBenchmark(lineup, linux, quick ? 4 : 16)
+              .measure(selected(VolumeBenchmark.PARTS));
       case COST ->
           CostBenchmark.measure(
               lineup, selected(CostBenchmark.PARTS), LinuxBoot.guest("linux", guest));
@@ -275,14 +282,14 @@ public final class BenchCommand implements Callable<Integer> {
 
   private void checkComparison(Set<Topic> chosen) {
     Ranges.require("--qemu-runs", qemuRuns, 0, repetitions);
-    if (Collections.disjoint(chosen, Topic.REAL)) {
+    if (Collections.disjoint(chosen, Topic.WITH_QEMU)) {
       if (isGiven("--qemu-runs")) {
-        throw VmftException.badInput("--qemu-runs needs the topic PROGRAMS or SERVICES");
+        throw VmftException.badInput("--qemu-runs needs the topic PROGRAMS, SERVICES or VOLUME");
       }
       if (Collections.disjoint(chosen, EnumSet.of(Topic.REPLAY, Topic.COST))
           && ((beside != null && !chosen.contains(Topic.TAKEOVER)) || isGiven("--only"))) {
         throw VmftException.badInput(
-            "--only and --beside need the topic PROGRAMS, SERVICES, REPLAY or COST; --beside also works with TAKEOVER");
+            "--only and --beside need the topic PROGRAMS, SERVICES, REPLAY, VOLUME or COST; --beside also works with TAKEOVER");
       }
     }
     if (beside != null && !(Files.isRegularFile(beside) && Files.isExecutable(beside))) {
@@ -308,6 +315,8 @@ public final class BenchCommand implements Callable<Integer> {
                 Service.NAMES,
                 Topic.REPLAY,
                 Service.NAMES,
+                Topic.VOLUME,
+                VolumeBenchmark.PARTS,
                 Topic.COST,
                 CostBenchmark.PARTS));
     names.keySet().retainAll(chosen);

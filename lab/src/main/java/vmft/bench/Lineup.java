@@ -48,8 +48,13 @@ record Lineup(Workbench bench, Optional<Path> other, int qemuRuns) {
 
   /** Repeats native code and the machines in turn, so that a disturbance affects all alike. */
   void takeTurns(List<String> machines, Turn turn) throws IOException, InterruptedException {
+    takeTurnsAmong(Programs.concat(List.of(NATIVE), machines), turn);
+  }
+
+  /** The same for these contenders alone. */
+  void takeTurnsAmong(List<String> contenders, Turn turn) throws IOException, InterruptedException {
     for (int run = 1; run <= bench.repetitions(); run++) {
-      for (String contender : Programs.concat(List.of(NATIVE), machines)) {
+      for (String contender : contenders) {
         if (run <= qemuRuns || !contender.equals(QEMU)) {
           bench.progress("%d of %d: %s".formatted(run, bench.repetitions(), contender));
           turn.take(contender);

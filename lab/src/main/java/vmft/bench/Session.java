@@ -27,6 +27,8 @@ final class Session extends ChildProcess {
   private final List<Line> lines =
       new ArrayList<>(List.of(new Line("", new Lap(System.nanoTime(), 0, 0, 0))));
 
+  private volatile LongSupplier guestCpu;
+
   /** Starts a process, which ends at the latest with the calling thread. */
   Session(String name, List<String> command) throws IOException {
     this(name, command, GuestThread.ALL, () -> 0);
@@ -42,10 +44,15 @@ final class Session extends ChildProcess {
         name,
         new ProcessBuilder(Programs.concat(WRAPPER, command)).redirectErrorStream(true),
         Path.of("/dev/null"));
-    LongSupplier guestCpu = GuestThread.cpuNanos(pid(), thread);
+    guestCpu = GuestThread.cpuNanos(pid(), thread);
     Supplier<Lap> now =
         () -> new Lap(System.nanoTime(), guestCpu.getAsLong(), cpuNanos(), logBytes.getAsLong());
     read(text -> add(new Line(text.strip(), now.get())), () -> {});
+  }
+
+  /** From now on, the guest's CPU time is that of another process. */
+  void watch(long process) {
+    guestCpu = GuestThread.cpuNanos(process, GuestThread.ALL);
   }
 
   private synchronized void add(Line line) {

@@ -15,6 +15,7 @@ class BenchCommandTest {
     assertRefused("bench COST --only redis", "hosts, folder");
     assertRefused("bench REPLAY --only lua", "redis, postgresql, nginx");
     assertRefused("bench REPLAY --qemu-runs 1", "--qemu-runs");
+    assertRefused("bench VOLUME --only redis", "alone, protected");
     assertRefused("bench COST --qemu-runs 0", "--qemu-runs");
     assertRefused("bench PROGRAMS --qemu-runs 4", "--qemu-runs");
   }

@@ -1,0 +1,127 @@
+package vmft.bench;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import vmft.bench.Guest.Phase;
+import vmft.cluster.ClusterException;
+import vmft.cluster.Programs;
+import vmft.core.DurableFile;
+import vmft.setup.GuestFolder;
+
+/**
+ * The throughput of a disk that is a file of the host: without a backup, as a protected volume on
+ * one computer, and in QEMU. Each run gets a new sparse file in the same folder.
+ *
+ * @param factor multiplies the amount of data
+ */
+record VolumeBenchmark(Lineup lineup, GuestFolder linux, int factor) {
+  static final List<String> PARTS = List.of("alone", "protected");
+
+  private static final int DISK_MIB = 64;
+  private static final String PER_CPU = " by CPU";
+  private static final String PROTECTED = "vmft: PROTECTED";
+  private static final Pattern PRIMARY = Pattern.compile("the machine runs in process (\\d+)");
+  private static final Pattern TROUBLE = Pattern.compile("(NOT PROTECTED: .*|expected .*)");
+
+  /** A phase of the guest's workload {@code disk}, and its requests for each unit of the factor. */
+  private record Access(String name, int requests, int kib) {}
+
+  private static final List<Access> ACCESSES =
+      List.of(
+          new Access("sequential-write", 128, 64),
+          new Access("sequential-read", 128, 64),
+          new Access("random-write", 1000, 4),
+          new Access("random-read", 1000, 4),
+          new Access("synced-write", 50, 4),
+          new Access("read-beside-syncs", 1000, 4));
+
+  /** One section for each kind of access. */
+  void measure(List<String> parts) throws IOException, InterruptedException {
+    List<String> machines =
+        parts.contains("alone") ? lineup.machines(Lineup.VMFT) : lineup.machines();
+    if (parts.contains("protected")) { // on one computer, older releases have a shared disk instead
+      machines = Programs.concat(machines, List.of(Lineup.PROTECTED));
+    }
+    lineup.takeTurnsAmong(machines, this::run);
+    for (Access access : ACCESSES) {
+      Sheet sheet = sheet(access);
+      compare(sheet, Lineup.VMFT, Lineup.QEMU, 1);
+      compare(sheet, Lineup.VMFT, Lineup.OTHER + Lineup.VMFT, 1);
+      compare(sheet, Lineup.PROTECTED + PER_CPU, Lineup.VMFT + PER_CPU, 0.7);
+      if (lineup.qemuRuns() > 0 && !sheet.has(Lineup.QEMU)) {
+        sheet.note(Guest.NO_QEMU);
+      }
+    }
+  }
+
+  private static void compare(Sheet sheet, String name, String reference, double goal) {
+    if (sheet.has(name) && sheet.has(reference)) {
+      sheet.addRatio(name, reference).atLeast(goal);
+    }
+  }
+
+  private Sheet sheet(Access access) {
+    String why =
+        "blocks of %d KiB, past the guest's cache; by CPU: per CPU second of the guest's process";
+    return lineup.bench().sheet("Volume: " + access.name, why.formatted(access.kib));
+  }
+
+  private void run(String contender) throws IOException, InterruptedException {
+    try (Session session = new Session(contender, command(contender))) {
+      session.await("vmft: ready");
+      if (contender.equals(Lineup.PROTECTED)) {
+        session.await(PROTECTED);
+        session.watch(Long.parseLong(session.transcript().require(PRIMARY)));
+      }
+      Transcript lines = work(session);
+      for (Access access : ACCESSES) {
+        Lap lap = lines.lap(Phase.workload(access.name));
+        double mib = factor * access.requests * access.kib / 1024.0;
+        sheet(access).add(contender, "MiB/s", lap.mibPerSecond(mib));
+        sheet(access).add(contender + PER_CPU, "MiB/s", mib * 1e9 / Math.max(1, lap.cpuNanos()));
+      }
+      session.type("poweroff -f");
+      session.finish();
+    }
+  }
+
+  /** Returns the lines of the measured round. Failed requests or a lost backup would look fast. */
+  private Transcript work(Session session) throws IOException, InterruptedException {
+    String round = "disk " + factor + " sync";
+    session.type(lineup.bench().quick() ? round : round + " >/dev/null; " + round);
+    session.await(Phase.workload(ACCESSES.get(ACCESSES.size() - 1).name).to());
+    Optional<String> trouble = session.transcript().from(round).find(TROUBLE);
+    if (trouble.isPresent()) {
+      throw new ClusterException(session.name() + ": " + trouble.get());
+    }
+    return session.transcript();
+  }
+
+  private List<String> command(String contender) throws IOException {
+    Path home = Files.createTempDirectory(lineup.bench().scratch(""), "volume");
+    if (contender.equals(Lineup.PROTECTED)) {
+      String guest = linux.files().kernel().toAbsolutePath().getParent().toString();
+      List<String> up =
+          List.of(
+              "up", guest, "--volume=/data:" + DISK_MIB + "M", "--interactive", Workbench.PATIENT);
+      List<String> own =
+          List.of("env", "XDG_DATA_HOME=" + home, "VMFT_CERTS=" + home.resolve("none"));
+      return Programs.concat(own, lineup.launcher(contender, up));
+    }
+    Path image = home.resolve("volume.img");
+    DurableFile.resize(image, (long) DISK_MIB << 20);
+    Guest guest = Guest.linuxWith(linux, linux.append(), List.of());
+    if (contender.equals(Lineup.QEMU)) {
+      String drive = "id=volume,if=none,format=raw,file=" + image;
+      List<String> disk = List.of("-device", "virtio-blk-device,drive=volume", "-drive", drive);
+      return guest.qemu(Programs.concat(Guest.qemuDevices("restrict=on"), disk));
+    }
+    return lineup.vmft(
+        contender,
+        guest.arguments("run", List.of("--disk=" + image + ",mode=rw", "--interactive")));
+  }
+}
