@@ -185,6 +185,34 @@ class WindowTest {
     return p.sfence().j("loop");
   }
 
+  /** One page of code lies at three addresses, and calls whatever page follows it there. */
+  @Test
+  void linksBetweenPagesFollowEachMapping() {
+    Assembler program = new Assembler().label("again").addi(S0, ZERO, 50).label("calls");
+    for (int alias = 0; alias < 3; alias++) {
+      address(program, T0, DATA + 2 * alias * PAGE).jalr(S1, T0);
+    }
+    start(program.addi(S0, S0, -1).bne(S0, ZERO, "calls").sfence().j("again"));
+    Assembler pages = new Assembler().jal(RA, "next").jalr(ZERO, S1);
+    pages.padTo(PAGE).label("next").addi(A1, A1, 1).ret();
+    pages.padTo(2 * PAGE).addi(A2, A2, 1).ret();
+    pages.into(jit.memory(), RAM + DATA);
+    pages.into(interpreter.memory(), RAM + DATA);
+    int executable = 0xb | mode.flag;
+    Random random = new Random(1);
+
+    for (int round = 1; round <= 40; round++) {
+      for (int alias = 0; alias < 3; alias++) {
+        long callee = RAM + DATA + (1L + random.nextInt(2)) * PAGE;
+        put(LEAVES + 16 * alias, entry(RAM + DATA, executable));
+        put(LEAVES + 16 * alias + 8, entry(callee, executable));
+      }
+      runBoth(round * 10_000L);
+    }
+
+    assertThat(Math.min(x(A1), x(A2))).isGreaterThan(1000);
+  }
+
   @Test
   void guestCannotSeeWindowOrWhatTheHostDoesWithIt() throws IOException {
     start(wanderer());

@@ -8,8 +8,9 @@ import java.util.BitSet;
  * for data, a context for instruction addresses, and a stack of calls. None of them holds anything
  * that {@link Translations} has forgotten.
  *
- * <p>A context is a number that tags entries of the jump cache and links between pages. A new
- * number makes all of them invalid at once. All code of a context has one {@link Form}.
+ * <p>A context is a number that tags entries of the jump cache. A new number makes all of them
+ * invalid at once, and starts with empty {@link CodePages}. All code of a context has one {@link
+ * Form}.
  *
  * <p>The supervisor has one TLB and one context for all address spaces, as long as it touches only
  * pages that are global.
@@ -67,6 +68,9 @@ final class AddressSpaces {
   /** Hashed pages that the present context has run code from. */
   private final BitSet[] fetched = new BitSet[Hart.TLB_COUNT];
 
+  /** By jump cache; null before its first context. */
+  private final CodePages[] codePages = new CodePages[Hart.JUMP_CACHE_COUNT];
+
   /** One bit for each. */
   private int usedJumpCaches;
 
@@ -122,30 +126,34 @@ final class AddressSpaces {
     }
     window = mayUseWindow() ? windows.of(ownSpace()) : null;
     hart.set(Hart.CONTEXT, context(number(slot, hart.privilege())));
-    int privilege = hart.privilege();
-    int jumps = privilege == Csrs.USER ? 2 + slot : privilege == Csrs.SUPERVISOR ? 1 : 0;
+    int jumps = ownJumpCache();
     usedJumpCaches |= 1 << jumps;
     hart.set(Hart.JUMPS, hart.address + jumpCache(jumps));
     selectCalls();
   }
 
   private static int jumpCache(int number) {
-    return Hart.JUMP_CACHES + number * Hart.JUMP_CACHE_BYTES;
+    return Hart.JUMP_CACHES + number * (Hart.JUMP_CACHE_BYTES + CodePages.BYTES);
   }
 
-  /** Whether the hart may run code in this context again. */
-  boolean hasContext(int context) {
-    for (int each : contexts) {
-      if (each == context) {
-        return context != 0;
-      }
+  private int ownJumpCache() {
+    int privilege = hart.privilege();
+    return privilege == Csrs.USER ? 2 + slot : privilege == Csrs.SUPERVISOR ? 1 : 0;
+  }
+
+  /** Those of the present context. */
+  CodePages codePages() {
+    int own = ownJumpCache();
+    if (codePages[own] == null) {
+      codePages[own] = new CodePages(hart, jumpCache(own));
     }
-    return false;
+    return codePages[own];
   }
 
   private int context(int number) {
     if (contexts[number] == 0 || forms[number] != form()) {
       fetched[number].clear();
+      codePages().clear();
       contexts[number] = numbers.next();
       forms[number] = form();
     }

@@ -18,7 +18,7 @@ final class CodeCache {
   private static final int SLOTS = PAGE / 2;
   private static final int LAST_SLOT = SLOTS - 1;
   private static final int TABLE_BYTES = SLOTS * 4;
-  private static final int MAX_TABLES = 32768;
+  static final int MAX_TABLES = 32768;
   private static final int DECODED_BITS = 13;
   private static final int FORMS = Form.values().length;
 
@@ -245,6 +245,11 @@ final class CodeCache {
   /** Address of the table with the page's code by halfword, for {@link Stubs#jump}. */
   long tableAddress(long physical) {
     return tables.address() + code(physical).table;
+  }
+
+  /** Identifies the page and the present form, until the cache is cleared. */
+  int tableNumber(long physical) {
+    return code(physical).table / TABLE_BYTES;
   }
 
   /** Position of the code for an instruction that lies within its page, or 0. */

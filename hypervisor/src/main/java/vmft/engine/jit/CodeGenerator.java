@@ -139,8 +139,8 @@ final class CodeGenerator {
   }
 
   /** Links a jump that has left with {@link Exit#LINK_PAGES}. */
-  void linkPages(PageLink link, int context, long delta, long targetDelta, int target) {
-    link.rewrite(x, context, delta, targetDelta, target);
+  void linkPages(PageLink link, int step, int table, int target) {
+    link.rewrite(x, step, table, target);
   }
 
   private void begin(long physical) {

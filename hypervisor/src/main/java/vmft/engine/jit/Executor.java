@@ -382,13 +382,14 @@ final class Executor {
     Form form = spaces.form();
     int drops = drops();
     int position = lookup();
-    // Processes that take turns would take the link from each other again and again.
-    int owner = link.context(code.bytes());
-    boolean contested = owner != hart.get(Hart.CONTEXT) && spaces.hasContext(owner);
+    long step = hart.get(Hart.DELTA) - delta;
+    boolean reaches = step == (int) step; // not always, with more than 2 GiB of RAM
+    // Processes with different targets would take the link from each other again and again.
+    boolean contested = link.hasTarget(code.bytes()) || !reaches;
     hart.set(Hart.RELINK_COUNTDOWN, contested ? RELINK_CONTESTED_AFTER : RELINK_AFTER);
-    if (position >= stubs.end && drops == drops() && form == spaces.form()) {
-      int context = (int) hart.get(Hart.CONTEXT);
-      generator.linkPages(link, context, delta, hart.get(Hart.DELTA), position);
+    if (position >= stubs.end && reaches && drops == drops() && form == spaces.form()) {
+      long target = ram.physical((int) (hart.pc() - hart.get(Hart.DELTA)));
+      generator.linkPages(link, (int) step, cache.tableNumber(target), position);
     }
     return position;
   }
@@ -432,6 +433,7 @@ final class Executor {
     hart.set(jump + 16, delta);
     hart.set(jump + 24, context);
     rememberPage(pc, delta, cache.tableAddress(physical));
+    spaces.codePages().add(cache.tableNumber(physical), delta);
     return position;
   }
 

@@ -17,7 +17,7 @@ enum Exit {
   INTERPRET,
   /** A jump within the page whose target had no code yet. */
   LINK,
-  /** A jump to another page, which can be linked while the context stays the same. */
+  /** A jump to another page, whose {@link PageLink} has no target yet or does not hold. */
   LINK_PAGES,
   /** The run has reached its limit at a jump. */
   LIMIT,

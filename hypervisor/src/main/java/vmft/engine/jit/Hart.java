@@ -8,8 +8,10 @@ import java.nio.LongBuffer;
  * Constants are offsets from the start of that memory.
  */
 final class Hart {
-  /** rbp points here, so that short displacements reach x0 to x31. */
-  static final int RBP = 128;
+  /**
+   * rbp points here, so that short displacements reach x5 to x31 and the five fields after them.
+   */
+  static final int RBP = 424;
 
   /** Register numbers 32 to 63 are f0 to f31. */
   static final int F = 32;
@@ -34,7 +36,7 @@ final class Hart {
   static final int JAVA_MXCSR = 1096;
 
   /** Address of the TLB for data accesses. */
-  static final int TLB = 1104;
+  static final int TLB = 512;
 
   /** The TLBs of supervisor mode: without {@code mstatus.SUM}, and with it. */
   static final int SUPERVISOR_TLBS = 1112;
@@ -43,7 +45,7 @@ final class Hart {
   static final int CONTEXT = 1128;
 
   /** Virtual address of the running page, less its offset in RAM. */
-  static final int DELTA = 1136;
+  static final int DELTA = 520;
 
   /** Where generated code was left, and the value of rax at that point. */
   static final int EXIT = 1144;
@@ -71,15 +73,15 @@ final class Hart {
   static final int WINDOW = 1216;
 
   /** The first address behind the lower window, and the first one of the upper window. */
-  static final int LOWER_END = 1224;
+  static final int LOWER_END = 528;
 
-  static final int UPPER_START = 1232;
+  static final int UPPER_START = 536;
 
   /** Address of the {@link FaultExits}. */
   static final int FAULT_EXITS = 1240;
 
   /** Address of the jump cache for the present address space and privilege. */
-  static final int JUMPS = 1248;
+  static final int JUMPS = 544;
 
   /** By base register: host address that a group of accesses has checked. */
   static final int GROUPS = 1280;
@@ -121,7 +123,7 @@ final class Hart {
    */
   static final int JUMP_CACHES = TLBS + (TLB_COUNT << TLB_SHIFT);
 
-  static final int JUMP_ENTRIES = 16384;
+  static final int JUMP_ENTRIES = 8192;
 
   /**
    * Offset in each jump cache of the pages that code was fetched from: virtual address, delta,
@@ -135,7 +137,8 @@ final class Hart {
   /** Also for supervisor and machine mode. */
   static final int JUMP_CACHE_COUNT = TLB_COUNT / 4 + 2;
 
-  private static final int SIZE = JUMP_CACHES + JUMP_CACHE_COUNT * JUMP_CACHE_BYTES;
+  private static final int SIZE =
+      JUMP_CACHES + JUMP_CACHE_COUNT * (JUMP_CACHE_BYTES + CodePages.BYTES);
 
   private final NativeMemory memory = NativeMemory.huge(SIZE);
   final ByteBuffer bytes = memory.bytes();
@@ -169,23 +172,28 @@ final class Hart {
     longs.put(field >> 3, value);
   }
 
+  /** The floating-point registers come first, so that the others lie beside the busiest fields. */
+  static int offsetOf(int register) {
+    return Long.BYTES * (register ^ F);
+  }
+
   long x(int register) {
-    return longs.get(register);
+    return get(offsetOf(register));
   }
 
   /** Leaves x0 alone. */
   void setX(int register, long value) {
     if (register != 0) {
-      longs.put(register, value);
+      set(offsetOf(register), value);
     }
   }
 
   long f(int register) {
-    return longs.get(F + register);
+    return get(offsetOf(F + register));
   }
 
   void setF(int register, long value) {
-    longs.put(F + register, value);
+    set(offsetOf(F + register), value);
   }
 
   long pc() {

@@ -92,7 +92,7 @@ final class Stubs {
 
   /** Displacement of a guest register's place in memory from rbp. */
   static int home(int register) {
-    return 8 * register - Hart.RBP;
+    return field(Hart.offsetOf(register));
   }
 
   private int enter() {

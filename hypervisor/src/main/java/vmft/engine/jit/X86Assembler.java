@@ -261,15 +261,6 @@ final class X86Assembler {
     }
   }
 
-  /**
-   * Compares 64 bits of memory with a value. The encoding's length does not depend on the value.
-   */
-  void compareWord(int base, int displacement, int value) {
-    opcode(true, 0, base, 0x81, false);
-    address(CMP_I, base, displacement);
-    word(value);
-  }
-
   /** Sets 64 bits of memory. */
   void storeWord(int base, int displacement, int value) {
     opcode(true, 0, base, 0xc7, false);
