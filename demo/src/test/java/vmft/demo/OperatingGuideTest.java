@@ -24,8 +24,8 @@ class OperatingGuideTest {
 
   @TempDir private Path folder;
 
-/** For each line of output. */
-private int patienceSeconds = 240;
+  /** For each line of output. */
+  private int patienceSeconds = 240;
 
   @BeforeEach
   void requireLab() throws Exception {
@@ -68,7 +68,7 @@ private int patienceSeconds = 240;
             RESOURCES.resolve("translated/build-images").toString(),
             folder.resolve("project").toString()));
     patienceSeconds = 1500; // the three servers start at once
-followOnHosts("translated.md");
+    followOnHosts("translated.md");
   }
 
   private void followOnHosts(String... guides) throws Exception {
@@ -85,7 +85,8 @@ followOnHosts("translated.md");
     List<String> line =
         new ArrayList<>(
             List.of(
-                "env", "PATIENCE=" + patienceSeconds,
+                "env",
+                "PATIENCE=" + patienceSeconds,
                 "XDG_CACHE_HOME=" + UserFolders.cache(System.getenv()).getParent(),
                 LabTest.LAB,
                 "up",

@@ -179,9 +179,20 @@ class ServicesTest {
           .contains("needs room")
           .endsWith("\nkept\n");
 
-      type("exec", "compose-test", "--machine", "--", "sh", "-c", "echo test >/sys/fs/ext4/vda/trigger_fs_error");
-TestCluster.await("status shows the error", () -> output("status", "compose-test").contains("web is UNHEALTHY: its volume is read-only"));
-up.signal("TERM");
+      type(
+          "exec",
+          "compose-test",
+          "--machine",
+          "--",
+          "sh",
+          "-c",
+          "echo test >/sys/fs/ext4/vda/trigger_fs_error");
+      TestCluster.await(
+          "status shows the error",
+          () ->
+              output("status", "compose-test")
+                  .contains("web is UNHEALTHY: its volume is read-only"));
+      up.signal("TERM");
       assertThat(up.await()).as(up.err()).isZero();
       assertThat(up.out()).containsSubsequence("sick | good bye", "leaving", "service web exited");
     }
@@ -194,7 +205,9 @@ up.signal("TERM");
     Files.write(Files.createDirectories(folder.resolve("in/sub")).resolve("file"), content);
 
     Files.createSymbolicLink(folder.resolve("in/link"), Path.of("sub"));
-for (int time = 0; time < 2; time++) { assertThat(type("cp", "in", "compose-test:/db", "--service", "web").err()).isEmpty(); }
+    for (int time = 0; time < 2; time++) {
+      assertThat(type("cp", "in", "compose-test:/db", "--service", "web").err()).isEmpty();
+    }
     assertThat(type("cp", "compose-test:/source/db", "out", "--service", "sick").err()).isEmpty();
     assertThat(folder.resolve("out/in/sub/file")).hasBinaryContent(content);
     assertThat(folder.resolve("out/hook")).exists();
@@ -222,7 +235,10 @@ for (int time = 0; time < 2; time++) { assertThat(type("cp", "in", "compose-test
             runUntilWebFails(
                 compose.formatted(
                     "echo $$(ls /old /files); ls -di /files/renamed | sed s/renamed/folder/ | cmp - /files/before && echo moved")))
-        .contains("migrate | /files: before new renamed /old: shown", "migrate | moved", "late | forgotten");
+        .contains(
+            "migrate | /files: before new renamed /old: shown",
+            "migrate | moved",
+            "late | forgotten");
   }
 
   /** A service whose dependency has failed ends the run. */

@@ -219,7 +219,9 @@ public final class ComposeFile {
       boolean isData = binds.stream().anyMatch(it -> !it.readOnly() && bind.isWithin(it));
       String kind;
       if (Files.notExists(bind.source())) {
-        kind = isData || binds.stream().anyMatch(it -> !it.readOnly() && it.isWithin(bind)) ? "Data, which starts empty unless the machine has it"
+        kind =
+            isData || binds.stream().anyMatch(it -> !it.readOnly() && it.isWithin(bind))
+                ? "Data, which starts empty unless the machine has it"
                 : "WARNING: read-only and missing on this host, so empty";
       } else if (!isData) {
         kind = "Read-only, and copied at each 'up'";

@@ -178,23 +178,26 @@ final class DataScriptTest {
     assertThat(files()).isEqualTo("./a.conf:1");
   }
 
-@Test void missingFolderIsImportedLaterOnlyWhileTheMachinesIsEmpty() throws Exception {
- String both = "boot 'use rw late && use rw used'";
- shell(both + "; put volume/files/project/used/own 1; put host/late/a 1; put host/used/a 1");
- assertThat(shell(both)).contains("imported ./late", "has its own ./used");
- assertThat(files()).isEqualTo("./late/a:1 ./used/own:1");
- assertThat(shell("rm volume/files/project/*/*; " + both)).isEmpty();
-}
+  @Test
+  void missingFolderIsImportedLaterOnlyWhileTheMachinesIsEmpty() throws Exception {
+    String both = "boot 'use rw late && use rw used'";
+    shell(both + "; put volume/files/project/used/own 1; put host/late/a 1; put host/used/a 1");
+    assertThat(shell(both)).contains("imported ./late", "has its own ./used");
+    assertThat(files()).isEqualTo("./late/a:1 ./used/own:1");
+    assertThat(shell("rm volume/files/project/*/*; " + both)).isEmpty();
+  }
 
-@Test void failedImportIsRepeatedOnceTheVolumeHasMoreRoom() throws Exception {
- String script = """
+  @Test
+  void failedImportIsRepeatedOnceTheVolumeHasMoreRoom() throws Exception {
+    String script =
+        """
         put host/data/a 1; free=0
         room() { echo $free; }
         cp() { echo attempt; [ $free != 0 ] && command cp "$@"; }
         import_all() { use rw data; }
         import_data; retry_import; free=9; retry_import; retry_import
         """;
- assertThat(shell(script)).startsWith("attempt\nattempt\nvmft: imported").hasLineCount(3);
- assertThat(files()).isEqualTo("./data/a:1");
-}
+    assertThat(shell(script)).startsWith("attempt\nattempt\nvmft: imported").hasLineCount(3);
+    assertThat(files()).isEqualTo("./data/a:1");
+  }
 }
