@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -48,9 +49,10 @@ class BenchmarksTest {
 
   @Test
   void measuresTakeoverAndArrivalOfSpare() throws Exception {
-    new TakeoverBenchmark(bench, IMAGES.resolve("kv.elf")).measure();
+    new TakeoverBenchmark(new Lineup(bench, Optional.empty(), 0), IMAGES.resolve("kv.elf"))
+        .measure();
     Section section = bench.takeSections(List.of()).get(0);
-    assertThat(section.figures()).hasSize(3).allMatch(figure -> figure.median() > 0);
+    assertThat(section.figures()).hasSize(4).allMatch(figure -> figure.median() > 0);
     assertThat(section.figures().get(2).median()).isGreaterThan(section.figures().get(0).median());
   }
 
