@@ -57,7 +57,7 @@ class LinuxImageTest {
         */linux-image-*) mkdir -p boot usr/lib/modules/6.12.1-riscv64/kernel
           printf "%56s${KERNEL_MAGIC-RSC\\005}%8s" '' '' > boot/vmlinux-6.12.1-riscv64
           echo kernel/crypto/crc32c_generic.ko > usr/lib/modules/6.12.1-riscv64/modules.builtin
-          for module in failover net_failover virtio_mmio virtio_net virtio_blk virtio-rng crc16 mbcache jbd2 ext4; do
+          for module in failover net_failover virtio_mmio virtio_net virtio_blk virtio-rng virtio_balloon crc16 mbcache jbd2 ext4; do
             echo $module > usr/lib/modules/6.12.1-riscv64/kernel/$module.ko.xz
           done ;;
         */e2fsprogs_*) mkdir -p usr/sbin; touch usr/sbin/{mke2fs,resize2fs,debugfs} ;;
