@@ -3,12 +3,12 @@ package vmft.bench;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.List;
 import vmft.bench.Guest.Phase;
 import vmft.bench.Service.Load;
 import vmft.cluster.Cluster;
 import vmft.cluster.Programs;
+import vmft.core.DurableFile;
 
 /**
  * A trace of a service from power-on to the end of its loads. Lines on the guest's console mark
@@ -33,7 +33,7 @@ record ServiceRecording(Lineup lineup, Service service, NativePackages packages)
       Path fresh = lineup.bench().scratch(name + ".trace");
       record(fresh);
       Files.deleteIfExists(stamp);
-      Files.move(fresh, trace, StandardCopyOption.REPLACE_EXISTING);
+      DurableFile.rename(fresh, trace);
       Files.writeString(stamp, inputs);
     }
     return trace;
