@@ -98,7 +98,7 @@ final class LocalHostsCommand implements Callable<Integer> {
       throws IOException, InterruptedException {
     long deadline = deadline();
     Process started = null;
-    while (!machine.hasRunningHosts()) {
+    while (!machine.hasRunningHosts() || isUnannounced(started, machine)) {
       if (machine.owner().filter(it -> it.kind() == Owner.Kind.OTHER).isPresent()) {
         throw machine.isRunning();
       }
@@ -116,6 +116,18 @@ final class LocalHostsCommand implements Callable<Integer> {
       }
       pause(deadline, machine, "start");
     }
+  }
+
+  /**
+   * Right after new hosts have taken the lock, the folder still names the last owner, whose process
+   * may not be gone yet.
+   *
+   * @param started by this command; null if it has started none
+   */
+  private static boolean isUnannounced(Process started, LocalMachine machine) {
+    return started != null
+        && started.isAlive()
+        && machine.owner().filter(it -> it.process() == started.pid()).isEmpty();
   }
 
   /** Repeats the error with which a process in the background has ended. */
