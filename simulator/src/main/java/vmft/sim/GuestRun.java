@@ -109,6 +109,10 @@ public final class GuestRun {
     return own.size() > last.index() && own.get((int) last.index()).equals(last);
   }
 
+  public boolean isRewound() {
+    return rewound;
+  }
+
   /** Ends the checks of what clients see. */
   public void rewind() {
     rewound = true;

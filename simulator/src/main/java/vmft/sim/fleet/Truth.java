@@ -189,6 +189,8 @@ final class Truth {
         require(replica.node.wasRestored, OLD_COPY, replica.node, "lacks outputs that have left");
         checkNoFurtherCopyAnswers(replica, it -> true);
         durable.run.rewind();
+      } else if (replica.node.wasRestored && !durable.run.isRewound()) {
+        onWritesReplayed(replica.disk);
       }
     } else {
       require(replica.memory == memory, OLD_COPY, replica.node, "resumes old memory");
@@ -209,6 +211,16 @@ final class Truth {
     startLedger(replica);
     if (replica instanceof DurableReplica durable) {
       durable.run.rewind();
+    }
+  }
+
+  /**
+   * A store may be backed up with the log of an output that leaves only later. Its replay repeats
+   * the writes, and the guest checks their blocks.
+   */
+  private void onWritesReplayed(Disk disk) {
+    if (disk != null && disk.ledger == ledger && disk.content != Disk.TORN) {
+      disk.content = Math.max(disk.content, ledger.acknowledged);
     }
   }
 
