@@ -306,6 +306,11 @@ final class Truth {
     if (replica.decidedAt < world.foundedAt && isStale) {
       continueOtherHistory(replica);
       hold(replica);
+    } else if (replica.decidedAt < world.foundedAt
+        && holder != null
+        && holder.term > replica.term
+        && replica instanceof DurableReplica durable) {
+      durable.run.rewind(); // the given-up primary has released its held outputs as it won
     }
     require(replica.memory >= memory, OLD_COPY, replica.node, "continues with old memory");
     hold(replica);
