@@ -33,7 +33,8 @@ record ServiceRecording(Lineup lineup, Service service, NativePackages packages)
       Path fresh = lineup.bench().scratch(name + ".trace");
       record(fresh);
       Files.deleteIfExists(stamp);
-      DurableFile.rename(fresh, trace);
+      // The temporary folder may be on another file system.
+      DurableFile.replace(trace, out -> Files.copy(fresh, out), DurableFile.PRIVATE);
       Files.writeString(stamp, inputs);
     }
     return trace;
