@@ -21,6 +21,7 @@ import vmft.fleet.Holder.Phase;
 import vmft.fleet.MachineRecord;
 import vmft.local.EmbeddedHosts;
 import vmft.local.LocalMachine;
+import vmft.mail.ServicesReport;
 import vmft.up.Checkup;
 
 /**
@@ -30,11 +31,19 @@ import vmft.up.Checkup;
 final class Foreground {
   private static final Duration POLL_WHILE_CHANGING = Duration.ofMillis(250);
 
-  /** The end of a replica wakes this class at once, so this only delays news of a frozen one. */
+  /**
+   * New records and the end of a replica wake this class, so this only delays news of a frozen one.
+   */
   private static final Duration POLL = Duration.ofSeconds(2);
 
   /** For the last output of a guest that has powered off. */
   private static final Duration LAST_OUTPUT = Duration.ofSeconds(2);
+
+  /**
+   * A backup that joins during the boot has to replay it, and doubles the time until services
+   * answer.
+   */
+  private static final Duration HEAD_START = Duration.ofSeconds(20);
 
   private static final int SIGNALLED = 128;
 
@@ -56,6 +65,12 @@ final class Foreground {
   /** The processes that were last reported as protected; empty while it is not. */
   private List<Long> pair = List.of();
 
+  /** Whether the next step of the hosts ends with a record at the arbiter. */
+  private boolean awaitsRecord;
+
+  /** Until then, services may boot without a backup; in monotonic nanoseconds. */
+  private long headStartEnd;
+
   Foreground(LocalMachine machine, EmbeddedHosts hosts, PrintWriter err) {
     this.machine = machine;
     this.hosts = hosts;
@@ -64,18 +79,22 @@ final class Foreground {
 
   /** Returns the exit code, when the machine and its hosts have ended. */
   int run() throws IOException, InterruptedException {
-    boolean hasServices = hosts.read().described().orElseThrow().blueprint().hasServices();
+    MachineRecord first = hosts.read();
+    boolean hasServices = first.described().orElseThrow().blueprint().hasServices();
     boolean temporary = machine.state().orElseThrow().isTemporary();
     CleanStop.onSignals(signal -> requestEnd(hasServices ? 0 : SIGNALLED + signal));
+    boolean bootsServices = hasServices && first.phase() == Phase.NEW;
+    headStartEnd = System.nanoTime() + (bootsServices ? HEAD_START.toNanos() : 0);
     // A small guest ends within moments once it has its backup, so the console comes first.
-    hosts.admit(temporary ? 1 : Integer.MAX_VALUE);
+    hosts.admit(temporary || bootsServices ? 1 : Integer.MAX_VALUE);
+    hosts.wakeOnChanges();
     try (Terminal terminal = hasServices ? null : Terminal.raw()) {
       screen = new ConsoleScreen(terminal != null && terminal.isTerminal(), true);
       while (requestedCode == null) {
         if (!look(hasServices, temporary) && hosts.closeIfIdle()) {
           return ExitStatus.OK.code();
         }
-        hosts.pause(pair.isEmpty() ? POLL_WHILE_CHANGING : POLL);
+        hosts.pause(pair.isEmpty() && !awaitsRecord ? POLL_WHILE_CHANGING : POLL);
       }
     }
     if (temporary) {
@@ -104,7 +123,7 @@ final class Foreground {
     Registry registry = hosts.registry();
     Checkup now;
     try {
-      now = Checkup.of(registry, registry.read(machine.name()), machine.name());
+      now = Checkup.of(registry, registry.read(), machine.name());
     } catch (IOException e) {
       print(
           "NOT PROTECTED: its hosts do not answer. Check that their disk has room: "
@@ -112,8 +131,12 @@ final class Foreground {
       return true;
     }
     MachineRecord record = now.machine();
+    awaitsRecord =
+        record.phase() == Phase.NEW || (now.holder().isPresent() && record.backup().isEmpty());
     if (now.holder().isPresent()) {
       showConsole(now, hasServices);
+    }
+    if (temporary ? now.holder().isPresent() : !hasHeadStart(now)) {
       hosts.admit(Integer.MAX_VALUE);
     }
     boolean wanted = record.described().filter(it -> it.wanted() == Wanted.RUNNING).isPresent();
@@ -131,6 +154,14 @@ final class Foreground {
       report(now);
     }
     return true;
+  }
+
+  private boolean hasHeadStart(Checkup now) {
+    return System.nanoTime() - headStartEnd < 0
+        && now.holder()
+            .map(ReplicaReport::services)
+            .filter(it -> it.services().stream().anyMatch(ServicesReport.Service::runs))
+            .isEmpty();
   }
 
   /**

@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import vmft.fleet.Advice;
 import vmft.fleet.Blueprint;
@@ -33,6 +34,15 @@ public final class Registry implements AutoCloseable {
   /** A host answers in milliseconds, unless it is very busy. */
   private static final Duration VOTE = Duration.ofSeconds(3);
 
+  /** After each change. Each machine adds a millisecond, because its reader looks at all. */
+  private static final long CHANGE_MILLIS = 100;
+
+  /** A change may be the claim of a takeover, whose first answers need the processors. */
+  private static final long TAKEOVER_MILLIS = 80;
+
+  /** Limits the wait for a change at a leader that has vanished. */
+  private static final Duration LONGEST_WATCH = Duration.ofSeconds(10);
+
   private static final int KEYS_OF_MACHINE = 6;
   private static final int PARTS_OF_BLUEPRINT = 10;
 
@@ -44,6 +54,9 @@ public final class Registry implements AutoCloseable {
   private final Map<String, Blueprint> blueprints = new ConcurrentHashMap<>();
 
   private volatile Hosts hosts;
+
+  /** As of the last read of all. */
+  private volatile int machines;
 
   public Registry(Hosts hosts, TlsSettings tls) {
     this.hosts = hosts;
@@ -85,7 +98,9 @@ public final class Registry implements AutoCloseable {
 
   /** As {@link #read()}, for those who can do without the answer. */
   public Fleet read(Duration timeout) throws IOException {
-    return fleet(read(Records.EVERYTHING, Integer.MAX_VALUE / 2, timeout));
+    Fleet all = fleet(read(Records.EVERYTHING, Integer.MAX_VALUE / 2, timeout));
+    machines = all.machines().size();
+    return all;
   }
 
   /**
@@ -93,6 +108,21 @@ public final class Registry implements AutoCloseable {
    */
   public boolean awaitChange(Duration most) throws InterruptedException {
     return arbiter.awaitChange(Records.EVERYTHING.from(), Records.EVERYTHING.end(), most);
+  }
+
+  /** Calls a reader whenever {@link #read()} would find a new record, until an interrupt. */
+  public void followChanges(Runnable reader) {
+    try {
+      while (true) {
+        if (awaitChange(LONGEST_WATCH)) {
+          TimeUnit.MILLISECONDS.sleep(TAKEOVER_MILLIS);
+          reader.run();
+          TimeUnit.MILLISECONDS.sleep(CHANGE_MILLIS + machines);
+        }
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   /** Reads all hosts and one machine; otherwise like {@link #read()}. */

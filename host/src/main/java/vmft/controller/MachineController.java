@@ -86,6 +86,7 @@ public final class MachineController {
   /** Null until this process has it. */
   private volatile MachineFiles.Lock lock;
 
+  private Optional<ReplicaLifecycle> running = Optional.empty();
   private boolean shuttingDown;
   private Promise<Void> pause = Promise.done();
 
@@ -121,6 +122,7 @@ public final class MachineController {
   /** Ends the run, once a replica here has handed its machine over or saved it. */
   public void shutDown() {
     shuttingDown = true;
+    running.ifPresent(ReplicaLifecycle::onChange);
     pause.complete(null);
   }
 
@@ -188,10 +190,13 @@ public final class MachineController {
   private Promise<Optional<Exit>> runReplica(Observation seen, NextStep step) {
     Invariants.check(lock != null, "a replica needs its folder's lock: machine=%s", name);
     poll = POLL;
-    return new ReplicaLifecycle(context, files, seen, step, () -> shuttingDown)
+    ReplicaLifecycle replica = new ReplicaLifecycle(context, files, seen, step, () -> shuttingDown);
+    running = Optional.of(replica);
+    return replica
         .runWith(runner)
         .map(
             end -> {
+              running = Optional.empty();
               notes.clear();
               replaced = end.status().haltCause() == HaltCause.REPLACED;
               return end.endsMachine() || !invited

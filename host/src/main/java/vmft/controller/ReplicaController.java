@@ -2,6 +2,8 @@ package vmft.controller;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -48,7 +50,9 @@ final class ReplicaController {
   /** Files that go back by less than this are noticed only beside the other copy. */
   private static final Duration REPORT = Duration.ofMinutes(1);
 
+  /** Between two turns while something is under way. */
   private static final Duration TICK = Duration.ofMillis(100);
+
   private static final Duration RETRY = Duration.ofSeconds(1);
 
   /** Each attempt pauses the guest. */
@@ -78,6 +82,9 @@ final class ReplicaController {
   private Promise<Void> recording = Promise.done();
   private Promise<Void> acting = Promise.done();
   private Promise<Void> changingFiles = Promise.done();
+
+  /** Pending while nothing is under way. */
+  private Promise<Void> rest = Promise.done();
 
   private Fleet fleet;
 
@@ -150,11 +157,33 @@ final class ReplicaController {
     if (!acting.isPending() && !endedReplica && !replica.isSaved()) {
       acting = carryOut(duty(status.state()));
     }
-    loop.after(TICK, this::tick);
+    if (isSettled(status)) {
+      Duration used = status.state() == ReplicaState.BACKUP ? loop.since(renewedAt) : Duration.ZERO;
+      rest = loop.delay(Collections.max(List.of(Duration.ZERO, RENEWAL.minus(used).minus(TICK))));
+    }
+    // A takeover that has ended the rest needs the processors first.
+    rest.listen(over -> loop.after(TICK, this::tick), never -> {});
+  }
+
+  /** Whether only time or {@link #onChange} can bring new work. */
+  private boolean isSettled(ReplicaStatus status) {
+    return (status.state() == ReplicaState.PRIMARY || status.state() == ReplicaState.BACKUP)
+        && reportedIn == status.term()
+        && !hasNews
+        && departure() == Departure.NONE
+        && !recording.isPending()
+        && !acting.isPending()
+        && label.isWritten()
+        && store.stream().allMatch(StoreController::isSettled);
+  }
+
+  void onChange() {
+    rest.complete(null);
   }
 
   void onNews() {
     hasNews = true;
+    onChange();
   }
 
   /** The replica has ended. Completes once this controller changes no file any more. */

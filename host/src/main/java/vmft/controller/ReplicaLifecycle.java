@@ -276,6 +276,13 @@ public final class ReplicaLifecycle {
     }
   }
 
+  /** The replica's state or term, or the stage of its store has changed, or its host shuts down. */
+  public void onChange() {
+    if (controller != null) {
+      controller.onChange();
+    }
+  }
+
   // ---- ending ----------------------------------------------------------------------------------
 
   private Promise<Void> stopController() {

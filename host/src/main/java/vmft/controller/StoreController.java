@@ -55,6 +55,10 @@ final class StoreController {
     return recordedAsKept && replica.storeReport().stage() == Stage.KEPT;
   }
 
+  boolean isSettled() {
+    return isCurrent() && labelled && !recording.isPending();
+  }
+
   /** Repeats a request that has failed. The replica itself warns of a missing majority. */
   void tick() {
     if (recording.isPending()) {

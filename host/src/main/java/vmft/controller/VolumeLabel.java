@@ -58,6 +58,10 @@ final class VolumeLabel {
     }
   }
 
+  boolean isWritten() {
+    return !writing.isPending() && failed.isEmpty();
+  }
+
   /** Completes once the file no longer changes. */
   Promise<Void> written() {
     return writing;

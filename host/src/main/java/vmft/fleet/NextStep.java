@@ -100,6 +100,9 @@ public sealed interface NextStep {
   /** How long each host is given to act before the next one in turn does. */
   Duration TURN = Duration.ofSeconds(5);
 
+  /** The same for a host that starts a backup, and first fetches the guest. */
+  Duration JOIN = Duration.ofSeconds(10);
+
   /** The same for a host that is up, and has a store to recover. */
   Duration RECOVERY = Duration.ofSeconds(20);
 
@@ -219,7 +222,7 @@ public sealed interface NextStep {
     int place = fleet.candidates(machine).indexOf(here.host());
     boolean inTurn =
         place >= 0
-            && (!here.copies().isEmpty() || part.vacant().compareTo(TURN.multipliedBy(place)) >= 0);
+            && (!here.copies().isEmpty() || part.vacant().compareTo(JOIN.multipliedBy(place)) >= 0);
     return part.invited() || inTurn
         ? new Join(machine.holder().address().orElseThrow())
         : new Wait(Reason.TURN);

@@ -42,12 +42,6 @@ final class HostLoop implements HostController.Host, AutoCloseable {
 
   private static final long RESTART_MILLIS = 3_000;
 
-  /** Between two early turns. Each machine adds a millisecond, because each turn looks at all. */
-  private static final long CHANGE_MILLIS = 100;
-
-  /** Limits the wait for a change at a leader that has vanished. */
-  private static final Duration LONGEST_WATCH = Duration.ofSeconds(10);
-
   /** Free memory is reported in steps, so that the record seldom changes. */
   private static final long MEMORY_STEP_MIB = 128;
 
@@ -95,7 +89,7 @@ final class HostLoop implements HostController.Host, AutoCloseable {
     this.files = witness ? Optional.empty() : offerFiles(registry);
     Supervisor.Host processes = new ReplicaProcesses(registry.hosts(), service.launcher());
     threads.execute(() -> run(processes, notes));
-    threads.execute(this::watch);
+    threads.execute(() -> registry.followChanges(() -> onChange.run()));
     Optional<SingleSwitches> switches =
         service.offersNetworks()
             ? Optional.of(new SingleSwitches(registry, notes))
@@ -152,21 +146,6 @@ final class HostLoop implements HostController.Host, AutoCloseable {
   /** Reports this host's facts without waiting for the next turn. */
   void onNewFacts() {
     onChange.run();
-  }
-
-  private void watch() {
-    try {
-      while (true) {
-        if (registry.awaitChange(LONGEST_WATCH)) {
-          onChange.run();
-          Fleet fleet = latest;
-          TimeUnit.MILLISECONDS.sleep(
-              CHANGE_MILLIS + (fleet == null ? 0 : fleet.machines().size()));
-        }
-      }
-    } catch (InterruptedException e) {
-      // closed
-    }
   }
 
   @Override

@@ -237,9 +237,18 @@ public final class EmbeddedHosts implements AutoCloseable {
     exits.release();
   }
 
+  /** From now on, a record that {@link #registry} has not read ends a {@link #pause}, too. */
+  public void wakeOnChanges() {
+    Registry watched = registry;
+    Thread thread = Daemon.threads("changes").newThread(() -> watched.followChanges(this::wake));
+    threads.add(thread);
+    thread.start();
+  }
+
   /** Waits until a replica ends, for at most this long. */
   public void pause(Duration time) throws InterruptedException {
     var unused = exits.tryAcquire(time.toNanos(), TimeUnit.NANOSECONDS);
+    exits.drainPermits();
   }
 
   /** For a machine whose folder has been deleted. */

@@ -169,11 +169,16 @@ public final class ReplicaWatch implements Consumer<Milestone>, AutoCloseable {
    * @return the final status
    */
   ReplicaStatus awaitEnd(RunningReplica replica) throws InterruptedException {
-    var unused =
-        reporter.scheduleAtFixedRate(
-            () -> sample(replica), SAMPLE_MILLIS, SAMPLE_MILLIS, TimeUnit.MILLISECONDS);
+    Runnable sample = () -> sample(replica);
+    if (forPrograms) {
+      var unused =
+          reporter.scheduleAtFixedRate(sample, SAMPLE_MILLIS, SAMPLE_MILLIS, TimeUnit.MILLISECONDS);
+    } else {
+      replica.onChange(() -> inBackground(sample));
+      inBackground(sample);
+    }
     ReplicaStatus end = replica.awaitEnd();
-    reporter.execute(() -> sample(replica));
+    reporter.execute(sample);
     close();
     return end;
   }

@@ -334,6 +334,7 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
     store.ifPresent(it -> it.reportTo(replica));
     with.control().onStock(new Delivery.Receiver(folder.guest(blueprint), tls, deliveries));
     with.control().onLook(() -> loop.after(Duration.ZERO, lifecycle::onNews));
+    replica.onChange(() -> loop.after(Duration.ZERO, lifecycle::onChange));
     LocalReplica handle = new ReplicaHandle(loop, folder, lifecycle, replica, with, cable);
     loop.after(Duration.ZERO, () -> lifecycle.onStarted(handle));
   }

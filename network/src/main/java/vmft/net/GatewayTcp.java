@@ -31,6 +31,9 @@ public final class GatewayTcp {
   /** More than usually arrive while passt answers. Then the next tick tries again. */
   private static final int MAX_HELD = 256;
 
+  /** A guest that runs has answered a new gateway by then. */
+  private static final int TICKS_TO_FIND_GUEST = 6;
+
   private final Consumer<byte[]> toGuest;
   private final Consumer<byte[]> toPasst;
 
@@ -43,7 +46,10 @@ public final class GatewayTcp {
 
   private final List<byte[]> held = new ArrayList<>();
 
+  /** The broadcast address until the guest has sent a frame. */
   private MacAddress guest = MacAddress.BROADCAST;
+
+  private long ticks;
   private final PasstBarrier barrier = new PasstBarrier(this::sendArp);
 
   /** Neither consumer may call this object. */
@@ -70,6 +76,11 @@ public final class GatewayTcp {
     if (segment == null && barrier.takes(frame)) {
       return;
     }
+    if (segment != null && segment.has(TcpSegment.SYN) && lacksGuest()) {
+      new Cable(segment.route())
+          .toPasst(new Header(TcpSegment.RST | Segment.ACK, 0, segment.end(), 0));
+      return;
+    }
     Route route = segment == null ? null : segment.route();
     GatewayConnection connection = segment == null ? null : take(route, segment);
     if (connection == null) {
@@ -80,7 +91,16 @@ public final class GatewayTcp {
     }
   }
 
+  /**
+   * Whether the guest boots or is stopped, so that new connections are refused. passt of Debian 12
+   * would keep a core busy for each one whose client has given up.
+   */
+  private boolean lacksGuest() {
+    return guest.equals(MacAddress.BROADCAST) && ticks >= TICKS_TO_FIND_GUEST;
+  }
+
   public void tick(long nowMillis) {
+    ticks++;
     finishRestart();
     barrier.askAgain();
     open.values().forEach(connection -> connection.tick(nowMillis));

@@ -67,6 +67,23 @@ class GatewayTcpTest {
   }
 
   @Test
+  void refusesConnectionsUntilTheGuestHasBooted() {
+    pass(3);
+    tcp.fromPasst(
+        Segment.encode(
+            GatewayPort.MAC, GUEST, ROUTE, new Header(SYN, PASST_START, 0, WINDOW), new byte[0]),
+        now);
+    assertThat(guestGets()).isEmpty();
+    assertThat(passtGets()).containsExactly(new Seen(RST | ACK, -GUEST_START, 1, 0, ""));
+
+    tcp.fromGuest(ArpPacket.gratuitous(GUEST, GatewayPort.GUEST), now);
+    toPasst.clear();
+    pass(60);
+    passt(SYN, 0, 0, WINDOW, "");
+    assertThat(passtGets()).isEmpty();
+  }
+
+  @Test
   void answersRepeatedSynInsteadOfPasst() {
     guest(SYN, 0, 0, WINDOW, "");
     passt(SYN | ACK, 0, 1, WINDOW, "");

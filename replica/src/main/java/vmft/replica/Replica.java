@@ -159,6 +159,11 @@ public abstract sealed class Replica permits LiveReplica, FollowerReplica {
   /** The store of a durable machine has synced or failed. */
   public abstract void onStore(long now);
 
+  /** Null without a store. */
+  public final Durability.Stage storeStage() {
+    return durability.exists() ? durability.report().stage() : null;
+  }
+
   /** See {@link Durability#onLapsed}. */
   public final void onStoreLapsed(long now) {
     durability.onLapsed(now);

@@ -93,13 +93,15 @@ public final class Sockets {
       return bound.channel();
     }
     stop(socket.config().group());
+    throw cannotListen(address, bound.cause());
+  }
+
+  /** One line for the user. */
+  public static IOException cannotListen(InetSocketAddress address, Throwable cause) {
     String advice =
-        bound.cause() instanceof BindException
-            ? "; choose a free port and an address of this host"
-            : "";
-    throw new IOException(
-        "cannot listen on " + format(address) + ": " + describe(bound.cause()) + advice,
-        bound.cause());
+        cause instanceof BindException ? "; choose a free port and an address of this host" : "";
+    return new IOException(
+        "cannot listen on " + format(address) + ": " + describe(cause) + advice, cause);
   }
 
   /**

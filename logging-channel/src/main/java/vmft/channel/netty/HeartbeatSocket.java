@@ -1,17 +1,12 @@
 package vmft.channel.netty;
 
-import io.netty.bootstrap.Bootstrap;
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
-import io.netty.channel.Channel;
-import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.EventLoopGroup;
-import io.netty.channel.SimpleChannelInboundHandler;
-import io.netty.channel.socket.DatagramPacket;
-import io.netty.channel.socket.nio.NioDatagramChannel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.nio.channels.DatagramChannel;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.nio.channels.UnresolvedAddressException;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.util.Arrays;
@@ -20,29 +15,44 @@ import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import vmft.channel.Heartbeat;
 import vmft.channel.HostAndPort;
+import vmft.core.Daemon;
 import vmft.tls.Sockets;
 
 /**
  * Sends and receives heartbeats over UDP. Datagrams may be lost, duplicated or reordered; invalid
  * ones are ignored. With a key, each ends with an HMAC-SHA256. Methods may be called from any
  * thread.
+ *
+ * <p>An idle pair does little else, so this uses no Netty: the caller sends, and wakes no thread.
  */
 public final class HeartbeatSocket implements AutoCloseable {
   private static final String MAC = "HmacSHA256";
   private static final int MAC_BYTES = 32;
 
-  private final EventLoopGroup network = Sockets.thread("heartbeat");
+  /** Longer than any heartbeat. The rest of a longer datagram is cut off. */
+  private static final int MAX_BYTES = 2048;
+
+  private static final Logger LOG = LoggerFactory.getLogger(HeartbeatSocket.class);
+
+  /** It does not block, because the queue for an unreachable host may fill. */
+  private final DatagramChannel socket;
+
+  private final Selector arrivals;
   private final Supplier<byte[]> key;
-  private Channel socket;
 
   /** Set up for {@link #macSecret}, which costs more than a heartbeat. Guarded by this. */
   private Mac mac;
 
   private byte[] macSecret;
 
-  private HeartbeatSocket(Supplier<byte[]> key) {
+  private HeartbeatSocket(DatagramChannel socket, Supplier<byte[]> key) throws IOException {
+    this.socket = socket;
+    this.arrivals = Selector.open();
+    socket.register(arrivals, SelectionKey.OP_READ);
     this.key = key;
   }
 
@@ -58,28 +68,51 @@ public final class HeartbeatSocket implements AutoCloseable {
   public static HeartbeatSocket open(
       HostAndPort address, Supplier<byte[]> key, BiConsumer<Heartbeat, InetSocketAddress> listener)
       throws IOException {
-    HeartbeatSocket opened = new HeartbeatSocket(key);
-    Bootstrap bootstrap =
-        new Bootstrap()
-            .group(opened.network)
-            .channel(NioDatagramChannel.class)
-            .handler(opened.new Receiver(listener));
-    opened.socket = Sockets.bind(bootstrap, address.toListenAddress());
-    return opened;
+    InetSocketAddress own = address.toListenAddress();
+    DatagramChannel socket = DatagramChannel.open();
+    try {
+      socket.bind(own).configureBlocking(false);
+      HeartbeatSocket opened = new HeartbeatSocket(socket, key);
+      Daemon.start("heartbeat", () -> opened.receive(listener));
+      return opened;
+    } catch (IOException | UnresolvedAddressException e) {
+      socket.close();
+      throw Sockets.cannotListen(own, e);
+    }
+  }
+
+  private void receive(BiConsumer<Heartbeat, InetSocketAddress> listener) {
+    ByteBuffer datagram = ByteBuffer.allocate(MAX_BYTES);
+    while (arrivals.isOpen()) {
+      try {
+        arrivals.select(ready -> {});
+        if (socket.receive(datagram.clear()) instanceof InetSocketAddress sender) {
+          authenticate(datagram.flip())
+              .flatMap(Heartbeat::decode)
+              .ifPresent(heartbeat -> listener.accept(heartbeat, sender));
+        }
+      } catch (IOException | RuntimeException e) {
+        LOG.debug("no heartbeat", e); // closed, or a datagram that makes no sense
+      }
+    }
   }
 
   public int port() {
-    return ((InetSocketAddress) socket.localAddress()).getPort();
+    return socket.socket().getLocalPort();
   }
 
   public void send(Heartbeat heartbeat, InetSocketAddress to) {
     byte[] content = heartbeat.encode();
     byte[] secret = key.get();
-    ByteBuf datagram =
-        secret == null
-            ? Unpooled.wrappedBuffer(content)
-            : Unpooled.wrappedBuffer(content, mac(secret, ByteBuffer.wrap(content)));
-    var unused = socket.writeAndFlush(new DatagramPacket(datagram, to));
+    ByteBuffer datagram = ByteBuffer.allocate(content.length + MAC_BYTES).put(content);
+    if (secret != null) {
+      datagram.put(mac(secret, ByteBuffer.wrap(content)));
+    }
+    try {
+      socket.send(datagram.flip(), to);
+    } catch (IOException | IllegalArgumentException e) {
+      // No route, or an unknown host. The missing heartbeats tell the partner as much.
+    }
   }
 
   private synchronized byte[] mac(byte[] secret, ByteBuffer content) {
@@ -116,28 +149,10 @@ public final class HeartbeatSocket implements AutoCloseable {
 
   @Override
   public void close() {
-    socket.close().awaitUninterruptibly();
-    Sockets.stop(network);
-  }
-
-  private final class Receiver extends SimpleChannelInboundHandler<DatagramPacket> {
-    private final BiConsumer<Heartbeat, InetSocketAddress> listener;
-
-    Receiver(BiConsumer<Heartbeat, InetSocketAddress> listener) {
-      super(DatagramPacket.class);
-      this.listener = listener;
-    }
-
-    @Override
-    protected void channelRead0(ChannelHandlerContext context, DatagramPacket datagram) {
-      authenticate(datagram.content().nioBuffer())
-          .flatMap(Heartbeat::decode)
-          .ifPresent(heartbeat -> listener.accept(heartbeat, datagram.sender()));
-    }
-
-    @Override
-    public void exceptionCaught(ChannelHandlerContext context, Throwable failure) {
-      // For example "port unreachable" from a dead partner. The missing heartbeats tell as much.
+    try (socket) {
+      arrivals.close();
+    } catch (IOException e) {
+      // They are closed anyway.
     }
   }
 }

@@ -21,7 +21,14 @@ import vmft.tls.TlsSettings;
  */
 @SuppressWarnings("FutureReturnValueIgnored") // a failed write or close ends the connection
 public class ReconnectingClient {
-  static final long RETRY_MILLIS = 100;
+  private static final long RETRY_MILLIS = 100;
+
+  /** Every replica tries a host that is down. Shorter than a primary may lack its network. */
+  private static final long MAX_RETRY_MILLIS = 1000;
+
+  /** So the first seconds of an outage, in which a server restarts, have the shortest pauses. */
+  private static final long MILLIS_PER_FAILURE = 4;
+
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
 
   /** A name server that does not answer blocks a thread for many seconds. */
@@ -35,6 +42,9 @@ public class ReconnectingClient {
   private final Listener listener;
   private volatile Channel channel;
   private volatile boolean closed;
+
+  /** Since the last message from the server. */
+  private long failures;
 
   /** Called on the client's thread; must not block. */
   public interface Listener {
@@ -103,7 +113,9 @@ public class ReconnectingClient {
   private void retry(String reason) {
     if (!closed) {
       listener.onUnreachable(reason);
-      thread.schedule(this::connect, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+      long pause =
+          Math.min(Math.max(RETRY_MILLIS, ++failures * MILLIS_PER_FAILURE), MAX_RETRY_MILLIS);
+      thread.schedule(this::connect, pause, TimeUnit.MILLISECONDS);
     }
   }
 
@@ -137,6 +149,7 @@ public class ReconnectingClient {
     @Override
     protected void channelRead0(ChannelHandlerContext context, byte[] message) {
       end = "the server closed the connection";
+      failures = 0;
       listener.onMessage(message);
     }
 

@@ -1,11 +1,13 @@
 package vmft.replica.runtime;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -13,6 +15,7 @@ import java.util.concurrent.locks.LockSupport;
 import vmft.console.ConsoleState;
 import vmft.console.GuestConsole;
 import vmft.replay.ReplayableMachine;
+import vmft.replica.Durability;
 import vmft.replica.Replica;
 import vmft.replica.ReplicaStatus;
 
@@ -56,6 +59,10 @@ final class ReplicaAgent implements AutoCloseable {
   private volatile boolean closed;
   private volatile boolean sleeping;
   private volatile Throwable failure;
+  private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+
+  /** As of the last turn; null without a store. */
+  private Durability.Stage storeStage;
 
   /**
    * @param console learns when the state of its input changes
@@ -139,6 +146,11 @@ final class ReplicaAgent implements AutoCloseable {
     }
   }
 
+  /** See {@link RunningReplica#onChange}. */
+  void onChange(Runnable listener) {
+    listeners.add(listener);
+  }
+
   /** A recent status. */
   ReplicaStatus status() {
     return status;
@@ -216,10 +228,19 @@ final class ReplicaAgent implements AutoCloseable {
     replica = replica.successor();
     long after = System.nanoTime();
     ReplicaStatus next = replica.status(after);
+    boolean changed =
+        next.state() != status.state()
+            || next.term() != status.term()
+            || replica.storeStage() != storeStage;
     if (next.isProtected() != status.isProtected()) {
       onProtectionChanged(next, after);
+      changed = true;
     }
     status = next;
+    storeStage = replica.storeStage();
+    if (changed) {
+      listeners.forEach(Runnable::run);
+    }
     updateConsole();
     if (due > after && !replica.state().isFinal()) {
       sleepUntil(due, after);

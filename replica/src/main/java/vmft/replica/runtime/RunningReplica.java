@@ -499,6 +499,14 @@ public final class RunningReplica implements AutoCloseable {
     return (!follower || ports.isDiskCurrent()) && status().state() != ReplicaState.HALTED;
   }
 
+  /**
+   * @param listener runs on the replica's thread once its state, term or protection, or the stage
+   *     of its store has changed; must not block
+   */
+  public void onChange(Runnable listener) {
+    agent.onChange(listener);
+  }
+
   /** Where this replica waits for another one; null if it does not. */
   public HostAndPort address() {
     return partner.address();

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import vmft.device.disk.RemoteDisk.Use;
+import vmft.protocol.ReplicaState;
 import vmft.replay.DigestSchedule;
 import vmft.replay.ScriptedMachine;
 import vmft.replica.LiveReplica;
@@ -66,6 +67,22 @@ class ReplicaAgentTest {
     CompletableFuture<List<Integer>> all = new CompletableFuture<>();
     agent.deposit((to, now) -> all.complete(List.copyOf(applied)));
     assertThat(all.join()).isEqualTo(IntStream.range(0, sent).boxed().toList());
+  }
+
+  @Test
+  void listenerHearsOfANewStateAndOfNoOtherTurn() throws InterruptedException {
+    List<ReplicaState> heard = new ArrayList<>();
+    agent.onChange(() -> heard.add(agent.status().state()));
+    for (int i = 0; i < 10; i++) {
+      CompletableFuture<Void> applied = new CompletableFuture<>();
+      agent.deposit((to, now) -> applied.complete(null));
+      applied.join();
+    }
+
+    agent.deposit((to, now) -> to.onDiskLost("another replica has it", now));
+    agent.awaitEnd();
+
+    assertThat(heard).containsExactly(ReplicaState.HALTED);
   }
 
   @Test

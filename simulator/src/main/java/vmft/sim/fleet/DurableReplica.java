@@ -84,6 +84,7 @@ final class DurableReplica extends SimReplica {
 
   private boolean savedInStore;
   private boolean copied;
+  private Durability.Stage storeStage;
   private long turnCount;
   private long busyUntil;
   private long wakeAt = Long.MAX_VALUE;
@@ -387,6 +388,10 @@ final class DurableReplica extends SimReplica {
         return;
       }
       become(next);
+    }
+    if (replica.storeStage() != storeStage) {
+      storeStage = replica.storeStage();
+      lifecycle.onChange();
     }
     if (!copied && hasMachine()) {
       copied = true;

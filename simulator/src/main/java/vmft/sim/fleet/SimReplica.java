@@ -161,6 +161,7 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
   final void become(ReplicaState next) {
     state = next;
     world.tell(process, lifecycle.holder().replica(), "is", next, "in term", term);
+    lifecycle.onChange();
   }
 
   /** Closing the disk takes a moment. */

@@ -50,7 +50,7 @@ public final class RaftTestAndSet implements TestAndSet {
 
   /**
    * After these probes a claim takes a fraction of the time, because the code of its way is
-   * compiled.
+   * compiled. That holds for a fixed group, whose servers log probes and compile early.
    */
   private static final int WARM_UP_PROBES = 60;
 
@@ -263,8 +263,9 @@ public final class RaftTestAndSet implements TestAndSet {
   }
 
   /**
-   * Some seconds after the second success, further probes start in the background, for about half a
-   * second. The first one only connects, perhaps long before a recovery has ended.
+   * In a fixed group, some seconds after the second success, further probes start in the
+   * background, for about half a second. The first one only connects, perhaps long before a
+   * recovery has ended.
    *
    * <p>Asks every replica, because the connections to the others are needed when the leader dies.
    */
@@ -274,7 +275,9 @@ public final class RaftTestAndSet implements TestAndSet {
     var unused =
         reached.thenAccept(
             yes -> {
-              if (yes && probesAnswered.incrementAndGet() == 2) {
+              if (yes
+                  && replicas.group().cluster().isEmpty()
+                  && probesAnswered.incrementAndGet() == 2) {
                 CompletableFuture.delayedExecutor(SECONDS_TO_WARM_UP, TimeUnit.SECONDS)
                     .execute(() -> warmUp(WARM_UP_PROBES));
               }

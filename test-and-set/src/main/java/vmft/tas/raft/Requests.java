@@ -9,7 +9,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
@@ -34,17 +33,12 @@ import vmft.tls.TlsSettings;
 final class Requests implements Function<Frame, CompletionStage<Frame>>, AutoCloseable {
   private static final byte[] NOTHING = {};
 
-  /** The first probes use the log, so that its code is compiled when a takeover needs it. */
-  private static final int LOGGED_PROBES = 60;
-
   /** Ratis blocks while it holds its lock, so the threads of the connections must not call it. */
   private final ExecutorService threads =
       Executors.newFixedThreadPool(2, Daemon.threads("test-and-set-request"));
 
   private final ClientId clientId = ClientId.randomId();
   private final byte[] probe = Command.Probe.create().encodeRequest();
-
-  private final AtomicLong probes = new AtomicLong();
 
   /** Null in a fixed group. */
   private final RollCall rollCall;
@@ -115,7 +109,7 @@ final class Requests implements Function<Frame, CompletionStage<Frame>>, AutoClo
       throws IOException, MalformedCommandException {
     requireLead(own);
     Command command = Command.decodeRequest(ConditionalClaim.decode(request).request());
-    if (command instanceof Command.Probe && probes.incrementAndGet() > LOGGED_PROBES) {
+    if (command instanceof Command.Probe) {
       return confirm(own, Optional.empty())
           .thenCompose(leads -> leads ? done(Reply.ALIVE.bytes()) : log(own, request));
     }
