@@ -55,7 +55,7 @@ class ProtectedWindowsTest {
 
     up.awaitOutput("exit code 0");
     computer.awaitProtected("test", "PRIMARY");
-    assertThat(computer.run(0, "status test")).doesNotContain("no windows");
+    assertThat(computer.run(0, "status test")).doesNotContain("run slower");
     assertThat(up.type("poweroff -f").awaitExit(0).lines().filter(it -> it.contains("scatter:")))
         .containsExactlyElementsOf(
             IntStream.rangeClosed(1, 8)
@@ -79,7 +79,7 @@ class ProtectedWindowsTest {
     ProcessHandle successor = computer.awaitProtected("test", "BACKUP");
     assertThat(computer.run(0, "status test"))
         .containsPattern(
-            "process %d is the backup.*\n +WARNING: .*no windows because of the crash .*hs_err_pid%d"
+            "process %d is the backup.*\n +WARNING: .*run slower because of the crash .*hs_err_pid%d"
                 .formatted(successor.pid(), primary.pid()));
     assertThat(up.press('s').press('q').awaitExit(0).lines()).containsExactly("done", "done");
   }

@@ -72,7 +72,7 @@ public final class Disposal {
     for (String id : files.list(seen.blueprint(), Item.COPY)) {
       Progress has = files.progress(seen.blueprint(), Item.COPY, id);
       if (seen.blueprint().volume().isPresent() && original.isBehind(has)) {
-        reason = Optional.of("it has come further than the copy of the stopped machine");
+        reason = Optional.of("it is newer than the copy of the stopped machine");
       } else if (has.equals(Progress.NONE)
           && !files.isIncomplete(seen.blueprint(), new Copy(files.host(), id))) {
         seeds.add(id);

@@ -178,7 +178,10 @@ public final class MachineController {
           name, holder.host());
     }
     replaced = false;
-    NextStep step = context.decisions().nextStep(seen, local, invited, shuttingDown);
+    // Without the guest, a supervisor starts a process only in its host's turn. That process takes
+// memory, which may have changed the order of the hosts since.
+Observation judged = invited || local.hasGuest() ? seen : seen.afterAllTurns();
+NextStep step = context.decisions().nextStep(judged, local, invited, shuttingDown);
     boolean mayRecover =
         step instanceof NextStep.Recover
             || step instanceof NextStep.Report

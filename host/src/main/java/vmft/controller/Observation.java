@@ -1,5 +1,6 @@
 package vmft.controller;
 
+import vmft.fleet.NextStep;
 import java.time.Duration;
 import java.util.Optional;
 import vmft.control.ReplicaReport;
@@ -31,4 +32,7 @@ public record Observation(
   public Blueprint blueprint() {
     return description().blueprint();
   }
+
+/** The same once every host has had its turn to become the backup. */
+Observation afterAllTurns() { return new Observation(fleet, machine, holder, watched, NextStep.JOIN.multipliedBy(fleet.hosts().size())); }
 }

@@ -104,7 +104,7 @@ final class StoreController {
                 return Promise.done();
               }
               context.note(
-                  "WARNING: the store of %s in %s has lapsed: %s. The machine runs on without it.",
+                  "WARNING: the store of %s in %s has failed: %s. The machine runs on without it.",
                   name, location, why);
               return replica.onStoreLapsed();
             });

@@ -71,7 +71,7 @@ public record Adoption(
                 .isPresent();
     if (lapsed && !request.discardsMemory()) {
       return new Refuse(
-          "the store of %s on this host has lapsed; to boot the machine, add --discard-memory"
+          "the store of %s on this host has failed; to boot the machine, add --discard-memory"
               .formatted(name));
     }
     return adopt(request.discardsMemory() ? found.withoutMemory() : found, life);

@@ -106,7 +106,7 @@ public final class Advice {
   }
 
   static String storeFault(StoreRecord fault) {
-    String what = fault.state() == StoreRecord.State.LAPSED ? "has lapsed" : "cannot be recovered";
+    String what = fault.state() == StoreRecord.State.LAPSED ? "has failed" : "cannot be recovered";
     return "its store on %s %s: %s".formatted(fault.store().host(), what, fault.why());
   }
 
@@ -188,7 +188,7 @@ public final class Advice {
   }
 
   static String unreported(MachineRecord machine, List<Copy> silent) {
-    return ("the copy of %s on %s may have come further, so the start waits up to %d s for that host."
+    return ("the copy of %s on %s may be newer, so the start waits up to %d s for that host."
             + " If it is further and returns later, it is set aside")
         .formatted(machine.name(), hosts(silent, " or "), Copies.PATIENCE.toSeconds());
   }
@@ -202,7 +202,7 @@ public final class Advice {
               + " ./vmft recover %1$s. If no host has any: %3$s")
           .formatted(machine.name(), hosts(machine.copies().current(), " and "), giveUp(machine));
     }
-    return ("the copy of %s on %s has come furthest, so it starts there. If that host is lost for"
+    return ("the copy of %s on %s is the newest, so it starts there. If that host is lost for"
             + " good, type on the host of the other copy: ./vmft recover %1$s. If no host has any: %3$s")
         .formatted(machine.name(), hosts(furthest, " and "), giveUp(machine));
   }

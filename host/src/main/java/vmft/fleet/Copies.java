@@ -170,6 +170,6 @@ public record Copies(MachineRecord machine) {
     }
     return forkOn(host)
         .filter(fork -> fork.from().isBehind(left))
-        .map(fork -> "it may have come further than the copy from which the machine has started");
+        .map(fork -> "it may be newer than the copy from which the machine has started");
   }
 }

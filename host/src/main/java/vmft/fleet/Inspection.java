@@ -48,7 +48,7 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
     if (fault.isPresent()) {
       add(
           Kind.STORE,
-          "its store on %s has lapsed, so a power cut may lose its memory: %s. The host writes a new store when it can",
+          "its store on %s has failed, so a power cut may lose its memory: %s. The host writes a new store when it can",
           host,
           fault.get());
     } else if (report.isEmpty()) {

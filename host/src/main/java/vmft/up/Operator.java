@@ -124,7 +124,7 @@ public record Operator(Registry registry, String name, Consumer<String> log) {
             ? Optional.empty()
             : Optional.of(Blueprints.of(offer.get(), SingleSwitches.portsOf(registry, name)));
       } catch (IllegalArgumentException e) {
-        throw new IOException("cannot describe %s: %s".formatted(name, e.getMessage()), e);
+        throw new IOException("cannot register %s: %s".formatted(name, e.getMessage()), e);
       }
     }
 

@@ -205,7 +205,7 @@ public final class BenchCommand implements Callable<Integer> {
       notes.add("--quick: short runs, before the JVMs have warmed up");
     }
     if (Engine.DEFAULT.lacksWindows()) {
-      notes.add("this host has no windows, so Linux guests run slower; see ./vmft doctor");
+      notes.add("Linux guests run slower on this host; see ./vmft doctor");
     }
     return notes;
   }

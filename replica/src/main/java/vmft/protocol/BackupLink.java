@@ -517,7 +517,8 @@ final class BackupLink {
             + (unsent.sizeInBytes() > 0
                 ? settings.log().flushInterval().toNanos()
                 : keepAliveInterval());
-    return Math.min(Math.min(partner.nextDeadline(), flushAt), throttle.restsUntil());
+    long next = Math.min(partner.nextDeadline(), throttle.restsUntil());
+return idle && unsent.sizeInBytes() == 0 && settings.hasRareKeepAlives() ? next : Math.min(next, flushAt);
   }
 
   /** A running guest stops this often, so that the backup learns how far it may replay. */

@@ -179,7 +179,7 @@ abstract sealed class Following extends WithPrimary permits Joining, Backup {
 
   @Override
   long nextDeadline() {
-    return Math.min(
-        primaryIsDone() ? primary.nextHeartbeatAt() : primary.nextDeadline(), keepAliveAt());
+    long next = primaryIsDone() ? primary.nextHeartbeatAt() : primary.nextDeadline();
+return unchanged != null && shared.settings().hasRareKeepAlives() ? next : Math.min(next, keepAliveAt());
   }
 }

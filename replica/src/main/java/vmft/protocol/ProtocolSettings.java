@@ -89,7 +89,7 @@ public record ProtocolSettings(
   static final Duration HEARTBEAT_INTERVAL = Duration.ofMillis(25);
   private static final int SIGNALS_PER_LIMIT = 20;
   private static final int KEEP_ALIVES_PER_SHORT_LIMIT = 10;
-  private static final int HEARTBEATS_PER_SHORT_LIMIT = 5;
+  private static final int HEARTBEATS_PER_SHORT_LIMIT = 4;
   private static final long MAX_SIGNAL_MILLIS = 250;
   private static final long FIRST_SILENCE_MILLIS = 1_000;
   private static final Duration START_GRACE = Duration.ofMillis(2_400);
@@ -168,7 +168,10 @@ public record ProtocolSettings(
         digests);
   }
 
-  private static Duration signalInterval(long millis) {
+  /** Whether the keep-alives of an idle pair may wait for the turn of the next heartbeat. */
+boolean hasRareKeepAlives() { return log.idleInterval.compareTo(silence.heartbeatInterval) > 0; }
+
+private static Duration signalInterval(long millis) {
     return Duration.ofMillis(
         Math.max(HEARTBEAT_INTERVAL.toMillis(), Math.min(millis, MAX_SIGNAL_MILLIS)));
   }

@@ -147,8 +147,10 @@ class BackupLinkTest {
     idle.onSnapshotTaken(LogPosition.START, 0, 0);
     idle.beginProtection();
     idle.takeBatch(0, 50, LogPosition.START);
-    assertThat(idle.flushDue(299 * MS, 50, false)).isFalse();
-    assertThat(idle.flushDue(300 * MS, 50, false)).isTrue();
+    assertThat(idle.flushDue(374 * MS, 50, false)).isFalse();
+    assertThat(idle.flushDue(375 * MS, 50, false)).isTrue();
+assertThat(idle.heartbeatIfDue(300 * MS)).isPresent();
+assertThat(idle.nextDeadline()).as("the next heartbeat").isEqualTo(425 * MS);
 
     idle.onProgress(51, LogPosition.START);
     assertThat(idle.flushDue(50 * MS, 51, false)).isTrue();

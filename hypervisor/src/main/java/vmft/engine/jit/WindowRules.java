@@ -44,7 +44,7 @@ public final class WindowRules {
 
   /** One line for the operator about a {@link #ban} or an {@link #obstacle}. */
   public static String warning(String cause) {
-    return "Linux guests run slower: no windows because of " + cause;
+    return "Linux guests run slower because of " + cause;
   }
 
   private static Optional<String> probe() {

@@ -1,5 +1,8 @@
 package vmft.net.netty;
 
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Future;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
@@ -32,7 +35,10 @@ public final class SwitchClient implements FrameSink, AutoCloseable {
 
   private static final long PROBE_MILLIS = 500;
 
-  /** A cut cable closes no connection. After so many probes without any frame it counts as cut. */
+  /** Between two probes of a gateway that carries no frames. Every replica has one on each host. */
+private static final long IDLE_MILLIS = 5000;
+
+/** A cut cable closes no connection. After so many probes without any frame it counts as cut. */
   private static final int PROBES_UNTIL_CUT = 4;
 
   /**
@@ -81,9 +87,7 @@ public final class SwitchClient implements FrameSink, AutoCloseable {
 
   private static SwitchClient start(SwitchClient client) {
     client.connection.connect();
-    var unused =
-        client.thread.scheduleWithFixedDelay(
-            client.link::probe, PROBE_MILLIS, PROBE_MILLIS, TimeUnit.MILLISECONDS);
+    client.thread.execute(() -> client.link.probeAfter(PROBE_MILLIS));
     return client;
   }
 
@@ -145,8 +149,7 @@ public final class SwitchClient implements FrameSink, AutoCloseable {
     if (!EthernetFrame.isFrame(frame)) {
       throw new IllegalArgumentException("frame: length=" + frame.length);
     }
-    FrameWriter current = writer;
-    return current != null && !TermFrame.matches(frame) && current.offer(frame);
+    link.onFrameSent(); FrameWriter current = writer; return current != null && !TermFrame.matches(frame) && current.offer(frame);
   }
 
   @Override
@@ -194,6 +197,14 @@ public final class SwitchClient implements FrameSink, AutoCloseable {
     private boolean returnsProbes;
 
     private int unanswered;
+private Future<?> nextProbe;
+
+/** Whether a frame has been sent since the last check. */
+private volatile boolean used;
+
+/** Whether the next check comes only after {@link #IDLE_MILLIS}. */
+private final AtomicBoolean idle = new AtomicBoolean();
+
     private volatile boolean cut;
 
     /** Why a gateway does not serve the machine; null if it does, and at a switch. */
@@ -218,7 +229,7 @@ public final class SwitchClient implements FrameSink, AutoCloseable {
         refusal = "it has not answered yet";
         returnsProbes = true;
       }
-      greet(connection.channel());
+      greet(connection.channel()); wake();
     }
 
     @Override
@@ -235,8 +246,24 @@ public final class SwitchClient implements FrameSink, AutoCloseable {
       }
     }
 
-    void probe() {
-      Channel channel = connection.channel();
+    /** For any thread. A frame that may get lost needs the usual probes. */
+void onFrameSent() { used = true; wake(); }
+
+private void wake() {
+if (idle.get() && idle.compareAndSet(true, false)) { try { thread.execute(() -> probeAfter(PROBE_MILLIS)); } catch (RejectedExecutionException e) {
+// closed
+} } }
+
+void probeAfter(long millis) { if (nextProbe != null) { nextProbe.cancel(false); }
+nextProbe = thread.schedule(this::check, millis, TimeUnit.MILLISECONDS); }
+
+private void check() {
+idle.set(hello != null && unanswered == 0 && isConnected()); // before a sender looks at it
+if (used) { used = false; idle.set(false); }
+probeAfter(idle.get() ? IDLE_MILLIS : PROBE_MILLIS);
+probe(); }
+
+private void probe() { Channel channel = connection.channel();
       cut = returnsProbes && unanswered >= PROBES_UNTIL_CUT;
       if (channel != null && returnsProbes && unanswered >= PROBES_UNTIL_CLOSED) {
         channel.pipeline().fireExceptionCaught(new IOException("it does not answer"));

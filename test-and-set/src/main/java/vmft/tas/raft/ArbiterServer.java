@@ -195,7 +195,7 @@ public final class ArbiterServer implements AutoCloseable {
       StorageDirectory.probe(directory, HostArbiter.ROOM_BYTES);
     } catch (IOException e) {
       throw new StartException(
-          "cannot write to %s: %s; make room on that disk or mend it, and start again"
+          "cannot write to %s: %s; make room on that disk or repair it, and start again"
               .formatted(directory, StorageDirectory.reason(e)));
     }
   }

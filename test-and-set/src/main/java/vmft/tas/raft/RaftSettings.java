@@ -198,8 +198,8 @@ final class RaftSettings {
     RaftServerConfigKeys.Rpc.setRequestTimeout(properties, millis(Math.max(1000, longest)));
     // A leader that lost its followers may be the only candidate when one returns. By default it
     // would wait ten seconds before standing again. The same value bounds the JVM pause after which
-    // a leader steps down, so pauses shorter than 2 s are not reported at all.
-    RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, millis(100));
+    // a leader steps down, so it must not be less than its followers would wait.
+RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, millis(longest));
     RaftServerConfigKeys.setSleepDeviationThreshold(properties, millis(2000));
     // Reconnect to a returning follower soon, rather than after one to five seconds.
     RaftServerConfigKeys.Log.Appender.setRetryPolicy(

@@ -1,5 +1,6 @@
 package vmft.tas.raft;
 
+import vmft.tls.Newcomers;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -124,8 +125,7 @@ final class ServerConnection implements AutoCloseable {
                 (frame, failure) -> {
                   pending.remove(id);
                   unsent.remove(id);
-                  if (failure instanceof TimeoutException
-                      && patience.onTimeout(began, System.nanoTime())) {
+                  if (failure instanceof TimeoutException && !isGreeting() && patience.onTimeout(began, System.nanoTime())) {
                     end(new IOException("it does not answer"));
                   }
                 });
@@ -151,7 +151,10 @@ final class ServerConnection implements AutoCloseable {
     }
   }
 
-  boolean isOpen() {
+  /** The server's host is up, so it is probably overloaded. A new handshake would add to that. */
+private boolean isGreeting() { return socket.isConnected() && out == null && System.nanoTime() - createdAt < Newcomers.TIMEOUT.toNanos(); }
+
+boolean isOpen() {
     return out != null && end == null;
   }
 
