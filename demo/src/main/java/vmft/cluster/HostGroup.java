@@ -163,9 +163,11 @@ public final class HostGroup implements AutoCloseable {
   public ProcessBuilder command(String host, List<String> arguments) {
     List<String> line = new ArrayList<>(site.isLab() ? Lab.on(host) : List.of());
     if (site.isLab() && arguments.indexOf("host") == 0) {
-line.add("setsid"); // Linux shares the processors among sessions, and each replica has its own
-}
-line.addAll(List.of("env", "-u", "XDG_DATA_HOME", "HOME=" + home(host), "VMFT_CERTS=" + home(host)));
+      line.add(
+          "setsid"); // Linux shares the processors among sessions, and each replica has its own
+    }
+    line.addAll(
+        List.of("env", "-u", "XDG_DATA_HOME", "HOME=" + home(host), "VMFT_CERTS=" + home(host)));
     line.addAll(release.apply(arguments));
     if (site == Site.LOOPBACK_WITH_TLS) {
       line.add("--certs=" + home(host));

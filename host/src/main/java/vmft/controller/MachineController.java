@@ -179,9 +179,9 @@ public final class MachineController {
     }
     replaced = false;
     // Without the guest, a supervisor starts a process only in its host's turn. That process takes
-// memory, which may have changed the order of the hosts since.
-Observation judged = invited || local.hasGuest() ? seen : seen.afterAllTurns();
-NextStep step = context.decisions().nextStep(judged, local, invited, shuttingDown);
+    // memory, which may have changed the order of the hosts since.
+    Observation judged = invited || local.hasGuest() ? seen : seen.afterAllTurns();
+    NextStep step = context.decisions().nextStep(judged, local, invited, shuttingDown);
     boolean mayRecover =
         step instanceof NextStep.Recover
             || step instanceof NextStep.Report

@@ -1,6 +1,5 @@
 package vmft.controller;
 
-import vmft.fleet.NextStep;
 import java.time.Duration;
 import java.util.Optional;
 import vmft.control.ReplicaReport;
@@ -8,6 +7,7 @@ import vmft.fleet.Blueprint;
 import vmft.fleet.Description;
 import vmft.fleet.Fleet;
 import vmft.fleet.MachineRecord;
+import vmft.fleet.NextStep;
 import vmft.fleet.Watch;
 
 /**
@@ -33,6 +33,9 @@ public record Observation(
     return description().blueprint();
   }
 
-/** The same once every host has had its turn to become the backup. */
-Observation afterAllTurns() { return new Observation(fleet, machine, holder, watched, NextStep.JOIN.multipliedBy(fleet.hosts().size())); }
+  /** The same once every host has had its turn to become the backup. */
+  Observation afterAllTurns() {
+    return new Observation(
+        fleet, machine, holder, watched, NextStep.JOIN.multipliedBy(fleet.hosts().size()));
+  }
 }

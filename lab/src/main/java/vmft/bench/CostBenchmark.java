@@ -13,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import vmft.cluster.Await;
 import vmft.cluster.ClusterException;
 import vmft.cluster.HostGroup;
+import vmft.cluster.Lab;
 import vmft.cluster.Programs;
 import vmft.core.FreePorts;
 
@@ -44,7 +45,9 @@ record CostBenchmark(Lineup lineup, String contender) {
   }
 
   private void hosts(Path guest) throws IOException, InterruptedException {
-    try (HostGroup hosts = lineup.bench().hosts(HostGroup.Site.LOOPBACK_WITH_TLS)) {
+    boolean inLab = Lab.isPresent();
+    try (HostGroup hosts =
+        lineup.bench().hosts(inLab ? HostGroup.Site.LAB : HostGroup.Site.LOOPBACK_WITH_TLS)) {
       hosts.use(arguments -> lineup.launcher(contender, arguments));
       double before = cpuSeconds();
       hosts.startAll();
@@ -54,9 +57,9 @@ record CostBenchmark(Lineup lineup, String contender) {
       before = cpuSeconds();
       List<String> machine =
           List.of(guest.toAbsolutePath().toString(), "--name=cost", "--memory=256");
-      // Only one of these hosts can open a port, which 8ae2b1e2 does not call PROTECTED.
+      // Outside a lab only one host can open a port, which 8ae2b1e2 does not call PROTECTED.
       List<String> port =
-          lineup.other().isPresent()
+          lineup.other().isPresent() && !inLab
               ? List.of()
               : List.of("--publish=127.0.0.1:%d:80".formatted(FreePorts.next()));
       hosts.up("a", Programs.concat(machine, port));

@@ -518,7 +518,9 @@ final class BackupLink {
                 ? settings.log().flushInterval().toNanos()
                 : keepAliveInterval());
     long next = Math.min(partner.nextDeadline(), throttle.restsUntil());
-return idle && unsent.sizeInBytes() == 0 && settings.hasRareKeepAlives() ? next : Math.min(next, flushAt);
+    return idle && unsent.sizeInBytes() == 0 && settings.hasRareKeepAlives()
+        ? next
+        : Math.min(next, flushAt);
   }
 
   /** A running guest stops this often, so that the backup learns how far it may replay. */

@@ -180,6 +180,8 @@ abstract sealed class Following extends WithPrimary permits Joining, Backup {
   @Override
   long nextDeadline() {
     long next = primaryIsDone() ? primary.nextHeartbeatAt() : primary.nextDeadline();
-return unchanged != null && shared.settings().hasRareKeepAlives() ? next : Math.min(next, keepAliveAt());
+    return unchanged != null && shared.settings().hasRareKeepAlives()
+        ? next
+        : Math.min(next, keepAliveAt());
   }
 }

@@ -222,7 +222,9 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
   void handleReplaced() {
     if (state() == ADDING_BACKUP) {
       current.suspect(
-          "the arbiter at " + shared.arbiter().servers() + " says that another replica runs the machine");
+          "the arbiter at "
+              + shared.arbiter().servers()
+              + " says that another replica runs the machine");
     } else {
       halt(HaltCause.REPLACED, LOST);
     }

@@ -169,9 +169,11 @@ public record ProtocolSettings(
   }
 
   /** Whether the keep-alives of an idle pair may wait for the turn of the next heartbeat. */
-boolean hasRareKeepAlives() { return log.idleInterval.compareTo(silence.heartbeatInterval) > 0; }
+  boolean hasRareKeepAlives() {
+    return log.idleInterval.compareTo(silence.heartbeatInterval) > 0;
+  }
 
-private static Duration signalInterval(long millis) {
+  private static Duration signalInterval(long millis) {
     return Duration.ofMillis(
         Math.max(HEARTBEAT_INTERVAL.toMillis(), Math.min(millis, MAX_SIGNAL_MILLIS)));
   }

@@ -149,8 +149,8 @@ class BackupLinkTest {
     idle.takeBatch(0, 50, LogPosition.START);
     assertThat(idle.flushDue(374 * MS, 50, false)).isFalse();
     assertThat(idle.flushDue(375 * MS, 50, false)).isTrue();
-assertThat(idle.heartbeatIfDue(300 * MS)).isPresent();
-assertThat(idle.nextDeadline()).as("the next heartbeat").isEqualTo(425 * MS);
+    assertThat(idle.heartbeatIfDue(300 * MS)).isPresent();
+    assertThat(idle.nextDeadline()).as("the next heartbeat").isEqualTo(425 * MS);
 
     idle.onProgress(51, LogPosition.START);
     assertThat(idle.flushDue(50 * MS, 51, false)).isTrue();

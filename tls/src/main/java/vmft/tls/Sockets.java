@@ -157,15 +157,20 @@ public final class Sockets {
 
   /**
    * Writes to a connection without waking up its thread, as far as the socket takes the bytes. Only
-   * for connections without TLS, and while nothing else waits to be written.
+   * while nothing else waits to be written.
    *
    * @return the number of bytes written; 0 after an error, which the next ordinary write reports
    */
   public static int writeNow(Channel connection, byte[] bytes) {
     try {
-      return connection.isActive()
-          ? ((DirectSocket) connection).writeNow(ByteBuffer.wrap(bytes))
-          : 0;
+      if (!connection.isActive()) {
+        return 0;
+      }
+      DirectSocket socket = (DirectSocket) connection;
+      DirectTls tls = connection.attr(DirectTls.OF_CONNECTION).get();
+      return tls == null
+          ? socket.writeNow(ByteBuffer.wrap(bytes))
+          : tls.writeNow(ByteBuffer.wrap(bytes));
     } catch (IOException e) {
       return 0;
     }

@@ -6,7 +6,6 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.ssl.NotSslRecordException;
-import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import java.io.IOException;
@@ -14,6 +13,8 @@ import java.nio.channels.ClosedChannelException;
 import java.security.cert.CertPathBuilderException;
 import java.security.cert.CertPathValidatorException;
 import java.security.cert.CertificateExpiredException;
+import java.util.concurrent.Executor;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 
 /**
@@ -31,7 +32,9 @@ final class TlsHandshakeHandler extends ChannelDuplexHandler {
     this.isServer = isServer;
   }
 
-  static void add(Channel connection, SslHandler tls) {
+  static void add(Channel connection, SSLEngine engine, Executor handshakes) {
+    DirectTls tls = new DirectTls(engine, handshakes);
+    connection.attr(DirectTls.OF_CONNECTION).set(tls);
     TlsHandshakeHandler handshake = new TlsHandshakeHandler(!tls.engine().getUseClientMode());
     connection.pipeline().addLast(handshake.new FirstBytes(), tls, handshake);
   }

@@ -3,6 +3,7 @@ package vmft.tls;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslContext;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.ImmediateExecutor;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -280,7 +281,7 @@ public final class TlsSettings {
     }
     SslContext context = serverContext();
     return connection ->
-        TlsHandshakeHandler.add(connection, context.newHandler(connection.alloc(), HANDSHAKES));
+        TlsHandshakeHandler.add(connection, context.newEngine(connection.alloc()), HANDSHAKES);
   }
 
   /**
@@ -295,7 +296,9 @@ public final class TlsSettings {
     SslContext context = clientContext();
     return connection ->
         TlsHandshakeHandler.add(
-            connection, context.newHandler(connection.alloc(), to.getHostString(), to.getPort()));
+            connection,
+            context.newEngine(connection.alloc(), to.getHostString(), to.getPort()),
+            ImmediateExecutor.INSTANCE);
   }
 
   /**

@@ -11,6 +11,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.util.concurrent.ImmediateExecutor;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -109,7 +110,8 @@ final class TlsHandshakeHandlerTest {
     private final List<String> faults = new ArrayList<>();
 
     End(SslContext context) {
-      TlsHandshakeHandler.add(channel, context.newHandler(channel.alloc(), "a", 1));
+      TlsHandshakeHandler.add(
+          channel, context.newEngine(channel.alloc(), "a", 1), ImmediateExecutor.INSTANCE);
       channel.pipeline().addLast(this);
     }
 

@@ -160,7 +160,7 @@ public final class LogChannel {
 
   /** Whether the frame may leave on this thread: all earlier ones have left. */
   private boolean mayWriteNow(byte[] frame) {
-    return !encrypted && frame.length <= MAX_DIRECT_BYTES && queuedBytes.get() == 0;
+    return frame.length <= MAX_DIRECT_BYTES && queuedBytes.get() == 0;
   }
 
   private void onWritten(int bytes, boolean success) {

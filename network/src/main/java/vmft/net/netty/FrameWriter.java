@@ -2,7 +2,6 @@ package vmft.net.netty;
 
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
-import io.netty.handler.ssl.SslHandler;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +18,7 @@ final class FrameWriter {
   private static final int MAX_DIRECT_BYTES = 8 << 10;
 
   private final Channel connection;
-  private final boolean encrypted;
+
   private final List<byte[]> unflushed = new ArrayList<>();
   private int unflushedBytes;
 
@@ -28,7 +27,6 @@ final class FrameWriter {
 
   FrameWriter(Channel connection) {
     this.connection = connection;
-    this.encrypted = connection.pipeline().get(SslHandler.class) != null;
   }
 
   /** Adds a frame, unless the queue is full. */
@@ -62,7 +60,7 @@ final class FrameWriter {
     unflushed.clear();
     unflushedBytes = 0;
     byte[] bytes = stream.array();
-    boolean direct = !encrypted && bytes.length <= MAX_DIRECT_BYTES && queuedBytes.get() == 0;
+    boolean direct = bytes.length <= MAX_DIRECT_BYTES && queuedBytes.get() == 0;
     int written = direct ? Sockets.writeNow(connection, bytes) : 0;
     if (written < bytes.length) {
       queue(bytes, written);

@@ -1,8 +1,5 @@
 package vmft.net.netty;
 
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.Future;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
@@ -10,7 +7,10 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,9 +36,9 @@ public final class SwitchClient implements FrameSink, AutoCloseable {
   private static final long PROBE_MILLIS = 500;
 
   /** Between two probes of a gateway that carries no frames. Every replica has one on each host. */
-private static final long IDLE_MILLIS = 5000;
+  private static final long IDLE_MILLIS = 5000;
 
-/** A cut cable closes no connection. After so many probes without any frame it counts as cut. */
+  /** A cut cable closes no connection. After so many probes without any frame it counts as cut. */
   private static final int PROBES_UNTIL_CUT = 4;
 
   /**
@@ -149,7 +149,9 @@ private static final long IDLE_MILLIS = 5000;
     if (!EthernetFrame.isFrame(frame)) {
       throw new IllegalArgumentException("frame: length=" + frame.length);
     }
-    link.onFrameSent(); FrameWriter current = writer; return current != null && !TermFrame.matches(frame) && current.offer(frame);
+    link.onFrameSent();
+    FrameWriter current = writer;
+    return current != null && !TermFrame.matches(frame) && current.offer(frame);
   }
 
   @Override
@@ -197,13 +199,13 @@ private static final long IDLE_MILLIS = 5000;
     private boolean returnsProbes;
 
     private int unanswered;
-private Future<?> nextProbe;
+    private Future<?> nextProbe;
 
-/** Whether a frame has been sent since the last check. */
-private volatile boolean used;
+    /** Whether a frame has been sent since the last check. */
+    private volatile boolean used;
 
-/** Whether the next check comes only after {@link #IDLE_MILLIS}. */
-private final AtomicBoolean idle = new AtomicBoolean();
+    /** Whether the next check comes only after {@link #IDLE_MILLIS}. */
+    private final AtomicBoolean idle = new AtomicBoolean();
 
     private volatile boolean cut;
 
@@ -229,7 +231,8 @@ private final AtomicBoolean idle = new AtomicBoolean();
         refusal = "it has not answered yet";
         returnsProbes = true;
       }
-      greet(connection.channel()); wake();
+      greet(connection.channel());
+      wake();
     }
 
     @Override
@@ -247,23 +250,40 @@ private final AtomicBoolean idle = new AtomicBoolean();
     }
 
     /** For any thread. A frame that may get lost needs the usual probes. */
-void onFrameSent() { used = true; wake(); }
+    void onFrameSent() {
+      used = true;
+      wake();
+    }
 
-private void wake() {
-if (idle.get() && idle.compareAndSet(true, false)) { try { thread.execute(() -> probeAfter(PROBE_MILLIS)); } catch (RejectedExecutionException e) {
-// closed
-} } }
+    private void wake() {
+      if (idle.get() && idle.compareAndSet(true, false)) {
+        try {
+          thread.execute(() -> probeAfter(PROBE_MILLIS));
+        } catch (RejectedExecutionException e) {
+          // closed
+        }
+      }
+    }
 
-void probeAfter(long millis) { if (nextProbe != null) { nextProbe.cancel(false); }
-nextProbe = thread.schedule(this::check, millis, TimeUnit.MILLISECONDS); }
+    void probeAfter(long millis) {
+      if (nextProbe != null) {
+        nextProbe.cancel(false);
+      }
+      nextProbe = thread.schedule(this::check, millis, TimeUnit.MILLISECONDS);
+    }
 
-private void check() {
-idle.set(hello != null && unanswered == 0 && isConnected()); // before a sender looks at it
-if (used) { used = false; idle.set(false); }
-probeAfter(idle.get() ? IDLE_MILLIS : PROBE_MILLIS);
-probe(); }
+    private void check() {
+      idle.set(hello != null && unanswered == 0 && isConnected()); // before a sender looks at it
+      if (used) {
+        used = false;
+        idle.set(false);
+      }
+      probeAfter(idle.get() ? IDLE_MILLIS : PROBE_MILLIS);
+      probe();
+    }
 
-private void probe() { Channel channel = connection.channel();
+    private void probe() {
+      Channel channel = connection.channel();
       cut = returnsProbes && unanswered >= PROBES_UNTIL_CUT;
       if (channel != null && returnsProbes && unanswered >= PROBES_UNTIL_CLOSED) {
         channel.pipeline().fireExceptionCaught(new IOException("it does not answer"));

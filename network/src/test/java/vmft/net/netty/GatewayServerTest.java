@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -75,6 +76,33 @@ class GatewayServerTest {
   private static void await(BooleanSupplier condition) throws InterruptedException {
     while (!condition.getAsBoolean()) {
       TimeUnit.MILLISECONDS.sleep(10);
+    }
+  }
+
+  @Test
+  void idleReplicaStillLearnsOfAFault() throws Exception {
+    InetAddress loopback = InetAddress.getLoopbackAddress();
+    AtomicInteger probes = new AtomicInteger();
+    try (GatewayServer host =
+            new GatewayServer(new InetSocketAddress(loopback, 0), TlsSettings.LOCAL_ONLY);
+        SwitchServer ofZulu = host.newSwitch();
+        GatewayClient replica = new GatewayClient(zulu, TlsSettings.LOCAL_ONLY, frame -> {})) {
+      // The greeting has two probes.
+      host.open(
+          zulu,
+          ofZulu,
+          new OwnFlows(Set.of()),
+          () -> Optional.of("passt has ended").filter(it -> probes.incrementAndGet() > 2));
+      replica.use(Map.of("a", new InetSocketAddress(loopback, host.port())));
+
+      await(
+          () ->
+              replica
+                  .faults()
+                  .get("a")
+                  .equals(Optional.of(new CableFault(CableFault.Kind.REFUSED, "passt has ended"))));
+
+      assertThat(replica.isConnected()).isFalse();
     }
   }
 }

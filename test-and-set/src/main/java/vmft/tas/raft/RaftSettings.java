@@ -199,7 +199,7 @@ final class RaftSettings {
     // A leader that lost its followers may be the only candidate when one returns. By default it
     // would wait ten seconds before standing again. The same value bounds the JVM pause after which
     // a leader steps down, so it must not be less than its followers would wait.
-RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, millis(longest));
+    RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, millis(longest));
     RaftServerConfigKeys.setSleepDeviationThreshold(properties, millis(2000));
     // Reconnect to a returning follower soon, rather than after one to five seconds.
     RaftServerConfigKeys.Log.Appender.setRetryPolicy(

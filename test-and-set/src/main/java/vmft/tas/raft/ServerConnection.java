@@ -1,6 +1,5 @@
 package vmft.tas.raft;
 
-import vmft.tls.Newcomers;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -20,6 +19,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import vmft.core.Daemon;
 import vmft.tas.raft.ArbiterGroup.Member;
+import vmft.tls.Newcomers;
 import vmft.tls.TlsSettings;
 
 /**
@@ -125,7 +125,9 @@ final class ServerConnection implements AutoCloseable {
                 (frame, failure) -> {
                   pending.remove(id);
                   unsent.remove(id);
-                  if (failure instanceof TimeoutException && !isGreeting() && patience.onTimeout(began, System.nanoTime())) {
+                  if (failure instanceof TimeoutException
+                      && !isGreeting()
+                      && patience.onTimeout(began, System.nanoTime())) {
                     end(new IOException("it does not answer"));
                   }
                 });
@@ -152,9 +154,13 @@ final class ServerConnection implements AutoCloseable {
   }
 
   /** The server's host is up, so it is probably overloaded. A new handshake would add to that. */
-private boolean isGreeting() { return socket.isConnected() && out == null && System.nanoTime() - createdAt < Newcomers.TIMEOUT.toNanos(); }
+  private boolean isGreeting() {
+    return socket.isConnected()
+        && out == null
+        && System.nanoTime() - createdAt < Newcomers.TIMEOUT.toNanos();
+  }
 
-boolean isOpen() {
+  boolean isOpen() {
     return out != null && end == null;
   }
 
