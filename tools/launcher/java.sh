@@ -15,8 +15,7 @@ GUESTS=$VMFT_HOME/guest-images/build
 
 # Processes that run no guest seldom repay C2. They cannot do without it, because only its code uses the processor's AES and SHA instructions.
 LATE_C2="-XX:Tier4InvocationThreshold=25000 -XX:Tier4MinInvocationThreshold=5000 -XX:Tier4CompileThreshold=150000"
-LATE_C2+=" -XX:Tier4BackEdgeThreshold=400000 -XX:CompileCommand=quiet"
-LATE_C2+=" -XX:CompileCommand=CompileThresholdScaling,com.sun.crypto.provider.*::*,0.2"
+LATE_C2+=" -XX:Tier4BackEdgeThreshold=400000"
 # A host keeps about 15 MiB of objects. By default, its garbage would fill a 200th of the computer's memory.
 HOST_OPTIONS="$LATE_C2 -Xms48m -Xmn16m"
 
@@ -66,6 +65,9 @@ java_options() {
   options+=" -Djdk.nio.maxCachedBufferSize=1000000"
   # SHA-256 uses the processor's instructions only once it is compiled. Compiled early, it hashes a Linux kernel in half the time.
   options+=" -XX:CompileCommand=quiet -XX:CompileCommand=CompileThresholdScaling,sun.security.provider.SHA2::implCompress,0.01"
+  # The same for AES-GCM, which would take seconds for the first megabytes that a new backup gets.
+  options+=" -XX:CompileCommand=CompileThresholdScaling,com.sun.crypto.provider.GHASH::*,0.01"
+  options+=" -XX:CompileCommand=CompileThresholdScaling,com.sun.crypto.provider.CounterMode::crypt,0.01"
   # The engine is busy from the guest's first instruction on, and would spend a seventh of a boot in the JVM's interpreter.
   options+=" -XX:CompileCommand=CompileThresholdScaling,vmft.engine.jit.*::*,0.25"
   # C2 would copy the whole way of a request into each of its methods, and take the processors from the first clients for that.

@@ -16,6 +16,16 @@ import javax.net.ssl.TrustManager;
  * authorities and try out a key store, which takes a short command a tenth of its time.
  */
 public final class TlsContext extends SslContext {
+  /**
+   * A JVM with only its quick compiler lacks the AES instructions. ChaCha20 is five times as fast
+   * there.
+   */
+  private static final List<String> CIPHERS =
+      System.getProperty("java.vm.info", "").contains("emulated-client")
+          ? List.of(
+              "TLS_CHACHA20_POLY1305_SHA256", "TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384")
+          : List.of("TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384");
+
   private final SSLContext context;
   private final boolean client;
   private final boolean demandsCertificate;
@@ -69,7 +79,7 @@ public final class TlsContext extends SslContext {
 
   @Override
   public List<String> cipherSuites() {
-    return List.of("TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384");
+    return CIPHERS;
   }
 
   @Override
