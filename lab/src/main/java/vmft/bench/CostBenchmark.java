@@ -36,6 +36,9 @@ record CostBenchmark(Lineup lineup, String contender) {
         CostBenchmark cost = new CostBenchmark(lineup, contender);
         if (parts.contains("hosts")) {
           cost.hosts(guest);
+          for (String host : Lab.isPresent() ? HostGroup.NAMES : List.<String>of()) {
+            Lab.run("boot", host); // the end of a group cuts their power
+          }
         }
         if (parts.contains("folder")) {
           cost.folder();
