@@ -37,8 +37,7 @@ public final class Registry implements AutoCloseable {
   /** After each change. Each machine adds a millisecond, because its reader looks at all. */
   private static final long CHANGE_MILLIS = 100;
 
-  /** A change may be the claim of a takeover, whose first answers need the processors. */
-  private static final long TAKEOVER_MILLIS = 80;
+  
 
   /** Limits the wait for a change at a leader that has vanished. */
   private static final Duration LONGEST_WATCH = Duration.ofSeconds(10);
@@ -115,7 +114,7 @@ public final class Registry implements AutoCloseable {
     try {
       while (true) {
         if (awaitChange(LONGEST_WATCH)) {
-          TimeUnit.MILLISECONDS.sleep(TAKEOVER_MILLIS);
+          
           reader.run();
           TimeUnit.MILLISECONDS.sleep(CHANGE_MILLIS + machines);
         }

@@ -65,7 +65,7 @@ public final class ReplicaWatch implements Consumer<Milestone>, AutoCloseable {
   public ReplicaWatch(EventSink events, boolean forPrograms, boolean verbose) {
     this.events = events;
     this.forPrograms = forPrograms;
-    this.verbose = verbose;
+    this.verbose = verbose; reporter.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
   }
 
   @Override
@@ -174,7 +174,8 @@ public final class ReplicaWatch implements Consumer<Milestone>, AutoCloseable {
       var unused =
           reporter.scheduleAtFixedRate(sample, SAMPLE_MILLIS, SAMPLE_MILLIS, TimeUnit.MILLISECONDS);
     } else {
-      replica.onChange(() -> inBackground(sample));
+      // Not at once, because a takeover needs the processors first.
+replica.onChange(() -> { var unused = reporter.schedule(sample, SAMPLE_MILLIS, TimeUnit.MILLISECONDS); });
       inBackground(sample);
     }
     ReplicaStatus end = replica.awaitEnd();

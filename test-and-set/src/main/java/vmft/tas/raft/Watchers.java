@@ -10,7 +10,10 @@ import java.util.concurrent.TimeUnit;
  * no majority. Each connection adds a limited number. Thread-safe.
  */
 final class Watchers {
-  private final Set<Watcher> waiting = ConcurrentHashMap.newKeySet();
+  /** A claim may be that of a takeover, whose verdict and first answers need the processors. */
+private static final long TAKEOVER_MILLIS = 100;
+
+private final Set<Watcher> waiting = ConcurrentHashMap.newKeySet();
 
   private record Watcher(Mirror.Question range, CompletableFuture<Boolean> changed) {}
 
@@ -30,7 +33,7 @@ final class Watchers {
   void onNewClaim(String machine) {
     for (Watcher it : waiting) {
       if (it.range.from().compareTo(machine) <= 0 && machine.compareTo(it.range.end()) < 0) {
-        it.changed.complete(true);
+        var unused = it.changed.completeOnTimeout(true, TAKEOVER_MILLIS, TimeUnit.MILLISECONDS);
       }
     }
   }
