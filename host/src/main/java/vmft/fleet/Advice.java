@@ -189,7 +189,7 @@ public final class Advice {
 
   static String unreported(MachineRecord machine, List<Copy> silent) {
     return ("the copy of %s on %s may be newer, so the start waits up to %d s for that host."
-            + " If it is further and returns later, it is set aside")
+            + " If it is newer and returns later, it is set aside")
         .formatted(machine.name(), hosts(silent, " or "), Copies.PATIENCE.toSeconds());
   }
 
