@@ -23,11 +23,14 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Map;
 import java.util.Random;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import vmft.engine.jit.JitEngine;
 import vmft.engine.jit.WindowRules;
 
@@ -170,13 +173,18 @@ class WindowTest {
    * another place and other flags, and less often it fences.
    */
   private Assembler wanderer() {
+    return wanderer(p -> p.ld(T0, -10, A2).add(SUM, SUM, T0).sd(A3, -7, A2));
+  }
+
+  /** The same with other accesses near the address in A2. */
+  private Assembler wanderer(Consumer<Assembler> accesses) {
     Assembler p = new Assembler();
     address(address(p, S0, DATA), S1, LEAVES).li(A4, 1103515245);
     p.li(A5, entry(RAM + DATA, 3 | mode.flag));
     earn(p.label("loop").mul(A3, A3, A4).addi(A3, A3, 1235), "earn");
     p.word(shiftRight(A1, A3, 40)).word(and(A1, A1, 15));
     p.word(shiftRight(A2, A3, 44)).word(and(A2, A2, 15)).slli(T0, A1, 12).add(A2, A2, T0);
-    p.add(A2, A2, S0).ld(T0, -10, A2).add(SUM, SUM, T0).sd(A3, -7, A2);
+    accesses.accept(p.add(A2, A2, S0));
     p.slli(A2, A1, 3).add(A2, A2, S1).ld(T0, 0, A2).add(SUM, SUM, T0);
     p.word(shiftRight(T0, A3, 48)).word(and(T0, T0, 7)).bne(T0, ZERO, "loop");
     p.word(shiftRight(T0, A3, 32)).word(and(T0, T0, 0xc4)).add(T0, T0, A5);
@@ -229,6 +237,27 @@ class WindowTest {
     assertThat(x(TRAPS)).isGreaterThan(100);
     assumeThat(WindowRules.obstacle()).isEmpty();
     assertThat(most).as("mappings of RAM").isGreaterThan(before + 8);
+  }
+
+  private static int atomic(int function, int rd, int source) {
+    return function << 27 | source << 20 | A2 << 15 | rd << 7 | 0x302f;
+  }
+
+  /** The first access is an addition, a load reserved, or a store conditional that fails. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 2, 3})
+  void atomicsSetTheSameBitsAndRaiseTheSameFaults(int first) {
+    start(
+        wanderer(
+            p -> {
+              p.word(and(A2, A2, -8)).word(atomic(first, T0, first == 2 ? ZERO : A3));
+              p.add(SUM, SUM, T0).word(atomic(3, T0, A3)).add(SUM, SUM, T0);
+            }));
+    for (int i = 0; i < 10; i++) {
+      jit.takeChangedPages();
+      runBoth(jit.count() + 20_000);
+    }
+    assertThat(x(TRAPS)).isGreaterThan(10);
   }
 
   @Test

@@ -43,6 +43,7 @@ final class AddressSpaces {
 
   final Tlbs tlbs;
   final Windows windows;
+  final CallStacks calls;
 
   private final Hart hart;
   private final Ram ram;
@@ -77,17 +78,13 @@ final class AddressSpaces {
   /** The one that the running code uses, or null. */
   private Window window;
 
-  private final long[] calls = new long[4];
-  private final int[] callsContext = new int[4];
-  private int callsPrivilege;
-  private long unknownReturn;
-
   AddressSpaces(Hart hart, Ram ram, Observer observer, Contexts contexts, Windows windows) {
     this.hart = hart;
     this.ram = ram;
     this.observer = observer;
     this.numbers = contexts;
     this.windows = windows;
+    calls = new CallStacks(hart);
     tlbs = new Tlbs(hart);
     translations = new Translations(ram, this::forgot);
     Arrays.fill(asids, NO_ASID);
@@ -125,11 +122,13 @@ final class AddressSpaces {
       hart.set(Hart.TLB, tlbs.prepared(number(slot, mode)));
     }
     window = mayUseWindow() ? windows.of(ownSpace()) : null;
-    hart.set(Hart.CONTEXT, context(number(slot, hart.privilege())));
+    hart.set(Hart.WINDOW_EDGE, hart.privilege() == Csrs.USER ? Window.BYTES : -Window.BYTES);
+    int context = context(number(slot, hart.privilege()));
+    hart.set(Hart.CONTEXT, context);
     int jumps = ownJumpCache();
     usedJumpCaches |= 1 << jumps;
     hart.set(Hart.JUMPS, hart.address + jumpCache(jumps));
-    selectCalls();
+    calls.select(jumps, context);
   }
 
   private static int jumpCache(int number) {
@@ -215,46 +214,14 @@ final class AddressSpaces {
     }
   }
 
-  // Stacks of calls: generated code pairs the guest's calls with the host's
-
-  private static int callsTop(int privilege) {
-    return Hart.CALL_STACKS + (privilege + 1) * Hart.CALL_STACK_BYTES - 64;
-  }
-
-  private void selectCalls() {
-    calls[callsPrivilege] = hart.get(Hart.CALLS);
-    int privilege = hart.privilege();
-    int context = (int) hart.get(Hart.CONTEXT);
-    callsPrivilege = privilege;
-    if (callsContext[privilege] != context) {
-      callsContext[privilege] = context;
-      int top = callsTop(privilege);
-      calls[privilege] = hart.address + top;
-      hart.set(top, unknownReturn);
-      hart.set(top + 8, 1); // no return address is odd
-    }
-    hart.set(Hart.CALLS_TOP, hart.address + callsTop(privilege));
-    hart.set(Hart.CALLS, calls[privilege]);
-    trimCalls();
-  }
-
-  /** Makes room for the calls of a slice, at most one per instruction. */
-  void trimCalls() {
-    long top = hart.get(Hart.CALLS_TOP);
-    if (top - hart.get(Hart.CALLS) > Hart.CALL_STACK_BYTES / 5 * 2) {
-      hart.set(Hart.CALLS, top);
-    }
-  }
-
   /**
    * Forgets all code.
    *
    * @param unknownReturn the code that handles a return without a call
    */
   void forgetCode(long unknownReturn) {
-    this.unknownReturn = unknownReturn;
+    calls.clear(unknownReturn);
     Arrays.fill(contexts, 0);
-    Arrays.fill(callsContext, 0);
     for (; usedJumpCaches != 0; usedJumpCaches &= usedJumpCaches - 1) {
       hart.clear(jumpCache(Integer.numberOfTrailingZeros(usedJumpCaches)), Hart.JUMP_CACHE_BYTES);
     }

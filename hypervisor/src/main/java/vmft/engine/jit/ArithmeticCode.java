@@ -80,7 +80,13 @@ final class ArithmeticCode {
       case SRLIW -> shift(SHR, false, rd, rs1, imm);
       case SRAIW -> shift(SAR, false, rd, rs1, imm);
       case ADDIW -> addWord(rd, rs1, imm);
-      case ADD -> binary(ADD, true, rd, rs1, rs2);
+      case ADD -> {
+        if (rs1 == 0) { // c.mv
+          add(rd, rs2, 0);
+        } else {
+          binary(ADD, true, rd, rs1, rs2);
+        }
+      }
       case SUB -> binary(SUB, true, rd, rs1, rs2);
       case XOR -> binary(XOR, true, rd, rs1, rs2);
       case OR -> binary(OR, true, rd, rs1, rs2);
@@ -171,7 +177,7 @@ final class ArithmeticCode {
     if (rs1 == 0) {
       x.load(t, imm);
     } else if (imm == 0) {
-      t = b.use(rs1, RAX);
+      t = b.use(rs1, t);
     } else if (rd == rs1) {
       b.copy(rs1, t);
       x.immediate(ADD_I, t, imm);

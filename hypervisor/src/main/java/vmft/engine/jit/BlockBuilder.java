@@ -15,13 +15,11 @@ final class BlockBuilder {
    *
    * @param site the jump, or 0 if there is none
    * @param loop what has to be left, or null
-   * @param access position of an instruction that leaves here if it faults, or 0
+   * @param detail for {@link Exit#WINDOW}, the position of the access; else {@link
+   *     Exit#ALTERNATIVE}
    */
   private record Leaving(
-      int site, Exit exit, int size, int count, int offset, int code, Loop loop, int access) {}
-
-  /** The jumps that a call takes if the jump cache lacks its target, and where it returns to. */
-  private record MissedCall(int[] sites, int back) {}
+      int site, Exit exit, int size, int count, int offset, int code, Loop loop, int detail) {}
 
   private static final int NONE = -1;
   private static final int[] STANDARD = Stubs.hosts();
@@ -30,12 +28,14 @@ final class BlockBuilder {
   private final Stubs stubs;
   private final CodeCache cache;
   private final List<Leaving> leavings = new ArrayList<>();
-  private final List<MissedCall> missedCalls = new ArrayList<>();
   private int[] hosts = STANDARD;
   private Loop loop;
 
   /** By segment of the loop: the position of its code. */
   private int[] segments;
+
+  /** Offset in RAM of the first instruction. */
+  private int start;
 
   /** Offset in RAM of the present instruction. */
   int offset;
@@ -61,13 +61,17 @@ final class BlockBuilder {
 
   void begin(int offset) {
     this.offset = offset;
+    start = offset;
     count = 0;
     inRax = NONE;
     unstored = NONE;
     loop = null;
     hosts = STANDARD;
     leavings.clear();
-    missedCalls.clear();
+  }
+
+  Form form() {
+    return cache.form();
   }
 
   // Loops
@@ -213,6 +217,12 @@ final class BlockBuilder {
     interpretAt(x.jumpIf(condition));
   }
 
+  /** Leaves a system instruction to the interpreter. The code for the next one has to follow. */
+  void interpretSystem(int word) {
+    int site = x.jump();
+    leavings.add(new Leaving(site, Exit.SYSTEM, 0, count, offset, x.position(), null, word));
+  }
+
   private void interpretAt(int site) {
     leavings.add(new Leaving(site, Exit.INTERPRET, 0, count, offset, 0, loop, 0));
   }
@@ -226,9 +236,21 @@ final class BlockBuilder {
     leavings.add(new Leaving(site, exit, 0, 0, target, code, loop, 0));
   }
 
+  /**
+   * Leaves after the present instruction, which is a branch.
+   *
+   * @param back whether the run may stop before the target
+   */
+  void branchOff(int site, int target, boolean back) {
+    leavings.add(
+        new Leaving(site, Exit.BRANCH, back ? 1 : 0, count + 1, target, site, null, start));
+  }
+
   /** Leaves because the TLB misses, with the address in rax and the entry in rcx. */
   void miss(int site, Exit exit, int size, int retry) {
-    leavings.add(new Leaving(site, exit, size, count, offset, retry, loop, 0));
+    boolean single = (exit == Exit.LOAD || exit == Exit.STORE) && loop == null;
+    int detail = single ? -(site + Integer.BYTES) : 0;
+    leavings.add(new Leaving(site, exit, size, count, offset, retry, loop, detail));
   }
 
   /**
@@ -242,27 +264,20 @@ final class BlockBuilder {
 
   /** Writes the code for all exits. */
   void finish() {
-    cache.writeApart(this::writeExits);
+    cache.space.writeApart(this::writeExits);
   }
 
   private void writeExits() {
-    for (MissedCall call : missedCalls) {
-      for (int site : call.sites) {
-        x.bind(site);
-      }
-      x.call(stubs.jump);
-      x.jump(call.back);
-    }
     for (Leaving leaving : leavings) {
-      if (leaving.exit == Exit.LINK_PAGES) {
-        finishPageLink(leaving);
-        continue;
+      if (leaving.exit == Exit.WINDOW) {
+        cache.faultExits.add(x, leaving.detail);
       }
       if (leaving.site != 0) {
         x.bind(leaving.site);
       }
-      if (leaving.access != 0) {
-        cache.faultExits.add(leaving.access, x.position());
+      if (leaving.exit == Exit.LINK_PAGES) {
+        PageLink.writeExit(x, stubs, leaving.code, leaving.size, leaving.offset);
+        continue;
       }
       boolean load = leaving.exit == Exit.LOAD || leaving.exit == Exit.LOAD_GROUP;
       boolean store = leaving.exit == Exit.STORE || leaving.exit == Exit.STORE_GROUP;
@@ -278,8 +293,9 @@ final class BlockBuilder {
       x.word(leaving.exit.word(leaving.size, leaving.count));
       x.word(leaving.offset);
       x.word(leaving.loop != null ? Exit.SIZE : leaving.code - words);
-      boolean single = leaving.exit == Exit.LOAD || leaving.exit == Exit.STORE;
-      x.word(single && leaving.loop == null ? -(leaving.site + Integer.BYTES) : 0);
+      if (leaving.loop != null || leaving.exit.hasAlternative()) {
+        x.word(leaving.detail);
+      }
       if (leaving.loop != null && leaving.exit != Exit.INTERPRET) {
         exchange(leaving.loop, true);
         x.jump(leaving.exit == Exit.LIMIT ? segments[leaving.code] : leaving.code);
@@ -287,50 +303,10 @@ final class BlockBuilder {
     }
   }
 
-  /** Jumps to code in another page, or calls it; see {@link PageLink}. */
-  void jumpToPage(int target, boolean calls) {
+  /** Writes a {@link PageLink}. */
+  void link(int flags, int target) {
     int link = x.position();
-    int site = PageLink.reserve(x);
-    leavings.add(new Leaving(site, Exit.LINK_PAGES, calls ? 1 : 0, 0, target, link, null, 0));
-  }
-
-  /**
-   * Most misses go through the jump cache. The others let Java link the jump to the present page.
-   */
-  private void finishPageLink(Leaving leaving) {
-    PageLink link = new PageLink(leaving.code, leaving.size != 0, x.position());
-    x.bind(leaving.site);
-    if (link.calls()) {
-      int function = x.call();
-      x.jump(link.position() + PageLink.BYTES);
-      x.bind(function);
-    }
-    x.memoryImmediate(SUB_I, RBP, Stubs.field(Hart.RELINK_COUNTDOWN), 1);
-    int relink = x.jumpIf(LESS);
-    x.memory(MOV, RAX, RBP, Stubs.field(Hart.DELTA));
-    x.immediate(ADD_I, RAX, leaving.offset);
-    x.jump(stubs.jump);
-    x.bind(relink);
-    x.call(stubs.exit);
-    int words = x.position();
-    x.word(Exit.LINK_PAGES.word(leaving.size, 0));
-    x.word(leaving.offset);
-    x.word(leaving.code - words);
-    x.word(link.miss());
-  }
-
-  /**
-   * Jumps to the virtual address in rax, or calls it. Each such place has a jump of its own, which
-   * the processor predicts better than a shared one.
-   */
-  void jumpToRax(boolean calls) {
-    int[] misses = Stubs.throughJumpCache(x, calls);
-    if (calls) {
-      missedCalls.add(new MissedCall(misses, x.position()));
-      return;
-    }
-    for (int miss : misses) {
-      x.bind(miss, stubs.jump);
-    }
+    int site = PageLink.reserve(x, flags);
+    leavings.add(new Leaving(site, Exit.LINK_PAGES, flags, 0, target, link, null, 0));
   }
 }

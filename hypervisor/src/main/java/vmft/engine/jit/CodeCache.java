@@ -25,23 +25,17 @@ final class CodeCache {
   /** Each takes about 64 bytes of the Java heap until the cache is cleared. */
   private static final int MAX_DROPPED = 1 << 19;
 
-  /** More than any block needs. */
-  private static final int RESERVE = 1 << 19;
-
   /** Instructions per block. */
   private static final int MAX_BLOCK = 100;
 
-  /** From here on a branch ends the block, because what follows may never run. */
-  private static final int ENOUGH = 12;
+  /** From here on a branch ends the block, so that other ways can join it. */
+  private static final int ENOUGH = 20;
 
   /** Writes to data beside code are slow, so after so many a page has to earn its code again. */
   private static final int MAX_HARMLESS_WRITES = 256;
 
   /** A page that does gets twice as many writes the next time, so many times at most. */
   private static final int MAX_PATIENCE = 6;
-
-  /** Less code is not worth a huge page. */
-  private static final int SMALL_CODE = 128 << 10;
 
   /** A page with generated code. */
   private static final class Page {
@@ -93,7 +87,7 @@ final class CodeCache {
   private final NativeMemory tables;
 
   final FaultExits faultExits;
-  private final PerfMap names = PerfMap.ON ? PerfMap.create() : null;
+  final CodeSpace space;
 
   /** By position: the offset in RAM of blocks that have been dropped. */
   private final Map<Integer, Integer> dropped = new HashMap<>();
@@ -109,17 +103,6 @@ final class CodeCache {
   private int drops;
   private boolean cryptography;
   private Form form = Form.CHECKED;
-
-  /**
-   * Code up to here lies in huge pages, because a Linux guest has more than the host's TLB covers.
-   */
-  private int hugeEnd;
-
-  /** The second half of the cache has the exits, so that the code that usually runs lies dense. */
-  private final int half;
-
-  private int exitsEnd;
-  private int exitsHugeEnd;
 
   /**
    * @param hart any of the machine's: they have one instruction set
@@ -142,11 +125,10 @@ final class CodeCache {
     pages = new Page[(int) (ram.size / PAGE)];
     tableOf = new int[FORMS * pages.length];
     patience = new byte[pages.length];
-    half = code.bytes().capacity() / 2;
-    exitsHugeEnd = half;
+    space = new CodeSpace(code, x, stubs.end);
     tables = NativeMemory.huge(Math.min(tableOf.length + 3, MAX_TABLES) * TABLE_BYTES);
     try {
-      faultExits = new FaultExits(half);
+      faultExits = new FaultExits(space.half);
     } catch (RuntimeException e) {
       tables.free();
       throw e;
@@ -169,19 +151,15 @@ final class CodeCache {
     Arrays.fill(patience, (byte) 0);
     tables.discard(); // to zeros
     tablesUsed = 1; // a table of 0 means none
-    x.position(stubs.end);
-    exitsEnd = half;
+    space.clear();
     faultExits.clear();
-    if (PerfMap.ON) {
-      names.clear(stubs.end, half, 2 * half);
-    }
     dropped.clear();
     contexts.reset();
     spaces.forEach(hart -> hart.forgetCode(code.address() + stubs.unknownReturn));
   }
 
   boolean full() {
-    return Math.max(x.position(), exitsEnd - half) > half - RESERVE
+    return space.isFull()
         || (tablesUsed + 2) * TABLE_BYTES > tables.bytes().capacity()
         || dropped.size() > MAX_DROPPED
         || contexts.exhausted();
@@ -283,25 +261,6 @@ final class CodeCache {
     return 1L << (physical & PAGE - 1) / 64;
   }
 
-  /** Lets the writer add code to the exits. */
-  void writeApart(Runnable writer) {
-    int end = x.position();
-    x.position(exitsEnd);
-    writer.run();
-    exitsEnd = x.position();
-    x.position(end);
-    hugeEnd = inHugePages(hugeEnd, end);
-    exitsHugeEnd = inHugePages(exitsHugeEnd, exitsEnd);
-  }
-
-  private int inHugePages(int from, int to) {
-    if (to <= from + SMALL_CODE) {
-      return from;
-    }
-    code.collapse(from);
-    return from + NativeMemory.HUGE_PAGE;
-  }
-
   /** Whether there may be a block that starts here. */
   boolean mayTranslate(long physical) {
     return !full() && !crosses(physical) && !observer.interprets(physical);
@@ -369,13 +328,14 @@ final class CodeCache {
   }
 
   /**
-   * Reads the block at this address. It ends at a jump, at what only the interpreter executes, at
-   * the page's end, or at known code.
+   * Reads the block at this address, along the branches that the scout takes. It ends at a jump, at
+   * what only the interpreter executes, at the page's end, or at known code.
    */
-  List<Instruction> block(long physical) {
+  Block block(long physical, Scout scout) {
     int table = code(physical).table;
     BitSet covered = page(physical).covered;
     List<Instruction> block = new ArrayList<>(MAX_BLOCK / 4);
+    BitSet taken = new BitSet();
     long end = (physical | PAGE - 1) + 1;
     long at = physical;
     while (at < end && block.size() < MAX_BLOCK && !crosses(at)) {
@@ -385,19 +345,24 @@ final class CodeCache {
       }
       Instruction instruction = decode(word(at));
       block.add(instruction);
-      at += instruction.length();
+      covered.set(slot(at), slot(at) + instruction.length() / 2);
+      boolean takes = scout.pass(instruction, at);
+      if (takes) {
+        taken.set(block.size() - 1);
+      }
+      at += takes ? instruction.imm() : instruction.length();
       Op op = instruction.op();
       boolean interpreted =
           op == Op.ILLEGAL
               || op == Op.SYSTEM
                   && !StatusCode.knows(instruction)
                   && !RoundingCode.knows(instruction);
-      if (op == Op.JAL || op == Op.JALR || interpreted || op.isBranch() && block.size() >= ENOUGH) {
+      boolean jumps = op == Op.JAL || op == Op.JALR || takes && instruction.mayStop();
+      if (jumps || interpreted || op.isBranch() && (block.size() >= ENOUGH || scout.isLost())) {
         break;
       }
     }
-    cover(physical, (int) (at - physical));
-    return block;
+    return new Block(block, taken);
   }
 
   /** Reads the instructions from here on that a loop may have. */
@@ -493,11 +458,10 @@ final class CodeCache {
   /** Makes jumps to this code return to Java, which finds the new code. */
   private void redirect(int position, int offset) {
     if (position != 0) {
-      int end = x.position();
       x.position(position);
       x.call(stubs.stale);
       dropped.put(position, offset);
-      x.position(end);
+      x.flush();
     }
   }
 
@@ -506,17 +470,8 @@ final class CodeCache {
     return dropped.get(position);
   }
 
-  /** Tells profilers that the newest code translates the guest's code at this virtual address. */
-  void nameNewCode(long pc) {
-    if (PerfMap.ON) {
-      names.name(x.position(), pc);
-    }
-  }
-
   void free() {
-    if (PerfMap.ON) {
-      names.write(code.address());
-    }
+    space.close();
     faultExits.free();
     tables.free();
   }

@@ -14,10 +14,7 @@ import vmft.engine.jit.Instruction.Op;
 final class CodeGenerator {
   private static final int PAGE = 4096;
 
-  /** Blocks after calls that are translated ahead, so that a return needs no jump. */
-  private static final int MAX_AHEAD = 1;
-
-  private static final int NO_JUMP = -1;
+  private static final int NO_JUMP = 0;
 
   private final Ram ram;
   private final CodeCache cache;
@@ -34,12 +31,9 @@ final class CodeGenerator {
   private CryptographyCode cryptography; // null to interpret it
   private int page; // any offset in the page of the block
 
-  // The last jump that has no target yet: its site, and the position of its block
+  // The jump that ends the block, if its target has no code yet: its site, and the offset in RAM
   private int openJump = NO_JUMP;
-  private int openBlock;
-
-  /** Offset in RAM at which the call that ends the block returns, if the open jump leads there. */
-  private Integer behindCall;
+  private int openTarget;
 
   // While a loop is translated
   private Loop loop;
@@ -73,103 +67,123 @@ final class CodeGenerator {
     cryptography = new CryptographyCode(b);
   }
 
-  /** Returns the position of the code. */
-  int translate(long physical) {
-    int start = translateBlock(physical);
-    // Not without a window: a bare program may have variables right after a call.
-    for (int i = 0; i < MAX_AHEAD && behindCall != null && cache.form() != Form.CHECKED; i++) {
-      long next = ram.physical(behindCall);
-      if (!cache.mayTranslate(next) || cache.find(next) != 0) {
-        break;
-      }
-      link(openJump, next, false);
-    }
+  /** Translates the code at which the scout stands, and returns its position. */
+  int translate(long physical, Scout scout) {
+    return translate(physical, scout, NO_JUMP);
+  }
+
+  private int translate(long physical, Scout scout, int site) {
+    int start = translateBlock(physical, scout, site);
+    follow(scout);
     return start;
   }
 
-  private int translateBlock(long physical) {
-    int start = x.position();
-    translate(physical, cache.block(physical), true);
+  /** Translates the blocks that the guest runs next, which saves an exit for each. */
+  private void follow(Scout scout) {
+    while (openJump != NO_JUMP && !scout.isLost() && cache.mayTranslate(ram.physical(openTarget))) {
+      translateBlock(ram.physical(openTarget), scout, openJump);
+    }
+  }
+
+  private int translateBlock(long physical, Scout scout, int site) {
+    Block block = cache.block(physical, scout);
+    int start = cache.space.begin(scout.lane(), block.maxBytes(), site);
     cache.add(physical, start);
+    write(physical, block, true);
+    // A dropped block needs room for a call.
+    cache.space.end(openJump > start + X86Assembler.CALL_BYTES, scout.virtual(physical));
     return start;
   }
 
   /**
-   * As {@link #translate}, but each access is checked by itself. The cache does not know the code.
+   * Translates one block in which each access is checked by itself. The cache does not know the
+   * code.
    */
-  int translateUngrouped(long physical) {
-    int start = x.position();
-    translate(physical, cache.block(physical), false);
-    return start;
+  int translateUngrouped(long physical, Scout scout) {
+    return translateAside(physical, cache.block(physical, scout), scout);
   }
 
   /** Translates an instruction that continues in another page. */
-  int translateCrossing(long physical, int word) {
-    int start = x.position();
-    translate(physical, List.of(cache.decode(word)), false);
+  int translateCrossing(long physical, int word, Scout scout) {
+    int start = translateAside(physical, Block.straight(List.of(cache.decode(word))), scout);
     cache.addCrossing(physical, word, start);
     return start;
   }
 
-  /**
-   * Links a jump that has left with {@link Exit#LINK}, and returns its target. New code takes the
-   * place of the jump if nothing follows that.
-   */
-  int link(int site, long physical, boolean ahead) {
+  private int translateAside(long physical, Block block, Scout scout) {
+    int start = cache.space.begin(scout.lane(), block.maxBytes(), NO_JUMP);
+    write(physical, block, false);
+    cache.space.end(false, scout.virtual(physical));
+    return start;
+  }
+
+  /** Links a jump that has left with {@link Exit#LINK}, and returns its target. */
+  int link(int site, long physical, Scout scout) {
     int target = cache.find(physical);
-    int jump = site - 1;
-    boolean last = site == openJump && site + Integer.BYTES == x.position();
-    if (target == 0 && last && jump - openBlock >= X86Assembler.CALL_BYTES) {
-      x.position(jump);
-      return ahead ? translate(physical) : translateBlock(physical);
-    }
     if (target == 0) {
-      target = ahead ? translate(physical) : translateBlock(physical);
+      return translate(physical, scout, site);
     }
     x.bind(site, target);
     return target;
   }
 
-  /** Makes a block jump to other code. */
-  void redirect(int block, int target) {
-    int end = x.position();
-    x.position(block);
-    x.jump(target);
-    x.position(end);
+  /**
+   * Links a branch that has left with {@link Exit#BRANCH}. Returns the code that counts the
+   * instructions of its block, and goes on to the target.
+   *
+   * @param from offset in RAM of that block
+   */
+  int linkBranch(int site, int count, int from, int target, boolean back, Scout scout) {
+    int start = cache.space.begin(scout.lane(), Block.COMPLEX_BYTES, site);
+    begin(ram.physical(from));
+    retire(count, target, back);
+    go(target);
+    b.finish();
+    cache.space.end(openJump != NO_JUMP, scout.virtual(target));
+    follow(scout);
+    return start;
   }
 
-  /** Links a jump that has left with {@link Exit#LINK_PAGES}. */
-  void linkPages(PageLink link, int step, int table, int target) {
-    link.rewrite(x, step, table, target);
+  /** Makes a block jump to other code. */
+  void redirect(int block, int target) {
+    x.position(block);
+    x.jump(target);
+    x.flush();
+  }
+
+  /** See {@link PageLink#rewrite}. */
+  void linkPages(PageLink link, int offset, long step, int target) {
+    link.rewrite(x, offset, step, cache.tableNumber(ram.physical(offset)), target);
+  }
+
+  void postpone(PageLink link) {
+    link.postpone(x);
   }
 
   private void begin(long physical) {
     page = (int) (physical - ram.base);
     openJump = NO_JUMP;
-    openBlock = x.position();
-    behindCall = null;
     b.begin(page);
   }
 
-  private void translate(long physical, List<Instruction> block, boolean groups) {
+  private void write(long physical, Block block, boolean groups) {
     begin(physical);
-    memory.begin(block, groups, null);
+    memory.begin(block.instructions(), groups, null);
     if (generate(block)) {
       retire(b.count, b.offset, false);
       go(b.offset);
     }
     b.finish();
-    x.flush();
   }
 
   /**
    * Translates the loop that starts with this instruction, if there is one. All jumps to it run the
    * new code.
    *
-   * @param unmapped whether it runs at its physical address, so that its data probably lies there,
-   *     too. This affects only speed
+   * @param pc its virtual address. If that is the physical one, the loop expects the same of its
+   *     data. This affects only speed
    */
-  void translateLoop(long physical, boolean unmapped) {
+  void translateLoop(long physical, long pc) {
     page = (int) (physical - ram.base);
     loop = Loop.find(page, offset -> cache.loop(ram.physical(offset)));
     if (loop == null) {
@@ -178,16 +192,16 @@ final class CodeGenerator {
     if (cache.form() != Form.CHECKED) {
       loop.rememberNoPages();
     }
-    int start = x.position();
+    int start = cache.space.beginLoop();
     begin(physical);
     b.enterLoop(loop);
-    memory.expectDistance(unmapped ? ram.address - ram.base : 0);
+    memory.expectDistance(physical == pc ? ram.address - ram.base : 0);
     for (int i = 0; i < loop.segments.size(); i++) {
       segment = loop.segments.get(i);
       b.startSegment(i);
       memory.begin(segment.instructions(), true, loop);
       cache.cover(ram.physical(segment.offset()), segment.end() - segment.offset());
-      if (!generate(segment.instructions())) {
+      if (!generate(Block.straight(segment.instructions()))) {
         continue;
       }
       if (!loop.continuesInNext(i)) {
@@ -208,15 +222,16 @@ final class CodeGenerator {
     exits.clear();
     loop = null;
     b.finish();
+    cache.space.endLoop(pc);
     if (cache.find(physical) != 0) {
       redirect(cache.find(physical), start);
     }
     cache.add(physical, start);
-    x.flush();
   }
 
   /** Returns whether the guest continues behind these instructions. */
-  private boolean generate(List<Instruction> block) {
+  private boolean generate(Block whole) {
+    List<Instruction> block = whole.instructions();
     boolean floatChecked = false;
     boolean open = true;
     for (int i = 0; i < block.size() && open; ) {
@@ -225,11 +240,18 @@ final class CodeGenerator {
         floatChecked = checkFloat(instruction);
       }
       floatChecked &= instruction.op() != Op.SYSTEM;
+      if (instruction.op().isBranch() && loop == null) {
+        open = branch(instruction, whole.taken().get(i++));
+        continue;
+      }
+      if (loop == null && i + 1 < block.size() && farJump(instruction, block.get(i + 1))) {
+        return false;
+      }
       int next = i + idioms.generate(block, i);
       if (next == i) {
         next++;
         arithmetic.prepare(block, i);
-        open = generate(instruction, i == 0 ? null : block.get(i - 1), i);
+        open = generate(instruction, i);
       }
       for (; i < next; i++) {
         memory.forget(block.get(i));
@@ -256,10 +278,10 @@ final class CodeGenerator {
   }
 
   /** Returns whether the next instruction may follow directly. */
-  private boolean generate(Instruction i, Instruction previous, int index) {
+  private boolean generate(Instruction i, int index) {
 
     if (loop != null && Loop.isReturn(i) && segment.back() != 0) {
-      jumpInLoop(segment.back(), true);
+      jumpInLoop(segment.back());
       return false;
     }
     if (loop != null && Loop.isLeftTo(i)) {
@@ -272,18 +294,13 @@ final class CodeGenerator {
     switch (i.op()) {
       case LB, LH, LW, LD, LBU, LHU, LWU, FLW -> memory.load(i, index);
       case SB, SH, SW, SD -> memory.store(i, index);
-      case BEQ -> branch(EQUAL, i);
-      case BNE -> branch(NOT_EQUAL, i);
-      case BLT -> branch(LESS, i);
-      case BGE -> branch(GREATER_EQUAL, i);
-      case BLTU -> branch(BELOW, i);
-      case BGEU -> branch(ABOVE_EQUAL, i);
+      case BEQ, BNE, BLT, BGE, BLTU, BGEU -> branchInLoop(i);
       case JAL -> {
         jump(i);
         return false;
       }
       case JALR -> {
-        jumpRegister(i, previous);
+        jumpRegister(i);
         return false;
       }
       case ATOMIC -> {
@@ -293,7 +310,7 @@ final class CodeGenerator {
         return floats.generate(i) || left();
       }
       case SYSTEM -> {
-        return RoundingCode.knows(i) ? rounding.access(i) : status.generate(i) || left();
+        return RoundingCode.knows(i) ? rounding.access(i) : status.generate(i) || system(i);
       }
       default -> {
         return arithmetic.generate(i) || left();
@@ -318,6 +335,15 @@ final class CodeGenerator {
       default -> bits.generate(i);
     }
     return true;
+  }
+
+  private boolean system(Instruction i) {
+    if (!isInPage(b.offset + i.length())) {
+      return left();
+    }
+    b.interpretSystem(i.word());
+    go(b.offset + i.length());
+    return false;
   }
 
   private boolean left() {
@@ -364,46 +390,60 @@ final class CodeGenerator {
     }
   }
 
-  private void branch(int condition, Instruction i) {
-    int target = b.offset + i.imm();
-    boolean leavesLoop = loop != null && loop.segmentAt(target) < 0;
-    if (!i.mayStop() && !leavesLoop && isDirect(target)) {
-      // Both ways have counted, so the host's branch leads straight to the target.
-      b.retireThroughPresent();
-      compare(i.rs1(), i.rs2());
-      int site = x.jumpIf(condition);
-      if (loop != null) {
-        jumps.add(new LoopJump(site, loop.segmentAt(target)));
-      } else {
-        bind(site, target);
-      }
-      return;
-    }
+  /** Compares, and returns the site of a jump for one of the two ways of a branch. */
+  private int jumpIf(Instruction i, boolean taken) {
     compare(i.rs1(), i.rs2());
-    if (leavesLoop) {
-      exits.add(new LoopExit(x.jumpIf(condition), b.count + 1, target, i.mayStop()));
-      return;
-    }
-    int notTaken = x.jumpIf(condition ^ 1);
-    if (loop != null) {
-      jumpInLoop(target, i.mayStop());
-      x.bind(notTaken);
-      return;
-    }
-    retire(b.count + 1, target, i.mayStop());
-    go(target);
-    x.bind(notTaken);
+    int condition =
+        switch (i.op()) {
+          case BEQ -> EQUAL;
+          case BNE -> NOT_EQUAL;
+          case BLT -> LESS;
+          case BGE -> GREATER_EQUAL;
+          case BLTU -> BELOW;
+          default -> ABOVE_EQUAL;
+        };
+    return x.jumpIf(taken ? condition : condition ^ 1);
   }
 
-  private void jumpInLoop(int target, boolean mayStop) {
+  /** The way that the block follows needs no jump. Returns whether the block goes on. */
+  private boolean branch(Instruction i, boolean taken) {
+    int other = b.offset + (taken ? i.length() : i.imm());
+    boolean back = !taken && i.mayStop();
+    if (!back && isDirect(other) && cache.find(ram.physical(other)) != 0) {
+      b.retireThroughPresent(); // for both ways, so that the jump leads straight to the target
+      bind(jumpIf(i, !taken), other);
+    } else {
+      b.branchOff(jumpIf(i, !taken), other, back);
+    }
+    b.count++;
+    b.offset += taken ? i.imm() : i.length();
+    if (taken && i.mayStop()) {
+      retire(b.count, b.offset, true);
+      go(b.offset);
+      return false;
+    }
+    return true;
+  }
+
+  private void branchInLoop(Instruction i) {
+    int target = b.offset + i.imm();
+    if (loop.segmentAt(target) < 0) {
+      exits.add(new LoopExit(jumpIf(i, true), b.count + 1, target, i.mayStop()));
+    } else if (i.mayStop()) {
+      int notTaken = jumpIf(i, false);
+      jumpInLoop(target);
+      x.bind(notTaken);
+    } else {
+      b.retireThroughPresent();
+      jumps.add(new LoopJump(jumpIf(i, true), loop.segmentAt(target)));
+    }
+  }
+
+  private void jumpInLoop(int target) {
     int segment = loop.segmentAt(target);
     x.immediate(SUB_I, R15, b.count + 1);
-    if (mayStop) {
-      jumps.add(new LoopJump(x.jumpIf(GREATER), segment));
-      b.leave(x.jump(), Exit.LIMIT, target, segment);
-    } else {
-      jumps.add(new LoopJump(x.jump(), segment));
-    }
+    jumps.add(new LoopJump(x.jumpIf(GREATER), segment));
+    b.leave(x.jump(), Exit.LIMIT, target, segment);
   }
 
   private void jump(Instruction i) {
@@ -418,7 +458,7 @@ final class CodeGenerator {
     }
     if (loop != null) {
       if (loop.segmentAt(target) >= 0) {
-        jumpInLoop(target, true);
+        jumpInLoop(target);
       } else {
         exits.add(new LoopExit(x.jump(), b.count + 1, target, true));
       }
@@ -428,9 +468,36 @@ final class CodeGenerator {
     transfer(i, calls -> go(target, calls));
   }
 
-  private void jumpRegister(Instruction i, Instruction previous) {
+  /** Generates {@code auipc} and {@code jalr} as one jump. Returns false for other instructions. */
+  private boolean farJump(Instruction upper, Instruction i) {
+    if (upper.op() != Op.AUIPC || i.op() != Op.JALR || upper.rd() != i.rs1() || i.rs1() == 0) {
+      return false;
+    }
+    long target = (long) b.offset + upper.imm() + i.imm() & -2;
+    if (target != (int) target) {
+      return false;
+    }
+    b.deadStore = false;
+    if (upper.rd() != i.rd()) {
+      arithmetic.generate(upper);
+    }
+    b.offset += upper.length();
+    if (i.rd() != 0) {
+      arithmetic.address(i.rd(), b.offset + i.length());
+    }
+    retire(b.count + 2, (int) target, true);
+    transfer(i, calls -> go((int) target, calls));
+    return true;
+  }
+
+  private void jumpRegister(Instruction i) {
+    if (Loop.isReturn(i)) {
+      x.immediate(SUB_I, R15, b.count + 1);
+      x.jumpIf(LESS_EQUAL, stubs.lastReturn);
+      stubs.returnToCaller();
+      return;
+    }
     int back = b.offset + i.length();
-    boolean returns = i.rd() == 0 && i.rs1() == 1 && i.imm() == 0;
     if (i.imm() == 0) {
       b.copy(i.rs1(), RAX);
     } else {
@@ -444,20 +511,7 @@ final class CodeGenerator {
     }
     x.immediate(SUB_I, R15, b.count + 1);
     b.leave(x.jumpIf(LESS_EQUAL), Exit.LIMIT_INDIRECT, 0, x.position());
-    if (returns) {
-      x.memory(CMP, Stubs.host(1), RSP, 8);
-      x.jumpIf(NOT_EQUAL, stubs.otherReturn);
-      x.ret();
-      return;
-    }
-    if (previous != null && previous.op() == Op.AUIPC && previous.rd() == i.rs1()) {
-      long target = (long) b.offset - previous.length() + previous.imm() + i.imm() & -2;
-      if (target == (int) target && i.rs1() != 0) {
-        transfer(i, calls -> go((int) target, calls));
-        return;
-      }
-    }
-    transfer(i, b::jumpToRax);
+    transfer(i, calls -> b.link(PageLink.INDIRECT | (calls ? PageLink.CALLS : 0), 0));
   }
 
   /**
@@ -477,7 +531,6 @@ final class CodeGenerator {
       x.memory(LEA, RCX, Stubs.host(1), -back); // without waiting for the stack
       x.memory(STORE, RCX, RBP, Stubs.field(Hart.DELTA));
       go(back);
-      behindCall = openJump == x.position() - Integer.BYTES ? back : null;
     }
   }
 
@@ -495,12 +548,13 @@ final class CodeGenerator {
     if (isDirect(target)) {
       int site = x.jumpOrCall(calls);
       openJump = bind(site, target) || calls ? NO_JUMP : site;
+      openTarget = target;
     } else if (isInPage(target) || (target & PAGE - 1) == PAGE - 2) {
       x.memory(MOV, RAX, RBP, Stubs.field(Hart.DELTA));
       x.immediate(ADD_I, RAX, target);
       x.bind(x.jumpOrCall(calls), stubs.jump);
     } else {
-      b.jumpToPage(target, calls);
+      b.link(calls ? PageLink.CALLS : 0, target);
     }
   }
 

@@ -348,6 +348,19 @@ final class Csrs {
     hart.setX(i.rd(), old);
   }
 
+  /** Executes {@code rdtime}. Returns false if that is illegal or diverges from the log. */
+  boolean readTime(int rd) {
+    if (!counterEnabled(TIME)) {
+      return false;
+    }
+    long time = answers.time(hart.count());
+    if (answers.divergence() != null) {
+      return false;
+    }
+    hart.setX(rd, time);
+    return true;
+  }
+
   private boolean accessible(int csr, boolean writes) {
     return switch (csr) {
       case FFLAGS, FRM, FCSR -> (hart.get(Hart.MSTATUS) & FS) != 0;

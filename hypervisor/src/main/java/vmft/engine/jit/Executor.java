@@ -18,6 +18,9 @@ final class Executor {
 
   private static final int RELINK_CONTESTED_AFTER = 512;
 
+  private static final int RDTIME = 0xc010_2073;
+  private static final int RD_BITS = 31 << 7;
+
   /** Exits without a retired instruction that no guest causes. An instruction needs a few. */
   private static final int MAX_IDLE_EXITS = 1000;
 
@@ -27,6 +30,7 @@ final class Executor {
   private final AddressSpaces spaces;
   private final Mmu mmu;
   private final WindowFiller filler;
+  private final Scout scout;
   private final Traps traps;
   private final Interpreter interpreter;
   private final NativeMemory code;
@@ -78,8 +82,7 @@ final class Executor {
     this.atExit = atExit;
     this.spaces = spaces;
     filler = new WindowFiller(hart, ram, csrs.pmp, spaces, cache);
-    hart.set(Hart.LOWER_END, Window.BYTES);
-    hart.set(Hart.UPPER_START, Form.UPPER.start());
+    scout = new Scout(hart, ram, mmu);
     hart.set(Hart.FAULT_EXITS, cache.faultExits.address());
     hart.set(Hart.JAVA_MXCSR, RoundingCode.mxcsr(0));
     RoundingCode.fillTables(hart);
@@ -93,6 +96,10 @@ final class Executor {
    * @param hot slices that have to end at a loop before it gets code of its own
    */
   void sample(int hot) {
+    if (cache.space.needsRelayout(continuation)) {
+      cache.clear();
+      continuation = NONE;
+    }
     if (spaces.sliceEnded()) {
       continuation = NONE;
     }
@@ -101,8 +108,7 @@ final class Executor {
         && continuation != NONE
         && !cache.full()
         && cache.countSample(jumpedTo) == hot) {
-      generator.translateLoop(jumpedTo, jumpedTo == hart.pc());
-      cache.nameNewCode(hart.pc());
+      generator.translateLoop(jumpedTo, hart.pc());
     }
   }
 
@@ -110,6 +116,11 @@ final class Executor {
   void forgetContinuation() {
     continuation = NONE;
     trap = null;
+  }
+
+  /** A jump at which the run has stopped must not read its register again. */
+  void registersChanged() {
+    continuation = NONE;
   }
 
   /** Windows have been paused. */
@@ -207,13 +218,12 @@ final class Executor {
 
   /** Runs generated code; returns the position of the words that describe its exit. */
   private int enter(int position) {
-    cache.nameNewCode(hart.pc());
     Window window = spaces.window();
     if (window != null) {
       window.settle();
     }
     hart.set(Hart.WINDOW, window == null ? 0 : window.origin());
-    hart.set(Hart.PENDING, csrs.pending());
+    hart.set(Hart.PENDING, csrs.pending() != 0 ? Csrs.SIE : 0);
     hart.set(Hart.FLOAT_MODE, csrs.floatMode());
     hart.set(Hart.MXCSR, RoundingCode.mxcsr(csrs.roundingMode()));
     NativeCall.enter(hart.address + Hart.RBP, code.address() + position, code.address());
@@ -232,6 +242,9 @@ final class Executor {
     int count = Exit.count(word);
     hart.set(Hart.LEFT, hart.get(Hart.LEFT) - count);
     atExit.run();
+    if (kind == Exit.SYSTEM && readTime(word(exit + Exit.ALTERNATIVE))) {
+      return exit + word(exit + Exit.CODE);
+    }
     cache.select(spaces.form());
     if (isStuck()) {
       // A fault of the engine. It ends this replica and not the guest, because the other replica
@@ -261,8 +274,13 @@ final class Executor {
       case LINK:
         return link(target, physical);
       case LINK_PAGES:
-        return linkPages(
-            new PageLink(target, Exit.accessSize(word) != 0, word(exit + Exit.ALTERNATIVE)));
+        hart.set(Hart.PC, hart.get(Hart.EXIT_RAX) & -2);
+        return linkPages(new PageLink(code.bytes(), exit));
+      case BRANCH:
+        return linkBranch(
+            target, count, word(exit + Exit.ALTERNATIVE), offset, Exit.accessSize(word) != 0);
+      case SYSTEM:
+        return system(word(exit + Exit.ALTERNATIVE), target);
       case WINDOW:
         return missInWindow(physical, count, target);
       default:
@@ -272,6 +290,15 @@ final class Executor {
       return interpret(physical);
     }
     return miss(kind, exit, physical, Exit.accessSize(word), count, target);
+  }
+
+  /** Half of a server's exits read the time. Returns whether this one has, and has retired. */
+  private boolean readTime(int word) {
+    if ((word & ~RD_BITS) != RDTIME || !csrs.readTime((word & RD_BITS) >> 7)) {
+      return false;
+    }
+    hart.set(Hart.LEFT, hart.get(Hart.LEFT) - 1);
+    return true;
   }
 
   /** Whether exits follow each other without an end, so that no stop would ever be reached. */
@@ -320,7 +347,7 @@ final class Executor {
         // If only the TLB has missed, the code exists.
         int position = word(exit + Exit.ALTERNATIVE);
         if (position == 0) {
-          position = generator.translateUngrouped(physical);
+          position = generator.translateUngrouped(physical, scout.start());
           code.bytes().putInt(exit + Exit.ALTERNATIVE, position);
         }
         return position;
@@ -344,11 +371,11 @@ final class Executor {
   /** The instruction at the pc has not reached its page through the window. */
   private int missInWindow(long physical, int count, int retry) {
     Instruction access = cache.decode(cache.word(physical));
-    Access type = access.op().isStore() ? Access.STORE : Access.LOAD;
+    Access type = access.needsWritePermission() ? Access.STORE : Access.LOAD;
     long base = hart.x(access.rs1());
-    long address = base + access.imm();
-    long last = address + access.op().accessSize() - 1;
-    boolean spans = Mmu.spansPages(address, access.op().accessSize());
+    long address = access.op() == Instruction.Op.ATOMIC ? base : base + access.imm();
+    long last = address + access.accessSize() - 1;
+    boolean spans = Mmu.spansPages(address, access.accessSize());
     int drops = drops();
     spaces.payoff().charge(Payoff.SIGNAL);
     // Only the interpreter walks for two pages, because it knows in which order they fault.
@@ -374,22 +401,30 @@ final class Executor {
 
   private int link(int site, long physical) {
     // The target may have changed since the jump was translated, and continue in another page now.
-    return cache.mayTranslate(physical) ? generator.link(site, physical, true) : lookup();
+    return cache.mayTranslate(physical) ? generator.link(site, physical, scout.start()) : lookup();
+  }
+
+  private int linkBranch(int site, int count, int from, int target, boolean back) {
+    if (!cache.full()) {
+      return retry(generator.linkBranch(site, count, from, target, back, scout.start()), count);
+    }
+    boolean mayStop = back || (from ^ target) >>> 12 != 0;
+    return mayStop && hart.get(Hart.LEFT) <= 0 ? stop(NONE) : lookup();
   }
 
   private int linkPages(PageLink link) {
+    // Processes with different targets would take the link from each other again and again.
+    hart.set(Hart.RELINK_COUNTDOWN, link.isLinked() ? RELINK_CONTESTED_AFTER : RELINK_AFTER);
+    if (!link.isLinked()) {
+      generator.postpone(link);
+    }
     long delta = hart.get(Hart.DELTA);
     Form form = spaces.form();
     int drops = drops();
     int position = lookup();
-    long step = hart.get(Hart.DELTA) - delta;
-    boolean reaches = step == (int) step; // not always, with more than 2 GiB of RAM
-    // Processes with different targets would take the link from each other again and again.
-    boolean contested = link.hasTarget(code.bytes()) || !reaches;
-    hart.set(Hart.RELINK_COUNTDOWN, contested ? RELINK_CONTESTED_AFTER : RELINK_AFTER);
-    if (position >= stubs.end && reaches && drops == drops() && form == spaces.form()) {
-      long target = ram.physical((int) (hart.pc() - hart.get(Hart.DELTA)));
-      generator.linkPages(link, (int) step, cache.tableNumber(target), position);
+    if (position >= stubs.end && drops == drops() && form == spaces.form()) {
+      long next = hart.get(Hart.DELTA);
+      generator.linkPages(link, (int) (hart.pc() - next), next - delta, position);
     }
     return position;
   }
@@ -443,7 +478,7 @@ final class Executor {
     }
     if (!cache.crosses(physical)) {
       int position = cache.find(physical);
-      return position != 0 ? position : generator.translate(physical);
+      return position != 0 ? position : generator.translate(physical, scout.start());
     }
     int losses = spaces.losses();
     long next = mmu.fetch(pc + 2);
@@ -452,7 +487,7 @@ final class Executor {
     }
     int word = ram.half(physical) | ram.half(next) << 16;
     int position = cache.findCrossing(physical, next, word);
-    return position != 0 ? position : generator.translateCrossing(physical, word);
+    return position != 0 ? position : generator.translateCrossing(physical, word, scout.start());
   }
 
   /** Executes the instruction at the pc. */
@@ -475,6 +510,24 @@ final class Executor {
     } else {
       word = cache.word(physical);
     }
+    return execute(word);
+  }
+
+  /**
+   * Reads neither the guest's code nor the jump cache, which are seldom in the host's caches.
+   *
+   * @param next the code for the following instruction
+   */
+  private int system(int word, int next) {
+    long following = hart.pc() + Instruction.lengthOf(word);
+    long context = hart.get(Hart.CONTEXT);
+    int position = execute(word);
+    boolean goesOn =
+        position != NONE && hart.pc() == following && hart.get(Hart.CONTEXT) == context;
+    return goesOn ? next : position;
+  }
+
+  private int execute(int word) {
     if (word == Interpreter.ECALL && hart.privilege() == Csrs.USER) {
       return trap(new Trap(Trap.ECALL, 0)); // to throw it takes longer than most system calls
     }

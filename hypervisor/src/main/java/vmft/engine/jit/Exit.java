@@ -15,9 +15,13 @@ enum Exit {
   WINDOW,
   /** The interpreter has to execute the instruction. */
   INTERPRET,
+  /** The same for a system instruction, after which the code can usually go on. */
+  SYSTEM,
   /** A jump within the page whose target had no code yet. */
   LINK,
-  /** A jump to another page, whose {@link PageLink} has no target yet or does not hold. */
+  /** A branch has left its block for the first time. */
+  BRANCH,
+  /** A {@link PageLink} has no target yet or does not hold for the address in rax. */
   LINK_PAGES,
   /** The run has reached its limit at a jump. */
   LIMIT,
@@ -29,8 +33,8 @@ enum Exit {
   LOOKUP;
 
   /**
-   * Ordinal in the low byte, then the size of the access or 1 for a link that calls, then the
-   * count.
+   * Ordinal in the low byte, then the size of the access, then the count. In place of a size, a
+   * {@link PageLink} has its flags, and a branch back has 1.
    */
   static final int KIND = 0;
 
@@ -43,7 +47,8 @@ enum Exit {
   /**
    * Position of other code: for a group of accesses, that which checks each one, or 0 if it does
    * not exist yet; for a single access outside loops, negated, that which follows its check; for a
-   * jump between pages, that which runs while the link does not hold.
+   * jump between pages, that which runs while the link does not hold. A branch has the offset in
+   * RAM of its block here, and a system instruction has its word.
    */
   static final int ALTERNATIVE = 12;
 
@@ -58,6 +63,11 @@ enum Exit {
    */
   int word(int accessSize, int count) {
     return ordinal() | accessSize << 8 | count << COUNT_SHIFT;
+  }
+
+  /** Whether it needs the word {@link #ALTERNATIVE}. */
+  boolean hasAlternative() {
+    return this != WINDOW && this != LIMIT && this != LINK && this != INTERPRET;
   }
 
   static Exit of(int word) {

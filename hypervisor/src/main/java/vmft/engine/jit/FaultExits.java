@@ -1,74 +1,84 @@
 package vmft.engine.jit;
 
-import static vmft.engine.jit.X86Assembler.ABOVE;
-import static vmft.engine.jit.X86Assembler.BELOW;
+import static vmft.engine.jit.X86Assembler.ABOVE_EQUAL;
+import static vmft.engine.jit.X86Assembler.ADD;
+import static vmft.engine.jit.X86Assembler.ADD_I;
 import static vmft.engine.jit.X86Assembler.CMP;
-import static vmft.engine.jit.X86Assembler.LEA;
+import static vmft.engine.jit.X86Assembler.EQUAL;
 import static vmft.engine.jit.X86Assembler.MOV;
+import static vmft.engine.jit.X86Assembler.NOT_EQUAL;
 import static vmft.engine.jit.X86Assembler.R10;
-import static vmft.engine.jit.X86Assembler.R11;
 import static vmft.engine.jit.X86Assembler.R8;
 import static vmft.engine.jit.X86Assembler.R9;
 import static vmft.engine.jit.X86Assembler.RAX;
-import static vmft.engine.jit.X86Assembler.RDI;
+import static vmft.engine.jit.X86Assembler.RCX;
 import static vmft.engine.jit.X86Assembler.SHR;
+import static vmft.engine.jit.X86Assembler.TEST;
 
 /**
- * Where each access to a {@link Window} goes if it faults: a table of positions in the code, in
- * ascending order. Its first entry holds the number of the others.
+ * Where each access to a {@link Window} goes if it faults. The exits of neighbouring accesses form
+ * a list, and a table has the head of each list.
  */
 final class FaultExits {
-  private static final int ENTRY_BYTES = 8;
+  /** Logarithm of the bytes of code that share a list. */
+  private static final int SHIFT = 7;
 
+  // Words before each exit: the position of its access, and the next exit or 0
+  private static final int ACCESS = -8;
+  private static final int NEXT = -4;
+
+  /** Starts with the number of heads. */
   private final NativeMemory table;
-  private int size;
+
+  private final int heads;
 
   /**
-   * @param exitBytes room for exits, each of which is longer than an entry
+   * @param codeBytes room for code with accesses
    */
-  FaultExits(int exitBytes) {
-    table = NativeMemory.data(exitBytes);
+  FaultExits(int codeBytes) {
+    heads = codeBytes >> SHIFT;
+    table = NativeMemory.data((1 + heads) * Integer.BYTES);
   }
 
   long address() {
     return table.address();
   }
 
-  void add(int access, int exit) {
-    size++;
-    table.bytes().putLong(size * ENTRY_BYTES, (long) exit << Integer.SIZE | access);
-    table.bytes().putInt(0, size);
+  /** The code that the assembler writes next is the exit of the access at this position. */
+  void add(X86Assembler x, int access) {
+    int head = (1 + (access >> SHIFT)) * Integer.BYTES;
+    x.word(access);
+    x.word(table.bytes().getInt(head));
+    table.bytes().putInt(head, x.position());
   }
 
   void clear() {
-    size = 0;
     table.discard();
+    table.bytes().putInt(0, heads);
   }
 
   /**
-   * Writes a binary search in the table at rdi, which turns the position in rax into that of its
-   * exit. Changes r8 to r11. Returns the jump that is taken if there is none.
+   * Writes a search that turns the position in rax into the address of its exit, for the hart at
+   * rcx. Changes r8 to r10. Returns the jumps that are taken if there is none.
    */
-  static int search(X86Assembler x) {
-    x.load(R8, 1);
-    x.memory(MOV, false, R9, RDI, 0);
+  static int[] search(X86Assembler x) {
+    x.memory(MOV, R9, RCX, Stubs.field(Hart.FAULT_EXITS));
+    x.memory(MOV, false, R10, R9, 0);
+    x.move(R8, RAX);
+    x.shift(SHR, true, R8, SHIFT);
+    x.registers(CMP, R8, R10);
+    int outside = x.jumpIf(ABOVE_EQUAL);
+    x.scaledSum(R8, R9, R8, 2);
+    x.immediate(ADD_I, R8, Integer.BYTES - NEXT);
     int again = x.position();
-    x.registers(CMP, R8, R9);
-    int none = x.jumpIf(ABOVE);
-    x.scaledSum(R10, R8, R9, 0);
-    x.shift(SHR, true, R10, 1);
-    x.scaledSum(R11, RDI, R10, 3);
-    x.memory(CMP, false, RAX, R11, 0);
-    int lower = x.jumpIf(BELOW);
-    int found = x.jumpIf(X86Assembler.EQUAL);
-    x.memory(LEA, R8, R10, 1);
-    x.jump(again);
-    x.bind(lower);
-    x.memory(LEA, R9, R10, -1);
-    x.jump(again);
-    x.bind(found);
-    x.memory(MOV, false, RAX, R11, Integer.BYTES);
-    return none;
+    x.memory(MOV, false, R8, R8, NEXT);
+    x.registers(TEST, R8, R8);
+    int none = x.jumpIf(EQUAL);
+    x.memory(ADD, R8, RCX, Stubs.field(Hart.CODE_BASE));
+    x.memory(CMP, false, RAX, R8, ACCESS);
+    x.jumpIf(NOT_EQUAL, again);
+    x.move(RAX, R8);
+    return new int[] {outside, none};
   }
 
   void free() {

@@ -122,16 +122,12 @@ final class FaultHandler {
     x.memory(MOV, RCX, RDX, SAVED_RBP);
     x.memory(MOV, RAX, RDX, SAVED_RIP);
     x.memory(SUB, RAX, RCX, Stubs.field(Hart.CODE_BASE));
-    x.push(RDI);
-    x.memory(MOV, RDI, RCX, Stubs.field(Hart.FAULT_EXITS));
-    int unknown = FaultExits.search(x);
-    x.pop(RDI);
-    x.memory(ADD, RAX, RCX, Stubs.field(Hart.CODE_BASE));
+    int[] unknown = FaultExits.search(x);
     x.memory(STORE, RAX, RDX, SAVED_RIP);
     x.ret();
-
-    x.bind(unknown);
-    x.pop(RDI);
+    for (int site : unknown) {
+      x.bind(site);
+    }
     x.bind(sent);
     x.bind(elsewhere);
     x.load(RAX, next);

@@ -26,7 +26,7 @@ final class Hart {
   static final int RESERVATION = 1056;
   static final int RESERVED_VALUE = 1064;
 
-  /** Pending and enabled interrupts, which only {@code sstatus.SIE} may hold back. */
+  /** {@code sstatus.SIE} if setting that bit may cause an interrupt, else 0. */
   static final int PENDING = 1072;
 
   /** The rounding mode plus 1 while generated code may use floating point, else 0. */
@@ -42,7 +42,7 @@ final class Hart {
   static final int SUPERVISOR_TLBS = 1112;
 
   /** Identifies what instruction addresses mean at present; see {@link AddressSpaces}. */
-  static final int CONTEXT = 1128;
+  static final int CONTEXT = 536;
 
   /** Virtual address of the running page, less its offset in RAM. */
   static final int DELTA = 520;
@@ -54,7 +54,7 @@ final class Hart {
 
   static final int HOST_STACK = 1160;
 
-  /** The stack of guest calls, and its empty position; see {@link AddressSpaces}. */
+  /** The stack of guest calls, and its empty position; see {@link CallStacks}. */
   static final int CALLS = 1168;
 
   static final int CALLS_TOP = 1176;
@@ -72,10 +72,8 @@ final class Hart {
   /** {@link Window#origin}, which is the base of the segment gs while generated code runs, or 0. */
   static final int WINDOW = 1216;
 
-  /** The first address behind the lower window, and the first one of the upper window. */
-  static final int LOWER_END = 528;
-
-  static final int UPPER_START = 536;
+  /** The first address behind the lower window, or the first one of the upper window. */
+  static final int WINDOW_EDGE = 528;
 
   /** Address of the {@link FaultExits}. */
   static final int FAULT_EXITS = 1240;
@@ -101,14 +99,14 @@ final class Hart {
   /** CSRs without a special representation, by address. */
   static final int CSRS = 4096;
 
+  /** See {@link CallStacks}. Little is used up to their end, so that part has small pages. */
   static final int CALL_STACKS = 2 << 20;
-  static final int CALL_STACK_BYTES = 2 << 20;
 
   /**
    * TLBs. An entry holds the page if it can be read, the page if it can be written, the distance
    * from virtual to host address, and the page's host address. A second, larger part follows.
    */
-  static final int TLBS = CALL_STACKS + 4 * CALL_STACK_BYTES;
+  static final int TLBS = CALL_STACKS + Hart.JUMP_CACHE_COUNT * CallStacks.STACK_BYTES;
 
   static final int TLB_SHIFT = 17;
   static final int TLB_COUNT = 64;
@@ -123,7 +121,13 @@ final class Hart {
    */
   static final int JUMP_CACHES = TLBS + (TLB_COUNT << TLB_SHIFT);
 
-  static final int JUMP_ENTRIES = 8192;
+  static final int JUMP_BITS = 13;
+  static final int JUMP_ENTRIES = 1 << JUMP_BITS;
+
+  /**
+   * Spreads addresses over the entries. Their low bits would not: many lie at the end of a page.
+   */
+  static final int JUMP_HASH = 0x9e3779b1;
 
   /**
    * Offset in each jump cache of the pages that code was fetched from: virtual address, delta,
@@ -140,7 +144,7 @@ final class Hart {
   private static final int SIZE =
       JUMP_CACHES + JUMP_CACHE_COUNT * (JUMP_CACHE_BYTES + CodePages.BYTES);
 
-  private final NativeMemory memory = NativeMemory.huge(SIZE);
+  private final NativeMemory memory = NativeMemory.hugeFrom(TLBS, SIZE);
   final ByteBuffer bytes = memory.bytes();
   final long address = memory.address();
   private final LongBuffer longs = bytes.asLongBuffer();
@@ -206,7 +210,7 @@ final class Hart {
 
   /** The entry of the present jump cache for a virtual address. */
   int jumpEntry(long pc) {
-    return (int) (get(JUMPS) - address) + ((int) pc << 4 & (JUMP_ENTRIES - 1) * 32);
+    return (int) (get(JUMPS) - address) + ((int) pc * JUMP_HASH >>> Integer.SIZE - JUMP_BITS) * 32;
   }
 
   /** The same for its page. */

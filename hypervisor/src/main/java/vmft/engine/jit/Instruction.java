@@ -174,7 +174,12 @@ public record Instruction(Op op, int rd, int rs1, int rs2, int imm, int length, 
 
     /** Whether generated code always executes it, without the interpreter and without a jump. */
     boolean neverStops() {
-      return compareTo(MULHU) <= 0 && this != MULHSU || this == MULW;
+      return ordinal() <= MULHU.ordinal() && this != MULHSU || this == MULW;
+    }
+
+    /** Whether {@link Interpreter#compute} has its result. */
+    boolean isArithmetic() {
+      return this != NOP && this != AUIPC && ordinal() <= CZERO_NEZ.ordinal();
     }
 
     /** Whether it reads only the lower halves of its operands, and extends a result of 32 bits. */
@@ -236,6 +241,16 @@ public record Instruction(Op op, int rd, int rs1, int rs2, int imm, int length, 
 
   boolean reads(int register) {
     return rs1 == register || rs2 == register;
+  }
+
+  /** As {@link Op#accessSize}, but also for atomics. */
+  int accessSize() {
+    return op == Op.ATOMIC ? 1 << (word >>> 12 & 7) : op.accessSize();
+  }
+
+  /** Stores do, and all atomics except {@code lr}. */
+  boolean needsWritePermission() {
+    return op == Op.ATOMIC ? word >>> 27 != 2 : op.isStore();
   }
 
   static int lengthOf(int firstHalf) {

@@ -492,7 +492,7 @@ public final class JitEngine implements CpuEngine {
 
   private void startSlice() {
     sliceEnd = (hart.count() | slice - 1) + 1;
-    spaces.trimCalls();
+    spaces.calls.trim();
   }
 
   @Override
@@ -566,7 +566,7 @@ public final class JitEngine implements CpuEngine {
   @Override
   public void park() {
     hart.set(Hart.RESERVATION, -1);
-    spaces.trimCalls(); // the next slice may end while another hart runs
+    spaces.calls.trim(); // the next slice may end while another hart runs
   }
 
   @Override
@@ -589,6 +589,7 @@ public final class JitEngine implements CpuEngine {
   @Override
   public void writeRegister(int number, long value) {
     hart.setX(number, value);
+    executor.registersChanged();
   }
 
   @Override

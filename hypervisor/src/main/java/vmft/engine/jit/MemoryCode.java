@@ -8,7 +8,7 @@ import java.util.List;
 import vmft.engine.jit.Instruction.Op;
 
 /**
- * Loads and stores through the window or the TLB, and atomics through the TLB.
+ * Loads, stores and atomics, through the window or the TLB.
  *
  * <p>Accesses near each other through the same base register share one check, which covers all of
  * them. If it covers more than a page, code that checks each access takes over.
@@ -111,6 +111,7 @@ final class MemoryCode {
   private boolean staysNearWindow(Instruction i) {
     return i.op() == Op.AUIPC
         || i.op() == Op.LUI
+        || i.op() == Op.ADD && i.rs1() == 0 && (inWindow >>> i.rs2() & 1) != 0
         || i.op() == Op.ADDI && (inWindow >>> i.rs1() & 1) != 0;
   }
 
@@ -165,7 +166,8 @@ final class MemoryCode {
   private void transfer(int prefix, int op, boolean wide, int register, int at) {
     if (retry != 0) {
       b.mayFault(outside, retry);
-      x.bytes(0x65); // gs
+      outside = 0;
+      x.put(0x65); // gs
     }
     if (prefix != 0) {
       x.bytes(prefix);
@@ -177,18 +179,22 @@ final class MemoryCode {
    * A base register that points into the window cannot reach beyond its guards, so the host's MMU
    * checks everything else.
    */
-  private int throughWindow(Instruction i) {
-    pointer = b.use(i.rs1(), RAX);
+  private int throughWindow(Instruction i, int base) {
+    pointer = base;
     retry = x.position();
     outside = 0;
     held = 0;
     if ((inWindow >>> i.rs1() & 1) == 0) {
       boolean lower = cache.form() == Form.LOWER;
-      x.memory(CMP, pointer, RBP, Stubs.field(lower ? Hart.LOWER_END : Hart.UPPER_START));
+      x.memory(CMP, pointer, RBP, Stubs.field(Hart.WINDOW_EDGE));
       outside = x.jumpIf(lower ? ABOVE_EQUAL : X86Assembler.BELOW);
       inWindow |= 1 << i.rs1();
     }
     return i.imm();
+  }
+
+  private boolean usesWindow() {
+    return groups && cache.usesWindow(ram.physical(b.offset));
   }
 
   /** Leaves an address in {@link #pointer}, and returns the displacement from there. */
@@ -199,8 +205,7 @@ final class MemoryCode {
     distance = -1;
     retry = 0;
     if (cache.form() != Form.CHECKED) {
-      boolean direct = groups && cache.usesWindow(ram.physical(b.offset));
-      return direct ? throughWindow(i) : single(i, size, store);
+      return usesWindow() ? throughWindow(i, b.use(base, RAX)) : single(i, size, store);
     }
     if (isChecked(i, size, store) && remembers[base]) {
       pointer = b.use(base, RAX);
@@ -420,9 +425,9 @@ final class MemoryCode {
    */
   boolean atomic(Instruction i, boolean alwaysChecks) {
     int function = i.imm() >>> 27;
-    boolean wide = (i.imm() >>> 12 & 7) == 3;
-    int size = wide ? 8 : 4;
-    boolean reserve = function == 2;
+    int size = i.accessSize();
+    boolean wide = size == 8;
+    boolean reserve = !i.needsWritePermission();
     boolean conditional = function == 3;
     if (function > 4 && function != 8 && function != 12 || reserve && i.rs2() != 0) {
       return false;
@@ -430,51 +435,53 @@ final class MemoryCode {
     b.copy(i.rs1(), RAX);
     x.bytes(0xa8, size - 1); // test al
     b.interpretIf(NOT_EQUAL);
-    if (reserve) {
-      x.memory(STORE, RAX, RBP, Stubs.field(Hart.GROUPS));
-      check(Exit.LOAD, size);
-      x.memory(wide ? MOV : MOVSXD, RAX, RAX, 0);
-      x.memory(MOV, RCX, RBP, Stubs.field(Hart.GROUPS));
-      x.memory(STORE, RCX, RBP, Stubs.field(Hart.RESERVATION));
-      x.memory(STORE, RAX, RBP, Stubs.field(Hart.RESERVED_VALUE));
-      b.define(i.rd(), RAX);
-      return true;
-    }
-    int failed = 0;
-    if (conditional) {
-      x.memory(STORE, RAX, RBP, Stubs.field(Hart.GROUPS));
-    }
     if (conditional && !alwaysChecks) {
       x.memory(CMP, RAX, RBP, Stubs.field(Hart.RESERVATION));
       b.interpretIf(NOT_EQUAL);
     }
-    check(Exit.STORE, size);
-    x.memory(wide ? MOV : MOVSXD, RDX, RAX, 0);
-    if (conditional) {
-      x.memory(MOV, RCX, RBP, Stubs.field(Hart.GROUPS));
-      x.memory(XOR, RCX, RBP, Stubs.field(Hart.RESERVATION));
-      x.memory(XOR, RDX, RBP, Stubs.field(Hart.RESERVED_VALUE));
-      x.registers(OR, RDX, RCX);
-      failed = x.jumpIf(NOT_EQUAL);
+    distance = -1;
+    if (usesWindow()) {
+      throughWindow(i, RAX);
+    } else {
+      check(reserve ? Exit.LOAD : Exit.STORE, size);
+      pointer = RAX;
+      retry = 0;
     }
-    b.copy(i.rs2(), RCX);
-    switch (function) {
-      case 0 -> x.registers(ADD, RCX, RDX);
-      case 4 -> x.registers(XOR, RCX, RDX);
-      case 8 -> x.registers(OR, RCX, RDX);
-      case 12 -> x.registers(AND, RCX, RDX);
-      default -> {} // swap, or store conditional
+    transfer(0, wide ? MOV : MOVSXD, true, RDX, 0);
+    if (reserve) {
+      x.memory(STORE, b.use(i.rs1(), RCX), RBP, Stubs.field(Hart.RESERVATION));
+      x.memory(STORE, RDX, RBP, Stubs.field(Hart.RESERVED_VALUE));
+    } else if (conditional) {
+      storeConditional(i, wide);
+    } else {
+      b.copy(i.rs2(), RCX);
+      switch (function) {
+        case 0 -> x.registers(ADD, RCX, RDX);
+        case 4 -> x.registers(XOR, RCX, RDX);
+        case 8 -> x.registers(OR, RCX, RDX);
+        case 12 -> x.registers(AND, RCX, RDX);
+        default -> {} // swap
+      }
+      transfer(0, STORE, wide, RCX, 0);
     }
-    x.memory(STORE, wide, RCX, RAX, 0);
-    if (conditional) {
-      x.load(RDX, 0);
-      int done = x.jump();
-      x.bind(failed);
-      x.load(RDX, 1);
-      x.bind(done);
-      x.memoryImmediate(OR_I, RBP, Stubs.field(Hart.RESERVATION), -1);
-    }
-    b.define(i.rd(), RDX);
+    b.define(i.rd(), conditional ? RAX : RDX);
     return true;
+  }
+
+  /**
+   * Expects the old value in rdx, and leaves the result in rax. A failure stores the old value
+   * again, so that a window checks the permission.
+   */
+  private void storeConditional(Instruction i, boolean wide) {
+    x.memory(CMP, b.use(i.rs1(), RCX), RBP, Stubs.field(Hart.RESERVATION));
+    int otherAddress = x.jumpIf(NOT_EQUAL);
+    x.memory(CMP, RDX, RBP, Stubs.field(Hart.RESERVED_VALUE));
+    int otherValue = x.jumpIf(NOT_EQUAL);
+    b.copy(i.rs2(), RDX); // stays "equal", even for x0
+    x.bind(otherAddress);
+    x.bind(otherValue);
+    transfer(0, STORE, wide, RDX, 0);
+    x.setRax(NOT_EQUAL);
+    x.memoryImmediate(OR_I, RBP, Stubs.field(Hart.RESERVATION), -1);
   }
 }

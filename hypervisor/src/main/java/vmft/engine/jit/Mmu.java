@@ -99,6 +99,15 @@ final class Mmu {
     return Leaf.physical(leaf, virtual);
   }
 
+  /** Where the hart remembers that a load leads, or -1. Checks and changes nothing. */
+  long peek(long virtual) {
+    if (hart.privilege() == Csrs.MACHINE || Csrs.pageTableLevels(csrs.satp()) == 0) {
+      return virtual;
+    }
+    long leaf = spaces.leaf(virtual);
+    return leaf == 0 ? -1 : Leaf.physical(leaf, virtual);
+  }
+
   /** Sets accessed and dirty bits. Returns a {@link Leaf} or a fault. */
   private long walk(long virtual, Access type, int privilege, int levels) {
     long table = (csrs.satp() & 0xfff_ffff_ffffL) << 12;

@@ -27,6 +27,7 @@ record NativeMemory(ByteBuffer bytes, long address) {
   private static final int DONT_NEED = 4;
   private static final int REMOVE = 9;
   private static final int HUGE_PAGES = 14;
+  private static final int SMALL_PAGES = 15;
   private static final int COLLAPSE = 25;
   private static final int CLOSE_ON_EXEC = 1;
   private static final int NO_MEMORY = 12;
@@ -42,6 +43,13 @@ record NativeMemory(ByteBuffer bytes, long address) {
 
   static NativeMemory huge(int size) {
     return of(mapHuge(size), size);
+  }
+
+  /** Has small pages before this offset. */
+  static NativeMemory hugeFrom(int offset, int size) {
+    NativeMemory memory = huge(size);
+    advise(memory.address, offset, SMALL_PAGES);
+    return memory;
   }
 
   /** Uses huge pages where the host has them, because TLB misses on the host are expensive. */
@@ -253,9 +261,18 @@ record NativeMemory(ByteBuffer bytes, long address) {
     advise(address, bytes.capacity(), DONT_NEED);
   }
 
+  /** The same for a part of {@link #code}. */
+  void discardCode(int position, int length) {
+    advise(writableAddress() + position, length, REMOVE);
+  }
+
+  private long writableAddress() {
+    return Pointer.nativeValue(Native.getDirectBufferPointer(bytes));
+  }
+
   /** Unmaps the memory. Nothing may use it afterwards. */
   void free() {
-    long writable = Pointer.nativeValue(Native.getDirectBufferPointer(bytes));
+    long writable = writableAddress();
     unmap(address, bytes.capacity());
     if (writable != address) {
       unmap(writable, bytes.capacity());

@@ -34,7 +34,6 @@ final class PerfMap {
 
   private final NavigableMap<Long, String> functions = new TreeMap<>(Long::compareUnsigned);
   private final List<Range> ranges = new ArrayList<>();
-  private int namedEnd;
 
   PerfMap(String symbols) {
     for (Matcher line = FUNCTION.matcher(symbols); line.find(); ) {
@@ -58,21 +57,15 @@ final class PerfMap {
     ranges.clear();
     ranges.add(new Range(0, blocksStart, "engine:stubs"));
     ranges.add(new Range(exitsStart, exitsEnd, "engine:exits"));
-    namedEnd = blocksStart;
   }
 
-  /**
-   * The code since the last call, up to this position, translates the guest's code at an address.
-   */
-  void name(int end, long pc) {
-    if (end > namedEnd) {
-      Map.Entry<Long, String> function = functions.floorEntry(pc);
-      boolean near =
-          function != null && Long.compareUnsigned(pc - function.getKey(), MAX_FUNCTION_BYTES) < 0;
-      String name = near ? function.getValue() : "0x" + Long.toHexString(pc);
-      ranges.add(new Range(namedEnd, end, "guest:" + name));
-      namedEnd = end;
-    }
+  /** The code between these positions translates the guest's code at an address. */
+  void name(int start, int end, long pc) {
+    Map.Entry<Long, String> function = functions.floorEntry(pc);
+    boolean near =
+        function != null && Long.compareUnsigned(pc - function.getKey(), MAX_FUNCTION_BYTES) < 0;
+    String name = near ? function.getValue() : "0x" + Long.toHexString(pc);
+    ranges.add(new Range(start, end, "guest:" + name));
   }
 
   /** In perf's format, for a cache at this address. */

@@ -64,6 +64,9 @@ final class StatusCode {
   }
 
   private void supervisorOnly() {
+    if (b.form() == Form.UPPER) {
+      return;
+    }
     x.memoryImmediate(CMP_I, RBP, Stubs.field(Hart.PRIVILEGE), Csrs.SUPERVISOR);
     b.interpretIf(NOT_EQUAL);
   }
@@ -114,14 +117,17 @@ final class StatusCode {
     if (immediate) {
       x.load(RCX, i.rs1());
     } else {
-      long clearable = operation == SET ? 0 : Csrs.FS | UNUSED_VECTOR_STATE;
       b.copy(i.rs1(), RCX);
       x.move(RDX, RCX);
-      x.immediate(AND_I, RDX, (int) ~(Csrs.SIE | Csrs.SUM | clearable));
+      x.immediate(
+          AND_I,
+          RDX,
+          (int) ~(Csrs.SIE | Csrs.SUM | Csrs.FS | (operation == SET ? 0 : UNUSED_VECTOR_STATE)));
       b.interpretIf(NOT_EQUAL);
     }
     if (operation == SET) {
-      x.memoryImmediate(CMP_I, RBP, Stubs.field(Hart.PENDING), 0);
+      x.move(RDX, RCX);
+      x.memory(AND, RDX, RBP, Stubs.field(Hart.PENDING));
       b.interpretIf(NOT_EQUAL);
       return;
     }

@@ -41,7 +41,10 @@ final class Stubs {
   /** Called by what is left of a block that has been dropped. */
   final int stale;
 
-  /** Returns to the address in rax, which is not that of the last call. */
+  /** Leaves because the run has reached its limit at a return, and returns when it continues. */
+  final int lastReturn;
+
+  /** Returns to the address in ra, which is not that of the last call. */
   final int otherReturn;
 
   /** Handles a return without a call. */
@@ -67,6 +70,7 @@ final class Stubs {
     jump = jump();
     stale = stale();
     otherReturn = otherReturn();
+    lastReturn = lastReturn();
     unknownReturn = unknownReturn();
     missLoad = secondTlb(0);
     missStore = secondTlb(8);
@@ -147,32 +151,32 @@ final class Stubs {
   private int jump() {
     int start = x.position();
     x.immediate(AND_I, RAX, -2);
-    for (int miss : throughJumpCache(x, false)) {
-      x.bind(miss);
-    }
+    x.bind(throughJumpCache(x, false));
     x.memory(MOV, RDX, RBP, field(Hart.CONTEXT));
     jumpThroughPage();
     return start;
   }
 
   /**
-   * Jumps to the virtual address in rax, or calls it. Returns the jumps that are taken if the jump
+   * Jumps to the virtual address in rax, or calls it. Returns the jump that is taken if the jump
    * cache lacks it: with its entry in rcx. It never has odd addresses.
    */
-  static int[] throughJumpCache(X86Assembler x, boolean calls) {
+  static int throughJumpCache(X86Assembler x, boolean calls) {
 
-    x.rotateRight(RCX, RAX, Integer.SIZE - 4);
-    x.immediate(AND_I, false, RCX, (Hart.JUMP_ENTRIES - 1) * 32);
+    x.registers(0x69, false, RCX, RAX); // imul
+    x.word(Hart.JUMP_HASH);
+    x.shift(SHR, false, RCX, Integer.SIZE - Hart.JUMP_BITS);
+    x.shift(SHL, false, RCX, 5);
     x.memory(ADD, RCX, RBP, field(Hart.JUMPS));
     x.memory(CMP, RAX, RCX, 0);
-    int otherAddress = x.jumpIf(NOT_EQUAL);
+    x.skipIf(NOT_EQUAL, 8); // to the next jump
     x.memory(MOV, RDX, RBP, field(Hart.CONTEXT));
     x.memory(CMP, RDX, RCX, 24);
-    int otherContext = x.jumpIf(NOT_EQUAL);
+    int miss = x.jumpIf(NOT_EQUAL);
     x.memory(MOV, RDX, RCX, 16);
     x.memory(STORE, RDX, RBP, field(Hart.DELTA));
     x.jumpThrough(RCX, 8, calls);
-    return new int[] {otherAddress, otherContext};
+    return miss;
   }
 
   /** Passes on where it was called, in rax. */
@@ -224,11 +228,31 @@ final class Stubs {
     x.word(Exit.LOOKUP.word(0, 0));
   }
 
+  /** Writes a return to the address in ra. */
+  void returnToCaller() {
+    x.memory(CMP, HOST[1], RSP, 8);
+    x.jumpIf(NOT_EQUAL, otherReturn);
+    x.ret();
+  }
+
+  private int lastReturn() {
+    int start = x.position();
+    x.move(RAX, HOST[1]);
+    x.call(exit);
+    x.word(Exit.LIMIT_INDIRECT.word(0, 0));
+    x.word(0);
+    x.word(Exit.SIZE);
+    x.word(0);
+    returnToCaller();
+    return start;
+  }
+
   private int otherReturn() {
     int start = x.position();
+    x.move(RAX, HOST[1]);
     x.memory(CMP, RSP, RBP, field(Hart.CALLS_TOP));
     x.jumpIf(ABOVE_EQUAL, jump);
-    x.immediate(ADD_I, RSP, 16);
+    x.immediate(ADD_I, RSP, CallStacks.FRAME_BYTES);
     x.jump(jump);
     return start;
   }

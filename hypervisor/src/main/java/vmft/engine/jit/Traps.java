@@ -63,6 +63,9 @@ final class Traps {
   /** Takes the interrupt with the highest priority, if one is due. */
   boolean takeInterrupt() {
     long due = csrs.deliverable();
+    if (due == 0) {
+      return false;
+    }
     for (int cause : PRIORITY) {
       if ((due >>> cause & 1) != 0) {
         long code = INTERRUPT | cause;

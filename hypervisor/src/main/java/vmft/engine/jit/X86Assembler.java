@@ -121,7 +121,7 @@ final class X86Assembler {
     start = at;
   }
 
-  private void put(int value) {
+  void put(int value) {
     recentBytes[at++ - start] = (byte) value;
   }
 
@@ -271,7 +271,8 @@ final class X86Assembler {
   void shift(int operation, boolean wide, int register, int distance) {
     if (distance != 0) {
       opcode(wide, 0, register, 0xc1, false);
-      bytes(0xc0 | operation << 3 | register & 7, distance);
+      put(0xc0 | operation << 3 | register & 7);
+      put(distance);
     }
   }
 
@@ -284,12 +285,6 @@ final class X86Assembler {
   /** Shifts {@code value} into {@code register}, with an instruction of BMI2. */
   void shiftBy(int operation, boolean wide, int register, int value, int distance) {
     bmi2(2, operation == SHL ? 1 : operation == SAR ? 2 : 3, 0xf7, wide, register, value, distance);
-  }
-
-  /** Rotates the lower half of {@code value} into {@code register}. */
-  void rotateRight(int register, int value, int distance) {
-    bmi2(3, 3, 0xf0, false, register, value, 0);
-    put(distance);
   }
 
   private void bmi2(int map, int prefix, int op, boolean wide, int register, int other, int third) {
@@ -355,13 +350,20 @@ final class X86Assembler {
   // Jumps. Those without a target return the place to bind.
 
   int jumpIf(int condition) {
-    bytes(0x0f, 0x80 | condition);
+    put(0x0f);
+    put(0x80 | condition);
     word(0);
     return at - 4;
   }
 
   void jumpIf(int condition, int target) {
     bind(jumpIf(condition), target);
+  }
+
+  /** Jumps over so many bytes. */
+  void skipIf(int condition, int length) {
+    put(0x70 | condition);
+    put(length);
   }
 
   int jump() {

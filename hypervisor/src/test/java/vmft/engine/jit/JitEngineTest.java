@@ -78,6 +78,33 @@ class JitEngineTest {
     }
   }
 
+  /** Each branch back surprises its block, also when the cache has no room for its other way. */
+  @Test
+  void branchesStopAlikeInFullCache() {
+    int[] round = {
+      0x0080_006f, // j store
+      0x0180_006f, // back: j next
+      ADD_ONE, // store:
+      0x00a5_b023, // sd a0, 0(a1)
+      0x0005_b603, // ld a2, 0(a1)
+      0xfea6_08e3, // beq a2, a0, back
+      WFI
+    };
+    try (JitEngine jit = JitEngine.create(RAM, 1 << 20, NO_DEVICES, 17 << 16);
+        JitEngine interpreter = JitEngine.interpreter(RAM, 1 << 20, NO_DEVICES)) {
+      for (JitEngine engine : List.of(jit, interpreter)) {
+        for (int i = 0; i < 300 * round.length; i++) {
+          engine.memory().putInt(RAM + 4L * i, round[i % round.length]);
+        }
+        engine.writeRegister(11, RAM + (1 << 19));
+      }
+      for (long limit = 1; limit < 1700; limit += 5) {
+        assertThat(jit.run(limit)).isEqualTo(interpreter.run(limit)).isEqualTo(StopReason.LIMIT);
+        assertThat(jit.count()).isEqualTo(interpreter.count());
+      }
+    }
+  }
+
   /** Stores that share a check need more code if they span pages, also when the cache is full. */
   @Test
   @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)

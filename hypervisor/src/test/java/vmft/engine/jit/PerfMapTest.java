@@ -15,12 +15,11 @@ class PerfMapTest {
             ffffffff80001000 t schedule\t[module]
             ffffffff80001008 D variable
             """);
-    map.name(0x500, 0x10000);
+    map.name(0x100, 0x500, 0x10000);
     map.clear(0x100, 0x800, 0x1000);
-    map.name(0x120, 0xffffffff80001010L);
-    map.name(0x120, 0x10000);
-    map.name(0x150, 0x10004);
-    map.name(0x160, 0xffffffff00000000L);
+    map.name(0x100, 0x120, 0xffffffff80001010L);
+    map.name(0x120, 0x150, 0x10004);
+    map.name(0x150, 0x160, 0xffffffff00000000L);
 
     assertThat(map.lines(0x7000))
         .containsExactly(

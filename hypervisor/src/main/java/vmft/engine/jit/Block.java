@@ -1,0 +1,32 @@
+package vmft.engine.jit;
+
+import java.util.BitSet;
+import java.util.List;
+
+/**
+ * Instructions of one page, in the order in which the guest probably runs them.
+ *
+ * @param taken by index: the branches that the block follows to their target
+ */
+record Block(List<Instruction> instructions, BitSet taken) {
+  /** More code than a load, a store, a branch or integer arithmetic needs. */
+  private static final int SIMPLE_BYTES = 128;
+
+  /** The same for any instruction, and for the end of a block. */
+  static final int COMPLEX_BYTES = 1024;
+
+  static Block straight(List<Instruction> instructions) {
+    return new Block(instructions, new BitSet(0));
+  }
+
+  /** More than its code needs, without the exits. */
+  int maxBytes() {
+    int bytes = COMPLEX_BYTES;
+    for (int i = 0; i < instructions.size(); i++) {
+      Instruction.Op op = instructions.get(i).op();
+      bytes +=
+          op.neverStops() || op.accessSize() > 0 || op.isBranch() ? SIMPLE_BYTES : COMPLEX_BYTES;
+    }
+    return bytes;
+  }
+}
