@@ -37,8 +37,6 @@ public final class Registry implements AutoCloseable {
   /** After each change. Each machine adds a millisecond, because its reader looks at all. */
   private static final long CHANGE_MILLIS = 100;
 
-  
-
   /** Limits the wait for a change at a leader that has vanished. */
   private static final Duration LONGEST_WATCH = Duration.ofSeconds(10);
 
@@ -114,7 +112,7 @@ public final class Registry implements AutoCloseable {
     try {
       while (true) {
         if (awaitChange(LONGEST_WATCH)) {
-          
+
           reader.run();
           TimeUnit.MILLISECONDS.sleep(CHANGE_MILLIS + machines);
         }

@@ -65,7 +65,8 @@ public final class ReplicaWatch implements Consumer<Milestone>, AutoCloseable {
   public ReplicaWatch(EventSink events, boolean forPrograms, boolean verbose) {
     this.events = events;
     this.forPrograms = forPrograms;
-    this.verbose = verbose; reporter.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    this.verbose = verbose;
+    reporter.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
   }
 
   @Override
@@ -175,7 +176,10 @@ public final class ReplicaWatch implements Consumer<Milestone>, AutoCloseable {
           reporter.scheduleAtFixedRate(sample, SAMPLE_MILLIS, SAMPLE_MILLIS, TimeUnit.MILLISECONDS);
     } else {
       // Not at once, because a takeover needs the processors first.
-replica.onChange(() -> { var unused = reporter.schedule(sample, SAMPLE_MILLIS, TimeUnit.MILLISECONDS); });
+      replica.onChange(
+          () -> {
+            var unused = reporter.schedule(sample, SAMPLE_MILLIS, TimeUnit.MILLISECONDS);
+          });
       inBackground(sample);
     }
     ReplicaStatus end = replica.awaitEnd();

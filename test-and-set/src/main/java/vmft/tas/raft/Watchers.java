@@ -11,9 +11,9 @@ import java.util.concurrent.TimeUnit;
  */
 final class Watchers {
   /** A claim may be that of a takeover, whose verdict and first answers need the processors. */
-private static final long TAKEOVER_MILLIS = 100;
+  private static final long TAKEOVER_MILLIS = 100;
 
-private final Set<Watcher> waiting = ConcurrentHashMap.newKeySet();
+  private final Set<Watcher> waiting = ConcurrentHashMap.newKeySet();
 
   private record Watcher(Mirror.Question range, CompletableFuture<Boolean> changed) {}
 
