@@ -172,6 +172,16 @@ public final class GatewayTcp {
     table.put(route, connection);
   }
 
+  /** passt broadcasts until it has heard the guest, and Linux ignores a SYN that is broadcast. */
+  private byte[] addressed(byte[] frame) {
+    if (!EthernetFrame.destinationOf(frame).equals(MacAddress.BROADCAST)) {
+      return frame;
+    }
+    return EthernetFrame.parse(frame)
+        .map(it -> new EthernetFrame(guest, it.source(), it.etherType(), it.payload()).encode())
+        .orElse(frame);
+  }
+
   private final class Cable implements GatewayConnection.Cable {
     private final Route route;
 
@@ -186,7 +196,7 @@ public final class GatewayTcp {
 
     @Override
     public void toGuest(Segment segment) {
-      toGuest.accept(segment.frame().bytes());
+      toGuest.accept(addressed(segment.frame().bytes()));
     }
 
     @Override

@@ -84,6 +84,20 @@ class GatewayTcpTest {
   }
 
   @Test
+  void synFromBeforeTheGuestWasHeardIsRepeatedToItsAddress() {
+    Header syn = new Header(SYN, PASST_START, GUEST_START, WINDOW);
+    tcp.fromPasst(
+        Segment.encode(GatewayPort.MAC, MacAddress.BROADCAST, ROUTE, syn, new byte[0]), now);
+    toGuest.clear();
+
+    tcp.fromGuest(ArpPacket.gratuitous(GUEST, GatewayPort.GUEST), now);
+    pass(1);
+
+    assertThat(toGuest).map(EthernetFrame::destinationOf).containsExactly(GUEST);
+    assertThat(guestGets()).containsExactly(new Seen(SYN, 0, 0, WINDOW, ""));
+  }
+
+  @Test
   void answersRepeatedSynInsteadOfPasst() {
     guest(SYN, 0, 0, WINDOW, "");
     passt(SYN | ACK, 0, 1, WINDOW, "");
