@@ -19,6 +19,7 @@ import vmft.fleet.Description.Wanted;
 import vmft.fleet.Health;
 import vmft.fleet.Holder.Phase;
 import vmft.fleet.MachineRecord;
+import vmft.fleet.NextStep;
 import vmft.local.EmbeddedHosts;
 import vmft.local.LocalMachine;
 import vmft.mail.ServicesReport;
@@ -71,6 +72,9 @@ final class Foreground {
   /** Until then, services may boot without a backup; in monotonic nanoseconds. */
   private long headStartEnd;
 
+  /** Both other hosts are in turn after the head start. Until then, only one starts a backup. */
+  private long firstJoinEnd;
+
   Foreground(LocalMachine machine, EmbeddedHosts hosts, PrintWriter err) {
     this.machine = machine;
     this.hosts = hosts;
@@ -85,6 +89,7 @@ final class Foreground {
     CleanStop.onSignals(signal -> requestEnd(hasServices ? 0 : SIGNALLED + signal));
     boolean bootsServices = hasServices && first.phase() == Phase.NEW;
     headStartEnd = System.nanoTime() + (bootsServices ? HEAD_START.toNanos() : 0);
+    firstJoinEnd = headStartEnd + (bootsServices ? NextStep.JOIN.toNanos() * 2 : 0);
     // A small guest ends within moments once it has its backup, so the console comes first.
     hosts.admit(temporary || bootsServices ? 1 : Integer.MAX_VALUE);
     hosts.wakeOnChanges();
@@ -137,7 +142,7 @@ final class Foreground {
       showConsole(now, hasServices);
     }
     if (temporary ? now.holder().isPresent() : !hasHeadStart(now)) {
-      hosts.admit(Integer.MAX_VALUE);
+      hosts.admit(System.nanoTime() - firstJoinEnd < 0 ? 2 : Integer.MAX_VALUE);
     }
     boolean wanted = record.described().filter(it -> it.wanted() == Wanted.RUNNING).isPresent();
     if (record.phase() == Phase.OFF || (!wanted && record.phase() != Phase.RUNNING)) {
@@ -255,6 +260,9 @@ final class Foreground {
 
   private void reportLoss(Checkup now) {
     if (pair.isEmpty()) {
+      if (console != null && now.report().isEmpty()) {
+        gaps.onceItLasts(now.sentence()); // its only replica is gone
+      }
       return;
     }
     pair = List.of();

@@ -109,7 +109,9 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
     }
     List<String> candidates = seen.fleet().candidates(machine);
     if (!candidates.isEmpty()) {
-      return "It gets a backup on " + candidates.get(0);
+      // A record from before the takeover would offer the host that has taken over.
+      return "It gets a backup on "
+          + (status.term() == machine.term() ? candidates.get(0) : "another host");
     }
     return seen.fleet().hosts().stream()
         .filter(

@@ -20,7 +20,7 @@ final class Unprotected extends LiveState {
       shared.arbiter().use(join.arbiter(), now);
       live.enter(
           live.greetBackup(ADDING_BACKUP, live.isNewerRelease(join), now),
-          "a new backup asks for the machine's state");
+          "a new backup is copying the machine");
     }
   }
 

@@ -376,7 +376,7 @@ public final class LiveReplica extends Replica {
    * @param answer learns, within seconds, why that is given up; empty if it has begun
    */
   public void handOver(Consumer<Optional<Objection>> answer) {
-    change(() -> protocol.handOver("an operator asked for it"), answer);
+    change(() -> protocol.handOver("an operator or its host asked for it"), answer);
   }
 
   /**
