@@ -89,11 +89,19 @@ fail() {
   exit 1
 }
 
+# has_printed LINE: a number must stand alone, because most error messages have digits.
+has_printed() {
+  case $1 in
+    +([0-9])) grep -aqx "[[:space:]]*$1[[:space:]]*" "$output" ;;
+    *) [[ $(tr -d '\0' <"$output") == *${1//…/*}* ]] ;;
+  esac
+}
+
 # expect LINE: waits until the last command has printed it.
 expect() {
   local deadline=$((SECONDS + PATIENCE)) ended=no
   silent=no
-  until [[ $(tr -d '\0' <"$output") == *${1//…/*}* ]]; do
+  until has_printed "$1"; do
     if [[ $ended == yes && ${last[1]} =~ ^(./vmft\ (status|logs|disk info)|curl) ]]; then
       sleep 1          # each attempt takes a core from the hosts
       run "${last[@]}" # a query: a change may take some seconds, and a busy host may answer too late
