@@ -1,5 +1,6 @@
 package vmft.cli;
 
+import vmft.engine.jit.WindowRules;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Map.entry;
 
@@ -91,8 +92,7 @@ public final class Main implements Callable<Integer> {
     System.setProperty("picocli.converters.excludes", "java.sql.*,java.time.*");
     System.getProperties().putIfAbsent("slf4j.provider", StderrLog.class.getName());
     System.getProperties().putIfAbsent("slf4j.internal.verbosity", "WARN");
-    CommandLine command = commandLineFor(args);
-    try {
+    WindowRules.ownProcess(); CommandLine command = commandLineFor(args); try {
       System.exit(command.execute(args));
     } catch (OutOfMemoryError e) { // picocli handles only exceptions
       System.exit(new Errors().handleExecutionException(new ExecutionException(e), command, null));

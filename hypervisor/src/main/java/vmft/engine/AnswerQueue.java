@@ -1,5 +1,6 @@
 package vmft.engine;
 
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.function.LongSupplier;
@@ -20,10 +21,9 @@ public final class AnswerQueue {
   private final LongSupplier seeds;
   private final Runnable whenFull;
   private final Queue<Answer> given = new ArrayDeque<>();
-  private final Queue<Answer> offered = new ArrayDeque<>();
+  private final LoggedAnswers offered;
   private GuestClock clock; // null if answers come from the log
-  private long lastTicks;
-  private long offset;
+  
   private long deviceReadCount = -1;
   private String divergence;
 
@@ -34,14 +34,20 @@ public final class AnswerQueue {
    * @param whenFull called when the answers given should be drained
    */
   public AnswerQueue(int capacity, LongSupplier hostNanos, LongSupplier seeds, Runnable whenFull) {
-    this.capacity = capacity;
+this(capacity, ByteBuffer.allocate(LoggedAnswers.bytesFor(capacity)), hostNanos, seeds, whenFull);
+}
+
+/** @param memory for the {@link LoggedAnswers} */
+public AnswerQueue(int capacity, ByteBuffer memory, LongSupplier hostNanos, LongSupplier seeds, Runnable whenFull) {
+this.offered = new LoggedAnswers(capacity, memory);
+this.capacity = capacity;
     this.hostNanos = hostNanos;
     this.seeds = seeds;
     this.whenFull = whenFull;
   }
 
   public void answerLive(GuestClock live) {
-    clock = live;
+    clock = live; offered.clear();
   }
 
   public void answerFromLog() {
@@ -65,28 +71,25 @@ public final class AnswerQueue {
   /** Ticks of 100 ns. Meaningless after a divergence. */
   public long clock(long count) {
     long live = clock == null ? 0 : clock.read(hostNanos.getAsLong(), count);
-    lastTicks = answer(Kind.CLOCK, count, Math.max(lastTicks, live));
-    return lastTicks;
+    long ticks = answer(Kind.CLOCK, count, Math.max(lastClock(), live)); offered.set(LoggedAnswers.LAST_TICKS, ticks); return ticks;
   }
 
   /** What {@code rdtime} reads. */
   public long time(long count) {
-    return clock(count) + offset;
+    return clock(count) + offered.get(LoggedAnswers.TIME_OFFSET);
   }
 
-  public long lastClock() {
-    return lastTicks;
+  public long lastClock() { return offered.get(LoggedAnswers.LAST_TICKS);
   }
 
   public void setClock(long last, long newOffset) {
-    lastTicks = last;
-    offset = newOffset;
+    offered.set(LoggedAnswers.LAST_TICKS, last); offered.set(LoggedAnswers.TIME_OFFSET, newOffset);
   }
 
   /** A device sees one value per instruction, so that both halves of a 64-bit read match. */
   public long deviceClock(long count) {
     if (count == deviceReadCount) {
-      return lastTicks;
+      return lastClock();
     }
     long ticks = clock(count);
     deviceReadCount = divergence == null ? count : -1;
@@ -106,15 +109,14 @@ public final class AnswerQueue {
       }
       return fromHost;
     }
-    Answer next = offered.peek();
-    if (next == null) {
+    if (offered.size() == 0) {
       diverge("expected no read of the %s at count %d, found one not logged", name(kind), count);
-    } else if (next.kind != kind || next.count != count) {
+    } else if (offered.nextKind() != kind || offered.nextCount() != count) {
       diverge(
           "expected a read of the %s at count %d, found one of the %s at %d",
-          name(next.kind), next.count, name(kind), count);
+          name(offered.nextKind()), offered.nextCount(), name(kind), count);
     } else {
-      return offered.remove().value;
+      return offered.remove();
     }
     return fromHost;
   }
@@ -137,7 +139,7 @@ public final class AnswerQueue {
   }
 
   public boolean offer(Kind kind, long count, long value) {
-    return offered.size() < capacity && offered.add(new Answer(kind, count, value));
+    return offered.add(kind, count, value);
   }
 
   public int queued() {

@@ -30,7 +30,7 @@ public final class Replayer implements EventSource {
   /** Events, digests and the end of the log: the machine must stop at their counts. */
   private final Deque<LogEntry> stops = new ArrayDeque<>();
 
-  private final Deque<LogEntry.Answer> answers = new ArrayDeque<>();
+  private final Deque<LogEntry> answers = new ArrayDeque<>();
   private final Deque<ExpectedOutput> expectedOutputs = new ArrayDeque<>();
 
   /** Outputs whose entries are still to come; they were produced at the horizon. */
@@ -113,9 +113,7 @@ public final class Replayer implements EventSource {
     if (entry instanceof OutputProduced output) {
       lastOutputEnd = receivedEnd.plus(1);
       expectedOutputs.addLast(new ExpectedOutput(receivedEnd, output));
-    } else if (entry instanceof LogEntry.Answer answer) {
-      answers.addLast(answer);
-      if (answer instanceof ClockRead read) {
+    } else if (LogEntry.isAnswer(entry)) { answers.addLast(entry); if (entry instanceof ClockRead read) {
         lastTicks = Math.max(lastTicks, read.ticks());
       }
     } else {
@@ -230,14 +228,14 @@ public final class Replayer implements EventSource {
 
   private void feedAnswers(ReplayableMachine machine) {
     while (!answers.isEmpty() && offer(machine, answers.peekFirst())) {
-      LogEntry.Answer offered = answers.removeFirst();
+      LogEntry offered = answers.removeFirst();
       lastOfferedCount = offered.count();
       waitingBytes -= footprint(offered);
     }
     refillAt = machine.count() + (lastOfferedCount - machine.count() + 1) / 2;
   }
 
-  private static boolean offer(ReplayableMachine machine, LogEntry.Answer answer) {
+  private static boolean offer(ReplayableMachine machine, LogEntry answer) {
     if (answer instanceof ClockRead read) {
       return machine.offerAnswer(Answers.Kind.CLOCK, read.count(), read.ticks());
     }

@@ -11,18 +11,23 @@ final class CallStacks {
   static final int FRAME_BYTES = 16;
   static final int STACK_BYTES = 2 << 20;
 
-  private final Hart hart;
+  /** From the top of a stack that is not selected. */
+static final int SAVED_POINTER = FRAME_BYTES;
 
-  // By stack
-  private final long[] pointers = new long[Hart.JUMP_CACHE_COUNT];
+private final Hart hart;
+
+  /** By stack. */
   private final int[] contexts = new int[Hart.JUMP_CACHE_COUNT];
 
-  private int selected;
+  
   private long unknownReturn;
 
   CallStacks(Hart hart) {
-    this.hart = hart;
-  }
+    this.hart = hart; hart.set(Hart.CALLS_TOP, hart.address + top(0)); }
+
+private static int top(int stack) { return Hart.CALL_STACKS + (stack + 1) * STACK_BYTES - 64; }
+
+private int savedPointer(int topField) { return (int) (hart.get(topField) - hart.address) + SAVED_POINTER; }
 
   /**
    * @param handler the code that handles a return without a call
@@ -34,25 +39,21 @@ final class CallStacks {
 
   /** Empties the stack if its calls belong to another context. */
   void select(int stack, int context) {
-    pointers[selected] = hart.get(Hart.CALLS);
-    selected = stack;
-    int top = Hart.CALL_STACKS + (stack + 1) * STACK_BYTES - 64;
+    hart.set(savedPointer(Hart.CALLS_TOP), hart.get(Hart.CALLS)); int top = top(stack);
     if (contexts[stack] != context) {
       contexts[stack] = context;
-      pointers[stack] = hart.address + top;
+      hart.set(top + SAVED_POINTER, hart.address + top);
       hart.set(top, unknownReturn);
       hart.set(top + 8, 1); // no return address is odd
     }
     hart.set(Hart.CALLS_TOP, hart.address + top);
-    hart.set(Hart.CALLS, pointers[stack]);
+    hart.set(Hart.CALLS, hart.get(top + SAVED_POINTER));
     trim();
   }
 
   /** Makes room for the calls of a slice, at most one per instruction. */
-  void trim() {
-    long top = hart.get(Hart.CALLS_TOP);
-    if (top - hart.get(Hart.CALLS) > STACK_BYTES / 5 * 2) {
-      hart.set(Hart.CALLS, top);
-    }
-  }
+  void trim() { trim(Hart.CALLS, hart.get(Hart.CALLS_TOP));
+if (hart.get(Hart.PARKED) != 0) { trim(savedPointer(Hart.PARKED_CALLS_TOP), hart.get(Hart.PARKED_CALLS_TOP)); } }
+
+private void trim(int pointer, long top) { if (top - hart.get(pointer) > STACK_BYTES / 5 * 2) { hart.set(pointer, top); } }
 }

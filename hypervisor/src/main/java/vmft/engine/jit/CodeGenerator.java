@@ -9,7 +9,7 @@ import vmft.engine.jit.Instruction.Op;
 
 /**
  * Translates blocks to x86-64: jumps here, the rest in {@link ArithmeticCode}, {@link IdiomCode},
- * {@link MemoryCode}, {@link FloatCode} and {@link StatusCode}.
+ * {@link MemoryCode}, {@link FloatCode}, {@link StatusCode} and {@link SystemCode}.
  */
 final class CodeGenerator {
   private static final int PAGE = 4096;
@@ -26,7 +26,7 @@ final class CodeGenerator {
   private final MemoryCode memory;
   private final FloatCode floats;
   private final RoundingCode rounding;
-  private final StatusCode status;
+  private final StatusCode status; private final SystemCode system;
   private final BitCode bits;
   private CryptographyCode cryptography; // null to interpret it
   private int page; // any offset in the page of the block
@@ -58,7 +58,7 @@ final class CodeGenerator {
     memory = new MemoryCode(b, ram, cache);
     rounding = new RoundingCode(b);
     floats = new FloatCode(b, rounding);
-    status = new StatusCode(b);
+    status = new StatusCode(b, stubs.system); system = new SystemCode(b, stubs.system);
     bits = new BitCode(b);
   }
 
@@ -341,8 +341,7 @@ final class CodeGenerator {
     if (!isInPage(b.offset + i.length())) {
       return left();
     }
-    b.interpretSystem(i.word());
-    go(b.offset + i.length());
+    if (system.generate(i, cache.hasExtensions())) { go(b.offset + i.length()); }
     return false;
   }
 

@@ -31,7 +31,7 @@ final class Csrs {
   static final int FCSR = 0x003;
   private static final int SEED = 0x015;
   private static final int SIE_REGISTER = 0x104;
-  private static final int SCOUNTEREN = 0x106;
+  static final int SCOUNTEREN = 0x106;
   static final int SENVCFG = 0x10a;
   private static final int SIP = 0x144;
   private static final int STIMECMP = 0x14d;
@@ -41,7 +41,7 @@ final class Csrs {
   private static final int MEDELEG = 0x302;
   private static final int MIDELEG = 0x303;
   private static final int MIE_REGISTER = 0x304;
-  private static final int MCOUNTEREN = 0x306;
+  static final int MCOUNTEREN = 0x306;
   static final int MENVCFG = 0x30a;
   private static final int MSCRATCH = 0x340;
   private static final int MIP = 0x344;

@@ -18,8 +18,7 @@ final class Executor {
 
   private static final int RELINK_CONTESTED_AFTER = 512;
 
-  private static final int RDTIME = 0xc010_2073;
-  private static final int RD_BITS = 31 << 7;
+  
 
   /** Exits without a retired instruction that no guest causes. An instruction needs a few. */
   private static final int MAX_IDLE_EXITS = 1000;
@@ -218,16 +217,13 @@ final class Executor {
 
   /** Runs generated code; returns the position of the words that describe its exit. */
   private int enter(int position) {
-    Window window = spaces.window();
-    if (window != null) {
-      window.settle();
-    }
-    hart.set(Hart.WINDOW, window == null ? 0 : window.origin());
+    spaces.settleWindows(); int privilege = hart.privilege();
     hart.set(Hart.PENDING, csrs.pending() != 0 ? Csrs.SIE : 0);
     hart.set(Hart.FLOAT_MODE, csrs.floatMode());
     hart.set(Hart.MXCSR, RoundingCode.mxcsr(csrs.roundingMode()));
     NativeCall.enter(hart.address + Hart.RBP, code.address() + position, code.address());
-    csrs.addCollectedFlags(RoundingCode.guestFlags((int) hart.get(Hart.MXCSR)));
+    if (hart.privilege() != privilege) { spaces.unparked(); }
+csrs.addCollectedFlags(RoundingCode.guestFlags((int) hart.get(Hart.MXCSR)));
     return (int) (hart.get(Hart.EXIT) - code.address());
   }
 
@@ -292,9 +288,9 @@ final class Executor {
     return miss(kind, exit, physical, Exit.accessSize(word), count, target);
   }
 
-  /** Half of a server's exits read the time. Returns whether this one has, and has retired. */
+  /** Half of a live server's exits read the time. Returns whether this one has, and has retired. */
   private boolean readTime(int word) {
-    if ((word & ~RD_BITS) != RDTIME || !csrs.readTime((word & RD_BITS) >> 7)) {
+    if (!SystemCode.readsTime(word) || !csrs.readTime(word >> 7 & 31)) {
       return false;
     }
     hart.set(Hart.LEFT, hart.get(Hart.LEFT) - 1);

@@ -21,7 +21,13 @@ final class Hart {
   /** Instructions until the run has to stop. Counts down, in r15 while generated code runs. */
   static final int LEFT = 1032;
 
-  static final int PRIVILEGE = 1040;
+  /** The count at which {@link #LEFT} is 0. */
+static final int END = 1104;
+
+/** Address of the {@link vmft.engine.LoggedAnswers}. */
+static final int ANSWERS = 1128;
+
+static final int PRIVILEGE = 1040;
   static final int MSTATUS = 1048;
   static final int RESERVATION = 1056;
   static final int RESERVED_VALUE = 1064;
@@ -96,7 +102,19 @@ final class Hart {
   /** By rounding mode, 32 bytes each: MXCSR and {@link #FLOAT_MODE}. */
   static final int MODES = 2624;
 
-  /** CSRs without a special representation, by address. */
+  /** The count at which a handler was last entered, and how many were entered at that count. */
+static final int TRAPPED_AT = 1224;
+static final int TRAPS = 1232;
+
+/** The fields that differ between user mode and supervisor mode of one address space. */
+static final int[] SELECTION = {CONTEXT, WINDOW, CALLS_TOP, WINDOW_EDGE, JUMPS, TLB};
+
+/** The {@link #SELECTION} of that one of the two modes which does not run, so that generated code can change between them. Its context is 0 if there is none. */
+static final int PARKED = 576;
+static final int PARKED_WINDOW = PARKED + 8;
+static final int PARKED_CALLS_TOP = PARKED + 16;
+
+/** CSRs without a special representation, by address. */
   static final int CSRS = 4096;
 
   /** See {@link CallStacks}. Little is used up to their end, so that part has small pages. */
@@ -149,22 +167,21 @@ final class Hart {
   final long address = memory.address();
   private final LongBuffer longs = bytes.asLongBuffer();
 
-  /** The count at which {@link #LEFT} is 0. */
-  private long end;
+  
 
   /** Instructions retired. */
   long count() {
-    return end - get(LEFT);
+    return get(END) - get(LEFT);
   }
 
   /** Sets the number of instructions until the run has to stop, without changing the count. */
   void setLeft(long left) {
-    end = count() + left;
+    set(END, count() + left);
     set(LEFT, left);
   }
 
   void setCount(long count) {
-    end = count;
+    set(END, count);
     set(LEFT, 0);
   }
 

@@ -32,7 +32,7 @@ final class Interpreter {
   private static final int EBREAK = 0x00100073;
   private static final int BEFORE_HOST_CALL = 0x01f01013; // slli zero, zero, 31
   private static final int BEHIND_HOST_CALL = 0x40705013; // srai zero, zero, 7
-  private static final int SRET = 0x10200073;
+  static final int SRET = 0x10200073;
   private static final int MRET = 0x30200073;
   private static final int WFI = 0x10500073;
   private static final int PAUSE = 0x0100000f;

@@ -1,5 +1,9 @@
 package vmft.engine.jit;
 
+import com.sun.jna.Pointer;
+import com.sun.jna.Native;
+import vmft.engine.LoggedAnswers;
+import java.nio.ByteBuffer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -66,12 +70,10 @@ public final class JitEngine implements CpuEngine {
   private record Core(Hart hart, AddressSpaces spaces, Csrs csrs, Traps traps, Executor executor) {}
 
   /** Only a live machine fills it, so it must not ask for attention, which the guest can notice. */
-  private final AnswerQueue answers =
-      new AnswerQueue(
-          MAX_ANSWERS,
-          System::nanoTime,
-          () -> ThreadLocalRandom.current().nextInt(),
-          this::requestStop);
+  private final AnswerQueue answers;
+
+/** Has the {@link LoggedAnswers}. The garbage collector frees it, so they outlast {@link #close}. */
+private final ByteBuffer answerMemory = ByteBuffer.allocateDirect(LoggedAnswers.bytesFor(MAX_ANSWERS));
 
   private final Bus bus;
   private final Ram ram;
@@ -112,7 +114,8 @@ public final class JitEngine implements CpuEngine {
   private JitEngine(long ramBase, long ramBytes, Bus bus, Tuning tuning, Deque<Runnable> releases) {
     this.bus = bus;
     this.releases = releases;
-    slice = tuning.slice;
+    answers = new AnswerQueue(MAX_ANSWERS, answerMemory, System::nanoTime, () -> ThreadLocalRandom.current().nextInt(), this::requestStop);
+slice = tuning.slice;
     boolean generating = tuning.generating;
     ram = new Ram(ramBase, ramBytes, tuning.mmu != null);
     releases.push(ram::free);
@@ -185,7 +188,7 @@ public final class JitEngine implements CpuEngine {
     Traps ownTraps = new Traps(own, ownCsrs, ownSpaces);
     own.set(Hart.PRIVILEGE, Csrs.MACHINE);
     own.set(Hart.PC, ram.base);
-    own.set(Hart.RESERVATION, -1);
+    own.set(Hart.RESERVATION, -1); own.set(Hart.ANSWERS, Pointer.nativeValue(Native.getDirectBufferPointer(answerMemory)));
     cache.add(ownSpaces);
     ownSpaces.reset(0);
     Mmu mmu = new Mmu(own, ram, ownCsrs, ownSpaces, cache, bus, observer, generator == null);
@@ -369,7 +372,7 @@ public final class JitEngine implements CpuEngine {
       trapStopFrom = hart.count() + 1;
     }
     observed = false;
-    if (windows.areInUse() && !HostMmu.handlesFaults()) {
+    if (windows.areInUse() && WindowRules.sharesProcess() && !HostMmu.handlesFaults()) {
       pauseWindows();
     }
     StopReason reason = null;

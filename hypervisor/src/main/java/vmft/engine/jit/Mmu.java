@@ -1,5 +1,6 @@
 package vmft.engine.jit;
 
+import java.util.Arrays;
 import static vmft.engine.jit.Leaf.ACCESSED;
 import static vmft.engine.jit.Leaf.DIRTY;
 import static vmft.engine.jit.Leaf.EXECUTE;
@@ -21,7 +22,7 @@ final class Mmu {
   private static final long MIDDLE = 1L << 31; // of the largest RAM
 
   private static final int MEMORY_TYPE_SHIFT = 61;
-  private static final int MEMORY_TYPES = 3;
+  private static final int MEMORY_TYPES = 3; private static final int UNCACHED_BITS = 5;
 
   /** What {@link #fill} returns if the interpreter has to perform the access. */
   static final long UNCACHED = Long.MIN_VALUE;
@@ -43,8 +44,8 @@ final class Mmu {
 
   private boolean dirty; // whether the page translated last may be written without a walk
 
-  /** Where the last access was that the interpreter had to perform. The next one saves a walk. */
-  private long uncached;
+  /** By a hash: recent addresses whose access the interpreter had to perform. The next one saves a translation. */
+private final long[] uncached = new long[1 << UNCACHED_BITS];
 
   Mmu(
       Hart hart,
@@ -68,7 +69,7 @@ final class Mmu {
 
   /** Forgets everything that depends on the past. */
   void reset() {
-    uncached = 0;
+    Arrays.fill(uncached, 0);
   }
 
   // Page faults are frequent, and exceptions are slow. So methods that return a physical address,
@@ -291,7 +292,7 @@ final class Mmu {
     if (spansPages(virtual, size)) {
       return UNCACHED;
     }
-    if (virtual == uncached) {
+    int hash = (int) virtual * Hart.JUMP_HASH >>> Integer.SIZE - UNCACHED_BITS; if (virtual == uncached[hash]) {
       return UNCACHED;
     }
     long physical = find(virtual, size, type);
@@ -301,7 +302,7 @@ final class Mmu {
     if (!ram.contains(physical)
         || type == Access.STORE && isGuarded(virtual, physical)
         || observer.watchesPage(virtual, physical, type)) {
-      uncached = virtual;
+      uncached[hash] = virtual;
       return UNCACHED;
     }
     int allowed = csrs.pmp.pagePermissions(physical, Csrs.dataPrivilege(hart));

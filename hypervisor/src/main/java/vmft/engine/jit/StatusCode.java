@@ -1,5 +1,23 @@
 package vmft.engine.jit;
 
+import static vmft.engine.jit.X86Assembler.CALL_BYTES;
+import static vmft.engine.jit.X86Assembler.NOT_EQUAL;
+import static vmft.engine.jit.X86Assembler.EQUAL;
+import static vmft.engine.jit.X86Assembler.NOT;
+import static vmft.engine.jit.X86Assembler.SHR;
+import static vmft.engine.jit.X86Assembler.SHL;
+import static vmft.engine.jit.X86Assembler.AND_I;
+import static vmft.engine.jit.X86Assembler.LEA;
+import static vmft.engine.jit.X86Assembler.XOR;
+import static vmft.engine.jit.X86Assembler.AND;
+import static vmft.engine.jit.X86Assembler.OR;
+import static vmft.engine.jit.X86Assembler.ADD;
+import static vmft.engine.jit.X86Assembler.STORE;
+import static vmft.engine.jit.X86Assembler.MOV;
+import static vmft.engine.jit.X86Assembler.RBP;
+import static vmft.engine.jit.X86Assembler.RDX;
+import static vmft.engine.jit.X86Assembler.RCX;
+import static vmft.engine.jit.X86Assembler.RAX;
 import static vmft.engine.jit.X86Assembler.*;
 
 /**
@@ -13,9 +31,9 @@ final class StatusCode {
   private static final int UNUSED_VECTOR_STATE = 3 << 9; // Linux clears it together with FS
 
   private final BlockBuilder b;
-  private final X86Assembler x;
+  private final X86Assembler x; private final SystemStubs stubs;
 
-  StatusCode(BlockBuilder b) {
+  StatusCode(BlockBuilder b, SystemStubs stubs) { this.stubs = stubs;
     this.b = b;
     this.x = b.x;
   }
@@ -37,19 +55,19 @@ final class StatusCode {
       return false;
     }
     if (csr != Csrs.SSTATUS && (!writes || operation == WRITE)) {
-      supervisorOnly();
+      b.requirePrivilege(Csrs.SUPERVISOR);
       plain(i, csr, writes, immediate);
       return true;
     }
     if (csr == Csrs.SSTATUS && operation == WRITE && i.rd() == 0 && !immediate) {
-      supervisorOnly();
+      b.requirePrivilege(Csrs.SUPERVISOR);
       restore(i.rs1());
       return true;
     }
     if (csr != Csrs.SSTATUS || operation == WRITE || immediate && (i.rs1() & ~Csrs.SIE) != 0) {
       return false;
     }
-    supervisorOnly();
+    b.requirePrivilege(Csrs.SUPERVISOR);
     if (writes) {
       operand(i, operation, immediate);
     }
@@ -63,13 +81,7 @@ final class StatusCode {
     return true;
   }
 
-  private void supervisorOnly() {
-    if (b.form() == Form.UPPER) {
-      return;
-    }
-    x.memoryImmediate(CMP_I, RBP, Stubs.field(Hart.PRIVILEGE), Csrs.SUPERVISOR);
-    b.interpretIf(NOT_EQUAL);
-  }
+  
 
   private void plain(Instruction i, int csr, boolean writes, boolean immediate) {
     int field = Stubs.field(Hart.CSRS + 8 * csr);
@@ -95,7 +107,7 @@ final class StatusCode {
 
   /**
    * Writes the status as a supervisor does before it returns from a trap. Only SPIE, SPP and FS may
-   * change. Floating-point instructions leave to the interpreter until Java has read the new FS.
+   * change. 
    */
   private void restore(int rs1) {
     b.copy(rs1, RCX);
@@ -107,8 +119,10 @@ final class StatusCode {
     b.interpretIf(NOT_EQUAL);
     x.registers(XOR, RAX, RCX);
     x.memory(STORE, RAX, RBP, Stubs.field(Hart.MSTATUS));
-    x.memoryImmediate(AND_I, RBP, Stubs.field(Hart.FLOAT_MODE), 0);
-  }
+    followFloatStatus(); }
+
+/** Expects the bits of the status that have changed in rcx. */
+private void followFloatStatus() { x.immediate(AND_I, RCX, (int) Csrs.FS); x.skipIf(EQUAL, CALL_BYTES); x.call(stubs.floatMode); }
 
   /**
    * Loads the bits to change into rcx, inverted to clear them, and checks that they are harmless.
@@ -131,14 +145,7 @@ final class StatusCode {
       b.interpretIf(NOT_EQUAL);
       return;
     }
-    if (!immediate) {
-      // Floating point is not ready any more if a bit of FS is cleared.
-      x.move(RAX, RCX);
-      x.immediate(AND_I, RAX, (int) Csrs.FS);
-      int unchanged = x.jumpIf(EQUAL);
-      x.memoryImmediate(AND_I, RBP, Stubs.field(Hart.FLOAT_MODE), 0);
-      x.bind(unchanged);
-    }
+    
     x.unary(NOT, true, RCX);
   }
 
@@ -152,7 +159,7 @@ final class StatusCode {
       x.shift(SHL, false, RCX, 3);
       x.registers(ADD, RCX, RBP);
       x.memory(MOV, RCX, RCX, Stubs.field(Hart.SUPERVISOR_TLBS));
-      x.memory(STORE, RCX, RBP, Stubs.field(Hart.TLB));
+      x.memory(STORE, RCX, RBP, Stubs.field(Hart.TLB)); x.memory(MOV, RCX, RBP, Stubs.field(Hart.MSTATUS)); x.registers(XOR, RCX, RAX); followFloatStatus();
     }
   }
 

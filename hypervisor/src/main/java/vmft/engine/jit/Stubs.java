@@ -60,7 +60,9 @@ final class Stubs {
 
   final int refillStore;
 
-  /** Where code of blocks may start. */
+  final SystemStubs system;
+
+/** Where code of blocks may start. */
   final int end;
 
   Stubs(X86Assembler x) {
@@ -76,7 +78,7 @@ final class Stubs {
     missStore = secondTlb(8);
     refillLoad = refill(0);
     refillStore = refill(8);
-    end = x.position() + 63 & -64;
+    system = new SystemStubs(x, jump); end = x.position() + 63 & -64;
   }
 
   /** The host register that holds this guest register outside of loops, or -1. */
@@ -106,11 +108,7 @@ final class Stubs {
     }
     x.move(RBP, RDX);
     x.move(RDX, RCX);
-    x.memory(MOV, RCX, RBP, field(Hart.WINDOW));
-    x.registers(TEST, RCX, RCX);
-    int noWindow = x.jumpIf(EQUAL);
-    x.bytes(0xf3, 0x48, 0x0f, 0xae, 0xd9); // wrgsbase rcx
-    x.bind(noWindow);
+    selectWindow(x);
     x.loadMxcsr(RBP, field(Hart.MXCSR));
     for (int r = 0; r < HOST.length; r++) {
       if (HOST[r] >= 0) {
@@ -125,7 +123,11 @@ final class Stubs {
     return start;
   }
 
-  private int exit() {
+  /** Changes rcx. */
+static void selectWindow(X86Assembler x) { x.memory(MOV, RCX, RBP, field(Hart.WINDOW)); x.registers(TEST, RCX, RCX); int noWindow = x.jumpIf(EQUAL); x.bytes(0xf3, 0x48, 0x0f, 0xae, 0xd9); // wrgsbase rcx
+x.bind(noWindow); }
+
+private int exit() {
     int start = x.position();
     x.pop(RCX);
     x.memory(STORE, RCX, RBP, field(Hart.EXIT));

@@ -23,8 +23,7 @@ final class Traps {
   private int lastCause;
   private int repeats;
 
-  private long enteredAt = -1;
-  private int entered;
+  
 
   Traps(Hart hart, Csrs csrs, AddressSpaces spaces) {
     this.hart = hart;
@@ -57,7 +56,7 @@ final class Traps {
   void revive() {
     death = null;
     repeats = 0;
-    enteredAt = -1;
+    hart.set(Hart.TRAPS, 0);
   }
 
   /** Takes the interrupt with the highest priority, if one is due. */
@@ -117,12 +116,11 @@ final class Traps {
 
   /** Number of handlers entered at the present count. */
   int entered() {
-    return enteredAt == hart.count() ? entered : 0;
+    return hart.get(Hart.TRAPPED_AT) == hart.count() ? (int) hart.get(Hart.TRAPS) : 0;
   }
 
   private void enter(boolean supervisor, long cause, long value) {
-    entered = entered() + 1;
-    enteredAt = hart.count();
+    hart.set(Hart.TRAPS, entered() + 1L); hart.set(Hart.TRAPPED_AT, hart.count());
     long status = hart.get(Hart.MSTATUS);
     int privilege = hart.privilege();
     if (supervisor) {
@@ -140,9 +138,12 @@ final class Traps {
     hart.set(Hart.MSTATUS, status);
     hart.set(Hart.PRIVILEGE, supervisor ? Csrs.SUPERVISOR : Csrs.MACHINE);
     hart.set(Hart.PC, (vector & ~3L) + (vectored ? (cause & 63) * 4 : 0));
-    hart.set(Hart.RESERVATION, -1);
-    spaces.select();
-  }
+    hart.set(Hart.RESERVATION, -1); selectAfter(privilege); }
+
+/** @param before the privilege before a trap or a return from it */
+private void selectAfter(int before) {
+if (before == Csrs.MACHINE || hart.privilege() == Csrs.MACHINE || !csrs.delegated(Trap.ECALL)) { spaces.select(); }
+else if (before != hart.privilege()) { spaces.parkAndSelect(); } }
 
   /** The specification's version 1.12, to which the extensions belong, clears MPRV. */
   private long leavingMachineMode(long status) {
@@ -150,13 +151,12 @@ final class Traps {
   }
 
   /** SRET; returns the new pc. */
-  long returnFromSupervisor() {
+  long returnFromSupervisor() { int privilege = hart.privilege();
     long status = leavingMachineMode(hart.get(Hart.MSTATUS));
     hart.set(Hart.PRIVILEGE, (status & Csrs.SPP) != 0 ? Csrs.SUPERVISOR : Csrs.USER);
     hart.set(Hart.RESERVATION, -1);
     hart.set(Hart.MSTATUS, moved(status, Csrs.SPIE, Csrs.SIE) & ~Csrs.SPP | Csrs.SPIE);
-    spaces.select();
-    return csrs.get(Csrs.SEPC);
+    selectAfter(privilege); return csrs.get(Csrs.SEPC);
   }
 
   /** MRET; returns the new pc. */

@@ -11,7 +11,14 @@ public final class WindowRules {
 
   private static volatile String turnedOffBecauseOf;
 
-  private WindowRules() {}
+  private static volatile boolean sharesProcess = true;
+
+private WindowRules() {}
+
+/** Promises that no other library replaces the handler of SIGSEGV, which saves a system call for each run. */
+public static void ownProcess() { sharesProcess = false; }
+
+static boolean sharesProcess() { return sharesProcess; }
 
   /**
    * Machines that this process creates from now on have no windows.
