@@ -17,25 +17,25 @@ final class ArithmeticCode {
   }
 
   /** Tells the builder whether this instruction's result has to be stored. */
-  void prepare(List<Instruction> block, int index) {
+  void prepare(Instruction[] block, int index) {
     b.deadStore = isDeadStore(block, index);
-    narrow = block.get(index).op().isWord() && Liveness.isReadAsWord(block, index);
+    narrow = block[index].op().isWord() && Liveness.isReadAsWord(block, index);
   }
 
   /**
    * Whether only the next instruction reads the result, and a later one overwrites it before the
    * guest could stop.
    */
-  private boolean isDeadStore(List<Instruction> block, int index) {
-    Op op = block.get(index).op();
-    int register = block.get(index).rd();
+  private boolean isDeadStore(Instruction[] block, int index) {
+    Op op = block[index].op();
+    int register = block[index].rd();
     if (register == 0
         || b.host(register) >= 0
-        || index + 1 == block.size()
+        || index + 1 == block.length
         || !op.neverStops() && (op.accessSize() == 0 || op == Op.FLW || op == Op.FLH)) {
       return false;
     }
-    Instruction next = block.get(index + 1);
+    Instruction next = block[index + 1];
     return next.op().neverStops()
         && (!next.reads(register) || findsInRax(next, register))
         && (next.rd() == register || Liveness.isOverwritten(register, block, index + 2));

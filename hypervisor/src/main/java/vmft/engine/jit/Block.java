@@ -6,9 +6,10 @@ import java.util.List;
 /**
  * Instructions of one page, in the order in which the guest probably runs them.
  *
+ * @param instructions in an array, because the JVM's quick compiler inlines no call of a list
  * @param taken by index: the branches that the block follows to their target
  */
-record Block(List<Instruction> instructions, BitSet taken) {
+record Block(Instruction[] instructions, BitSet taken) {
   /** More code than a load, a store, a branch or integer arithmetic needs. */
   private static final int SIMPLE_BYTES = 128;
 
@@ -16,14 +17,13 @@ record Block(List<Instruction> instructions, BitSet taken) {
   static final int COMPLEX_BYTES = 1024;
 
   static Block straight(List<Instruction> instructions) {
-    return new Block(instructions, new BitSet(0));
+    return new Block(instructions.toArray(new Instruction[0]), new BitSet(0));
   }
 
   /** More than its code needs, without the exits. */
   int maxBytes() {
     int bytes = COMPLEX_BYTES;
-    for (int i = 0; i < instructions.size(); i++) {
-      Instruction.Op op = instructions.get(i).op();
+    for (Instruction instruction : instructions) { Instruction.Op op = instruction.op();
       bytes +=
           op.neverStops() || op.accessSize() > 0 || op.isBranch() ? SIMPLE_BYTES : COMPLEX_BYTES;
     }

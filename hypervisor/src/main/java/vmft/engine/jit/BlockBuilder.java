@@ -38,7 +38,7 @@ final class BlockBuilder {
   final X86Assembler x;
   private final Stubs stubs;
   private final CodeCache cache;
-  private final List<Leaving> leavings = new ArrayList<>();
+  private final ArrayList<Leaving> leavings = new ArrayList<>();
   private int[] hosts = STANDARD;
   private Loop loop;
 
@@ -282,7 +282,7 @@ if (form() != (privilege == Csrs.USER ? Form.LOWER : Form.UPPER)) { x.memoryImme
   }
 
   private void writeExits() {
-    for (Leaving leaving : leavings) {
+    for (int i = 0; i < leavings.size(); i++) { Leaving leaving = leavings.get(i);
       if (leaving.exit == Exit.WINDOW) {
         cache.faultExits.add(x, leaving.detail);
       }

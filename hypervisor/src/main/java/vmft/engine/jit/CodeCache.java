@@ -99,7 +99,10 @@ final class CodeCache {
   /** Recent instructions by a hash of their words, so that changed code needs no notice. */
   private final Instruction[] decoded = new Instruction[1 << DECODED_BITS];
 
-  private int tablesUsed;
+  /** The block that is being read. */
+private final Instruction[] read = new Instruction[MAX_BLOCK];
+
+private int tablesUsed;
   private int drops;
   private boolean cryptography;
   private Form form = Form.CHECKED;
@@ -334,21 +337,20 @@ final class CodeCache {
   Block block(long physical, Scout scout) {
     int table = code(physical).table;
     BitSet covered = page(physical).covered;
-    List<Instruction> block = new ArrayList<>(MAX_BLOCK / 4);
+    int size = 0;
     BitSet taken = new BitSet();
     long end = (physical | PAGE - 1) + 1;
     long at = physical;
-    while (at < end && block.size() < MAX_BLOCK && !crosses(at)) {
+    while (at < end && size < MAX_BLOCK && !crosses(at)) {
       boolean known = covered.get(slot(at)) && find(table, at) != 0;
       if (at != physical && (known || observer.interprets(at))) {
         break;
       }
-      Instruction instruction = decode(word(at));
-      block.add(instruction);
+      Instruction instruction = decode(word(at)); read[size++] = instruction;
       covered.set(slot(at), slot(at) + instruction.length() / 2);
       boolean takes = scout.pass(instruction, at);
       if (takes) {
-        taken.set(block.size() - 1);
+        taken.set(size - 1);
       }
       at += takes ? instruction.imm() : instruction.length();
       Op op = instruction.op();
@@ -358,11 +360,11 @@ final class CodeCache {
                   && !StatusCode.knows(instruction)
                   && !RoundingCode.knows(instruction);
       boolean jumps = op == Op.JAL || op == Op.JALR || takes && instruction.mayStop();
-      if (jumps || interpreted || op.isBranch() && (block.size() >= ENOUGH || scout.isLost())) {
+      if (jumps || interpreted || op.isBranch() && (size >= ENOUGH || scout.isLost())) {
         break;
       }
     }
-    return new Block(block, taken);
+    Instruction[] block = new Instruction[size]; System.arraycopy(read, 0, block, 0, size); return new Block(block, taken);
   }
 
   /** Reads the instructions from here on that a loop may have. */
@@ -440,8 +442,7 @@ final class CodeCache {
       return;
     }
     int table = page.forms[ofForm].table;
-    for (int slot = 0; slot < SLOTS; slot++) {
-      redirect(tables.bytes().getInt(table + 4 * slot), page.number * PAGE + 2 * slot);
+    for (int slot = page.covered.nextSetBit(0); slot >= 0; slot = page.covered.nextSetBit(slot + 1)) { redirect(tables.bytes().getInt(table + 4 * slot), page.number * PAGE + 2 * slot);
     }
     tables.bytes().put(table, new byte[TABLE_BYTES]);
     dropCrossing(page, ofForm);

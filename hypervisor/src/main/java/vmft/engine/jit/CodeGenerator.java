@@ -199,9 +199,9 @@ final class CodeGenerator {
     for (int i = 0; i < loop.segments.size(); i++) {
       segment = loop.segments.get(i);
       b.startSegment(i);
-      memory.begin(segment.instructions(), true, loop);
+      Block block = Block.straight(segment.instructions()); memory.begin(block.instructions(), true, loop);
       cache.cover(ram.physical(segment.offset()), segment.end() - segment.offset());
-      if (!generate(Block.straight(segment.instructions()))) {
+      if (!generate(block)) {
         continue;
       }
       if (!loop.continuesInNext(i)) {
@@ -231,11 +231,11 @@ final class CodeGenerator {
 
   /** Returns whether the guest continues behind these instructions. */
   private boolean generate(Block whole) {
-    List<Instruction> block = whole.instructions();
+    Instruction[] block = whole.instructions();
     boolean floatChecked = false;
     boolean open = true;
-    for (int i = 0; i < block.size() && open; ) {
-      Instruction instruction = block.get(i);
+    for (int i = 0; i < block.length && open; ) {
+      Instruction instruction = block[i];
       if (instruction.isFloat() && !floatChecked) {
         floatChecked = checkFloat(instruction);
       }
@@ -244,7 +244,7 @@ final class CodeGenerator {
         open = branch(instruction, whole.taken().get(i++));
         continue;
       }
-      if (loop == null && i + 1 < block.size() && farJump(instruction, block.get(i + 1))) {
+      if (loop == null && i + 1 < block.length && farJump(instruction, block[i + 1])) {
         return false;
       }
       int next = i + idioms.generate(block, i);
@@ -254,8 +254,8 @@ final class CodeGenerator {
         open = generate(instruction, i);
       }
       for (; i < next; i++) {
-        memory.forget(block.get(i));
-        b.offset += block.get(i).length();
+        memory.forget(block[i]);
+        b.offset += block[i].length();
         b.count++;
       }
     }

@@ -20,15 +20,15 @@ final class IdiomCode {
   }
 
   /** Returns the number of instructions from here on that it has generated, perhaps 0. */
-  int generate(List<Instruction> block, int index) {
+  int generate(Instruction[] block, int index) {
     if (rotate(block, index)) {
       return 3;
     }
-    Instruction one = block.get(index);
-    if (index + 1 == block.size() || one.rd() == 0 || !block.get(index + 1).reads(one.rd())) {
+    Instruction one = block[index];
+    if (index + 1 == block.length || one.rd() == 0 || !block[index + 1].reads(one.rd())) {
       return 0;
     }
-    Instruction two = block.get(index + 1);
+    Instruction two = block[index + 1];
     boolean onlyUse = two.rd() == one.rd() || Liveness.isOverwritten(one.rd(), block, index + 2);
     if (!onlyUse || !two.op().neverStops()) {
       return 0;
@@ -90,13 +90,13 @@ final class IdiomCode {
    * Generates two shifts and a disjunction as what they are in code for hashes and ciphers: one
    * rotation. Returns false if there is none at this place.
    */
-  private boolean rotate(List<Instruction> block, int index) {
-    if (index + 2 >= block.size()) {
+  private boolean rotate(Instruction[] block, int index) {
+    if (index + 2 >= block.length) {
       return false;
     }
-    Instruction one = block.get(index);
-    Instruction two = block.get(index + 1);
-    Instruction both = block.get(index + 2);
+    Instruction one = block[index];
+    Instruction two = block[index + 1];
+    Instruction both = block[index + 2];
     boolean wide = one.op() == Op.SLLI || one.op() == Op.SRLI;
     boolean left = one.op() == Op.SLLI || one.op() == Op.SLLIW;
     Op opposite = wide ? left ? Op.SRLI : Op.SLLI : left ? Op.SRLIW : Op.SLLIW;

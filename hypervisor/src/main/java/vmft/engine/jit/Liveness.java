@@ -7,12 +7,12 @@ final class Liveness {
   private Liveness() {}
 
   /** Whether a register gets a new value before an instruction reads it or the guest could stop. */
-  static boolean isOverwritten(int register, List<Instruction> block, int from) {
-    for (int i = from; i < block.size() && block.get(i).op().neverStops(); i++) {
-      if (block.get(i).reads(register)) {
+  static boolean isOverwritten(int register, Instruction[] block, int from) {
+    for (int i = from; i < block.length && block[i].op().neverStops(); i++) {
+      if (block[i].reads(register)) {
         return false;
       }
-      if (block.get(i).rd() == register) {
+      if (block[i].rd() == register) {
         return true;
       }
     }
@@ -20,13 +20,13 @@ final class Liveness {
   }
 
   /** Whether only the lower half of a result is read before a later instruction overwrites it. */
-  static boolean isReadAsWord(List<Instruction> block, int index) {
-    int register = block.get(index).rd();
-    for (int i = index + 1; i < block.size() && block.get(i).op().neverStops(); i++) {
-      if (block.get(i).reads(register) && !block.get(i).op().isWord()) {
+  static boolean isReadAsWord(Instruction[] block, int index) {
+    int register = block[index].rd();
+    for (int i = index + 1; i < block.length && block[i].op().neverStops(); i++) {
+      if (block[i].reads(register) && !block[i].op().isWord()) {
         return false;
       }
-      if (block.get(i).rd() == register) {
+      if (block[i].rd() == register) {
         return true;
       }
     }

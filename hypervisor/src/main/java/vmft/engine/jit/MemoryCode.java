@@ -21,7 +21,7 @@ final class MemoryCode {
   private final X86Assembler x;
   private final Ram ram;
   private final CodeCache cache;
-  private List<Instruction> block;
+  private Instruction[] block;
   private boolean groups;
 
   // By base register: displacements covered by the last check
@@ -73,7 +73,7 @@ final class MemoryCode {
   /**
    * @param loop to which the instructions belong, or null
    */
-  void begin(List<Instruction> block, boolean groups, Loop loop) {
+  void begin(Instruction[] block, boolean groups, Loop loop) {
     this.block = block;
     this.loop = loop;
     this.groups = groups;
@@ -225,8 +225,8 @@ final class MemoryCode {
     int from = i.imm();
     int to = i.imm() + size;
     boolean shared = false;
-    for (int next = index + 1; next < block.size() && i.rd() != base; next++) {
-      Instruction other = block.get(next);
+    for (int next = index + 1; next < block.length && i.rd() != base; next++) {
+      Instruction other = block[next];
       int otherSize = other.op().accessSize();
       if (other.op() == Op.SYSTEM) {
         break;
