@@ -1,6 +1,5 @@
 package vmft.cli;
 
-import vmft.engine.jit.WindowRules;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Map.entry;
 
@@ -24,6 +23,7 @@ import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 import vmft.channel.HostAndPort;
+import vmft.engine.jit.WindowRules;
 import vmft.fleet.TimeSpan;
 import vmft.fleet.VolumeSetting;
 import vmft.host.ExportArgument;
@@ -92,7 +92,9 @@ public final class Main implements Callable<Integer> {
     System.setProperty("picocli.converters.excludes", "java.sql.*,java.time.*");
     System.getProperties().putIfAbsent("slf4j.provider", StderrLog.class.getName());
     System.getProperties().putIfAbsent("slf4j.internal.verbosity", "WARN");
-    WindowRules.ownProcess(); CommandLine command = commandLineFor(args); try {
+    WindowRules.ownProcess();
+    CommandLine command = commandLineFor(args);
+    try {
       System.exit(command.execute(args));
     } catch (OutOfMemoryError e) { // picocli handles only exceptions
       System.exit(new Errors().handleExecutionException(new ExecutionException(e), command, null));

@@ -22,10 +22,16 @@ public sealed interface LogEntry {
   long count();
 
   /** Size of the variable-length data in this entry. */
-  default int payloadBytes() { return 0; }
+  default int payloadBytes() {
+    return 0;
+  }
 
-/** Whether it is an {@link Answer}, for busy code: Java 17 is slow to test for a second interface. */
-static boolean isAnswer(LogEntry entry) { return entry instanceof ClockRead || entry instanceof SeedRead; }
+  /**
+   * Whether it is an {@link Answer}, for busy code: Java 17 is slow to test for a second interface.
+   */
+  static boolean isAnswer(LogEntry entry) {
+    return entry instanceof ClockRead || entry instanceof SeedRead;
+  }
 
   /**
    * Something that happens to the guest between two instructions. The backup applies it when its

@@ -23,7 +23,7 @@ public final class AnswerQueue {
   private final Queue<Answer> given = new ArrayDeque<>();
   private final LoggedAnswers offered;
   private GuestClock clock; // null if answers come from the log
-  
+
   private long deviceReadCount = -1;
   private String divergence;
 
@@ -34,20 +34,33 @@ public final class AnswerQueue {
    * @param whenFull called when the answers given should be drained
    */
   public AnswerQueue(int capacity, LongSupplier hostNanos, LongSupplier seeds, Runnable whenFull) {
-this(capacity, ByteBuffer.allocate(LoggedAnswers.bytesFor(capacity)), hostNanos, seeds, whenFull);
-}
+    this(
+        capacity,
+        ByteBuffer.allocate(LoggedAnswers.bytesFor(capacity)),
+        hostNanos,
+        seeds,
+        whenFull);
+  }
 
-/** @param memory for the {@link LoggedAnswers} */
-public AnswerQueue(int capacity, ByteBuffer memory, LongSupplier hostNanos, LongSupplier seeds, Runnable whenFull) {
-this.offered = new LoggedAnswers(capacity, memory);
-this.capacity = capacity;
+  /**
+   * @param memory for the {@link LoggedAnswers}
+   */
+  public AnswerQueue(
+      int capacity,
+      ByteBuffer memory,
+      LongSupplier hostNanos,
+      LongSupplier seeds,
+      Runnable whenFull) {
+    this.offered = new LoggedAnswers(capacity, memory);
+    this.capacity = capacity;
     this.hostNanos = hostNanos;
     this.seeds = seeds;
     this.whenFull = whenFull;
   }
 
   public void answerLive(GuestClock live) {
-    clock = live; offered.clear();
+    clock = live;
+    offered.clear();
   }
 
   public void answerFromLog() {
@@ -71,7 +84,9 @@ this.capacity = capacity;
   /** Ticks of 100 ns. Meaningless after a divergence. */
   public long clock(long count) {
     long live = clock == null ? 0 : clock.read(hostNanos.getAsLong(), count);
-    long ticks = answer(Kind.CLOCK, count, Math.max(lastClock(), live)); offered.set(LoggedAnswers.LAST_TICKS, ticks); return ticks;
+    long ticks = answer(Kind.CLOCK, count, Math.max(lastClock(), live));
+    offered.set(LoggedAnswers.LAST_TICKS, ticks);
+    return ticks;
   }
 
   /** What {@code rdtime} reads. */
@@ -79,11 +94,13 @@ this.capacity = capacity;
     return clock(count) + offered.get(LoggedAnswers.TIME_OFFSET);
   }
 
-  public long lastClock() { return offered.get(LoggedAnswers.LAST_TICKS);
+  public long lastClock() {
+    return offered.get(LoggedAnswers.LAST_TICKS);
   }
 
   public void setClock(long last, long newOffset) {
-    offered.set(LoggedAnswers.LAST_TICKS, last); offered.set(LoggedAnswers.TIME_OFFSET, newOffset);
+    offered.set(LoggedAnswers.LAST_TICKS, last);
+    offered.set(LoggedAnswers.TIME_OFFSET, newOffset);
   }
 
   /** A device sees one value per instruction, so that both halves of a 64-bit read match. */

@@ -113,7 +113,9 @@ public final class Replayer implements EventSource {
     if (entry instanceof OutputProduced output) {
       lastOutputEnd = receivedEnd.plus(1);
       expectedOutputs.addLast(new ExpectedOutput(receivedEnd, output));
-    } else if (LogEntry.isAnswer(entry)) { answers.addLast(entry); if (entry instanceof ClockRead read) {
+    } else if (LogEntry.isAnswer(entry)) {
+      answers.addLast(entry);
+      if (entry instanceof ClockRead read) {
         lastTicks = Math.max(lastTicks, read.ticks());
       }
     } else {

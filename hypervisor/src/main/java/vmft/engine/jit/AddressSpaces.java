@@ -78,8 +78,8 @@ final class AddressSpaces {
   /** The one that the running code uses, or null. */
   private Window window;
 
-/** The same for the {@link Hart#PARKED} mode. */
-private Window parkedWindow;
+  /** The same for the {@link Hart#PARKED} mode. */
+  private Window parkedWindow;
 
   AddressSpaces(Hart hart, Ram ram, Observer observer, Contexts contexts, Windows windows) {
     this.hart = hart;
@@ -113,22 +113,47 @@ private Window parkedWindow;
   }
 
   /** Selects what belongs to the present privilege, {@code mstatus} and {@code satp}. */
-  void select() { hart.set(Hart.PARKED, 0); parkedWindow = null; selectOwn(); }
+  void select() {
+    hart.set(Hart.PARKED, 0);
+    parkedWindow = null;
+    selectOwn();
+  }
 
-/** As {@link #select}, if only the mode has changed between user and supervisor. Generated code may change back and forth until anything else changes. */
-void parkAndSelect() {
-for (int i = 0; i < Hart.SELECTION.length; i++) { hart.set(Hart.PARKED + Long.BYTES * i, hart.get(Hart.SELECTION[i])); }
-parkedWindow = window; selectOwn(); }
+  /**
+   * As {@link #select}, if only the mode has changed between user and supervisor. Generated code
+   * may change back and forth until anything else changes.
+   */
+  void parkAndSelect() {
+    for (int i = 0; i < Hart.SELECTION.length; i++) {
+      hart.set(Hart.PARKED + Long.BYTES * i, hart.get(Hart.SELECTION[i]));
+    }
+    parkedWindow = window;
+    selectOwn();
+  }
 
-/** Generated code has changed to the parked mode. */
-void unparked() { Window running = parkedWindow; parkedWindow = window; window = running; }
+  /** Generated code has changed to the parked mode. */
+  void unparked() {
+    Window running = parkedWindow;
+    parkedWindow = window;
+    window = running;
+  }
 
-/** Has to come before generated code runs. */
-void settleWindows() { hart.set(Hart.WINDOW, settled(window)); hart.set(Hart.PARKED_WINDOW, settled(parkedWindow)); }
+  /** Has to come before generated code runs. */
+  void settleWindows() {
+    hart.set(Hart.WINDOW, settled(window));
+    hart.set(Hart.PARKED_WINDOW, settled(parkedWindow));
+  }
 
-private static long settled(Window window) { if (window == null) { return 0; } window.settle(); return window.origin(); }
+  private static long settled(Window window) {
+    if (window == null) {
+      return 0;
+    }
+    window.settle();
+    return window.origin();
+  }
 
-private void selectOwn() { int mode = Csrs.dataPrivilege(hart);
+  private void selectOwn() {
+    int mode = Csrs.dataPrivilege(hart);
     if (mode == Csrs.SUPERVISOR) {
       long plain = tlbs.prepared(SUPERVISOR);
       long withSum = tlbs.prepared(number(slot, WITH_SUM));

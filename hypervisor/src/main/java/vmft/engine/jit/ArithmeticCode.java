@@ -2,7 +2,6 @@ package vmft.engine.jit;
 
 import static vmft.engine.jit.X86Assembler.*;
 
-import java.util.List;
 import vmft.engine.jit.Instruction.Op;
 
 /** Integer arithmetic of RV64IM. */

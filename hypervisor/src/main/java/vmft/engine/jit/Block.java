@@ -23,7 +23,8 @@ record Block(Instruction[] instructions, BitSet taken) {
   /** More than its code needs, without the exits. */
   int maxBytes() {
     int bytes = COMPLEX_BYTES;
-    for (Instruction instruction : instructions) { Instruction.Op op = instruction.op();
+    for (Instruction instruction : instructions) {
+      Instruction.Op op = instruction.op();
       bytes +=
           op.neverStops() || op.accessSize() > 0 || op.isBranch() ? SIMPLE_BYTES : COMPLEX_BYTES;
     }

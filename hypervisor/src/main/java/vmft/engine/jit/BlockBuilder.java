@@ -1,20 +1,19 @@
 package vmft.engine.jit;
 
-import static vmft.engine.jit.X86Assembler.NOT_EQUAL;
-import static vmft.engine.jit.X86Assembler.EQUAL;
-import static vmft.engine.jit.X86Assembler.CMP_I;
-import static vmft.engine.jit.X86Assembler.SUB_I;
-import static vmft.engine.jit.X86Assembler.STORE_SCALAR;
-import static vmft.engine.jit.X86Assembler.LOAD_SCALAR;
-import static vmft.engine.jit.X86Assembler.XOR;
-import static vmft.engine.jit.X86Assembler.STORE;
-import static vmft.engine.jit.X86Assembler.MOV;
-import static vmft.engine.jit.X86Assembler.RBP;
-import static vmft.engine.jit.X86Assembler.RAX;
 import static vmft.engine.jit.X86Assembler.*;
+import static vmft.engine.jit.X86Assembler.CMP_I;
+import static vmft.engine.jit.X86Assembler.EQUAL;
+import static vmft.engine.jit.X86Assembler.LOAD_SCALAR;
+import static vmft.engine.jit.X86Assembler.MOV;
+import static vmft.engine.jit.X86Assembler.NOT_EQUAL;
+import static vmft.engine.jit.X86Assembler.RAX;
+import static vmft.engine.jit.X86Assembler.RBP;
+import static vmft.engine.jit.X86Assembler.STORE;
+import static vmft.engine.jit.X86Assembler.STORE_SCALAR;
+import static vmft.engine.jit.X86Assembler.SUB_I;
+import static vmft.engine.jit.X86Assembler.XOR;
 
 import java.util.ArrayList;
-import java.util.List;
 
 /**
  * The block being generated: access to guest registers, and exits, whose code lies apart from that
@@ -229,10 +228,17 @@ final class BlockBuilder {
   }
 
   /** Leaves the present instruction to the interpreter in any mode but this one. */
-void requirePrivilege(int privilege) {
-if (form() != (privilege == Csrs.USER ? Form.LOWER : Form.UPPER)) { x.memoryImmediate(CMP_I, RBP, Stubs.field(Hart.PRIVILEGE), privilege); interpretIf(NOT_EQUAL); } }
+  void requirePrivilege(int privilege) {
+    if (form() != (privilege == Csrs.USER ? Form.LOWER : Form.UPPER)) {
+      x.memoryImmediate(CMP_I, RBP, Stubs.field(Hart.PRIVILEGE), privilege);
+      interpretIf(NOT_EQUAL);
+    }
+  }
 
-/** Lets a jump leave a system instruction to the interpreter. The code for the next one has to follow. */
+  /**
+   * Lets a jump leave a system instruction to the interpreter. The code for the next one has to
+   * follow.
+   */
   void interpretSystem(int site, int word) {
     leavings.add(new Leaving(site, Exit.SYSTEM, 0, count, offset, x.position(), null, word));
   }
@@ -282,7 +288,8 @@ if (form() != (privilege == Csrs.USER ? Form.LOWER : Form.UPPER)) { x.memoryImme
   }
 
   private void writeExits() {
-    for (int i = 0; i < leavings.size(); i++) { Leaving leaving = leavings.get(i);
+    for (int i = 0; i < leavings.size(); i++) {
+      Leaving leaving = leavings.get(i);
       if (leaving.exit == Exit.WINDOW) {
         cache.faultExits.add(x, leaving.detail);
       }

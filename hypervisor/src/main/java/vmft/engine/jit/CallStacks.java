@@ -12,22 +12,27 @@ final class CallStacks {
   static final int STACK_BYTES = 2 << 20;
 
   /** From the top of a stack that is not selected. */
-static final int SAVED_POINTER = FRAME_BYTES;
+  static final int SAVED_POINTER = FRAME_BYTES;
 
-private final Hart hart;
+  private final Hart hart;
 
   /** By stack. */
   private final int[] contexts = new int[Hart.JUMP_CACHE_COUNT];
 
-  
   private long unknownReturn;
 
   CallStacks(Hart hart) {
-    this.hart = hart; hart.set(Hart.CALLS_TOP, hart.address + top(0)); }
+    this.hart = hart;
+    hart.set(Hart.CALLS_TOP, hart.address + top(0));
+  }
 
-private static int top(int stack) { return Hart.CALL_STACKS + (stack + 1) * STACK_BYTES - 64; }
+  private static int top(int stack) {
+    return Hart.CALL_STACKS + (stack + 1) * STACK_BYTES - 64;
+  }
 
-private int savedPointer(int topField) { return (int) (hart.get(topField) - hart.address) + SAVED_POINTER; }
+  private int savedPointer(int topField) {
+    return (int) (hart.get(topField) - hart.address) + SAVED_POINTER;
+  }
 
   /**
    * @param handler the code that handles a return without a call
@@ -39,7 +44,8 @@ private int savedPointer(int topField) { return (int) (hart.get(topField) - hart
 
   /** Empties the stack if its calls belong to another context. */
   void select(int stack, int context) {
-    hart.set(savedPointer(Hart.CALLS_TOP), hart.get(Hart.CALLS)); int top = top(stack);
+    hart.set(savedPointer(Hart.CALLS_TOP), hart.get(Hart.CALLS));
+    int top = top(stack);
     if (contexts[stack] != context) {
       contexts[stack] = context;
       hart.set(top + SAVED_POINTER, hart.address + top);
@@ -52,8 +58,16 @@ private int savedPointer(int topField) { return (int) (hart.get(topField) - hart
   }
 
   /** Makes room for the calls of a slice, at most one per instruction. */
-  void trim() { trim(Hart.CALLS, hart.get(Hart.CALLS_TOP));
-if (hart.get(Hart.PARKED) != 0) { trim(savedPointer(Hart.PARKED_CALLS_TOP), hart.get(Hart.PARKED_CALLS_TOP)); } }
+  void trim() {
+    trim(Hart.CALLS, hart.get(Hart.CALLS_TOP));
+    if (hart.get(Hart.PARKED) != 0) {
+      trim(savedPointer(Hart.PARKED_CALLS_TOP), hart.get(Hart.PARKED_CALLS_TOP));
+    }
+  }
 
-private void trim(int pointer, long top) { if (top - hart.get(pointer) > STACK_BYTES / 5 * 2) { hart.set(pointer, top); } }
+  private void trim(int pointer, long top) {
+    if (top - hart.get(pointer) > STACK_BYTES / 5 * 2) {
+      hart.set(pointer, top);
+    }
+  }
 }

@@ -100,9 +100,9 @@ final class CodeCache {
   private final Instruction[] decoded = new Instruction[1 << DECODED_BITS];
 
   /** The block that is being read. */
-private final Instruction[] read = new Instruction[MAX_BLOCK];
+  private final Instruction[] read = new Instruction[MAX_BLOCK];
 
-private int tablesUsed;
+  private int tablesUsed;
   private int drops;
   private boolean cryptography;
   private Form form = Form.CHECKED;
@@ -346,7 +346,8 @@ private int tablesUsed;
       if (at != physical && (known || observer.interprets(at))) {
         break;
       }
-      Instruction instruction = decode(word(at)); read[size++] = instruction;
+      Instruction instruction = decode(word(at));
+      read[size++] = instruction;
       covered.set(slot(at), slot(at) + instruction.length() / 2);
       boolean takes = scout.pass(instruction, at);
       if (takes) {
@@ -364,7 +365,9 @@ private int tablesUsed;
         break;
       }
     }
-    Instruction[] block = new Instruction[size]; System.arraycopy(read, 0, block, 0, size); return new Block(block, taken);
+    Instruction[] block = new Instruction[size];
+    System.arraycopy(read, 0, block, 0, size);
+    return new Block(block, taken);
   }
 
   /** Reads the instructions from here on that a loop may have. */
@@ -442,7 +445,10 @@ private int tablesUsed;
       return;
     }
     int table = page.forms[ofForm].table;
-    for (int slot = page.covered.nextSetBit(0); slot >= 0; slot = page.covered.nextSetBit(slot + 1)) { redirect(tables.bytes().getInt(table + 4 * slot), page.number * PAGE + 2 * slot);
+    for (int slot = page.covered.nextSetBit(0);
+        slot >= 0;
+        slot = page.covered.nextSetBit(slot + 1)) {
+      redirect(tables.bytes().getInt(table + 4 * slot), page.number * PAGE + 2 * slot);
     }
     tables.bytes().put(table, new byte[TABLE_BYTES]);
     dropCrossing(page, ofForm);

@@ -26,7 +26,8 @@ final class CodeGenerator {
   private final MemoryCode memory;
   private final FloatCode floats;
   private final RoundingCode rounding;
-  private final StatusCode status; private final SystemCode system;
+  private final StatusCode status;
+  private final SystemCode system;
   private final BitCode bits;
   private CryptographyCode cryptography; // null to interpret it
   private int page; // any offset in the page of the block
@@ -58,7 +59,8 @@ final class CodeGenerator {
     memory = new MemoryCode(b, ram, cache);
     rounding = new RoundingCode(b);
     floats = new FloatCode(b, rounding);
-    status = new StatusCode(b, stubs.system); system = new SystemCode(b, stubs.system);
+    status = new StatusCode(b, stubs.system);
+    system = new SystemCode(b, stubs.system);
     bits = new BitCode(b);
   }
 
@@ -199,7 +201,8 @@ final class CodeGenerator {
     for (int i = 0; i < loop.segments.size(); i++) {
       segment = loop.segments.get(i);
       b.startSegment(i);
-      Block block = Block.straight(segment.instructions()); memory.begin(block.instructions(), true, loop);
+      Block block = Block.straight(segment.instructions());
+      memory.begin(block.instructions(), true, loop);
       cache.cover(ram.physical(segment.offset()), segment.end() - segment.offset());
       if (!generate(block)) {
         continue;
@@ -341,7 +344,9 @@ final class CodeGenerator {
     if (!isInPage(b.offset + i.length())) {
       return left();
     }
-    if (system.generate(i, cache.hasExtensions())) { go(b.offset + i.length()); }
+    if (system.generate(i, cache.hasExtensions())) {
+      go(b.offset + i.length());
+    }
     return false;
   }
 

@@ -18,8 +18,6 @@ final class Executor {
 
   private static final int RELINK_CONTESTED_AFTER = 512;
 
-  
-
   /** Exits without a retired instruction that no guest causes. An instruction needs a few. */
   private static final int MAX_IDLE_EXITS = 1000;
 
@@ -217,13 +215,16 @@ final class Executor {
 
   /** Runs generated code; returns the position of the words that describe its exit. */
   private int enter(int position) {
-    spaces.settleWindows(); int privilege = hart.privilege();
+    spaces.settleWindows();
+    int privilege = hart.privilege();
     hart.set(Hart.PENDING, csrs.pending() != 0 ? Csrs.SIE : 0);
     hart.set(Hart.FLOAT_MODE, csrs.floatMode());
     hart.set(Hart.MXCSR, RoundingCode.mxcsr(csrs.roundingMode()));
     NativeCall.enter(hart.address + Hart.RBP, code.address() + position, code.address());
-    if (hart.privilege() != privilege) { spaces.unparked(); }
-csrs.addCollectedFlags(RoundingCode.guestFlags((int) hart.get(Hart.MXCSR)));
+    if (hart.privilege() != privilege) {
+      spaces.unparked();
+    }
+    csrs.addCollectedFlags(RoundingCode.guestFlags((int) hart.get(Hart.MXCSR)));
     return (int) (hart.get(Hart.EXIT) - code.address());
   }
 

@@ -22,12 +22,12 @@ final class Hart {
   static final int LEFT = 1032;
 
   /** The count at which {@link #LEFT} is 0. */
-static final int END = 1104;
+  static final int END = 1104;
 
-/** Address of the {@link vmft.engine.LoggedAnswers}. */
-static final int ANSWERS = 1128;
+  /** Address of the {@link vmft.engine.LoggedAnswers}. */
+  static final int ANSWERS = 1128;
 
-static final int PRIVILEGE = 1040;
+  static final int PRIVILEGE = 1040;
   static final int MSTATUS = 1048;
   static final int RESERVATION = 1056;
   static final int RESERVED_VALUE = 1064;
@@ -103,18 +103,23 @@ static final int PRIVILEGE = 1040;
   static final int MODES = 2624;
 
   /** The count at which a handler was last entered, and how many were entered at that count. */
-static final int TRAPPED_AT = 1224;
-static final int TRAPS = 1232;
+  static final int TRAPPED_AT = 1224;
 
-/** The fields that differ between user mode and supervisor mode of one address space. */
-static final int[] SELECTION = {CONTEXT, WINDOW, CALLS_TOP, WINDOW_EDGE, JUMPS, TLB};
+  static final int TRAPS = 1232;
 
-/** The {@link #SELECTION} of that one of the two modes which does not run, so that generated code can change between them. Its context is 0 if there is none. */
-static final int PARKED = 576;
-static final int PARKED_WINDOW = PARKED + 8;
-static final int PARKED_CALLS_TOP = PARKED + 16;
+  /** The fields that differ between user mode and supervisor mode of one address space. */
+  static final int[] SELECTION = {CONTEXT, WINDOW, CALLS_TOP, WINDOW_EDGE, JUMPS, TLB};
 
-/** CSRs without a special representation, by address. */
+  /**
+   * The {@link #SELECTION} of that one of the two modes which does not run, so that generated code
+   * can change between them. Its context is 0 if there is none.
+   */
+  static final int PARKED = 576;
+
+  static final int PARKED_WINDOW = PARKED + 8;
+  static final int PARKED_CALLS_TOP = PARKED + 16;
+
+  /** CSRs without a special representation, by address. */
   static final int CSRS = 4096;
 
   /** See {@link CallStacks}. Little is used up to their end, so that part has small pages. */
@@ -166,8 +171,6 @@ static final int PARKED_CALLS_TOP = PARKED + 16;
   final ByteBuffer bytes = memory.bytes();
   final long address = memory.address();
   private final LongBuffer longs = bytes.asLongBuffer();
-
-  
 
   /** Instructions retired. */
   long count() {

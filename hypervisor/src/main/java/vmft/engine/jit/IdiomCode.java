@@ -4,7 +4,6 @@ import static vmft.engine.jit.X86Assembler.*;
 import static vmft.engine.jit.X86Assembler.MOVSX_WORD;
 import static vmft.engine.jit.X86Assembler.MOVZX_WORD;
 
-import java.util.List;
 import vmft.engine.jit.Instruction.Op;
 
 /** Short sequences that compilers write for RV64GC, and that x86-64 has one instruction for. */

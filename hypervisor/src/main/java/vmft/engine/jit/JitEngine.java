@@ -1,10 +1,9 @@
 package vmft.engine.jit;
 
-import com.sun.jna.Pointer;
 import com.sun.jna.Native;
-import vmft.engine.LoggedAnswers;
-import java.nio.ByteBuffer;
+import com.sun.jna.Pointer;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -23,6 +22,7 @@ import vmft.engine.EngineUnavailableException;
 import vmft.engine.GuestClock;
 import vmft.engine.GuestMemory;
 import vmft.engine.HartState;
+import vmft.engine.LoggedAnswers;
 import vmft.engine.MemorySnapshot;
 import vmft.engine.StopReason;
 import vmft.engine.Watchpoint;
@@ -72,8 +72,11 @@ public final class JitEngine implements CpuEngine {
   /** Only a live machine fills it, so it must not ask for attention, which the guest can notice. */
   private final AnswerQueue answers;
 
-/** Has the {@link LoggedAnswers}. The garbage collector frees it, so they outlast {@link #close}. */
-private final ByteBuffer answerMemory = ByteBuffer.allocateDirect(LoggedAnswers.bytesFor(MAX_ANSWERS));
+  /**
+   * Has the {@link LoggedAnswers}. The garbage collector frees it, so they outlast {@link #close}.
+   */
+  private final ByteBuffer answerMemory =
+      ByteBuffer.allocateDirect(LoggedAnswers.bytesFor(MAX_ANSWERS));
 
   private final Bus bus;
   private final Ram ram;
@@ -114,8 +117,14 @@ private final ByteBuffer answerMemory = ByteBuffer.allocateDirect(LoggedAnswers.
   private JitEngine(long ramBase, long ramBytes, Bus bus, Tuning tuning, Deque<Runnable> releases) {
     this.bus = bus;
     this.releases = releases;
-    answers = new AnswerQueue(MAX_ANSWERS, answerMemory, System::nanoTime, () -> ThreadLocalRandom.current().nextInt(), this::requestStop);
-slice = tuning.slice;
+    answers =
+        new AnswerQueue(
+            MAX_ANSWERS,
+            answerMemory,
+            System::nanoTime,
+            () -> ThreadLocalRandom.current().nextInt(),
+            this::requestStop);
+    slice = tuning.slice;
     boolean generating = tuning.generating;
     ram = new Ram(ramBase, ramBytes, tuning.mmu != null);
     releases.push(ram::free);
@@ -188,7 +197,8 @@ slice = tuning.slice;
     Traps ownTraps = new Traps(own, ownCsrs, ownSpaces);
     own.set(Hart.PRIVILEGE, Csrs.MACHINE);
     own.set(Hart.PC, ram.base);
-    own.set(Hart.RESERVATION, -1); own.set(Hart.ANSWERS, Pointer.nativeValue(Native.getDirectBufferPointer(answerMemory)));
+    own.set(Hart.RESERVATION, -1);
+    own.set(Hart.ANSWERS, Pointer.nativeValue(Native.getDirectBufferPointer(answerMemory)));
     cache.add(ownSpaces);
     ownSpaces.reset(0);
     Mmu mmu = new Mmu(own, ram, ownCsrs, ownSpaces, cache, bus, observer, generator == null);

@@ -1,6 +1,5 @@
 package vmft.engine.jit;
 
-import java.util.Arrays;
 import static vmft.engine.jit.Leaf.ACCESSED;
 import static vmft.engine.jit.Leaf.DIRTY;
 import static vmft.engine.jit.Leaf.EXECUTE;
@@ -10,6 +9,7 @@ import static vmft.engine.jit.Leaf.USER;
 import static vmft.engine.jit.Leaf.VALID;
 import static vmft.engine.jit.Leaf.WRITE;
 
+import java.util.Arrays;
 import java.util.List;
 import vmft.engine.AddressRange;
 import vmft.engine.Bus;
@@ -22,7 +22,8 @@ final class Mmu {
   private static final long MIDDLE = 1L << 31; // of the largest RAM
 
   private static final int MEMORY_TYPE_SHIFT = 61;
-  private static final int MEMORY_TYPES = 3; private static final int UNCACHED_BITS = 5;
+  private static final int MEMORY_TYPES = 3;
+  private static final int UNCACHED_BITS = 5;
 
   /** What {@link #fill} returns if the interpreter has to perform the access. */
   static final long UNCACHED = Long.MIN_VALUE;
@@ -44,8 +45,11 @@ final class Mmu {
 
   private boolean dirty; // whether the page translated last may be written without a walk
 
-  /** By a hash: recent addresses whose access the interpreter had to perform. The next one saves a translation. */
-private final long[] uncached = new long[1 << UNCACHED_BITS];
+  /**
+   * By a hash: recent addresses whose access the interpreter had to perform. The next one saves a
+   * translation.
+   */
+  private final long[] uncached = new long[1 << UNCACHED_BITS];
 
   Mmu(
       Hart hart,
@@ -292,7 +296,8 @@ private final long[] uncached = new long[1 << UNCACHED_BITS];
     if (spansPages(virtual, size)) {
       return UNCACHED;
     }
-    int hash = (int) virtual * Hart.JUMP_HASH >>> Integer.SIZE - UNCACHED_BITS; if (virtual == uncached[hash]) {
+    int hash = (int) virtual * Hart.JUMP_HASH >>> Integer.SIZE - UNCACHED_BITS;
+    if (virtual == uncached[hash]) {
       return UNCACHED;
     }
     long physical = find(virtual, size, type);

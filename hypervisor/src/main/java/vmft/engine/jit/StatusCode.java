@@ -1,24 +1,24 @@
 package vmft.engine.jit;
 
-import static vmft.engine.jit.X86Assembler.CALL_BYTES;
-import static vmft.engine.jit.X86Assembler.NOT_EQUAL;
-import static vmft.engine.jit.X86Assembler.EQUAL;
-import static vmft.engine.jit.X86Assembler.NOT;
-import static vmft.engine.jit.X86Assembler.SHR;
-import static vmft.engine.jit.X86Assembler.SHL;
-import static vmft.engine.jit.X86Assembler.AND_I;
-import static vmft.engine.jit.X86Assembler.LEA;
-import static vmft.engine.jit.X86Assembler.XOR;
-import static vmft.engine.jit.X86Assembler.AND;
-import static vmft.engine.jit.X86Assembler.OR;
-import static vmft.engine.jit.X86Assembler.ADD;
-import static vmft.engine.jit.X86Assembler.STORE;
-import static vmft.engine.jit.X86Assembler.MOV;
-import static vmft.engine.jit.X86Assembler.RBP;
-import static vmft.engine.jit.X86Assembler.RDX;
-import static vmft.engine.jit.X86Assembler.RCX;
-import static vmft.engine.jit.X86Assembler.RAX;
 import static vmft.engine.jit.X86Assembler.*;
+import static vmft.engine.jit.X86Assembler.ADD;
+import static vmft.engine.jit.X86Assembler.AND;
+import static vmft.engine.jit.X86Assembler.AND_I;
+import static vmft.engine.jit.X86Assembler.CALL_BYTES;
+import static vmft.engine.jit.X86Assembler.EQUAL;
+import static vmft.engine.jit.X86Assembler.LEA;
+import static vmft.engine.jit.X86Assembler.MOV;
+import static vmft.engine.jit.X86Assembler.NOT;
+import static vmft.engine.jit.X86Assembler.NOT_EQUAL;
+import static vmft.engine.jit.X86Assembler.OR;
+import static vmft.engine.jit.X86Assembler.RAX;
+import static vmft.engine.jit.X86Assembler.RBP;
+import static vmft.engine.jit.X86Assembler.RCX;
+import static vmft.engine.jit.X86Assembler.RDX;
+import static vmft.engine.jit.X86Assembler.SHL;
+import static vmft.engine.jit.X86Assembler.SHR;
+import static vmft.engine.jit.X86Assembler.STORE;
+import static vmft.engine.jit.X86Assembler.XOR;
 
 /**
  * The CSR instructions that a supervisor executes with every system call: {@code sscratch}, {@code
@@ -31,9 +31,11 @@ final class StatusCode {
   private static final int UNUSED_VECTOR_STATE = 3 << 9; // Linux clears it together with FS
 
   private final BlockBuilder b;
-  private final X86Assembler x; private final SystemStubs stubs;
+  private final X86Assembler x;
+  private final SystemStubs stubs;
 
-  StatusCode(BlockBuilder b, SystemStubs stubs) { this.stubs = stubs;
+  StatusCode(BlockBuilder b, SystemStubs stubs) {
+    this.stubs = stubs;
     this.b = b;
     this.x = b.x;
   }
@@ -81,8 +83,6 @@ final class StatusCode {
     return true;
   }
 
-  
-
   private void plain(Instruction i, int csr, boolean writes, boolean immediate) {
     int field = Stubs.field(Hart.CSRS + 8 * csr);
     if (writes) {
@@ -107,7 +107,7 @@ final class StatusCode {
 
   /**
    * Writes the status as a supervisor does before it returns from a trap. Only SPIE, SPP and FS may
-   * change. 
+   * change.
    */
   private void restore(int rs1) {
     b.copy(rs1, RCX);
@@ -119,10 +119,15 @@ final class StatusCode {
     b.interpretIf(NOT_EQUAL);
     x.registers(XOR, RAX, RCX);
     x.memory(STORE, RAX, RBP, Stubs.field(Hart.MSTATUS));
-    followFloatStatus(); }
+    followFloatStatus();
+  }
 
-/** Expects the bits of the status that have changed in rcx. */
-private void followFloatStatus() { x.immediate(AND_I, RCX, (int) Csrs.FS); x.skipIf(EQUAL, CALL_BYTES); x.call(stubs.floatMode); }
+  /** Expects the bits of the status that have changed in rcx. */
+  private void followFloatStatus() {
+    x.immediate(AND_I, RCX, (int) Csrs.FS);
+    x.skipIf(EQUAL, CALL_BYTES);
+    x.call(stubs.floatMode);
+  }
 
   /**
    * Loads the bits to change into rcx, inverted to clear them, and checks that they are harmless.
@@ -145,7 +150,7 @@ private void followFloatStatus() { x.immediate(AND_I, RCX, (int) Csrs.FS); x.ski
       b.interpretIf(NOT_EQUAL);
       return;
     }
-    
+
     x.unary(NOT, true, RCX);
   }
 
@@ -159,7 +164,10 @@ private void followFloatStatus() { x.immediate(AND_I, RCX, (int) Csrs.FS); x.ski
       x.shift(SHL, false, RCX, 3);
       x.registers(ADD, RCX, RBP);
       x.memory(MOV, RCX, RCX, Stubs.field(Hart.SUPERVISOR_TLBS));
-      x.memory(STORE, RCX, RBP, Stubs.field(Hart.TLB)); x.memory(MOV, RCX, RBP, Stubs.field(Hart.MSTATUS)); x.registers(XOR, RCX, RAX); followFloatStatus();
+      x.memory(STORE, RCX, RBP, Stubs.field(Hart.TLB));
+      x.memory(MOV, RCX, RBP, Stubs.field(Hart.MSTATUS));
+      x.registers(XOR, RCX, RAX);
+      followFloatStatus();
     }
   }
 

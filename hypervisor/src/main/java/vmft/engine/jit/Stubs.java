@@ -62,7 +62,7 @@ final class Stubs {
 
   final SystemStubs system;
 
-/** Where code of blocks may start. */
+  /** Where code of blocks may start. */
   final int end;
 
   Stubs(X86Assembler x) {
@@ -78,7 +78,8 @@ final class Stubs {
     missStore = secondTlb(8);
     refillLoad = refill(0);
     refillStore = refill(8);
-    system = new SystemStubs(x, jump); end = x.position() + 63 & -64;
+    system = new SystemStubs(x, jump);
+    end = x.position() + 63 & -64;
   }
 
   /** The host register that holds this guest register outside of loops, or -1. */
@@ -124,10 +125,15 @@ final class Stubs {
   }
 
   /** Changes rcx. */
-static void selectWindow(X86Assembler x) { x.memory(MOV, RCX, RBP, field(Hart.WINDOW)); x.registers(TEST, RCX, RCX); int noWindow = x.jumpIf(EQUAL); x.bytes(0xf3, 0x48, 0x0f, 0xae, 0xd9); // wrgsbase rcx
-x.bind(noWindow); }
+  static void selectWindow(X86Assembler x) {
+    x.memory(MOV, RCX, RBP, field(Hart.WINDOW));
+    x.registers(TEST, RCX, RCX);
+    int noWindow = x.jumpIf(EQUAL);
+    x.bytes(0xf3, 0x48, 0x0f, 0xae, 0xd9); // wrgsbase rcx
+    x.bind(noWindow);
+  }
 
-private int exit() {
+  private int exit() {
     int start = x.position();
     x.pop(RCX);
     x.memory(STORE, RCX, RBP, field(Hart.EXIT));

@@ -1,20 +1,20 @@
 package vmft.engine.jit;
 
-import static vmft.engine.jit.X86Assembler.LESS_EQUAL;
-import static vmft.engine.jit.X86Assembler.NOT_EQUAL;
-import static vmft.engine.jit.X86Assembler.EQUAL;
-import static vmft.engine.jit.X86Assembler.CMP_I;
-import static vmft.engine.jit.X86Assembler.SUB_I;
-import static vmft.engine.jit.X86Assembler.AND_I;
+import static vmft.engine.jit.Stubs.field;
 import static vmft.engine.jit.X86Assembler.ADD_I;
+import static vmft.engine.jit.X86Assembler.AND_I;
 import static vmft.engine.jit.X86Assembler.CMP;
-import static vmft.engine.jit.X86Assembler.OR;
+import static vmft.engine.jit.X86Assembler.CMP_I;
+import static vmft.engine.jit.X86Assembler.EQUAL;
+import static vmft.engine.jit.X86Assembler.LESS_EQUAL;
 import static vmft.engine.jit.X86Assembler.MOV;
+import static vmft.engine.jit.X86Assembler.NOT_EQUAL;
+import static vmft.engine.jit.X86Assembler.OR;
 import static vmft.engine.jit.X86Assembler.R15;
+import static vmft.engine.jit.X86Assembler.RAX;
 import static vmft.engine.jit.X86Assembler.RBP;
 import static vmft.engine.jit.X86Assembler.RCX;
-import static vmft.engine.jit.X86Assembler.RAX;
-import static vmft.engine.jit.Stubs.field;
+import static vmft.engine.jit.X86Assembler.SUB_I;
 
 /**
  * System instructions that end a block. Generated code executes the usual cases of those that a

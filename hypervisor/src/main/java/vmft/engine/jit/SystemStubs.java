@@ -1,29 +1,33 @@
 package vmft.engine.jit;
 
-import static vmft.engine.jit.X86Assembler.NOT_EQUAL;
-import static vmft.engine.jit.X86Assembler.NOT;
-import static vmft.engine.jit.X86Assembler.SHR;
-import static vmft.engine.jit.X86Assembler.SHL;
-import static vmft.engine.jit.X86Assembler.AND_I;
-import static vmft.engine.jit.X86Assembler.OR_I;
-import static vmft.engine.jit.X86Assembler.ADD_I;
-import static vmft.engine.jit.X86Assembler.CMP;
-import static vmft.engine.jit.X86Assembler.SUB;
-import static vmft.engine.jit.X86Assembler.AND;
-import static vmft.engine.jit.X86Assembler.OR;
-import static vmft.engine.jit.X86Assembler.ADD;
-import static vmft.engine.jit.X86Assembler.STORE;
-import static vmft.engine.jit.X86Assembler.MOV;
-import static vmft.engine.jit.X86Assembler.R15;
-import static vmft.engine.jit.X86Assembler.RBP;
-import static vmft.engine.jit.X86Assembler.RSP;
-import static vmft.engine.jit.X86Assembler.RDX;
-import static vmft.engine.jit.X86Assembler.RCX;
-import static vmft.engine.jit.X86Assembler.RAX;
 import static vmft.engine.jit.Stubs.field;
+import static vmft.engine.jit.X86Assembler.ADD;
+import static vmft.engine.jit.X86Assembler.ADD_I;
+import static vmft.engine.jit.X86Assembler.AND;
+import static vmft.engine.jit.X86Assembler.AND_I;
+import static vmft.engine.jit.X86Assembler.CMP;
+import static vmft.engine.jit.X86Assembler.MOV;
+import static vmft.engine.jit.X86Assembler.NOT;
+import static vmft.engine.jit.X86Assembler.NOT_EQUAL;
+import static vmft.engine.jit.X86Assembler.OR;
+import static vmft.engine.jit.X86Assembler.OR_I;
+import static vmft.engine.jit.X86Assembler.R15;
+import static vmft.engine.jit.X86Assembler.RAX;
+import static vmft.engine.jit.X86Assembler.RBP;
+import static vmft.engine.jit.X86Assembler.RCX;
+import static vmft.engine.jit.X86Assembler.RDX;
+import static vmft.engine.jit.X86Assembler.RSP;
+import static vmft.engine.jit.X86Assembler.SHL;
+import static vmft.engine.jit.X86Assembler.SHR;
+import static vmft.engine.jit.X86Assembler.STORE;
+import static vmft.engine.jit.X86Assembler.SUB;
+
 import vmft.engine.LoggedAnswers;
 
-/** The parts of {@link SystemCode} and {@link StatusCode} that all code shares. They change rcx and rdx. */
+/**
+ * The parts of {@link SystemCode} and {@link StatusCode} that all code shares. They change rcx and
+ * rdx.
+ */
 final class SystemStubs {
   private static final int STATUS = field(Hart.MSTATUS);
 

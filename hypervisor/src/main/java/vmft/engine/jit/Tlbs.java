@@ -29,9 +29,9 @@ final class Tlbs {
   private long stale = -1;
 
   /** The same for those in which a page has become writable since {@link #protectAll}. */
-private long unprotected;
+  private long unprotected;
 
-/** By TLB and hashed host address: pages that may be writable. */
+  /** By TLB and hashed host address: pages that may be writable. */
   private final BitSet[] writable = new BitSet[Hart.TLB_COUNT];
 
   Tlbs(Hart hart) {
@@ -110,7 +110,8 @@ private long unprotected;
       hart.set(entry + 16, host - page);
       hart.set(entry + 24, host);
     }
-    if (isWritable) { unprotected |= 1L << number;
+    if (isWritable) {
+      unprotected |= 1L << number;
       writable[number].set(hostIndex(host));
     }
   }
@@ -127,7 +128,10 @@ private long unprotected;
   }
 
   /** Makes the next store to each page miss, so that {@link #unprotect} learns of it. */
-  void protectAll() { long which = used & unprotected; unprotected = 0; for (long rest = which; rest != 0; rest &= rest - 1) {
+  void protectAll() {
+    long which = used & unprotected;
+    unprotected = 0;
+    for (long rest = which; rest != 0; rest &= rest - 1) {
       int tlb = start(Long.numberOfTrailingZeros(rest));
       for (int entry = tlb; entry < tlb + Hart.TLB_BYTES; entry += 32) {
         long page = hart.get(entry + 24) - hart.get(entry + 16);
@@ -151,7 +155,8 @@ private long unprotected;
     for (int entry : new int[] {entry(tlb, address), secondEntry(tlb, address)}) {
       if (hart.get(entry + 8) == (page ^ PROTECTED)) {
         hart.set(entry + 8, page);
-        host = hart.get(entry + 24); unprotected |= 1L << (tlb - Hart.TLBS >> Hart.TLB_SHIFT);
+        host = hart.get(entry + 24);
+        unprotected |= 1L << (tlb - Hart.TLBS >> Hart.TLB_SHIFT);
       }
     }
     return host;

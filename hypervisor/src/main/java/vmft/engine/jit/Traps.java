@@ -23,8 +23,6 @@ final class Traps {
   private int lastCause;
   private int repeats;
 
-  
-
   Traps(Hart hart, Csrs csrs, AddressSpaces spaces) {
     this.hart = hart;
     this.csrs = csrs;
@@ -120,7 +118,8 @@ final class Traps {
   }
 
   private void enter(boolean supervisor, long cause, long value) {
-    hart.set(Hart.TRAPS, entered() + 1L); hart.set(Hart.TRAPPED_AT, hart.count());
+    hart.set(Hart.TRAPS, entered() + 1L);
+    hart.set(Hart.TRAPPED_AT, hart.count());
     long status = hart.get(Hart.MSTATUS);
     int privilege = hart.privilege();
     if (supervisor) {
@@ -138,12 +137,20 @@ final class Traps {
     hart.set(Hart.MSTATUS, status);
     hart.set(Hart.PRIVILEGE, supervisor ? Csrs.SUPERVISOR : Csrs.MACHINE);
     hart.set(Hart.PC, (vector & ~3L) + (vectored ? (cause & 63) * 4 : 0));
-    hart.set(Hart.RESERVATION, -1); selectAfter(privilege); }
+    hart.set(Hart.RESERVATION, -1);
+    selectAfter(privilege);
+  }
 
-/** @param before the privilege before a trap or a return from it */
-private void selectAfter(int before) {
-if (before == Csrs.MACHINE || hart.privilege() == Csrs.MACHINE || !csrs.delegated(Trap.ECALL)) { spaces.select(); }
-else if (before != hart.privilege()) { spaces.parkAndSelect(); } }
+  /**
+   * @param before the privilege before a trap or a return from it
+   */
+  private void selectAfter(int before) {
+    if (before == Csrs.MACHINE || hart.privilege() == Csrs.MACHINE || !csrs.delegated(Trap.ECALL)) {
+      spaces.select();
+    } else if (before != hart.privilege()) {
+      spaces.parkAndSelect();
+    }
+  }
 
   /** The specification's version 1.12, to which the extensions belong, clears MPRV. */
   private long leavingMachineMode(long status) {
@@ -151,12 +158,14 @@ else if (before != hart.privilege()) { spaces.parkAndSelect(); } }
   }
 
   /** SRET; returns the new pc. */
-  long returnFromSupervisor() { int privilege = hart.privilege();
+  long returnFromSupervisor() {
+    int privilege = hart.privilege();
     long status = leavingMachineMode(hart.get(Hart.MSTATUS));
     hart.set(Hart.PRIVILEGE, (status & Csrs.SPP) != 0 ? Csrs.SUPERVISOR : Csrs.USER);
     hart.set(Hart.RESERVATION, -1);
     hart.set(Hart.MSTATUS, moved(status, Csrs.SPIE, Csrs.SIE) & ~Csrs.SPP | Csrs.SPIE);
-    selectAfter(privilege); return csrs.get(Csrs.SEPC);
+    selectAfter(privilege);
+    return csrs.get(Csrs.SEPC);
   }
 
   /** MRET; returns the new pc. */

@@ -175,9 +175,14 @@ final class Window {
   }
 
   /** Has to come before generated code uses the window, and before it is filled. */
-  void settle() { if (!stale.isEmpty()) { unmapStale(); } }
+  void settle() {
+    if (!stale.isEmpty()) {
+      unmapStale();
+    }
+  }
 
-private void unmapStale() { while (!stale.isEmpty()) {
+  private void unmapStale() {
+    while (!stale.isEmpty()) {
       long first = stale.firstKey();
       do {
         Map.Entry<Long, Long> range = stale.pollFirstEntry();

@@ -13,12 +13,19 @@ public final class WindowRules {
 
   private static volatile boolean sharesProcess = true;
 
-private WindowRules() {}
+  private WindowRules() {}
 
-/** Promises that no other library replaces the handler of SIGSEGV, which saves a system call for each run. */
-public static void ownProcess() { sharesProcess = false; }
+  /**
+   * Promises that no other library replaces the handler of SIGSEGV, which saves a system call for
+   * each run.
+   */
+  public static void ownProcess() {
+    sharesProcess = false;
+  }
 
-static boolean sharesProcess() { return sharesProcess; }
+  static boolean sharesProcess() {
+    return sharesProcess;
+  }
 
   /**
    * Machines that this process creates from now on have no windows.
