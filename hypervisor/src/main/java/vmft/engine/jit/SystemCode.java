@@ -18,7 +18,8 @@ import static vmft.engine.jit.X86Assembler.SUB_I;
 
 /**
  * System instructions that end a block. Generated code executes the usual cases of those that a
- * service runs for each request, because a return to Java takes as long as 500 instructions.
+ * service runs for each request, because a return to Java takes as long as hundreds of
+ * instructions.
  */
 final class SystemCode {
   private static final int RDTIME = 0xc010_2073;
