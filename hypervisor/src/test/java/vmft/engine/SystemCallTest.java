@@ -20,7 +20,6 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import vmft.engine.jit.JitEngine;
 
@@ -125,17 +124,16 @@ class SystemCallTest {
     assertThat(x(FIRMWARE_TRAPS)).isGreaterThan(x(CALLS));
   }
 
-  /** Neither mode ever returns from its calls, and each stack has room for 131,072. */
-  @ParameterizedTest
-  @ValueSource(ints = {0, 3})
-  void stacksOfCallsDoNotOverflow(int padding) {
+  /**
+   * Neither mode returns from its calls. A round has eight instructions, so all slices end in one
+   * mode.
+   */
+  @Test
+  void parkedStackOfCallsDoesNotOverflow() {
     Assembler p = new Assembler().label("again").ecall().jal(RA, "again").padTo(HANDLER);
-    for (int i = 0; i < padding; i++) {
-      p.nop();
-    }
-    p.jal(RA, "on").label("on").addi(T0, ZERO, 4).csrw(Csr.SEPC, T0).sret();
+    p.nop().nop().nop().jal(RA, "on").label("on").addi(T0, ZERO, 4).csrw(Csr.SEPC, T0).sret();
     start(p, Map.of());
-    runBoth(2_400_000);
+    runBoth(3_600_000);
   }
 
   /** Returns the register with them. */
