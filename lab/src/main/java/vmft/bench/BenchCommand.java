@@ -1,5 +1,6 @@
 package vmft.bench;
 
+import vmft.bench.TraceCache.Recording;
 import static vmft.demo.scenario.Demo.text;
 
 import java.io.IOException;
@@ -74,7 +75,7 @@ public final class BenchCommand implements Callable<Integer> {
     PROGRAMS,
     /** Real services under their own clients, compared in the same way. */
     SERVICES,
-    /** Recordings of those services. */
+    /** Recordings of those services, of web applications, and of a boot of Debian. */
     REPLAY,
     /** Redis with and without a store; needs a guest built by {@code vmft image}. */
     DURABLE,
@@ -101,7 +102,7 @@ public final class BenchCommand implements Callable<Integer> {
         "CORNERS: rounding modes, and stores beside code",
         "PROGRAMS: real programs, compared with native code",
         "SERVICES: Redis, PostgreSQL and nginx, likewise",
-        "REPLAY: CPU time to replay recordings of them",
+        "REPLAY: CPU time to replay them, web applications, a boot",
         "LINUX: a complete Linux, compared with QEMU",
         "DISK: a network disk, alone and protected",
         "VOLUME: a volume, likewise, compared with QEMU",
@@ -251,8 +252,8 @@ public final class BenchCommand implements Callable<Integer> {
       }
       case REPLAY -> replay(lineup);
       case SERVICES -> {
-        for (String name : selected(Service.NAMES)) {
-          Path folder = Guests.resolve("linux-bench-" + name);
+        for (String name : selected(Service.READY_MADE)) {
+          Path folder = Guests.resolve(Service.named(name).guestName());
           new ServiceBenchmark(lineup, Service.named(name), NativePackages.of(folder, "SERVICES"))
               .measure();
         }
@@ -262,14 +263,14 @@ public final class BenchCommand implements Callable<Integer> {
 
   private void replay(Lineup lineup) throws IOException, InterruptedException {
     Path cache = UserFolders.cache(System.getenv()).resolve("recordings");
-    List<Service> services = selected(Service.NAMES).stream().map(Service::named).toList();
     ReplayBenchmark replays = new ReplayBenchmark(lineup);
-    for (Service service : services) {
-      Path folder = Guests.resolve("linux-bench-" + service.lowerCase());
-      NativePackages packages = NativePackages.of(folder, "REPLAY");
-      replays.measure(service, new ServiceRecording(lineup, service, packages).in(cache));
+    List<Recording> measured = new ArrayList<>();
+    for (String name : selected(TraceCache.NAMES)) {
+      Recording recording = new TraceCache(lineup, cache).get(name);
+      replays.measure(recording);
+      measured.add(recording);
     }
-    replays.compare(services);
+    replays.compare(measured);
   }
 
   private LatencyBenchmark latency(Workbench bench, int quickPings) {
@@ -312,9 +313,9 @@ public final class BenchCommand implements Callable<Integer> {
                 Topic.PROGRAMS,
                 ProgramsBenchmark.ALL,
                 Topic.SERVICES,
-                Service.NAMES,
+                Service.READY_MADE,
                 Topic.REPLAY,
-                Service.NAMES,
+                TraceCache.NAMES,
                 Topic.VOLUME,
                 VolumeBenchmark.PARTS,
                 Topic.COST,

@@ -35,10 +35,7 @@ record CostBenchmark(Lineup lineup, String contender) {
       for (String contender : lineup.releases(Lineup.VMFT)) {
         CostBenchmark cost = new CostBenchmark(lineup, contender);
         if (parts.contains("hosts")) {
-          cost.hosts(guest);
-          for (String host : Lab.isPresent() ? HostGroup.NAMES : List.<String>of()) {
-            Lab.run("boot", host); // the end of a group cuts their power
-          }
+lineup.onHosts(contender, hosts -> cost.hosts(hosts, guest));
         }
         if (parts.contains("folder")) {
           cost.folder();
@@ -47,11 +44,7 @@ record CostBenchmark(Lineup lineup, String contender) {
     }
   }
 
-  private void hosts(Path guest) throws IOException, InterruptedException {
-    boolean inLab = Lab.isPresent();
-    try (HostGroup hosts =
-        lineup.bench().hosts(inLab ? HostGroup.Site.LAB : HostGroup.Site.LOOPBACK_WITH_TLS)) {
-      hosts.use(arguments -> lineup.launcher(contender, arguments));
+  private void hosts(HostGroup hosts, Path guest) throws IOException, InterruptedException {
       double before = cpuSeconds();
       hosts.startAll();
       add("CPU time until three hosts are ready", "s", cpuSeconds() - before);
@@ -62,7 +55,7 @@ record CostBenchmark(Lineup lineup, String contender) {
           List.of(guest.toAbsolutePath().toString(), "--name=cost", "--memory=256");
       // Outside a lab only one host can open a port, which 8ae2b1e2 does not call PROTECTED.
       List<String> port =
-          lineup.other().isPresent() && !inLab
+          lineup.other().isPresent() && !Lab.isPresent()
               ? List.of()
               : List.of("--publish=127.0.0.1:%d:80".formatted(FreePorts.next()));
       hosts.up("a", Programs.concat(machine, port));
@@ -73,7 +66,6 @@ record CostBenchmark(Lineup lineup, String contender) {
       before = Proc.childrenCpuSeconds(ProcessHandle.current());
       hosts.type("a", "status");
       add("CPU time of status", "s", Proc.childrenCpuSeconds(ProcessHandle.current()) - before);
-    }
   }
 
   private void idle(String what) throws InterruptedException {

@@ -1,5 +1,6 @@
 package vmft.bench;
 
+import vmft.cluster.Lab;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -79,11 +80,27 @@ record Lineup(Workbench bench, Optional<Path> other, int qemuRuns) {
     return HostGroup.withLauncher(launcher).apply(arguments);
   }
 
+  /** Work on three hosts. */
+  interface HostWork {
+    void run(HostGroup hosts) throws IOException, InterruptedException;
+  }
+
+  /** Installs a contender on three hosts with TLS: those of a lab, or else on loopback. */
+  void onHosts(String contender, HostWork work) throws IOException, InterruptedException {
+    try (HostGroup hosts = bench.hosts(Lab.isPresent() ? HostGroup.Site.LAB : HostGroup.Site.LOOPBACK_WITH_TLS)) {
+      hosts.use(arguments -> launcher(contender, arguments));
+      work.run(hosts);
+    }
+    for (String host : Lab.isPresent() ? HostGroup.NAMES : List.<String>of()) {
+      Lab.run("boot", host); // the end of a group cuts their power
+    }
+  }
+
   /** Adds what to know about the conditions. */
   void addNotes(Sheet sheet, NativePackages packages) throws IOException {
     packages.differences().forEach(sheet::note);
     other.ifPresent(
-        it -> sheet.note("the other vmft is " + it + "; the goals assume release de3c8ab0"));
+        it -> sheet.note("the other vmft is " + it));
     if (qemuRuns > 0 && !Workbench.isInstalled(Guest.QEMU)) {
       sheet.note(Guest.NO_QEMU);
     }

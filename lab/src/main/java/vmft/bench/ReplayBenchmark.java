@@ -1,5 +1,6 @@
 package vmft.bench;
 
+import vmft.bench.TraceCache.Recording;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -19,13 +20,13 @@ record ReplayBenchmark(Lineup lineup) {
   private static final String OTHER = Lineup.OTHER + Lineup.VMFT;
 
   /** One section for each load, and one for all that precedes them. */
-  void measure(Service service, Path trace) throws IOException, InterruptedException {
-    List<String> replay = List.of("replay", trace.toString(), "--console");
+  void measure(Recording recording) throws IOException, InterruptedException {
+    List<String> replay = List.of("replay", recording.trace().toString(), "--console");
     int runs = lineup.bench().repetitions();
     for (int run = 1; run <= runs; run++) {
       for (String contender : lineup.releases(Lineup.VMFT)) {
         lineup.bench().progress("%d of %d: %s".formatted(run, runs, contender));
-        add(service, Session.run(contender, lineup.launcher(contender, replay)));
+        add(recording, Session.run(contender, lineup.launcher(contender, replay)));
       }
     }
   }
@@ -33,41 +34,33 @@ record ReplayBenchmark(Lineup lineup) {
   /**
    * @throws ClusterException if the contender has left the replay to another release
    */
-  void add(Service service, Transcript replay) {
+  void add(Recording recording, Transcript replay) {
     Optional<String> release = replay.find(HANDED_OVER);
     if (release.isPresent()) {
       throw new ClusterException(
           "%s cannot replay traces of %s on its own engine; name a later release with --beside"
               .formatted(replay.contender(), release.get()));
     }
-    for (Phase phase : phases(service)) {
+    for (Phase phase : recording.phases()) {
       sheet(phase).add(replay.contender(), "s", replay.lap(phase).cpuNanos() / 1e9);
     }
   }
 
   /** Adds the ratios to the other vmft, if there is one. */
-  void compare(List<Service> services) {
+  void compare(List<Recording> recordings) {
     if (lineup.other().isEmpty()) {
       return;
     }
     List<Sheet> loads = new ArrayList<>();
-    for (Service service : services) {
-      phases(service).forEach(it -> sheet(it).addRatio(Lineup.VMFT, OTHER).atMost(1));
-      service.loads().forEach(it -> loads.add(sheet(ServiceRecording.phase(it))));
+    for (Recording recording : recordings) {
+      recording.phases().forEach(it -> sheet(it).addRatio(Lineup.VMFT, OTHER).atMost(1));
+      recording.loads().forEach(it -> loads.add(sheet(it)));
     }
     lineup
         .bench()
         .sheet("Replay: geometric mean", "CPU time under the loads, without the starts")
         .note("the other vmft is " + lineup.other().get())
         .addMean(Lineup.VMFT + " / " + OTHER, loads);
-  }
-
-  private static List<Phase> phases(Service service) {
-    List<Phase> phases = new ArrayList<>();
-    service.loads().forEach(load -> phases.add(ServiceRecording.phase(load)));
-    String start = "boot and start of " + service.lowerCase();
-    phases.add(0, new Phase(start, "Linux version", phases.get(0).from()));
-    return phases;
   }
 
   private Sheet sheet(Phase phase) {

@@ -23,6 +23,8 @@ import vmft.cluster.Programs;
  *   <li>{@code load PORT CONNECTIONS SECONDS REQUESTS}: runs the client either for that time or for
  *       that many requests.
  * </ul>
+ *
+ * <p>A web application is only recorded, and has the client of nginx. Its script is in {@code applications}, and starts it in the guest.
  */
 enum Service {
   REDIS(
@@ -30,27 +32,30 @@ enum Service {
       1000,
       "^\"SET\",\"([0-9.]+)\"",
       List.of(
-          new Load("Redis, 50 connections", "SET under redis-benchmark", 50, 2.5),
-          new Load("Redis, 1 connection", "SET under redis-benchmark", 1, 2))),
+          new Load("Redis, 50 connections", "SET under redis-benchmark", 50),
+          new Load("Redis, 1 connection", "SET under redis-benchmark", 1))),
   POSTGRESQL(
       5432,
       50,
       "^tps = ([0-9.]+)",
-      List.of(new Load("PostgreSQL, 4 connections", "transactions of pgbench", 4, 2.5))),
+      List.of(new Load("PostgreSQL, 4 connections", "transactions of pgbench", 4))),
   NGINX(
       80,
       1000,
       "^Requests/sec: +([0-9.]+)",
-      List.of(new Load("nginx, 50 connections", "requests of wrk for a small page", 50, 1)));
+      List.of(new Load("nginx, 50 connections", "requests of wrk for a small page", 50))),
+  TLS(443, "nginx with TLS", "nginx", "openssl"),
+  PYTHON(80, "Flask with SQLite", "python3-flask", "gunicorn"),
+  PHP(80, "PHP with SQLite", "nginx", "php8.4-cgi", "php8.4-sqlite3"),
+  JAVA(80, "Java server", "openjdk-21-jre-headless");
 
-  /**
-   * One measurement.
-   *
-   * @param goal the least rate of a protected machine, relative to that of the other vmft
-   */
-  record Load(String name, String what, int connections, double goal) {}
+  /** One measurement. */
+  record Load(String name, String what, int connections) {}
 
   static final List<String> NAMES = Stream.of(values()).map(Service::lowerCase).toList();
+
+  /** Those that a guest starts by itself. */
+  static final List<String> READY_MADE = NAMES.stream().filter(it -> !named(it).isApplication()).toList();
 
   /** wrk counts these among its requests, and succeeds. */
   private static final Pattern ERRORS = Pattern.compile("(Non-2xx.*|Socket errors.*)");
@@ -62,7 +67,16 @@ enum Service {
   @SuppressWarnings("ImmutableEnumChecker") // from List.of
   private final List<Load> loads;
 
-  Service(int guestPort, double coldRate, String rate, List<Load> loads) {
+  @SuppressWarnings("ImmutableEnumChecker") // from List.of
+  private final List<String> packages;
+
+  /** A web application. */
+  Service(int guestPort, String title, String... packages) {
+    this(guestPort, 0, "", List.of(new Load(title, "requests of wrk", 8)), packages);
+  }
+
+  Service(int guestPort, double coldRate, String rate, List<Load> loads, String... packages) {
+    this.packages = List.of(packages);
     this.guestPort = guestPort;
     this.coldRate = coldRate;
     this.rate = Pattern.compile(rate);
@@ -75,6 +89,31 @@ enum Service {
 
   String lowerCase() {
     return name().toLowerCase(Locale.ROOT);
+  }
+
+  boolean isApplication() {
+    return !packages.isEmpty();
+  }
+
+  /** The Debian packages that an application needs. */
+  List<String> packages() {
+    return packages;
+  }
+
+  /** The service whose script and native packages have the client. */
+  Service client() {
+    return isApplication() ? NGINX : this;
+  }
+
+  String guestName() {
+    return "linux-bench-" + lowerCase();
+  }
+
+  /** What to type on the guest's console to start an application; otherwise empty. */
+  String startCommands() throws IOException {
+    return isApplication()
+        ? "cat >/tmp/start <<'SCRIPT'\n" + resource("applications/" + lowerCase()) + "SCRIPT\n(sh /tmp/start || poweroff -f) &"
+        : "";
   }
 
   int guestPort() {
@@ -97,12 +136,22 @@ enum Service {
 
   /** The program and arguments that run its script. */
   List<String> script(String password, Object... arguments) throws IOException {
-    try (InputStream script = Service.class.getResourceAsStream(lowerCase() + ".sh")) {
-      String text = new String(script.readAllBytes(), UTF_8);
-      return Programs.concat(
-          List.of("env", "PASSWORD=" + password, "sh", "-c", text, lowerCase()),
-          Stream.of(arguments).map(Object::toString).toList());
+    String scheme = this == TLS ? "https" : "http";
+    String text = resource(client().lowerCase());
+    return Programs.concat(
+        List.of("env", "PASSWORD=" + password, "SCHEME=" + scheme, "sh", "-c", text, lowerCase()),
+        Stream.of(arguments).map(Object::toString).toList());
+  }
+
+  private static String resource(String name) throws IOException {
+    try (InputStream script = Service.class.getResourceAsStream(name + ".sh")) {
+      return new String(script.readAllBytes(), UTF_8);
     }
+  }
+
+  /** How many requests a client has made that was given both limits. wrk heeds the time. */
+  double requestsMade(double perSecond, long seconds, long requests) {
+    return client() == NGINX ? perSecond * seconds : requests;
   }
 
   /**
@@ -115,6 +164,6 @@ enum Service {
     if (errors.isPresent()) {
       throw new ClusterException(client.contender() + ": requests have failed: " + errors.get());
     }
-    return Double.parseDouble(client.require(rate));
+    return Double.parseDouble(client.require(client().rate));
   }
 }

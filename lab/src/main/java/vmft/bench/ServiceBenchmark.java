@@ -1,5 +1,7 @@
 package vmft.bench;
 
+import vmft.cluster.HostGroup;
+import vmft.cluster.Lab;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -15,30 +17,39 @@ import vmft.demo.scenario.Demo;
 /**
  * The throughput of a service in a guest, compared with the same packages on the host. Each run has
  * a new server, because an idle protected machine would take CPU time from the others.
+ *
+ * <p>A protected machine runs as operators have it: detached on three hosts with TLS, with a volume and a published port.
  */
 record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages) {
-  private static final long SECONDS = 3;
+  private static final String MACHINE = "bench";
+  private static final String CPU = ", CPU";
 
-  /** vmft's own code, which the JVM compiles under load, needs the longest. */
-  private static final Duration WARM_UP = Duration.ofSeconds(8);
-
-  private static final String PROTECTED = "vmft: PROTECTED";
-  private static final Pattern UNPROTECTED = Pattern.compile("(NOT PROTECTED: .*)");
-
-  /** A contender's server on a port of this computer, with the last rate of each load. */
-  private record Server(Session session, ServiceClient client, Map<Load, Double> rates) {}
+  /**
+   * @param rate requests a second
+   * @param cpuMicros of all processes but the client, for each request
+   */
+  private record Result(double rate, double cpuMicros) {}
 
   /** One section for each load. */
   void measure() throws IOException, InterruptedException {
     List<String> machines = lineup.machines(Lineup.VMFT, Lineup.PROTECTED);
+    if (lineup.other().isPresent() && !Lab.isPresent()) {
+      // Outside a lab only one host can open a port, which 8ae2b1e2 does not call PROTECTED.
+      machines.remove(Lineup.OTHER + Lineup.PROTECTED);
+      sheet(service.loads().get(0)).note("to protect the other vmft too, run this in tools/lab up --fast");
+    }
     lineup.takeTurns(machines, this::run);
     for (Load load : service.loads()) {
       Sheet sheet = sheet(load);
       lineup.addNotes(sheet, packages);
+      sheet.note("CPU is the time per request of all processes but the client");
+      sheet.note("only protected machines have a volume, and sync their data to it");
       machines.stream().filter(sheet::has).forEach(it -> sheet.addRatio(it, Lineup.NATIVE));
       if (lineup.other().isPresent()) {
         sheet.addRatio(Lineup.VMFT, Lineup.OTHER + Lineup.VMFT).atLeast(1);
-        sheet.addRatio(Lineup.PROTECTED, Lineup.OTHER + Lineup.PROTECTED).atLeast(load.goal());
+      }
+      if (sheet.has(Lineup.OTHER + Lineup.PROTECTED)) {
+        sheet.addRatio(Lineup.PROTECTED + CPU, Lineup.OTHER + Lineup.PROTECTED + CPU).atMost(1);
       }
     }
   }
@@ -49,58 +60,65 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
 
   private void run(String contender) throws IOException, InterruptedException {
     int port = Cluster.freePort().port();
-    try (Session session = new Session(contender, command(contender, port))) {
-      Server server =
-          new Server(
-              session, new ServiceClient(service, packages, session, port), new LinkedHashMap<>());
-      service.loads().forEach(load -> server.rates.put(load, service.coldRate()));
-      if (contender.endsWith(Lineup.PROTECTED)) {
-        session.await(PROTECTED);
-      }
-      server.client.prepare();
-      if (!lineup.bench().quick()) {
-        long end = System.nanoTime() + (contender.contains(Lineup.VMFT) ? WARM_UP.toNanos() : 0);
-        do {
-          applyLoads(server, 2);
-        } while (System.nanoTime() < end);
-      }
-      applyLoads(server, SECONDS);
-      server.rates.forEach((load, rate) -> sheet(load).add(contender, "1/s", rate));
+    if (contender.endsWith(Lineup.PROTECTED)) {
+      lineup.onHosts(contender, hosts -> runProtected(contender, hosts, port));
+      return;
+    }
+    try (Session server = new Session(contender, command(contender, port))) {
+      int warmUp = contender.endsWith(Lineup.VMFT) ? 8 : 2;
+      applyLoads(new ServiceClient(service, packages, server, List.of(), port), warmUp, 3);
     }
   }
 
   private List<String> command(String contender, int port) throws IOException {
     Guest guest = Guest.linuxWith(packages.guest(), packages.guest().append(), List.of());
-    List<String> publish = List.of(service.publication(port));
-    List<String> logs = List.of("--dir=" + lineup.bench().scratch("pair-" + port));
     return switch (contender) {
       case Lineup.NATIVE -> packages.command(service.script("", "serve", port));
       case Lineup.QEMU ->
           guest.qemu(
               Guest.qemuDevices("hostfwd=tcp:127.0.0.1:" + port + "-:" + service.guestPort()));
-      case Lineup.VMFT, Lineup.OTHER + Lineup.VMFT ->
-          lineup.vmft(contender, guest.arguments("run", publish));
-      default -> lineup.vmft(contender, guest.arguments("protect", publish, logs));
+      default -> lineup.vmft(contender, guest.arguments("run", List.of(service.publication(port))));
     };
   }
 
-  /** A client that fails with QEMU must not cost the other figures; only its load is left out. */
-  private void applyLoads(Server server, long seconds) throws IOException, InterruptedException {
-    for (Load load : List.copyOf(server.rates.keySet())) {
+  private void runProtected(String contender, HostGroup hosts, int port) throws IOException, InterruptedException {
+    String guest = packages.guest().files().kernel().toAbsolutePath().getParent().toString();
+    hosts.startAll();
+    hosts.up("a", List.of(guest, "--name=" + MACHINE, "--volume=/data:1G", service.publication(port)));
+    long term = hosts.holder(MACHINE).term();
+    List<String> onHost = Lab.isPresent() ? Lab.on("a") : List.of();
+    try (Session console = new Session(contender, hosts.command("a", List.of("console", MACHINE)).command())) {
+      applyLoads(new ServiceClient(service, packages, console, onHost, port), 40, 10);
+    }
+    hosts.requireProtection(MACHINE);
+    if (hosts.holder(MACHINE).term() != term) {
+      throw new ClusterException(contender + " has replaced a replica; repeat this on a quieter computer");
+    }
+  }
+
+  /**
+   * @param warmUp seconds for all loads together, in which the JVMs compile the way of a request
+   * @param seconds of each measurement
+   */
+  private void applyLoads(ServiceClient client, int warmUp, int seconds) throws IOException, InterruptedException {
+    String contender = client.server().name();
+    client.prepare();
+    for (Load load : service.loads()) {
       try {
-        apply(server, load, seconds);
+        double rate = service.coldRate();
+        if (!lineup.bench().quick()) {
+          rate = apply(client, load, 1, rate).rate;
+          rate = apply(client, load, warmUp / service.loads().size(), rate).rate;
+        }
+        Result result = apply(client, load, seconds, rate);
+        sheet(load).add(contender, "1/s", result.rate);
+        sheet(load).add(contender + CPU, "us", result.cpuMicros);
       } catch (ClusterException e) {
-        if (!server.session.name().equals(Lineup.QEMU)) {
+        if (!contender.equals(Lineup.QEMU)) { // its failure must not cost the other figures
           throw e;
         }
         sheet(load).note(load.name() + " has no figure for QEMU, where its client has failed");
-        server.rates.remove(load);
       }
-    }
-    // Without its backup, a machine would look faster. It has none while it starts.
-    Optional<String> loss = server.session.transcript().from(PROTECTED).find(UNPROTECTED);
-    if (loss.isPresent()) {
-      throw new ClusterException(server.session.name() + " has lost its backup: " + loss.get());
     }
   }
 
@@ -108,13 +126,18 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
    * Runs the client for about that time. One that counts requests ends early while the expected
    * rate is too low.
    */
-  private void apply(Server server, Load load, long seconds)
+  private Result apply(ServiceClient client, Load load, long seconds, double expectedRate)
       throws IOException, InterruptedException {
-    long start;
-    do {
-      start = System.nanoTime();
-      long requests = (long) Math.ceil(seconds * server.rates.get(load));
-      server.rates.put(load, server.client.apply(load, seconds, requests));
-    } while (Demo.secondsSince(start) < seconds / 2.0);
+    long requests = (long) Math.ceil(seconds * expectedRate);
+    long start = System.nanoTime();
+    double before = cpuSeconds();
+    double rate = client.apply(load, seconds, requests);
+    double each = (cpuSeconds() - before) / service.requestsMade(rate, seconds, requests);
+    return Demo.secondsSince(start) < seconds / 2.0 ? apply(client, load, seconds, rate) : new Result(rate, each * 1e6);
+  }
+
+  /** Clients have ended, so they do not count. */
+  private static double cpuSeconds() {
+    return Proc.cpuSeconds(ProcessHandle.current().descendants().toList());
   }
 }

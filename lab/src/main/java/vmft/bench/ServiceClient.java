@@ -1,5 +1,6 @@
 package vmft.bench;
 
+import java.util.concurrent.TimeUnit;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -8,8 +9,13 @@ import vmft.bench.Service.Load;
 import vmft.cluster.Await;
 import vmft.cluster.Programs;
 
-/** The native client of a service that a contender runs on a port of this computer. */
-record ServiceClient(Service service, NativePackages packages, Session server, int port) {
+/**
+ * The native client of a service that a contender runs on a loopback port.
+ *
+ * @param server has the guest's console
+ * @param onHost precedes a command to run it on the host with that port
+ */
+record ServiceClient(Service service, NativePackages packages, Session server, List<String> onHost, int port) {
   private static final Pattern PASSWORD = Pattern.compile("password of the user \\w+ is (\\w+)");
 
   /** A guest reports that it is ready after a minute, even if its database still initializes. */
@@ -18,11 +24,15 @@ record ServiceClient(Service service, NativePackages packages, Session server, i
   /** Waits until the server answers, and creates its data. */
   void prepare() throws IOException, InterruptedException {
     server.await("vmft: ready");
+    if (service.isApplication()) {
+      server.type(service.startCommands());
+    }
     Await.success(
         () -> {
           if (!server.isAlive()) {
             throw server.failure("the server does not answer");
           }
+          TimeUnit.SECONDS.sleep(1); // probes take CPU time from the server
           return Programs.output(new ProcessBuilder(command("probe", port)));
         },
         ANSWER_TIMEOUT,
@@ -41,6 +51,6 @@ record ServiceClient(Service service, NativePackages packages, Session server, i
 
   private List<String> command(Object... arguments) throws IOException {
     String password = server.transcript().find(PASSWORD).orElse("");
-    return packages.command(service.script(password, arguments));
+    return Programs.concat(onHost, packages.command(service.script(password, arguments)));
   }
 }

@@ -11,5 +11,5 @@ case $1 in
     exec nginx -c /tmp/nginx.conf
     ;;
   probe) wget -q -O /dev/null "http://$address/" ;;
-  load) wrk --threads 1 --connections "$3" --duration "$4" --timeout 60 "http://$address/" ;;
+  load) wrk --threads 1 --connections "$3" --duration "$4" --timeout 60 "${SCHEME:-http}://$address/" ;;
 esac

@@ -1,5 +1,6 @@
 package vmft.bench;
 
+import vmft.bench.TraceCache.Recording;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,12 +11,14 @@ import org.junit.jupiter.api.Test;
 import vmft.bench.Transcript.Line;
 
 class ReplayBenchmarkTest {
+  private static final Recording NGINX = Recording.of(Path.of("a.trace"), Service.NGINX);
+
   private static Line line(String text, long cpuSeconds) {
     return new Line(text, new Lap(0, cpuSeconds * 1_000_000_000, 0, 0));
   }
 
   private static Transcript replay(String contender, long start, long load) {
-    Guest.Phase phase = ServiceRecording.phase(Service.NGINX.loads().get(0));
+    Guest.Phase phase = NGINX.loads().get(0);
     return new Transcript(
         contender,
         List.of(
@@ -28,9 +31,9 @@ class ReplayBenchmarkTest {
   void meanComparesTheLoadsWithoutTheStart() throws Exception {
     try (Workbench bench = new Workbench(1, true, progress -> {})) {
       var replays = new ReplayBenchmark(new Lineup(bench, Optional.of(Path.of("old")), 0));
-      replays.add(Service.NGINX, replay("vmft", 6, 4));
-      replays.add(Service.NGINX, replay("other vmft", 3, 8));
-      replays.compare(List.of(Service.NGINX));
+      replays.add(NGINX, replay("vmft", 6, 4));
+      replays.add(NGINX, replay("other vmft", 3, 8));
+      replays.compare(List.of(NGINX));
 
       assertThat(bench.takeSections(List.of()))
           .flatExtracting(Section::figures)
@@ -47,7 +50,7 @@ class ReplayBenchmarkTest {
       Transcript replay =
           Transcripts.of(0, "vmft: a.trace was recorded by vmft a8f80d7, which replays it");
 
-      assertThatThrownBy(() -> replays.add(Service.NGINX, replay))
+      assertThatThrownBy(() -> replays.add(NGINX, replay))
           .hasMessageContaining("traces of a8f80d7 on its own engine");
     }
   }

@@ -47,6 +47,13 @@ class ServiceTest {
   }
 
   @Test
+  void applicationsFitTheInputBufferOfTheGuestsTerminal() throws Exception {
+    for (Service service : Service.values()) {
+      assertThat(service.startCommands()).hasSizeLessThan(4096).doesNotContain("\t");
+    }
+  }
+
+  @Test
   void everyServiceHasItsScript() throws Exception {
     for (Service service : Service.values()) {
       assertThat(service.script("secret", "probe", 80))
