@@ -143,7 +143,7 @@ public final class BenchCommand implements Callable<Integer> {
       split = ",",
       description =
           "Measure only these PROGRAMS, or services of SERVICES and REPLAY, such as lua,boot or redis; of COST, hosts or folder;"
-              + " of VOLUME, alone or protected.")
+              + " of VOLUME, alone or protected. SERVICES also takes protected, as in redis,protected.")
   private List<String> only = List.of();
 
   @Option(
@@ -254,8 +254,7 @@ public final class BenchCommand implements Callable<Integer> {
       case SERVICES -> {
         for (String name : selected(Service.READY_MADE)) {
           Path folder = Guests.resolve(Service.named(name).guestName());
-          new ServiceBenchmark(lineup, Service.named(name), NativePackages.of(folder, "SERVICES"))
-              .measure();
+          new ServiceBenchmark(lineup, Service.named(name), NativePackages.of(folder, "SERVICES")).measure(only.contains(ServiceBenchmark.ONLY_PROTECTED));
         }
       }
     }
@@ -323,7 +322,7 @@ public final class BenchCommand implements Callable<Integer> {
     names.keySet().retainAll(chosen);
     List<String> known = names.values().stream().flatMap(List::stream).distinct().toList();
     for (String name : only.isEmpty() ? List.of("") : only) {
-      if (!known.contains(name)) {
+      if (!known.contains(name) && !(chosen.contains(Topic.SERVICES) && name.equals(ServiceBenchmark.ONLY_PROTECTED))) {
         throw VmftException.badInput(
             "--only: expected some of %s, found '%s'", String.join(", ", known), name);
       }

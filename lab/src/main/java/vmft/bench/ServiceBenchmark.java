@@ -1,5 +1,6 @@
 package vmft.bench;
 
+import java.util.ArrayList;
 import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
 import java.io.IOException;
@@ -21,6 +22,9 @@ import vmft.demo.scenario.Demo;
  * <p>A protected machine runs as operators have it: detached on three hosts with TLS, with a volume and a published port.
  */
 record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages) {
+  /** With {@code --only}, this leaves out the machines without a backup. */
+  static final String ONLY_PROTECTED = "protected";
+
   private static final String MACHINE = "bench";
   private static final String CPU = ", CPU";
 
@@ -31,8 +35,8 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
   private record Result(double rate, double cpuMicros) {}
 
   /** One section for each load. */
-  void measure() throws IOException, InterruptedException {
-    List<String> machines = lineup.machines(Lineup.VMFT, Lineup.PROTECTED);
+  void measure(boolean onlyProtected) throws IOException, InterruptedException {
+    List<String> machines = new ArrayList<>(onlyProtected ? lineup.releases(Lineup.PROTECTED) : lineup.machines(Lineup.VMFT, Lineup.PROTECTED));
     if (lineup.other().isPresent() && !Lab.isPresent()) {
       // Outside a lab only one host can open a port, which 8ae2b1e2 does not call PROTECTED.
       machines.remove(Lineup.OTHER + Lineup.PROTECTED);
@@ -45,7 +49,7 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
       sheet.note("CPU is the time per request of all processes but the client");
       sheet.note("only protected machines have a volume, and sync their data to it");
       machines.stream().filter(sheet::has).forEach(it -> sheet.addRatio(it, Lineup.NATIVE));
-      if (lineup.other().isPresent()) {
+      if (sheet.has(Lineup.OTHER + Lineup.VMFT)) {
         sheet.addRatio(Lineup.VMFT, Lineup.OTHER + Lineup.VMFT).atLeast(1);
       }
       if (sheet.has(Lineup.OTHER + Lineup.PROTECTED)) {
@@ -66,7 +70,9 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
     }
     try (Session server = new Session(contender, command(contender, port))) {
       int warmUp = contender.endsWith(Lineup.VMFT) ? 8 : 2;
-      applyLoads(new ServiceClient(service, packages, server, List.of(), port), warmUp, 3);
+      ServiceClient client = new ServiceClient(service, packages, server, List.of(), port);
+client.prepare();
+applyLoads(client, warmUp, 3);
     }
   }
 
@@ -88,7 +94,10 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
     long term = hosts.holder(MACHINE).term();
     List<String> onHost = Lab.isPresent() ? Lab.on("a") : List.of();
     try (Session console = new Session(contender, hosts.command("a", List.of("console", MACHINE)).command())) {
-      applyLoads(new ServiceClient(service, packages, console, onHost, port), 40, 10);
+      ServiceClient client = new ServiceClient(service, packages, console, onHost, port);
+client.prepare();
+console.kill(); // it keeps the arbiter busy
+applyLoads(client, 40, 10);
     }
     hosts.requireProtection(MACHINE);
     if (hosts.holder(MACHINE).term() != term) {
@@ -102,7 +111,6 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
    */
   private void applyLoads(ServiceClient client, int warmUp, int seconds) throws IOException, InterruptedException {
     String contender = client.server().name();
-    client.prepare();
     for (Load load : service.loads()) {
       try {
         double rate = service.coldRate();
@@ -110,6 +118,7 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
           rate = apply(client, load, 1, rate).rate;
           rate = apply(client, load, warmUp / service.loads().size(), rate).rate;
         }
+        lineup.bench().progress(contender + ": " + load.name());
         Result result = apply(client, load, seconds, rate);
         sheet(load).add(contender, "1/s", result.rate);
         sheet(load).add(contender + CPU, "us", result.cpuMicros);
