@@ -63,6 +63,9 @@ final class BackupLink {
 
   private static final int SNAPSHOTS_TO_MAX_PAUSE = 10;
 
+  /** More than a commit needs before its answer. A batch for each further one only costs CPU time. */
+  static final int MAX_URGENT_FLUSHES = 16;
+
   private record Unacknowledged(LogPosition end, int bytes, long horizon, long sentAt) {}
 
   private final MachineIdentity identity;
@@ -113,6 +116,7 @@ final class BackupLink {
   private long acknowledgedAfter;
 
   private boolean flushAtOnce;
+  private long flushesSinceOutput;
   private long lastBatchAt;
   private long lastHorizon;
   private LogPosition lastReleasedEnd = LogPosition.START;
@@ -260,6 +264,9 @@ final class BackupLink {
     }
     unsent.append(entry);
     end = end.plus(1);
+    if (entry instanceof LogEntry.OutputProduced) {
+      flushesSinceOutput = 0;
+    }
     flushAtOnce |= entry instanceof LogEntry.OutputProduced || entry instanceof LogEntry.PoweredOff;
   }
 
@@ -272,9 +279,9 @@ final class BackupLink {
     return (idle ? settings.log().idleInterval() : settings.log().keepAliveInterval()).toNanos();
   }
 
-  /** Makes the next batch due. */
-  void sendAtOnce() {
-    flushAtOnce = true;
+  /** Makes the next batch due, unless no client seems to wait for the guest's flushes. */
+  void onFlushRequested() {
+    flushAtOnce |= ++flushesSinceOutput <= MAX_URGENT_FLUSHES;
   }
 
   /**

@@ -311,7 +311,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
   /** The guest has requested a flush of a separate disk, which the backup should start now, too. */
   public void onFlushRequested() {
     if (current instanceof Primary primary) {
-      primary.backup.sendAtOnce();
+      primary.backup.onFlushRequested();
     }
     checkInvariants();
   }

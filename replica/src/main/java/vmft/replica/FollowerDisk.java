@@ -1,5 +1,6 @@
 package vmft.replica;
 
+import vmft.log.LogEntry;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -38,6 +39,9 @@ final class FollowerDisk implements ReplayDisk {
    */
   private static final DiskRequest FIRST = new DiskRequest(-1, Operation.FLUSH, 0, 0);
 
+  /** A flush usually follows its writes within so many instructions. The log does not announce it. */
+  private static final long FLUSH_DISTANCE = 5_000_000;
+
   private final ReplayableMachine machine;
   private final ReplicaPorts ports;
   private final Use use;
@@ -57,6 +61,9 @@ final class FollowerDisk implements ReplayDisk {
 
   /** Where a flush of a separate disk completed that the guest has not run past. */
   private long flushedAt = Long.MAX_VALUE;
+
+  /** The count from which the received log shows no use of the disk. */
+  private long quietFrom;
 
   FollowerDisk(ReplayableMachine machine, ReplicaPorts ports) {
     this.machine = machine;
@@ -104,6 +111,18 @@ final class FollowerDisk implements ReplayDisk {
   /** Whether this replica could take over with a separate disk; true if it has none. */
   boolean isComplete() {
     return use != Use.SEPARATE || (begun && !unanswered.contains(FIRST.number()));
+  }
+
+  /** Sees each log entry ahead of its replay. */
+  void onReceived(LogEntry entry) {
+    if (entry instanceof DiskDone) {
+      quietFrom = entry.count() + FLUSH_DISTANCE;
+    }
+  }
+
+  /** Whether outputs of the primary may wait for this replica's flushes or reads, now or soon. */
+  boolean needsPromptReplay() {
+    return use == Use.SEPARATE ? machine.count() < quietFrom : machine.hasRemoteDisk();
   }
 
   /** Whether the guest has run past the completion of a flush, since the last call. */

@@ -107,7 +107,7 @@ public final class FollowerReplica extends Replica {
             settings,
             log,
             takesDiskOver,
-            this.trace.andThen(loggedFrames::observe),
+            this.trace.andThen(loggedFrames::observe).andThen(disk::onReceived),
             milestones);
     startLoop(0);
     machine.answerFromLog();
@@ -199,11 +199,10 @@ public final class FollowerReplica extends Replica {
     protocol.onStored(stored, durability.isBinding(), durability.isSound());
   }
 
-  /** With a remote disk, outputs of the primary may wait for the replay. */
   @Override
   public boolean needsTurn(long now) {
     return state() != ReplicaState.BACKUP
-        || machine.hasRemoteDisk()
+        || disk.needsPromptReplay()
         || log.endSeen()
         || now - turnAt >= REPLAY_INTERVAL;
   }

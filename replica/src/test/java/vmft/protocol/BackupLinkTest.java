@@ -1,5 +1,7 @@
 package vmft.protocol;
 
+import vmft.log.LogEntry.OutputKind;
+import vmft.log.LogEntry.OutputProduced;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -43,6 +45,19 @@ class BackupLinkTest {
     assertThat(batch.first()).isEqualTo(new LogPosition(2));
     assertThat(EntryCodec.unpack(batch.entries(), batch.entryCount()))
         .containsExactly(new TimerExpired(3));
+  }
+
+  @Test
+  void longSeriesOfFlushesSharesBatchesUntilTheNextOutput() {
+    for (int flush = 0; flush <= BackupLink.MAX_URGENT_FLUSHES; flush++) {
+      link.onFlushRequested();
+      assertThat(link.flushDue(0, horizon, false)).isEqualTo(flush < BackupLink.MAX_URGENT_FLUSHES);
+      take();
+    }
+    link.append(new OutputProduced(horizon, OutputKind.CONSOLE, 1, 0));
+    take();
+    link.onFlushRequested();
+    assertThat(link.flushDue(0, horizon, false)).isTrue();
   }
 
   @Test

@@ -104,6 +104,25 @@ class FollowerProtocolTest {
   }
 
   @Test
+  void passedFlushIsAcknowledgedAtOnceOnlyWhileAnOutputMayWait() {
+    pair();
+    backup.onFlushPassed();
+    turn();
+    assertThat(sent(Acknowledgement.class)).isEmpty();
+
+    deliver(batch(10, output("committed").entry()));
+    turn();
+    backup.onFlushPassed();
+    turn();
+    assertThat(sent(Acknowledgement.class)).hasSize(2);
+
+    deliver(new Batch(end, 0, new byte[0], 10, end, 0));
+    backup.onFlushPassed();
+    turn();
+    assertThat(sent(Acknowledgement.class)).hasSize(2);
+  }
+
+  @Test
   void firstMessageMustBeHello() {
     deliver(batch(10));
     assertThat(sent(Refusal.class).get(0).reason()).isEqualTo("expected Hello, found Batch");

@@ -1,5 +1,8 @@
 package vmft.replica;
 
+import java.util.List;
+import vmft.log.EntryCodec;
+import vmft.log.LogEntry;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
@@ -26,7 +29,12 @@ class FollowerReplicaTest {
   @Test
   void batchesAreReplayedAtOnceIfOutputsMayWaitForTheDisk() {
     FollowerReplica backup = backupOf(new ScriptedMachine().withDisk(Use.SEPARATE).waits(1));
+    assertThat(backup.needsTurn(0)).isFalse();
 
+    byte[] done = EntryCodec.pack(List.of(new LogEntry.DiskDone(1, 0, true)));
+    backup.onMessage(new Message.Batch(LogPosition.START, 1, done, 1, LogPosition.START, 0), 0);
+
+    assertThat(backup.state()).isEqualTo(ReplicaState.BACKUP);
     assertThat(backup.needsTurn(0)).isTrue();
   }
 
