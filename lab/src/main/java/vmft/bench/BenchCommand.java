@@ -1,6 +1,5 @@
 package vmft.bench;
 
-import vmft.bench.TraceCache.Recording;
 import static vmft.demo.scenario.Demo.text;
 
 import java.io.IOException;
@@ -23,6 +22,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
+import vmft.bench.TraceCache.Recording;
 import vmft.cli.ExitStatus;
 import vmft.cli.Ranges;
 import vmft.cluster.ClusterException;
@@ -254,7 +254,8 @@ public final class BenchCommand implements Callable<Integer> {
       case SERVICES -> {
         for (String name : selected(Service.READY_MADE)) {
           Path folder = Guests.resolve(Service.named(name).guestName());
-          new ServiceBenchmark(lineup, Service.named(name), NativePackages.of(folder, "SERVICES")).measure(only.contains(ServiceBenchmark.ONLY_PROTECTED));
+          new ServiceBenchmark(lineup, Service.named(name), NativePackages.of(folder, "SERVICES"))
+              .measure(only.contains(ServiceBenchmark.ONLY_PROTECTED));
         }
       }
     }
@@ -322,7 +323,8 @@ public final class BenchCommand implements Callable<Integer> {
     names.keySet().retainAll(chosen);
     List<String> known = names.values().stream().flatMap(List::stream).distinct().toList();
     for (String name : only.isEmpty() ? List.of("") : only) {
-      if (!known.contains(name) && !(chosen.contains(Topic.SERVICES) && name.equals(ServiceBenchmark.ONLY_PROTECTED))) {
+      if (!known.contains(name)
+          && !(chosen.contains(Topic.SERVICES) && name.equals(ServiceBenchmark.ONLY_PROTECTED))) {
         throw VmftException.badInput(
             "--only: expected some of %s, found '%s'", String.join(", ", known), name);
       }

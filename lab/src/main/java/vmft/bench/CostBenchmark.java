@@ -35,7 +35,7 @@ record CostBenchmark(Lineup lineup, String contender) {
       for (String contender : lineup.releases(Lineup.VMFT)) {
         CostBenchmark cost = new CostBenchmark(lineup, contender);
         if (parts.contains("hosts")) {
-lineup.onHosts(contender, hosts -> cost.hosts(hosts, guest));
+          lineup.onHosts(contender, hosts -> cost.hosts(hosts, guest));
         }
         if (parts.contains("folder")) {
           cost.folder();
@@ -45,27 +45,27 @@ lineup.onHosts(contender, hosts -> cost.hosts(hosts, guest));
   }
 
   private void hosts(HostGroup hosts, Path guest) throws IOException, InterruptedException {
-      double before = cpuSeconds();
-      hosts.startAll();
-      add("CPU time until three hosts are ready", "s", cpuSeconds() - before);
-      idle("three idle hosts");
+    double before = cpuSeconds();
+    hosts.startAll();
+    add("CPU time until three hosts are ready", "s", cpuSeconds() - before);
+    idle("three idle hosts");
 
-      before = cpuSeconds();
-      List<String> machine =
-          List.of(guest.toAbsolutePath().toString(), "--name=cost", "--memory=256");
-      // Outside a lab only one host can open a port, which 8ae2b1e2 does not call PROTECTED.
-      List<String> port =
-          lineup.other().isPresent() && !Lab.isPresent()
-              ? List.of()
-              : List.of("--publish=127.0.0.1:%d:80".formatted(FreePorts.next()));
-      hosts.up("a", Programs.concat(machine, port));
-      add("CPU time of up --detach until PROTECTED", "s", cpuSeconds() - before);
-      idle(port.isEmpty() ? "with an idle machine, no port" : "with an idle machine and its port");
-      hosts.requireProtection("cost");
+    before = cpuSeconds();
+    List<String> machine =
+        List.of(guest.toAbsolutePath().toString(), "--name=cost", "--memory=256");
+    // Outside a lab only one host can open a port, which 8ae2b1e2 does not call PROTECTED.
+    List<String> port =
+        lineup.other().isPresent() && !Lab.isPresent()
+            ? List.of()
+            : List.of("--publish=127.0.0.1:%d:80".formatted(FreePorts.next()));
+    hosts.up("a", Programs.concat(machine, port));
+    add("CPU time of up --detach until PROTECTED", "s", cpuSeconds() - before);
+    idle(port.isEmpty() ? "with an idle machine, no port" : "with an idle machine and its port");
+    hosts.requireProtection("cost");
 
-      before = Proc.childrenCpuSeconds(ProcessHandle.current());
-      hosts.type("a", "status");
-      add("CPU time of status", "s", Proc.childrenCpuSeconds(ProcessHandle.current()) - before);
+    before = Proc.childrenCpuSeconds(ProcessHandle.current());
+    hosts.type("a", "status");
+    add("CPU time of status", "s", Proc.childrenCpuSeconds(ProcessHandle.current()) - before);
   }
 
   private void idle(String what) throws InterruptedException {

@@ -1,6 +1,5 @@
 package vmft.bench;
 
-import vmft.cluster.Lab;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -8,6 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import vmft.cli.JavaCommand;
 import vmft.cluster.HostGroup;
+import vmft.cluster.Lab;
 import vmft.cluster.Programs;
 
 /**
@@ -87,7 +87,8 @@ record Lineup(Workbench bench, Optional<Path> other, int qemuRuns) {
 
   /** Installs a contender on three hosts with TLS: those of a lab, or else on loopback. */
   void onHosts(String contender, HostWork work) throws IOException, InterruptedException {
-    try (HostGroup hosts = bench.hosts(Lab.isPresent() ? HostGroup.Site.LAB : HostGroup.Site.LOOPBACK_WITH_TLS)) {
+    try (HostGroup hosts =
+        bench.hosts(Lab.isPresent() ? HostGroup.Site.LAB : HostGroup.Site.LOOPBACK_WITH_TLS)) {
       hosts.use(arguments -> launcher(contender, arguments));
       work.run(hosts);
     }
@@ -99,8 +100,7 @@ record Lineup(Workbench bench, Optional<Path> other, int qemuRuns) {
   /** Adds what to know about the conditions. */
   void addNotes(Sheet sheet, NativePackages packages) throws IOException {
     packages.differences().forEach(sheet::note);
-    other.ifPresent(
-        it -> sheet.note("the other vmft is " + it));
+    other.ifPresent(it -> sheet.note("the other vmft is " + it));
     if (qemuRuns > 0 && !Workbench.isInstalled(Guest.QEMU)) {
       sheet.note(Guest.NO_QEMU);
     }

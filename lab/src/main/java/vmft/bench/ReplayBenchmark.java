@@ -1,13 +1,12 @@
 package vmft.bench;
 
-import vmft.bench.TraceCache.Recording;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import vmft.bench.Guest.Phase;
+import vmft.bench.TraceCache.Recording;
 import vmft.cluster.ClusterException;
 
 /**

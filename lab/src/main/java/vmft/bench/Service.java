@@ -24,7 +24,8 @@ import vmft.cluster.Programs;
  *       that many requests.
  * </ul>
  *
- * <p>A web application is only recorded, and has the client of nginx. Its script is in {@code applications}, and starts it in the guest.
+ * <p>A web application is only recorded, and has the client of nginx. Its script is in {@code
+ * applications}, and starts it in the guest.
  */
 enum Service {
   REDIS(
@@ -55,7 +56,8 @@ enum Service {
   static final List<String> NAMES = Stream.of(values()).map(Service::lowerCase).toList();
 
   /** Those that a guest starts by itself. */
-  static final List<String> READY_MADE = NAMES.stream().filter(it -> !named(it).isApplication()).toList();
+  static final List<String> READY_MADE =
+      NAMES.stream().filter(it -> !named(it).isApplication()).toList();
 
   /** wrk counts these among its requests, and succeeds. */
   private static final Pattern ERRORS = Pattern.compile("(Non-2xx.*|Socket errors.*)");
@@ -112,7 +114,9 @@ enum Service {
   /** What to type on the guest's console to start an application; otherwise empty. */
   String startCommands() throws IOException {
     return isApplication()
-        ? "cat >/tmp/start <<'SCRIPT'\n" + resource("applications/" + lowerCase()) + "SCRIPT\n(sh /tmp/start || poweroff -f) &"
+        ? "cat >/tmp/start <<'SCRIPT'\n"
+            + resource("applications/" + lowerCase())
+            + "SCRIPT\n(sh /tmp/start || poweroff -f) &"
         : "";
   }
 

@@ -1,25 +1,21 @@
 package vmft.bench;
 
-import java.util.ArrayList;
-import vmft.cluster.HostGroup;
-import vmft.cluster.Lab;
 import java.io.IOException;
-import java.time.Duration;
-import java.util.LinkedHashMap;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.regex.Pattern;
 import vmft.bench.Service.Load;
 import vmft.cluster.Cluster;
 import vmft.cluster.ClusterException;
+import vmft.cluster.HostGroup;
+import vmft.cluster.Lab;
 import vmft.demo.scenario.Demo;
 
 /**
  * The throughput of a service in a guest, compared with the same packages on the host. Each run has
  * a new server, because an idle protected machine would take CPU time from the others.
  *
- * <p>A protected machine runs as operators have it: detached on three hosts with TLS, with a volume and a published port.
+ * <p>A protected machine runs as operators have it: detached on three hosts with TLS, with a volume
+ * and a published port.
  */
 record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages) {
   /** With {@code --only}, this leaves out the machines without a backup. */
@@ -36,11 +32,16 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
 
   /** One section for each load. */
   void measure(boolean onlyProtected) throws IOException, InterruptedException {
-    List<String> machines = new ArrayList<>(onlyProtected ? lineup.releases(Lineup.PROTECTED) : lineup.machines(Lineup.VMFT, Lineup.PROTECTED));
+    List<String> machines =
+        new ArrayList<>(
+            onlyProtected
+                ? lineup.releases(Lineup.PROTECTED)
+                : lineup.machines(Lineup.VMFT, Lineup.PROTECTED));
     if (lineup.other().isPresent() && !Lab.isPresent()) {
       // Outside a lab only one host can open a port, which 8ae2b1e2 does not call PROTECTED.
       machines.remove(Lineup.OTHER + Lineup.PROTECTED);
-      sheet(service.loads().get(0)).note("to protect the other vmft too, run this in tools/lab up --fast");
+      sheet(service.loads().get(0))
+          .note("to protect the other vmft too, run this in tools/lab up --fast");
     }
     lineup.takeTurns(machines, this::run);
     for (Load load : service.loads()) {
@@ -71,8 +72,8 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
     try (Session server = new Session(contender, command(contender, port))) {
       int warmUp = contender.endsWith(Lineup.VMFT) ? 8 : 2;
       ServiceClient client = new ServiceClient(service, packages, server, List.of(), port);
-client.prepare();
-applyLoads(client, warmUp, 3);
+      client.prepare();
+      applyLoads(client, warmUp, 3);
     }
   }
 
@@ -87,21 +88,25 @@ applyLoads(client, warmUp, 3);
     };
   }
 
-  private void runProtected(String contender, HostGroup hosts, int port) throws IOException, InterruptedException {
+  private void runProtected(String contender, HostGroup hosts, int port)
+      throws IOException, InterruptedException {
     String guest = packages.guest().files().kernel().toAbsolutePath().getParent().toString();
     hosts.startAll();
-    hosts.up("a", List.of(guest, "--name=" + MACHINE, "--volume=/data:1G", service.publication(port)));
+    hosts.up(
+        "a", List.of(guest, "--name=" + MACHINE, "--volume=/data:1G", service.publication(port)));
     long term = hosts.holder(MACHINE).term();
     List<String> onHost = Lab.isPresent() ? Lab.on("a") : List.of();
-    try (Session console = new Session(contender, hosts.command("a", List.of("console", MACHINE)).command())) {
+    try (Session console =
+        new Session(contender, hosts.command("a", List.of("console", MACHINE)).command())) {
       ServiceClient client = new ServiceClient(service, packages, console, onHost, port);
-client.prepare();
-console.kill(); // it keeps the arbiter busy
-applyLoads(client, 40, 10);
+      client.prepare();
+      console.kill(); // it polls the arbiter
+      applyLoads(client, 40, 20);
     }
     hosts.requireProtection(MACHINE);
     if (hosts.holder(MACHINE).term() != term) {
-      throw new ClusterException(contender + " has replaced a replica; repeat this on a quieter computer");
+      throw new ClusterException(
+          contender + " has replaced a replica; repeat this on a quieter computer");
     }
   }
 
@@ -109,7 +114,8 @@ applyLoads(client, 40, 10);
    * @param warmUp seconds for all loads together, in which the JVMs compile the way of a request
    * @param seconds of each measurement
    */
-  private void applyLoads(ServiceClient client, int warmUp, int seconds) throws IOException, InterruptedException {
+  private void applyLoads(ServiceClient client, int warmUp, int seconds)
+      throws IOException, InterruptedException {
     String contender = client.server().name();
     for (Load load : service.loads()) {
       try {
@@ -142,7 +148,9 @@ applyLoads(client, 40, 10);
     double before = cpuSeconds();
     double rate = client.apply(load, seconds, requests);
     double each = (cpuSeconds() - before) / service.requestsMade(rate, seconds, requests);
-    return Demo.secondsSince(start) < seconds / 2.0 ? apply(client, load, seconds, rate) : new Result(rate, each * 1e6);
+    return Demo.secondsSince(start) < seconds / 2.0
+        ? apply(client, load, seconds, rate)
+        : new Result(rate, each * 1e6);
   }
 
   /** Clients have ended, so they do not count. */

@@ -1,9 +1,9 @@
 package vmft.bench;
 
-import java.util.concurrent.TimeUnit;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import vmft.bench.Service.Load;
 import vmft.cluster.Await;
@@ -15,7 +15,8 @@ import vmft.cluster.Programs;
  * @param server has the guest's console
  * @param onHost precedes a command to run it on the host with that port
  */
-record ServiceClient(Service service, NativePackages packages, Session server, List<String> onHost, int port) {
+record ServiceClient(
+    Service service, NativePackages packages, Session server, List<String> onHost, int port) {
   private static final Pattern PASSWORD = Pattern.compile("password of the user \\w+ is (\\w+)");
 
   /** A guest reports that it is ready after a minute, even if its database still initializes. */

@@ -1,24 +1,24 @@
 package vmft.bench;
 
-import java.util.stream.Stream;
-import java.util.ArrayList;
-import java.util.concurrent.TimeUnit;
-import vmft.cluster.HostGroup;
-import vmft.setup.GuestFolder;
-import vmft.setup.Guests;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import vmft.bench.Guest.Phase;
 import vmft.bench.Service.Load;
 import vmft.cluster.Cluster;
+import vmft.cluster.HostGroup;
 import vmft.cluster.Programs;
-import vmft.core.DurableFile;
+import vmft.setup.GuestFolder;
+import vmft.setup.Guests;
 
 /**
- * Traces of the services from power-on to the end of their loads, and of a boot of Debian. Lines on the guest's console mark
- * each load. The other vmft records if there is one, because a release replays older traces.
+ * Traces of the services from power-on to the end of their loads, and of a boot of Debian. Lines on
+ * the guest's console mark each load. The other vmft records if there is one, because a release
+ * replays older traces.
  *
  * @param cache keeps a trace as long as its guest, release and load stay the same
  */
@@ -37,7 +37,8 @@ record TraceCache(Lineup lineup, Path cache) {
     static Recording of(Path trace, Service service) {
       List<Phase> loads = service.loads().stream().map(it -> Phase.workload(it.name())).toList();
       String start = "boot and start of " + service.lowerCase();
-      return new Recording(trace, List.of(new Phase(start, "Linux version", loads.get(0).from())), loads);
+      return new Recording(
+          trace, List.of(new Phase(start, "Linux version", loads.get(0).from())), loads);
     }
 
     List<Phase> phases() {
@@ -66,17 +67,21 @@ record TraceCache(Lineup lineup, Path cache) {
           machine.awaitExit(HostGroup.PATIENCE).orElseThrow(() -> machine.failure("does not end"));
         };
     Path trace = trace(DEBIAN, guest, List.of(), boot.to(), driver);
-    return new Recording(trace, List.of(), List.of(new Phase("boot of Debian", boot.from(), boot.to())));
+    return new Recording(
+        trace, List.of(), List.of(new Phase("boot of Debian", boot.from(), boot.to())));
   }
 
   private Recording service(Service service) throws IOException, InterruptedException {
     if (service.isApplication()) {
-      build(service.client().guestName(), List.of("linux", "--memory=1024", "--native", "--package=nginx"));
+      build(
+          service.client().guestName(),
+          List.of("linux", "--memory=1024", "--native", "--package=nginx"));
       List<String> image = new ArrayList<>(List.of("linux", "--memory=1024", "--service=none"));
       service.packages().forEach(it -> image.add("--package=" + it));
       build(service.guestName(), image);
     }
-    NativePackages packages = NativePackages.of(Guests.resolve(service.client().guestName()), "REPLAY");
+    NativePackages packages =
+        NativePackages.of(Guests.resolve(service.client().guestName()), "REPLAY");
     GuestFolder folder = GuestFolder.read(Guests.resolve(service.guestName()));
     int port = Cluster.freePort().port();
     long seconds = lineup.bench().quick() ? 5 : 12;
@@ -104,7 +109,8 @@ record TraceCache(Lineup lineup, Path cache) {
     return Recording.of(trace, service);
   }
 
-  private GuestFolder build(String name, List<String> options) throws IOException, InterruptedException {
+  private GuestFolder build(String name, List<String> options)
+      throws IOException, InterruptedException {
     lineup.bench().progress("building %s, unless it is up to date".formatted(name));
     List<String> image = Programs.concat(lineup.launcher(Lineup.VMFT, List.of("image")), options);
     Session.run("image " + name, Programs.concat(image, List.of("--name=" + name)));
@@ -120,7 +126,8 @@ record TraceCache(Lineup lineup, Path cache) {
     Path trace = Files.createDirectories(cache).resolve(name + ".trace");
     Path stamp = cache.resolve(name + ".inputs");
     Path sums = guest.image().toAbsolutePath().resolveSibling("SHA256SUMS");
-    String release = Programs.output(new ProcessBuilder(lineup.vmft(recorder, List.of("--version"))));
+    String release =
+        Programs.output(new ProcessBuilder(lineup.vmft(recorder, List.of("--version"))));
     String inputs = String.join("\n", release, sums.toString(), Files.readString(sums), work);
     if (!Files.exists(trace) || !Files.exists(stamp) || !Files.readString(stamp).equals(inputs)) {
       lineup.bench().progress("%s records %s, once".formatted(recorder, trace));

@@ -1,6 +1,5 @@
 package vmft.bench;
 
-import vmft.bench.TraceCache.Recording;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -8,6 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import vmft.bench.TraceCache.Recording;
 import vmft.bench.Transcript.Line;
 
 class ReplayBenchmarkTest {

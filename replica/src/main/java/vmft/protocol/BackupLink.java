@@ -63,7 +63,9 @@ final class BackupLink {
 
   private static final int SNAPSHOTS_TO_MAX_PAUSE = 10;
 
-  /** More than a commit needs before its answer. A batch for each further one only costs CPU time. */
+  /**
+   * More than a commit needs before its answer. A batch for each further one only costs CPU time.
+   */
   static final int MAX_URGENT_FLUSHES = 16;
 
   private record Unacknowledged(LogPosition end, int bytes, long horizon, long sentAt) {}

@@ -174,10 +174,13 @@ public final class FollowerProtocol extends ReplicaProtocol {
     return newestTicks;
   }
 
-  /** The guest has run past a flush of its separate disk. The primary's outputs wait for that. One that is
-   * still to be received gets an acknowledgement of its own. */
+  /**
+   * The guest has run past a flush of its separate disk. The primary's outputs wait for that. One
+   * that is still to be received gets an acknowledgement of its own.
+   */
   public void onFlushPassed() {
-    if (current instanceof Following following && !shared.outputs().releasedEnd().isAtLeast(log.lastOutputEnd())) {
+    if (current instanceof Following following
+        && !shared.outputs().releasedEnd().isAtLeast(log.lastOutputEnd())) {
       following.acknowledgeAtOnce = true;
     }
     checkInvariants();

@@ -1,6 +1,5 @@
 package vmft.replica;
 
-import vmft.log.LogEntry;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -14,6 +13,7 @@ import vmft.device.disk.DiskRequest;
 import vmft.device.disk.DiskRequest.Operation;
 import vmft.device.disk.RemoteDisk.Use;
 import vmft.log.Invariants;
+import vmft.log.LogEntry;
 import vmft.log.LogEntry.DiskDone;
 import vmft.replay.ReplayDisk;
 import vmft.replay.ReplayableMachine;
@@ -39,7 +39,9 @@ final class FollowerDisk implements ReplayDisk {
    */
   private static final DiskRequest FIRST = new DiskRequest(-1, Operation.FLUSH, 0, 0);
 
-  /** A flush usually follows its writes within so many instructions. The log does not announce it. */
+  /**
+   * A flush usually follows its writes within so many instructions. The log does not announce it.
+   */
   private static final long FLUSH_DISTANCE = 5_000_000;
 
   private final ReplayableMachine machine;

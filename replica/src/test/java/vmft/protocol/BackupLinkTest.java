@@ -1,7 +1,5 @@
 package vmft.protocol;
 
-import vmft.log.LogEntry.OutputKind;
-import vmft.log.LogEntry.OutputProduced;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -11,6 +9,8 @@ import vmft.channel.Message.Batch;
 import vmft.core.Term;
 import vmft.engine.GuestClock;
 import vmft.log.EntryCodec;
+import vmft.log.LogEntry.OutputKind;
+import vmft.log.LogEntry.OutputProduced;
 import vmft.log.LogEntry.TimerExpired;
 import vmft.log.LogPosition;
 import vmft.log.MachineIdentity;

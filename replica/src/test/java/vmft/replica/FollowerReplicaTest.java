@@ -1,14 +1,14 @@
 package vmft.replica;
 
-import java.util.List;
-import vmft.log.EntryCodec;
-import vmft.log.LogEntry;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import vmft.channel.Message;
 import vmft.core.Term;
 import vmft.device.disk.RemoteDisk.Use;
+import vmft.log.EntryCodec;
+import vmft.log.LogEntry;
 import vmft.log.LogPosition;
 import vmft.log.MachineIdentity;
 import vmft.protocol.ProtocolSettings;
