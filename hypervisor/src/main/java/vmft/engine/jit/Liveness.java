@@ -1,6 +1,5 @@
 package vmft.engine.jit;
 
-
 /** What the following instructions of a block do with a result. */
 final class Liveness {
   private Liveness() {}
