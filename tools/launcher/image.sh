@@ -126,6 +126,7 @@ ensure_guest_for() {
     " demo linux-disk "*) ensure_linux_guest ;;
     " demo debian "*) ensure_guest debian --name debian-demo --package postgresql --package nginx ;;
     " demo linux "*) ensure_demo_guest ;;
+    " bench "*) (run_java bench --check-options "${@:2}") >/dev/null || exit ;;& # its guests take minutes
     " bench"*" programs "*)
       ensure_linux_guest --name linux-bench --memory 2048 --native "${BENCH_PACKAGES[@]/#/--package=}"
       ensure_linux_guest

@@ -337,6 +337,16 @@ class LinuxImageTest {
   }
 
   @Test
+  void benchBuildsNoGuestForWrongOptions() throws Exception {
+    machine.withAllTools("17.0.1").tool("make", MAKE).tool("passt", "").tool("mke2fs", "");
+    Map<String, String> refusing = new HashMap<>(environment());
+    refusing.put("JAVA_EXIT", "2");
+    Result result = machine.vmftWith(refusing, "bench", "VOLUME", "--only=redis");
+    assertThat(result.exit()).isEqualTo(2);
+    assertThat(result.err()).doesNotContain("linux: ");
+  }
+
+  @Test
   void explicitGuestIsNotBuilt() throws Exception {
     machine.withAllTools("17.0.1").tool("make", MAKE);
     assertThat(machine.vmftWith(environment(), "soak", "--guest=mine").err())

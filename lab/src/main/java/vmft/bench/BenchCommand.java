@@ -165,6 +165,10 @@ public final class BenchCommand implements Callable<Integer> {
   @Option(names = "--json", description = "Print the results as JSON.")
   private boolean json;
 
+  /** For the launcher, before it builds guests. */
+  @Option(names = "--check-options", hidden = true)
+  private boolean checkOptions;
+
   @Spec private CommandSpec spec;
 
   private Path images;
@@ -175,6 +179,9 @@ public final class BenchCommand implements Callable<Integer> {
     Ranges.require("--repetitions", repetitions, 1, Long.MAX_VALUE);
     Set<Topic> chosen = topics.isEmpty() ? Topic.COMMON : EnumSet.copyOf(topics);
     checkComparison(chosen);
+    if (checkOptions) {
+      return ExitStatus.OK.code();
+    }
     images = images();
     if (!Collections.disjoint(
         chosen, EnumSet.of(Topic.LINUX, Topic.DISK, Topic.VOLUME, Topic.STREAM, Topic.PROGRAMS))) {

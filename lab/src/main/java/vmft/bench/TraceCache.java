@@ -12,6 +12,7 @@ import vmft.bench.Service.Load;
 import vmft.cluster.Cluster;
 import vmft.cluster.HostGroup;
 import vmft.cluster.Programs;
+import vmft.core.FileDigest;
 import vmft.setup.GuestFolder;
 import vmft.setup.Guests;
 
@@ -20,7 +21,7 @@ import vmft.setup.Guests;
  * the guest's console mark each load. The other vmft records if there is one, because a release
  * replays older traces.
  *
- * @param cache keeps a trace as long as its guest, release and load stay the same
+ * @param cache keeps a trace as long as it is whole, and its guest, release and load stay the same
  */
 record TraceCache(Lineup lineup, Path cache) {
   private static final String DEBIAN = "debian";
@@ -129,7 +130,9 @@ record TraceCache(Lineup lineup, Path cache) {
     String release =
         Programs.output(new ProcessBuilder(lineup.vmft(recorder, List.of("--version"))));
     String inputs = String.join("\n", release, sums.toString(), Files.readString(sums), work);
-    if (!Files.exists(trace) || !Files.exists(stamp) || !Files.readString(stamp).equals(inputs)) {
+    if (!Files.exists(trace)
+        || !Files.exists(stamp)
+        || !Files.readString(stamp).equals(inputs + FileDigest.of(trace))) {
       lineup.bench().progress("%s records %s, once".formatted(recorder, trace));
       Files.deleteIfExists(stamp);
       Files.deleteIfExists(trace);
@@ -137,7 +140,7 @@ record TraceCache(Lineup lineup, Path cache) {
       try (Session machine = new Session(recorder, lineup.vmft(recorder, run))) {
         driver.drive(machine);
       }
-      Files.writeString(stamp, inputs);
+      Files.writeString(stamp, inputs + FileDigest.of(trace));
     }
     return trace;
   }
