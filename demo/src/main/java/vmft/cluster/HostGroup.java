@@ -210,6 +210,15 @@ public final class HostGroup implements AutoCloseable {
     start(host, concat(List.of("host"), serviceOptions.getOrDefault(host, List.of())));
   }
 
+  /** Starts a host's service again, with the release that the hosts use now. */
+  public void restartService(String host) throws IOException, InterruptedException {
+    VmftProcess old = process(host, "host");
+    old.terminate();
+    Await.until(() -> !old.isAlive(), PATIENCE, () -> old.name() + " did not end; see " + folder);
+    startService(host);
+    process(host, "host").awaitReady(PATIENCE);
+  }
+
   /** Starts {@code vmft host} with these options on every host, and waits until all vote. */
   public HostGroup startAll(String... options) throws IOException, InterruptedException {
     for (String host : NAMES) {

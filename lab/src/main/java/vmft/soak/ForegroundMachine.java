@@ -84,7 +84,7 @@ record ForegroundMachine(HostGroup hosts, Path guest, Function<String, List<Stri
       old.kill();
       // The other replica claims the next term, for which the arbiter needs this host.
       await(() -> count(it -> it.state().isUnprotected()) == 1, "no replica continued");
-      restartService(host);
+      hosts.restartService(host);
       VmftProcess next = up(host, List.of());
       await(
           () -> next.is(it -> it.state().isLive() || it.isProtected()) || !next.isAlive(),
@@ -94,14 +94,6 @@ record ForegroundMachine(HostGroup hosts, Path guest, Function<String, List<Stri
       }
     }
     awaitBackup();
-  }
-
-  /** Starts a host's service again, with the release that the hosts use now. */
-  void restartService(String host) throws IOException, InterruptedException {
-    hosts.process(host, "host").terminate();
-    awaitEnd(hosts.process(host, "host"));
-    hosts.startService(host);
-    hosts.process(host, "host").awaitReady(HostGroup.PATIENCE);
   }
 
   void awaitEnd(VmftProcess process) throws InterruptedException {

@@ -17,13 +17,13 @@ import vmft.core.VmftException;
 import vmft.demo.linux.LinuxBoot;
 import vmft.demo.scenario.Demo;
 
-/** {@code vmft soak blackout}: a durable machine whose hosts all lose power, again and again. */
+/** {@code vmft soak blackout}: two durable machines whose hosts all lose power, again and again. */
 @Command(
     name = "blackout",
     description = {
-      "Cut the power of all hosts of a durable machine at random moments. Redis, in memory, and"
-          + " PostgreSQL, on a volume, must keep every confirmed write, and every client must"
-          + " continue on its connection.",
+      "Cut the power of all hosts of two durable machines at random moments. One runs Redis, in"
+          + " memory, and PostgreSQL, on a volume; the other runs the guest kv. They must keep every"
+          + " confirmed write, and every client must continue on its connection.",
       ""
     },
     footer = {

@@ -7,6 +7,7 @@ import static vmft.soak.ForegroundMachine.THIRD;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.UnaryOperator;
@@ -18,6 +19,7 @@ import vmft.cluster.DiskServer;
 import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
 import vmft.cluster.Programs;
+import vmft.core.VmftException;
 import vmft.demo.linux.LinuxBoot;
 import vmft.demo.scenario.Demo;
 import vmft.demo.scenario.Proof;
@@ -29,13 +31,14 @@ import vmft.up.Checkup;
 @Command(
     name = "upgrade",
     description = {
-      "Upgrade three hosts one by one, from a release without 'up --detach', under PostgreSQL and"
-          + " pgbench. The machine must get a description and keep every committed transaction.",
+      "Upgrade three hosts one by one, under PostgreSQL and pgbench. The machine must be protected"
+          + " afterwards, and keep every committed transaction.",
       ""
     },
     footer = {
       "",
       "Run it as root, in a lab:",
+      "  tools/lab up --fast ./vmft soak upgrade 8ae2b1e2 --detach",
       "  tools/lab up --fast ./vmft soak upgrade de3c8ab0"
     })
 public final class SoakUpgradeCommand extends Demo {
@@ -56,6 +59,15 @@ public final class SoakUpgradeCommand extends Demo {
           "Give the machine a bridge and a disk on each of its hosts, instead of a switch and a shared disk on the third one.")
   private boolean separate;
 
+  @Option(
+      names = "--detach",
+      description =
+          "Start the machine with 'up --detach', a volume and a bridge, and drain each host. No connection may break.")
+  private boolean detach;
+
+  @Option(names = "--durable", description = "With --detach: make the machine durable.")
+  private boolean durable;
+
   private Path guest;
   private HostGroup hosts;
   private ForegroundMachine machine;
@@ -67,6 +79,13 @@ public final class SoakUpgradeCommand extends Demo {
 
   @Override
   protected void checkOptions() {
+    if (detach && separate) {
+      throw VmftException.badInput(
+          "--detach and --separate-disks are different set-ups; choose one");
+    }
+    if (durable && !detach) {
+      throw VmftException.badInput("--durable needs --detach");
+    }
     Lab.require("--fast ./vmft soak upgrade " + commit);
     guest = Database.requireGuest().toAbsolutePath();
   }
@@ -76,14 +95,13 @@ public final class SoakUpgradeCommand extends Demo {
 
     try (HostGroup lab =
         new HostGroup(
-            folder(), separate ? HostGroup.Site.LAB_WITH_BRIDGES : HostGroup.Site.LAB_WITH_DISKS)) {
+            folder(),
+            separate || detach ? HostGroup.Site.LAB_WITH_BRIDGES : HostGroup.Site.LAB_WITH_DISKS)) {
       hosts = lab;
-      startOldRelease();
-      HostAndPort address = new HostAndPort(separate ? Lab.GUEST_ADDRESS : THIRD, Database.PORT);
-      database = new Database(folder(), machine::console, () -> address, CLIENTS);
-      awaitPair("the old release protects the machine");
-      database.work();
-      double pause = separate ? upgradeSeparate() : upgradeShared();
+      UnaryOperator<List<String>> old = ForegroundMachine.release(commit);
+      screen().line(Programs.output(new ProcessBuilder(old.apply(List.of("--version")))));
+      hosts.use(old);
+      double pause = detach ? upgradeDetached() : upgradeForeground();
       Checkup status = awaitPair("all hosts have this release");
       Proof proof = new Proof();
       database.audit(proof);
@@ -96,10 +114,51 @@ public final class SoakUpgradeCommand extends Demo {
     }
   }
 
-  private void startOldRelease() throws IOException, InterruptedException {
-    UnaryOperator<List<String>> old = ForegroundMachine.release(commit);
-    screen().line(Programs.output(new ProcessBuilder(old.apply(List.of("--version")))));
-    hosts.use(old);
+  /**
+   * Ends with a power cut of all hosts, so that the audit reads what the upgrade has left on disk.
+   *
+   * @return the longest pause before that, in milliseconds
+   */
+  private double upgradeDetached() throws IOException, InterruptedException {
+    List<String> up =
+        new ArrayList<>(
+            List.of(
+                guest.toString(), "--name=" + Database.NAME, "--volume=/data:" + DISK_MIB + "M"));
+    up.addAll(Lab.ON_BRIDGE);
+    if (durable) {
+      up.add("--durable");
+    }
+    screen().line(hosts.startAll().up("a", up));
+    database = Database.on(hosts, () -> new HostAndPort(Lab.GUEST_ADDRESS, Database.PORT));
+    database.work();
+    hosts.use(HostGroup.withJava());
+    for (String host : HostGroup.NAMES) {
+      screen().line(hosts.type(host, "host", "drain"));
+      hosts.restartService(host);
+      screen().progress("%s has this release; %s", host, hosts.awaitProtection().sentence());
+    }
+    double pause = database.finishWork().pauseMillis();
+    database.work();
+    hosts.cutPower();
+    for (String host : HostGroup.NAMES) {
+      hosts.boot(host);
+    }
+    database.awaitAnswer();
+    screen().progress("the machine is back after a power cut of all hosts");
+    return pause;
+  }
+
+  private double upgradeForeground() throws IOException, InterruptedException {
+    startInForeground();
+    HostAndPort address = new HostAndPort(separate ? Lab.GUEST_ADDRESS : THIRD, Database.PORT);
+    database = new Database(folder(), machine::console, () -> address, CLIENTS);
+    awaitPair("the old release protects the machine");
+    database.work();
+    return separate ? upgradeSeparate() : upgradeShared();
+  }
+
+  private void startInForeground() throws IOException, InterruptedException {
+
     for (String host : separate ? REPLICAS : List.of(THIRD)) {
       String disk =
           "--disk=data=" + DiskServer.createImage(hosts.home(host).resolve("disk.img"), DISK_MIB);
@@ -150,7 +209,7 @@ public final class SoakUpgradeCommand extends Demo {
     }
     double pause = database.finishWork().pauseMillis();
     database.work();
-    machine.restartService(THIRD);
+    hosts.restartService(THIRD);
     database.awaitAnswer();
     return pause;
   }
@@ -163,7 +222,7 @@ public final class SoakUpgradeCommand extends Demo {
   private double upgradeSeparate() throws IOException, InterruptedException {
     ProcessBuilder console = hosts.command("a", List.of("console", "a" + CONSOLE_PORT));
     hosts.use(HostGroup.withJava());
-    machine.restartService(THIRD);
+    hosts.restartService(THIRD);
     awaitPair(THIRD + " has this release");
     long began = System.nanoTime();
     try (OutputStream keys =
@@ -174,7 +233,7 @@ public final class SoakUpgradeCommand extends Demo {
       machine.awaitEnd(machine.replica(host));
     }
     for (String host : REPLICAS) {
-      machine.restartService(host);
+      hosts.restartService(host);
     }
     machine.up("a", List.of("--new", "--discard-disk", "none"));
     database.awaitAnswer();

@@ -19,7 +19,7 @@ import vmft.demo.scenario.Proof;
 
 /**
  * Clients of Redis and PostgreSQL that each keep one connection through all power cuts. Redis keeps
- * its keys only in memory.
+ * its keys only in memory. A {@link Counter} works with a second machine on the same hosts.
  */
 final class WaitingClients implements GuestService, AutoCloseable {
   private static final InetSocketAddress REDIS = new InetSocketAddress(Lab.GUEST_ADDRESS, 6379);
@@ -37,6 +37,7 @@ final class WaitingClients implements GuestService, AutoCloseable {
 
   private final HostGroup hosts;
   private final Database database;
+  private final Counter counter;
   private final ClientThreads threads = new ClientThreads();
 
   /** By writer. */
@@ -54,6 +55,7 @@ final class WaitingClients implements GuestService, AutoCloseable {
     database.runInGuest("redis-server --daemonize yes --protected-mode no --save \"\" --dir /tmp");
     awaitAnswer();
     fill(fillMiB);
+    this.counter = new Counter(hosts);
   }
 
   /** Most values are copies, which lie too far apart for a checkpoint's compression. */
@@ -133,6 +135,7 @@ final class WaitingClients implements GuestService, AutoCloseable {
         bankers.broken() + threads.broken(),
         "every client continued on its first connection",
         (WRITERS + 2) + " connections");
+    counter.check(proof);
   }
 
   @Override
@@ -150,5 +153,6 @@ final class WaitingClients implements GuestService, AutoCloseable {
   @Override
   public void close() {
     threads.close();
+    counter.close();
   }
 }
