@@ -6,7 +6,7 @@
   <parent>
     <groupId>vmft</groupId>
     <artifactId>vmft-parent</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
   <artifactId>vmft-simulator</artifactId>
   <name>vmft: simulator</name>

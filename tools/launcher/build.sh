@@ -101,12 +101,16 @@ build_shim() {
 
 # Without tests, format check and Error Prone, and without the other two parts.
 build_java() {
-  # Libraries and generated code may change with a pom, so remove the old ones. The libraries' archive is useless in another folder.
+  remove_outdated_jars
+  package_java && archive_classes
+}
+
+# Libraries, generated code and the names of jars may change with a pom. The libraries' archive is useless in another folder.
+remove_outdated_jars() {
   if [[ ! -e $STAMPS/java || $(head -n 1 "$STAMPS/java") != "$VMFT_HOME" ||
     -n $(find "$VMFT_HOME" -maxdepth 2 -name pom.xml -newer "$STAMPS/java") ]]; then
-    rm -rf "${JARS:?}/lib" "$VMFT_HOME"/*/target/{generated-sources,protobuf-maven-plugin}
+    rm -rf "${JARS:?}/lib" "$VMFT_HOME"/*/target/{vmft-*.jar,generated-sources,protobuf-maven-plugin}
   fi
-  package_java && archive_classes
 }
 
 package_java() {
@@ -123,16 +127,16 @@ maven() {
   VMFT_UNICORN=$(unicorn_root) mvn -B -Dstyle.color=never ${version:+-Dvmft.version="$version"} -f "$VMFT_HOME/pom.xml" "$@"
 }
 
-# The release and the commit of the sources: 1.2.0+COMMIT at the tag v1.2.0, and 1.2.0-34+COMMIT at the 34th commit after it. All
-# commits count before the first tag. Traces name it, so that the same release can replay them. Empty outside of a clone.
+# The version in pom.xml and the commit of the sources: 1.2.0+COMMIT up to the tag v1.2.0, and 1.2.0-34+COMMIT at the 34th commit
+# after it. Traces name it, so that the same release can replay them. Empty outside of a clone.
 built_version() {
-  local commit release
+  local commit release later
   [[ -e $VMFT_HOME/.git ]] &&
     commit=$(git -C "$VMFT_HOME" describe --always --abbrev=40 --exclude='*' --dirty=.modified 2>/dev/null) || return 0
-  release=$(git -C "$VMFT_HOME" describe --tags --match='v[0-9]*' 2>/dev/null) ||
-    release=v0.0.0-$(git -C "$VMFT_HOME" rev-list --count HEAD)
-  release=${release#v}
-  echo "${release%-g*}+$commit"
+  release=$(sed -n 's|^  <version>\(.*\)</version>$|\1|p' "$VMFT_HOME/pom.xml")
+  later=$(git -C "$VMFT_HOME" rev-list --count "refs/tags/v$release..HEAD" 2>/dev/null) || later=0
+  ((later == 0)) || release+=-$later
+  echo "$release+$commit"
 }
 
 # The stamp is created before the build starts, so files that are edited meanwhile count as changed.
@@ -211,6 +215,7 @@ test_all() {
   ensure_test_guest
   prepare_tests
   check_scripts
+  remove_outdated_jars
   for part in guests shim java; do begin_stamp "$part"; done
   # Error Prone looks only at what is compiled, so nothing may remain from a quick build.
   (($# > 0)) || rm -rf "$VMFT_HOME"/*/target/classes

@@ -75,13 +75,14 @@ class ReleaseToolTest {
   }
 
   @Test
-  void versionCountsCommitsSinceTheLastTag() throws Exception {
+  void versionIsThatOfThePomAndCountsCommitsSinceItsTag() throws Exception {
     String version = "VMFT_HOME=$PWD && source tools/launcher/build.sh && built_version";
-    machine.bash("git init -q && " + COMMIT + "first");
-    assertThat(machine.bash(version).out()).matches("0\\.0\\.0-1\\+[0-9a-f]{40}\n");
+    machine.bash("printf '  <version>1.2.0</version>\\n    <version>7</version>\\n' >pom.xml");
+    machine.bash("git init -q && " + COMMIT + "zeroth && git tag v1.1.0 && " + COMMIT + "first");
+    assertThat(machine.bash(version).out()).matches("1\\.2\\.0\\+[0-9a-f]{40}\n");
     machine.bash("git tag v1.2.0");
     assertThat(machine.bash(version).out()).matches("1\\.2\\.0\\+[0-9a-f]{40}\n");
-    machine.bash(COMMIT + "second && " + COMMIT + "third && rm pom.xml");
+    machine.bash(COMMIT + "second && " + COMMIT + "third && echo >>pom.xml");
     assertThat(machine.bash(version).out()).matches("1\\.2\\.0-2\\+[0-9a-f]{40}\\.modified\n");
   }
 
