@@ -74,6 +74,7 @@ public final class Lab {
         ip link set eth0 master lab
         ip address add "$address" dev $0
         ip link set $0 up
+        ip route add default dev $0
         """;
     run("on", host, "sh", "-c", script, BRIDGE, host);
   }
