@@ -40,7 +40,10 @@ import vmft.setup.Guests;
     name = "bench",
     description = {
       "Measure the cost of protection. Each figure has a reference from the same run.",
-      "docs/BENCHMARKS.md explains the figures."
+      "Contenders take turns; each figure is a median, with the smallest and largest value. CPU time"
+          + " ignores waiting, so compare it on a busy computer. A missed goal does not change the exit code.",
+      "Under 'tools/lab up --fast', SERVICES, TAKEOVER, DURABLE and COST run as on real hosts: with"
+          + " TLS and published ports. docs/BENCHMARKS.md says what to expect."
     },
     mixinStandardHelpOptions = true)
 public final class BenchCommand implements Callable<Integer> {
@@ -247,7 +250,7 @@ public final class BenchCommand implements Callable<Integer> {
       case DURABLE -> {
         Path redis = LinuxBoot.guest("linux --package redis-server", "linux-redis-server");
         latency(bench, 200).measureDurable();
-        new DurableBenchmark(bench, redis).measure();
+        new DurableBenchmark(lineup, redis).measure();
       }
       case PROGRAMS -> {
         List<String> names = new ArrayList<>(selected(ProgramsBenchmark.ALL));

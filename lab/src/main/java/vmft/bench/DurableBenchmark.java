@@ -13,6 +13,7 @@ import org.HdrHistogram.SynchronizedHistogram;
 import vmft.channel.HostAndPort;
 import vmft.cluster.Cluster;
 import vmft.cluster.HostGroup;
+import vmft.cluster.Lab;
 import vmft.cluster.Programs;
 import vmft.demo.linux.RedisClient;
 import vmft.demo.scenario.ClientThreads;
@@ -46,14 +47,16 @@ final class DurableBenchmark {
     }
   }
 
+  private final Lineup lineup;
   private final Workbench bench;
   private final Path guest;
   private final Duration load;
   private final Duration rest;
   private final Sheet sheet;
 
-  DurableBenchmark(Workbench bench, Path guest) {
-    this.bench = bench;
+  DurableBenchmark(Lineup lineup, Path guest) {
+    this.lineup = lineup;
+    this.bench = lineup.bench();
     this.guest = guest;
     load = Duration.ofSeconds(bench.quick() ? 1 : 8);
     // An idle machine has a checkpoint a minute.
@@ -69,7 +72,8 @@ final class DurableBenchmark {
     for (int run = 1; run <= bench.repetitions(); run++) {
       for (Way way : Way.values()) {
         bench.progress("durable, %d of %d: %s".formatted(run, bench.repetitions(), way.text));
-        measure(way, run == 1);
+        boolean alsoIdle = run == 1;
+        lineup.onHosts(Lineup.VMFT, hosts -> measure(hosts, way, alsoIdle));
       }
     }
     if (sheet.has(PAUSE)) {
@@ -79,44 +83,42 @@ final class DurableBenchmark {
     }
   }
 
-  private void measure(Way way, boolean alsoIdle) throws IOException, InterruptedException {
-    try (HostGroup hosts = bench.hosts(HostGroup.Site.LOOPBACK)) {
-      HostAndPort published = Cluster.freePort();
-      String network = "--switch=" + hosts.startSwitch("--publish=" + published + ":6379");
-      List<String> up = List.of(guest.toString(), "--name=redis", network);
-      hosts
-          .startAll()
-          .up("a", way.option.isEmpty() ? up : Programs.concat(up, List.of(way.option)));
-      long replica = hosts.awaitProtection().holder().orElseThrow().process();
-      InetSocketAddress redis = published.toSocketAddress();
-      RedisClient.awaitServer(redis, PATIENCE);
-      var unused = set(redis, CONNECTIONS, load, new CheckpointPauses()); // warms the JVMs up
-      unused = set(redis, 1, load.multipliedBy(2), new CheckpointPauses());
-      CheckpointPauses pauses = new CheckpointPauses();
-      Histogram latency =
-          set(redis, 1, load.multipliedBy(way == Way.DURABLE ? LATENCY_LOADS : 2), pauses);
-      sheet.add(
-          "latency, 1 connection: " + way.text, "µs", (double) latency.getValueAtPercentile(50));
-      sheet.add("slowest answer, 1 connection: " + way.text, "ms", latency.getMaxValue() / 1e3);
-      if (way == Way.DURABLE) {
-        CheckpointPauses.Slowest slowest = pauses.in(hosts.folder());
-        slowest.during().forEach(millis -> sheet.add(PAUSE, "ms", millis));
-        slowest
-            .before()
-            .forEach(
-                millis ->
-                    sheet.add("slowest answer in the same time before it: durable", "ms", millis));
-      }
-      long before = written(replica);
-      long answers = set(redis, CONNECTIONS, load, new CheckpointPauses()).getTotalCount();
-      sheet.add("50 connections: " + way.text, "1/s", answers / (double) load.toSeconds());
-      double busy = megabytesAnHour(written(replica) - before, load);
-      sheet.add("written by one host, busy: " + way.text, "MB/h", busy);
-      if (alsoIdle) {
-        sheet.add("written by one host, idle: " + way.text, "MB/h", idle(replica, way));
-      }
-      hosts.requireProtection("redis");
+  private void measure(HostGroup hosts, Way way, boolean alsoIdle)
+      throws IOException, InterruptedException {
+    HostAndPort published = Lab.isPresent() ? new HostAndPort("a", 6379) : Cluster.freePort();
+    String publish = "--publish=" + (Lab.isPresent() ? published.port() : published) + ":6379";
+    List<String> up = List.of(guest.toAbsolutePath().toString(), "--name=redis", publish);
+    hosts.startAll().up("a", way.option.isEmpty() ? up : Programs.concat(up, List.of(way.option)));
+    long replica =
+        hosts.awaitStatus(it -> it.holder().isPresent()).holder().orElseThrow().process();
+    InetSocketAddress redis = published.toSocketAddress();
+    RedisClient.awaitServer(redis, PATIENCE);
+    var unused = set(redis, CONNECTIONS, load, new CheckpointPauses()); // warms the JVMs up
+    unused = set(redis, 1, load.multipliedBy(2), new CheckpointPauses());
+    CheckpointPauses pauses = new CheckpointPauses();
+    Histogram latency =
+        set(redis, 1, load.multipliedBy(way == Way.DURABLE ? LATENCY_LOADS : 2), pauses);
+    sheet.add(
+        "latency, 1 connection: " + way.text, "µs", (double) latency.getValueAtPercentile(50));
+    sheet.add("slowest answer, 1 connection: " + way.text, "ms", latency.getMaxValue() / 1e3);
+    if (way == Way.DURABLE) {
+      CheckpointPauses.Slowest slowest = pauses.in(hosts.folder());
+      slowest.during().forEach(millis -> sheet.add(PAUSE, "ms", millis));
+      slowest
+          .before()
+          .forEach(
+              millis ->
+                  sheet.add("slowest answer in the same time before it: durable", "ms", millis));
     }
+    long before = written(replica);
+    long answers = set(redis, CONNECTIONS, load, new CheckpointPauses()).getTotalCount();
+    sheet.add("50 connections: " + way.text, "1/s", answers / (double) load.toSeconds());
+    double busy = megabytesAnHour(written(replica) - before, load);
+    sheet.add("written by one host, busy: " + way.text, "MB/h", busy);
+    if (alsoIdle) {
+      sheet.add("written by one host, idle: " + way.text, "MB/h", idle(replica, way));
+    }
+    hosts.requireProtection("redis");
   }
 
   /**

@@ -9,7 +9,11 @@ import vmft.bench.Guest.Phase;
 import vmft.cluster.ClusterException;
 import vmft.cluster.Programs;
 
-/** How long real programs take in a guest, compared with the same packages on the host. */
+/**
+ * How long real programs take in a guest, compared with the same packages on the host. The host
+ * times the console lines around each program, so neither the boot nor the making of its input
+ * counts.
+ */
 final class ProgramsBenchmark {
   static final String BOOT = "boot";
 

@@ -8,16 +8,22 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import vmft.channel.HostAndPort;
+import vmft.check.Operation.Request;
+import vmft.check.Operation.Request.Kind;
 import vmft.cluster.ClusterException;
 import vmft.cluster.HostGroup;
+import vmft.cluster.Lab;
 import vmft.control.ReplicaReport;
+import vmft.demo.kv.KvClient;
 import vmft.event.Event;
 import vmft.replica.Milestone;
+import vmft.up.Checkup;
 
 /**
  * Three hosts run a detached machine, and its live replica fails again and again.
  *
- * @param guest answers pings at 10.0.2.15
+ * @param guest kv
  */
 record TakeoverBenchmark(Lineup lineup, Path guest) {
   private static final double GOAL_ANSWER_MILLIS = 40;
@@ -26,14 +32,43 @@ record TakeoverBenchmark(Lineup lineup, Path guest) {
   /** As long as TCP waits. The switch keeps a ping for the new primary, so few get lost. */
   private static final Duration RETRY_AFTER = Duration.ofMillis(200);
 
+  private static final int KV_PORT = 7000;
+
+  /** Sends the guest a request, and repeats it until it is answered. */
+  private interface Client {
+    void ask(Checkup machine) throws IOException, InterruptedException;
+  }
+
   /** Each repetition is one failure of each kind. */
   void measure() throws IOException, InterruptedException {
     for (String contender : lineup.releases(Lineup.VMFT)) {
-      measure(contender);
+      lineup.onHosts(contender, hosts -> start(contender, hosts.startAll()));
     }
   }
 
-  private void measure(String contender) throws IOException, InterruptedException {
+  /** Outside a lab, only one host can open a port, and that host may fail. */
+  private void start(String contender, HostGroup hosts) throws IOException, InterruptedException {
+    if (Lab.isPresent()) {
+      hosts.up("a", List.of(guest.toString(), "--publish=%d:%<d/udp".formatted(KV_PORT)));
+      measure(contender, hosts, TakeoverBenchmark::askThroughBackupsHost);
+      return;
+    }
+    try (Pinger pinger = new Pinger(hosts.tls())) {
+      pinger.up(hosts, guest.toString());
+      measure(contender, hosts, machine -> pinger.awaitAnswer(RETRY_AFTER));
+    }
+  }
+
+  private static void askThroughBackupsHost(Checkup machine)
+      throws IOException, InterruptedException {
+    HostAndPort port = new HostAndPort(machine.machine().backup().orElseThrow().host(), KV_PORT);
+    long sequence = micros();
+    byte[] request = KvClient.encode(1, sequence, new Request(Kind.ADD, 0, 1, 0));
+    var unused = Datagrams.ask(port, request, it -> KvClient.decode(it, 1, sequence));
+  }
+
+  private void measure(String contender, HostGroup hosts, Client client)
+      throws IOException, InterruptedException {
     Workbench bench = lineup.bench();
     int failures = bench.repetitions();
 
@@ -42,57 +77,55 @@ record TakeoverBenchmark(Lineup lineup, Path guest) {
             "Takeover: time after kill -9, %d failures%s"
                 .formatted(failures, contender.equals(Lineup.VMFT) ? "" : ", " + contender),
             "clients wait until the backup is live; a second failure is fatal until a new one has joined");
-    sheet.note("three hosts, switch and client share this machine");
-    try (HostGroup hosts = bench.hosts(HostGroup.Site.LOOPBACK);
-        Pinger client = new Pinger(hosts.tls())) {
-      hosts.use(arguments -> lineup.vmft(contender, arguments));
-      client.up(hosts.startAll(), guest.toString());
-      for (int i = 0; i < failures; i++) {
-        bench.progress("takeover: failure %d of %d".formatted(i + 1, failures));
-        work(client);
-        ProcessHandle primary =
-            ProcessHandle.of(hosts.awaitProtection().holder().orElseThrow().process())
-                .orElseThrow();
-        long killed = micros();
-        primary.destroyForcibly();
-        client.awaitAnswer(RETRY_AFTER); // the killed process answers no ping that is sent now
-        double answer = (micros() - killed) / 1e3;
-        ReplicaReport survivor = hosts.awaitProtection().holder().orElseThrow();
-        Event takeover =
-            Stream.ofNullable(survivor.takeover())
-                .flatMap(List::stream)
-                .filter(it -> it.is(Milestone.Kind.LIVE) && it.atMicros() > killed)
-                .findFirst()
-                .orElseThrow(() -> new ClusterException("the backup did not take over"));
-        sheet.add("the backup is live", "ms", (takeover.atMicros() - killed) / 1e3);
-        sheet.add("the client has its next answer", "ms", answer).atMost(GOAL_ANSWER_MILLIS);
-        sheet.add("protected again", "ms", (survivor.changedMicros() - killed) / 1e3);
-      }
-      for (int i = 0; i < failures; i++) {
-        bench.progress("takeover: silent host %d of %d".formatted(i + 1, failures));
-        work(client);
-        sheet.add("next answer if the host falls silent instead", "ms", silence(hosts, client));
-      }
+    sheet.note("three hosts with TLS and the client share this machine");
+    sheet.note(Lab.isPresent() ? "the client uses a published port" : "the client has a switch");
+    for (int i = 0; i < failures; i++) {
+      bench.progress("takeover: failure %d of %d".formatted(i + 1, failures));
+      Checkup machine = work(hosts, client);
+      ProcessHandle primary =
+          ProcessHandle.of(machine.holder().orElseThrow().process()).orElseThrow();
+      long killed = micros();
+      primary.destroyForcibly();
+      client.ask(machine); // the killed process answers no request that is sent now
+      double answer = (micros() - killed) / 1e3;
+      ReplicaReport survivor = hosts.awaitProtection().holder().orElseThrow();
+      Event takeover =
+          Stream.ofNullable(survivor.takeover())
+              .flatMap(List::stream)
+              .filter(it -> it.is(Milestone.Kind.LIVE) && it.atMicros() > killed)
+              .findFirst()
+              .orElseThrow(() -> new ClusterException("the backup did not take over"));
+      sheet.add("the backup is live", "ms", (takeover.atMicros() - killed) / 1e3);
+      sheet.add("the client has its next answer", "ms", answer).atMost(GOAL_ANSWER_MILLIS);
+      sheet.add("protected again", "ms", (survivor.changedMicros() - killed) / 1e3);
+    }
+    for (int i = 0; i < failures; i++) {
+      bench.progress("takeover: silent host %d of %d".formatted(i + 1, failures));
+
+      sheet.add("next answer if the host falls silent instead", "ms", silence(hosts, client));
     }
   }
 
-  private void work(Pinger client) throws InterruptedException {
+  /** Warms the pair up, and returns its status. */
+  private Checkup work(HostGroup hosts, Client client) throws IOException, InterruptedException {
+    Checkup machine = hosts.awaitProtection();
     Duration time = Duration.ofSeconds(lineup.bench().quick() ? 0 : 8);
     for (long end = System.nanoTime() + time.toNanos(); System.nanoTime() < end; ) {
-      client.ping(1);
+      client.ask(machine);
       TimeUnit.MILLISECONDS.sleep(BETWEEN_PINGS_MILLIS);
     }
+    return hosts.awaitProtection();
   }
 
   /**
    * The primary's host freezes or loses power; the others cannot tell which. Returns milliseconds.
    */
-  private static double silence(HostGroup hosts, Pinger client)
-      throws IOException, InterruptedException {
-    String host = hosts.awaitProtection().machine().holder().host();
+  private double silence(HostGroup hosts, Client client) throws IOException, InterruptedException {
+    Checkup machine = work(hosts, client);
+    String host = machine.machine().holder().host();
     hosts.freeze(host);
     long frozen = micros();
-    client.awaitAnswer(RETRY_AFTER);
+    client.ask(machine);
     double pause = (micros() - frozen) / 1e3;
     hosts.cutPower(host);
     hosts.boot(host);

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
+import vmft.bench.Datagrams;
 import vmft.channel.HostAndPort;
 import vmft.cluster.Await;
 import vmft.cluster.HostGroup;

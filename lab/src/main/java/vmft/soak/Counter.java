@@ -3,6 +3,7 @@ package vmft.soak;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import vmft.bench.Datagrams;
 import vmft.channel.HostAndPort;
 import vmft.check.Operation.Request;
 import vmft.check.Operation.Request.Kind;

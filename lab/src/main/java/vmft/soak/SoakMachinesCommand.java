@@ -7,6 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import vmft.bench.Datagrams;
 import vmft.bench.Proc;
 import vmft.bench.Proc.Cost;
 import vmft.channel.HostAndPort;

@@ -1,4 +1,4 @@
-package vmft.soak;
+package vmft.bench;
 
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -11,7 +11,7 @@ import vmft.channel.HostAndPort;
 import vmft.cluster.HostGroup;
 
 /** Requests to a guest through a published UDP port. */
-final class Datagrams {
+public final class Datagrams {
   private static final int RETRY_MILLIS = 100;
   private static final int MAX_ANSWER_BYTES = 128;
 
@@ -22,7 +22,7 @@ final class Datagrams {
    *
    * @param decode is empty for the answer to another request
    */
-  static <T> T ask(HostAndPort port, byte[] request, Function<byte[], Optional<T>> decode)
+  public static <T> T ask(HostAndPort port, byte[] request, Function<byte[], Optional<T>> decode)
       throws IOException, InterruptedException {
     try (DatagramSocket socket = new DatagramSocket()) {
       socket.setSoTimeout(RETRY_MILLIS);
