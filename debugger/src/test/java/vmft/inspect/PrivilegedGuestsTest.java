@@ -34,7 +34,7 @@ import vmft.trace.TraceReader;
 class PrivilegedGuestsTest {
   private static final DigestSchedule DIGESTS = DigestSchedule.every(10_000).withFullEach(4);
 
-  /** What Unicorn is known to do otherwise than the architecture; docs/ENGINE.md lists it. */
+  /** What Unicorn is known to do otherwise than the architecture; the shim's README lists it. */
   private static final Map<String, Set<String>> KNOWN =
       Map.ofEntries(
           entry("privileged-traps", Set.of()),

@@ -8,7 +8,10 @@ public enum Processor {
   /** Needs the translator; see {@code guest-images/runtime/parts.sh}. */
   AMD64;
 
-  /** For {@code up} and {@code status}. docs/BENCHMARKS.md has the measurements. */
+  /**
+   * For {@code up} and {@code status}. The range is that of small HTTP servers in Go, Python and
+   * Node.js, with qemu-user 10.0. box64 is faster, but cannot run Go or Node.js.
+   */
   public static final String TRANSLATED =
       "translated from amd64, 5 to 20 times slower than riscv64";
 

@@ -4,6 +4,9 @@ package vmft.engine.jit;
  * Decides whether an address space uses a {@link Window}. A slice of instructions runs faster
  * there, by about the time that the host needs to map one page. So a window pays once a program has
  * run for a while, and as long as it has fewer faults than slices.
+ *
+ * <p>A program earns its window again after a checkpoint, because a database touches so many pages
+ * that mapping them costs as much as it saves.
  */
 final class Payoff {
   /** What a slice gains. */

@@ -19,7 +19,10 @@ import javax.management.JMException;
 import javax.management.ObjectName;
 import vmft.engine.EngineUnavailableException;
 
-/** Names generated code for Linux's {@code perf}, with {@code -Dvmft.perfMap[=SYMBOLS]}. */
+/**
+ * Names generated code for Linux's {@code perf}, with {@code -Dvmft.perfMap[=SYMBOLS]}. The map
+ * describes the cache at the end, so samples from before a {@link Relayout} get wrong names.
+ */
 final class PerfMap {
   private static final String SYMBOLS = System.getProperty("vmft.perfMap");
   static final boolean ON = SYMBOLS != null;
