@@ -143,8 +143,10 @@ public record Outcome(Registry registry, String name, Consumer<String> progress)
   }
 
   private String failure(Checkup now, Health.Gap gap, Instant began) {
-    return now.sentence()
-        + (gap.kind() == Health.Kind.POWER ? "" : ". The hosts keep trying.")
+    String sentence = now.sentence();
+    return (gap.kind() == Health.Kind.POWER
+            ? sentence
+            : sentence.replaceFirst("\\.$", "") + ". The hosts keep trying.")
         + lastError(gap, began).map(it -> " Its last replica here said: " + it).orElse("");
   }
 
