@@ -95,11 +95,14 @@ final class Database implements GuestService.Measured {
     return LinuxBoot.guest("linux --package postgresql", GUEST);
   }
 
-  /** Keepalives let a client notice that the other end has forgotten its connection. */
+  /**
+   * Keepalives let a client notice that the other end has forgotten its connection. They give up
+   * after six minutes, which is longer than any series of power cuts.
+   */
   private ProcessBuilder client(HostAndPort server, String... command) {
     List<String> line = new ArrayList<>(List.of(command));
     line.add(
-        "host=%s port=%s user=postgres dbname=postgres sslmode=disable gssencmode=disable keepalives_idle=2 keepalives_interval=1 keepalives_count=120"
+        "host=%s port=%s user=postgres dbname=postgres sslmode=disable gssencmode=disable keepalives_idle=2 keepalives_interval=3 keepalives_count=120"
             .formatted(server.host(), server.port()));
     ProcessBuilder client = new ProcessBuilder(line).directory(folder.toFile());
     client.environment().put("PGPASSWORD", password);

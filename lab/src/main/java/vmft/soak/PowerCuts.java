@@ -33,6 +33,9 @@ final class PowerCuts {
   /** Between two hosts. Long enough for a takeover. */
   private static final int MAX_GAP_MILLIS = 1_500;
 
+  /** Cuts interrupt the recoveries for only so long, because waiting clients would give up. */
+  private static final int MAX_SERIES_SECONDS = 120;
+
   /** Of all cores. A host that waits for the others needs less. */
   private static final double QUIET_LOAD = 0.25;
 
@@ -91,7 +94,8 @@ final class PowerCuts {
 
   private String cutAtRandom(int times, Screen screen) throws IOException, InterruptedException {
     screen.line(cut(moments.duringWork()));
-    while (cuts < times && moments.interrupts()) {
+    long began = System.nanoTime();
+    while (cuts < times && Demo.secondsSince(began) < MAX_SERIES_SECONDS && moments.interrupts()) {
       screen.line(cut(moments.duringRecovery()));
     }
     return awaitAnswer();

@@ -33,7 +33,7 @@ final class WaitingClients implements GuestService, AutoCloseable {
   private static final int DIFFERENT_VALUES = 32;
 
   /** A connection that the machine has forgotten or set back may hang instead of breaking. */
-  private static final Duration SILENCE = Duration.ofMinutes(3);
+  private static final Duration SILENCE = Duration.ofMinutes(6);
 
   private final HostGroup hosts;
   private final Database database;
