@@ -67,7 +67,8 @@ final class DiskClientOptions {
       }
       if (!local.volume().exists()) {
         throw VmftException.badInput(
-            "%s is not off, and does not run; first: ./vmft start %1$s", word);
+            "%s does not run, and its guest has not powered off, so its volume cannot be read now; first: ./vmft start %1$s",
+            word);
       }
       return local.volume().image().toString();
     }

@@ -223,7 +223,7 @@ final class ExploreCommand implements Callable<Integer> {
     PrintWriter out = spec.commandLine().getOut();
     out.println(
         shortest.disturbances() == 0
-            ? "It also goes wrong if nothing disturbs it."
+            ? "It also fails without any change to its timing."
             : "The last interrupt, turn or frame that it takes comes at count "
                 + shortest.disturbedAt()
                 + ".");

@@ -168,6 +168,11 @@ final class HostCommand implements Callable<Integer> {
               return registry.hosts().self() + " has no replicas.";
             });
     out.println(line);
+    if (!cancel) {
+      spec.commandLine()
+          .getErr()
+          .println("Wait until ./vmft status says PROTECTED before you maintain another host.");
+    }
     return ExitStatus.OK.code();
   }
 

@@ -128,7 +128,9 @@ class ExploreCommandTest {
     assertThat(explore("harts-short", "one", "--smp", "4", "--seeds", "1..1", "--until", "round 1"))
         .as(err.toString())
         .isEqualTo(1);
-    assertThat(out.toString()).doesNotContain("FAILED").contains("if nothing disturbs it");
+    assertThat(out.toString())
+        .doesNotContain("FAILED")
+        .contains("without any change to its timing");
     assertThat(vmft("replay", folder.resolve("one").toString())).as(err.toString()).isZero();
     assertThat(Recordings.entries(folder.resolve("one")))
         .noneMatch(entry -> entry instanceof Control turn && turn.command() == Command.NEXT_HART);

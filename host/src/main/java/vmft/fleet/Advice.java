@@ -208,8 +208,8 @@ public final class Advice {
   }
 
   static String cannotSave(MachineRecord machine, String obstacle) {
-    return ("%s runs on, because its %d MiB of memory may not be saved: %s. Mend that, or move the"
-            + " machine with ./vmft failover %1$s. To try it all the same, add --force")
+    return ("%s runs on, because its %d MiB of memory may not be saved: %s. Repair that. If the backup has a"
+            + " better disk, you can move the machine with ./vmft failover %1$s. To try it all the same, add --force")
         .formatted(
             machine.name(), machine.described().orElseThrow().blueprint().memoryMiB(), obstacle);
   }
@@ -278,10 +278,14 @@ public final class Advice {
     boolean keepsMemory = differences.stream().allMatch(it -> request.keepsMemory(it, blueprint));
     String stop =
         machine.phase() == Holder.Phase.RUNNING ? "type ./vmft stop " + name + ", then " : "";
+    String boot =
+        machine.phase() == Holder.Phase.RUNNING || machine.phase() == Holder.Phase.SAVED
+            ? "--new --discard-memory. For the guest, that is like a power cut"
+            : "--new";
     String change =
         keepsMemory && !differences.isEmpty() && !stop.isEmpty()
             ? "To change it, %srepeat this command without --new".formatted(stop)
-            : "To boot it with the change, %srepeat this command with --new".formatted(stop);
+            : "To boot it with the change, %srepeat this command with %s".formatted(stop, boot);
     String other =
         differences.contains(Setting.GUEST) ? " A second machine needs another --name." : "";
     return what.isEmpty()

@@ -155,8 +155,8 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
     } else {
       add(
           Kind.SPARE_VOTE,
-          "%s not vote, so no further host may fail. Start ./vmft host there, or type: ./vmft"
-              + " host remove %s",
+          "%s not vote, so no further host may fail. Start ./vmft host there. If it is lost,"
+              + " add a new host, and type: ./vmft host remove %s",
           String.join(" and ", silent) + (silent.size() == 1 ? " does" : " do"),
           silent.get(0));
     }

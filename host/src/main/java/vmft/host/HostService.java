@@ -118,7 +118,10 @@ public record HostService(
 
   private void watchThisComputer(TlsSettings settings, EventSink sink) throws Exception {
     try (AutoCloseable watch = alarms.start(settings, Optional.empty(), sink)) {
-      sink.ready("Watching the machines on this computer.", 0);
+      sink.ready(
+          "Watching the machines on this computer. It takes no part in a group of hosts, because there is no list of hosts%s."
+              .formatted(settings.inFolders()),
+          0);
       Thread.currentThread().join();
     }
   }

@@ -157,7 +157,7 @@ class UpTest {
     Situation runs = Situation.protectedWith(Map.of(Setting.MEMORY, "64"));
 
     assertThat(refusal(runs.up("c", true, Situation.request(MEMORY, false))))
-        .contains("--memory 64, not 128", "./vmft stop bank", "--new");
+        .contains("--memory 64, not 128", "./vmft stop bank", "--new --discard-memory");
     assertThat(refusal(runs.up("c", true, Situation.request(Map.of(Setting.GUEST, "two"), false))))
         .contains("another guest", "--name");
   }
