@@ -11,7 +11,8 @@ import java.util.stream.Collectors;
  */
 public final class Advice {
   public static final String NO_MAJORITY =
-      "no majority of the hosts answers; run ./vmft host on each of them. Where it runs, check that its disk has room and works";
+      "no majority of the hosts answers; run ./vmft host on each of them. Where it runs, check that its disk has room and works."
+          + " If they are lost for good, docs/TROUBLESHOOTING.md has the steps";
 
   private Advice() {}
 

@@ -156,7 +156,7 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
       add(
           Kind.SPARE_VOTE,
           "%s not vote, so no further host may fail. Start ./vmft host there. If it is lost,"
-              + " add a new host, and type: ./vmft host remove %s",
+              + " type ./vmft host remove %s, and then add a new host",
           String.join(" and ", silent) + (silent.size() == 1 ? " does" : " do"),
           silent.get(0));
     }
