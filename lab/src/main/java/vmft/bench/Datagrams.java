@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.SocketTimeoutException;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.function.Function;
@@ -12,7 +13,7 @@ import vmft.cluster.HostGroup;
 
 /** Requests to a guest through a published UDP port. */
 public final class Datagrams {
-  private static final int RETRY_MILLIS = 100;
+  public static final Duration RETRY_AFTER = Duration.ofMillis(100);
   private static final int MAX_ANSWER_BYTES = 128;
 
   private Datagrams() {}
@@ -22,10 +23,11 @@ public final class Datagrams {
    *
    * @param decode is empty for the answer to another request
    */
-  public static <T> T ask(HostAndPort port, byte[] request, Function<byte[], Optional<T>> decode)
+  public static <T> T ask(
+      HostAndPort port, Duration retryAfter, byte[] request, Function<byte[], Optional<T>> decode)
       throws IOException, InterruptedException {
     try (DatagramSocket socket = new DatagramSocket()) {
-      socket.setSoTimeout(RETRY_MILLIS);
+      socket.setSoTimeout(Math.toIntExact(retryAfter.toMillis()));
       DatagramPacket packet = new DatagramPacket(new byte[MAX_ANSWER_BYTES], MAX_ANSWER_BYTES);
       for (long end = System.nanoTime() + HostGroup.PATIENCE.toNanos(); System.nanoTime() < end; ) {
         if (Thread.interrupted()) {

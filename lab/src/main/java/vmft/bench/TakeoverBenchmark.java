@@ -9,13 +9,10 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import vmft.channel.HostAndPort;
-import vmft.check.Operation.Request;
-import vmft.check.Operation.Request.Kind;
 import vmft.cluster.ClusterException;
 import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
 import vmft.control.ReplicaReport;
-import vmft.demo.kv.KvClient;
 import vmft.event.Event;
 import vmft.replica.Milestone;
 import vmft.up.Checkup;
@@ -31,6 +28,9 @@ record TakeoverBenchmark(Lineup lineup, Path guest) {
 
   /** As long as TCP waits. The switch keeps a ping for the new primary, so few get lost. */
   private static final Duration RETRY_AFTER = Duration.ofMillis(200);
+
+  /** Short, so that the figure is the machine's pause and not the client's patience. */
+  private static final Duration RETRY_DATAGRAM_AFTER = Duration.ofMillis(10);
 
   private static final int KV_PORT = 7000;
 
@@ -62,9 +62,7 @@ record TakeoverBenchmark(Lineup lineup, Path guest) {
   private static void askThroughBackupsHost(Checkup machine)
       throws IOException, InterruptedException {
     HostAndPort port = new HostAndPort(machine.machine().backup().orElseThrow().host(), KV_PORT);
-    long sequence = micros();
-    byte[] request = KvClient.encode(1, sequence, new Request(Kind.ADD, 0, 1, 0));
-    var unused = Datagrams.ask(port, request, it -> KvClient.decode(it, 1, sequence));
+    var unused = new PublishedKv(port, RETRY_DATAGRAM_AFTER).addOne(micros());
   }
 
   private void measure(String contender, HostGroup hosts, Client client)

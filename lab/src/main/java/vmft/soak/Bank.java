@@ -97,6 +97,7 @@ final class Bank implements GuestService.Measured {
       throws IOException, InterruptedException {
     return Datagrams.ask(
         port,
+        Datagrams.RETRY_AFTER,
         encoder.apply(CLIENT, number),
         answer ->
             BankClient.decode(answer)

@@ -3,13 +3,10 @@ package vmft.soak;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
-import vmft.bench.Datagrams;
+import vmft.bench.PublishedKv;
 import vmft.channel.HostAndPort;
-import vmft.check.Operation.Request;
-import vmft.check.Operation.Request.Kind;
 import vmft.cluster.Await;
 import vmft.cluster.HostGroup;
-import vmft.demo.kv.KvClient;
 import vmft.demo.scenario.ClientThreads;
 import vmft.demo.scenario.Proof;
 
@@ -19,7 +16,6 @@ import vmft.demo.scenario.Proof;
  */
 final class Counter implements AutoCloseable {
   private static final int PORT = 7000;
-  private static final long CLIENT = 1;
   private static final int WRITES_PER_SECOND = 10;
 
   private final ClientThreads client = new ClientThreads();
@@ -34,10 +30,7 @@ final class Counter implements AutoCloseable {
   private void add() throws IOException, InterruptedException {
     long next = confirmed.get() + 1;
     String host = HostGroup.NAMES.get((int) (next % HostGroup.NAMES.size()));
-    byte[] request = KvClient.encode(CLIENT, next, new Request(Kind.ADD, 0, 1, 0));
-    long sum =
-        Datagrams.ask(new HostAndPort(host, PORT), request, it -> KvClient.decode(it, CLIENT, next))
-            .value();
+    long sum = new PublishedKv(new HostAndPort(host, PORT)).addOne(next);
     if (sum != next) {
       throw new IOException("write %d gave the sum %d".formatted(next, sum));
     }

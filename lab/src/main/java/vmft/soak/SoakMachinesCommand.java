@@ -7,16 +7,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
-import vmft.bench.Datagrams;
 import vmft.bench.Proc;
 import vmft.bench.Proc.Cost;
+import vmft.bench.PublishedKv;
 import vmft.channel.HostAndPort;
-import vmft.check.Operation.Request;
-import vmft.check.Operation.Request.Kind;
 import vmft.cli.Ranges;
 import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
-import vmft.demo.kv.KvClient;
 import vmft.demo.scenario.Demo;
 import vmft.fleet.Fleet;
 import vmft.fleet.MachineRecord;
@@ -158,11 +155,9 @@ public final class SoakMachinesCommand extends Demo {
 
   /** Adds one to a number in each machine, and tells whether all then have this value. */
   private boolean countUpTo(long value) throws IOException, InterruptedException {
-    byte[] request = KvClient.encode(1, value, new Request(Kind.ADD, 0, 1, 0));
     boolean kept = true;
     for (int port = FIRST_PORT; port < FIRST_PORT + count; port++) {
-      HostAndPort machine = new HostAndPort(CLIENTS, port);
-      kept &= Datagrams.ask(machine, request, it -> KvClient.decode(it, 1, value)).value() == value;
+      kept &= new PublishedKv(new HostAndPort(CLIENTS, port)).addOne(value) == value;
     }
     return kept;
   }
