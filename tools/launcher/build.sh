@@ -127,14 +127,16 @@ maven() {
   VMFT_UNICORN=$(unicorn_root) mvn -B -Dstyle.color=never ${version:+-Dvmft.version="$version"} -f "$VMFT_HOME/pom.xml" "$@"
 }
 
-# The version in pom.xml and the commit of the sources: 1.2.0+COMMIT up to the tag v1.2.0, and 1.2.0-34+COMMIT at the 34th commit
-# after it. Traces name it, so that the same release can replay them. Empty outside of a clone.
+# The version in pom.xml and the commit of the sources: 1.2.0+COMMIT at the commit that sets that version, and 1.2.0-34+COMMIT at
+# the 34th commit after it. Tags do not count, because a clone may lack them. Traces name the result, so that the same release
+# can replay them. Empty outside of a clone.
 built_version() {
-  local commit release later
+  local commit release released later
   [[ -e $VMFT_HOME/.git ]] &&
     commit=$(git -C "$VMFT_HOME" describe --always --abbrev=40 --exclude='*' --dirty=.modified 2>/dev/null) || return 0
   release=$(sed -n 's|^  <version>\(.*\)</version>$|\1|p' "$VMFT_HOME/pom.xml")
-  later=$(git -C "$VMFT_HOME" rev-list --count "refs/tags/v$release..HEAD" 2>/dev/null) || later=0
+  released=$(git -C "$VMFT_HOME" log -1 --format=%H -G'^  <version>' -- pom.xml)
+  later=$(git -C "$VMFT_HOME" rev-list --count "${released:-HEAD}..HEAD")
   ((later == 0)) || release+=-$later
   echo "$release+$commit"
 }
