@@ -63,7 +63,7 @@ initrd=initramfs.cpio
 append=$(kernel_arguments)$([[ $IMAGE_KIND != debian ]] || printf ' root=/dev/vda\ndisk=disk.img')
 memory-mib=$IMAGE_MEMORY
 service=$IMAGE_SERVICE
-understands=address,balloon$([[ $IMAGE_KIND == debian ]] || echo ,volume)
+understands=address,address6,balloon$([[ $IMAGE_KIND == debian ]] || echo ,volume)
 kernel-version=${KERNEL_PACKAGE#linux-image-}
 inputs=$IMAGE_INPUTS
 TEXT

@@ -103,7 +103,7 @@ add_authorities() {
 # add_runtime_files TREE
 add_runtime_files() {
   install -m 755 "$RUNTIME"/{supervise,request,copy} "$1/usr/lib/vmft/"
-  install -m 644 "$RUNTIME"/{container,data} "$1/usr/lib/vmft/"
+  install -m 644 "$RUNTIME"/{container,data,routing} "$1/usr/lib/vmft/"
   rm -r "$1/usr/lib/vmft/services" "$1/usr/lib/vmft/modules-translator"
   # Only guests with the translator get its module.
   mkdir "$1/../guest"

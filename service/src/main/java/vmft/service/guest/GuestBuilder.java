@@ -269,7 +269,7 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
         container-disk=%s
         append=%s quiet
         memory-mib=%d
-        understands=address,balloon,volume
+        understands=address,address6,balloon,volume
         kernel-version=%s
         service.images=%s
         service.routed=%s

@@ -4,6 +4,7 @@ import static vmft.service.Networking.ROUTER;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import vmft.service.Application;
@@ -15,6 +16,8 @@ import vmft.service.Service;
  * routes.
  */
 record Routes(Application application) {
+  private static final String IPV6_NETWORK = "fd76:6d66:7403::";
+
   /** The service whose network this one uses; mostly itself. */
   Service owner(Service service) {
     return service
@@ -39,6 +42,10 @@ record Routes(Application application) {
     return networking.ofMachine() || !networking.addresses().isEmpty()
         ? networking.addresses()
         : List.of("10.0.3." + number(service));
+  }
+
+  String ipv6Address(Service service) {
+    return IPV6_NETWORK + number(service);
   }
 
   String cable(Service service) {
@@ -85,35 +92,18 @@ record Routes(Application application) {
   /**
    * For nftables. Only published ports lead from outside to a service. As on Docker's host, they
    * are also open at the machine's inner addresses.
+   *
+   * <p>A client that has one of the inner addresses appears in 198.18.3.0/24, which no network
+   * routes (RFC 2544). Otherwise its answers would stay inside the machine.
    */
   String rules() {
-    List<Service> cabled =
-        application.services().stream()
-            .filter(it -> owner(it).equals(it) && !it.networking().ofMachine())
-            .toList();
-    StringBuilder guarded = new StringBuilder();
-    StringBuilder separated = new StringBuilder();
-    for (Service from : cabled) {
-      from.networking()
-          .addresses()
-          .forEach(it -> guarded.append("    iifname eth0 ip daddr %s drop\n".formatted(it)));
-      if (from.networking().internal()) {
-        separated.append("    iifname %s oifname eth0 drop\n".formatted(cable(from)));
-      }
-      for (Service to : cabled) {
-        if (namesOf(to, from).isEmpty()) {
-          separated.append("    iifname %s oifname %s drop\n".formatted(cable(from), cable(to)));
-        }
-      }
-    }
     return """
         table ip services {
           chain guard {
             type filter hook prerouting priority raw
-            iifname eth0 ip daddr %s-10.0.3.%d drop
-        %s  }
-          chain published {
-        %s  }
+            iifname eth0 ip daddr %1$s-10.0.3.%2$d drop
+            iifname eth0 ip saddr %1$s-10.0.3.%2$d ip saddr set ip saddr & 0.0.0.255 | 198.18.3.0
+        %3$s  }
           chain inward {
             type nat hook prerouting priority dstnat
             iifname eth0 jump published
@@ -123,33 +113,105 @@ record Routes(Application application) {
             type nat hook output priority -100
             ip daddr 127.0.0.1 jump published
           }
-          chain between {
-            type filter hook forward priority filter
-            iifname eth0 oifname eth0 drop
-        %s  }
           chain outward {
             type nat hook postrouting priority srcnat
             oifname eth0 masquerade
             oifname != lo ip saddr 127.0.0.1 masquerade
           }
-        }
+          chain renamed {
+            type filter hook postrouting priority 200
+            ip daddr 198.18.3.1-198.18.3.%2$d ip daddr set ip daddr & 0.0.0.255 | 10.0.3.0
+          }
+        %4$s}
         """
         .formatted(
             ROUTER,
             1 + application.services().size(),
-            guarded,
-            application.ports().stream().map(this::rule).collect(Collectors.joining()),
-            separated);
+            cabled().stream()
+                .flatMap(it -> it.networking().addresses().stream())
+                .map(it -> "    iifname eth0 ip daddr %s drop\n".formatted(it))
+                .collect(Collectors.joining()),
+            commonChains(it -> addresses(it).get(0)));
   }
 
-  private String rule(Application.Port port) {
-    return addresses(application.service(port.service())).stream()
-        .limit(1)
-        .map(
-            it ->
-                "    %s dport %d dnat to %s:%d # %s\n"
-                    .formatted(
-                        port.protocol(), port.published(), it, port.target(), port.publication()))
-        .collect(Collectors.joining());
+  /** For a machine with an IPv6 address. Services use IPv6 only towards the outside. */
+  String ipv6Rules() {
+    return """
+        table ip6 services {
+          chain guard {
+            type filter hook prerouting priority raw
+            iifname eth0 ip6 daddr %s/64 drop
+          }
+          chain inward {
+            type nat hook prerouting priority dstnat
+            iifname eth0 jump published
+          }
+          chain outward {
+            type nat hook postrouting priority srcnat
+            oifname eth0 ip6 saddr %1$s/64 masquerade
+          }
+        %s}
+        """
+        .formatted(IPV6_NETWORK, commonChains(it -> "[" + ipv6Address(it) + "]"));
+  }
+
+  /**
+   * NAT skips a segment that conntrack calls invalid. The machine would answer it with a reset, or
+   * forward it with an inner address.
+   */
+  private String commonChains(Function<Service, String> addressOf) {
+    return """
+          chain published {
+        %s  }
+          chain untranslated {
+            type filter hook input priority filter
+            ct state invalid meta l4proto tcp drop
+          }
+          chain between {
+            type filter hook forward priority filter
+            iifname eth0 oifname eth0 drop
+            ct state invalid oifname eth0 drop
+        %s  }
+        """
+        .formatted(published(addressOf), separations());
+  }
+
+  private List<Service> cabled() {
+    return application.services().stream()
+        .filter(it -> owner(it).equals(it) && !it.networking().ofMachine())
+        .toList();
+  }
+
+  private String separations() {
+    StringBuilder rules = new StringBuilder();
+    for (Service from : cabled()) {
+      if (from.networking().internal()) {
+        rules.append("    iifname %s oifname eth0 drop\n".formatted(cable(from)));
+      }
+      for (Service to : cabled()) {
+        if (namesOf(to, from).isEmpty()) {
+          rules.append("    iifname %s oifname %s drop\n".formatted(cable(from), cable(to)));
+        }
+      }
+    }
+    return rules.toString();
+  }
+
+  private String published(Function<Service, String> addressOf) {
+    StringBuilder rules = new StringBuilder();
+    for (Application.Port port : application.ports()) {
+      Service service = application.service(port.service());
+      if (!addresses(service).isEmpty()) {
+        rules.append(
+            "    %s dport %d dnat to %s:%d # %s\n"
+                .formatted(
+                    port.protocol(),
+                    port.published(),
+                    addressOf.apply(service),
+                    port.target(),
+                    port.publication()));
+      }
+    }
+    return rules.toString();
   }
 }

@@ -118,6 +118,7 @@ final class Settings {
             + function("import_all", mounts.imports()));
     if (application.routed()) {
       files.put(".routes", routes.rules());
+      files.put(".routes6", routes.ipv6Rules());
     }
     return files;
   }
@@ -248,6 +249,7 @@ final class Settings {
         + variable("open_input", sandbox.openInput())
         + variable("sysctls", members(sandbox.sysctls()))
         + variable("addresses", String.join(" ", routes.addresses(service)))
+        + variable("address6", routes.ipv6Address(service))
         + variable("network", "/run/services/%s/network".formatted(routes.owner(service).name()))
         + variable("cable", routes.cable(service))
         + variable("router", Networking.ROUTER)

@@ -299,6 +299,10 @@ final class SettingsTest {
             "tcp dport 8080 dnat to 10.0.3.4:80",
             "udp dport 53 dnat to 10.0.3.4:54",
             "iifname eth0 ip daddr 10.0.3.1-10.0.3.4 drop");
+    assertThat(files.get(".routes6"))
+        .contains(
+            "tcp dport 8080 dnat to [fd76:6d66:7403::4]:80",
+            "iifname service3 oifname service4 drop");
   }
 
   @Test
