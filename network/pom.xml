@@ -11,11 +11,6 @@
   <artifactId>vmft-network</artifactId>
   <name>vmft: virtual network</name>
 
-  <properties>
-    <!-- The longest tests here wait for timeouts, and all later modules wait for them. -->
-    <test.processes>4</test.processes>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>vmft</groupId>
@@ -43,4 +38,28 @@
       <artifactId>vmft-testing</artifactId>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <!-- The gateway's child process. Every build needs it, also the launcher's quick one. -->
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>namespace</id>
+            <phase>process-classes</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <skip>false</skip>
+              <executable>make</executable>
+              <commandlineArgs>-s -C src/main/c OUT=../../../target/classes/vmft/net/gateway</commandlineArgs>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

@@ -45,7 +45,7 @@ unpack_disk() {
   cp "$PLAN" "$work/unpacked/plan"
 }
 
-# What an installer would ask for. The network is that of passt, like for all guests.
+# What an installer would ask for. The network is that of the gateway, like for all guests.
 write_settings() {
   local etc=$1/etc
   mkdir -p "$etc"/systemd/{network,system.conf.d} "$etc/apt/sources.list.d" "$1/usr/lib/vmft" "$1/root/.ssh"

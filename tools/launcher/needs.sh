@@ -10,7 +10,7 @@ why() {
   case $1 in
     jdk) echo "JDK 17 or later: compiles and runs vmft" ;;
     maven) echo "Maven: builds vmft and downloads its Java libraries" ;;
-    cc) echo "C compiler: connects the Unicorn engine" ;;
+    cc) echo "C compiler: compiles a part of the gateway, and connects the Unicorn engine" ;;
     make) echo "make: builds the guests" ;;
     libc) echo "C library headers: for the C compiler" ;;
     riscv) echo "RISC-V cross compiler: compiles the guests" ;;
@@ -19,7 +19,7 @@ why() {
     xz) echo "xz: unpacks kernel modules" ;;
     cpio) echo "cpio: packs the guest's root file system" ;;
     ssh) echo "OpenSSH client: opens a shell in the guest" ;;
-    passt) echo "passt: connects the guest to the network without root" ;;
+    passt) echo "passt: publishes the ports of releases up to 1.0.0, which some tests run" ;;
     fakeroot) echo "fakeroot: makes the files of a disk image belong to root" ;;
     e2fsprogs) echo "e2fsprogs: creates and checks ext4 file systems" ;;
     sqfstar) echo "squashfs-tools 4.5 or later: packs the images of services into a disk" ;;
@@ -81,14 +81,14 @@ has() {
   esac
 }
 
-# needs_of PART...: what building these parts needs.
+# needs_of PART...: what building these parts needs. Each also needs what the parts before it need.
 needs_of() {
   local part
   for part in "$@"; do
     case $part in
       guests) echo make riscv ;;
-      java) echo jdk maven ;;
-      shim) echo cc libc unicorn ;;
+      java) echo jdk maven cc libc ;;
+      shim) echo unicorn ;;
     esac
   done
 }
@@ -106,24 +106,18 @@ extra_needs() {
   ! needs_unicorn "$@" || echo unicorn
   service_needs "$@"
   case "$* " in
-    "soak power "*--postgres*) echo passt postgresql ;;
-    "switch "*--passt* | "switch "*--publish* | "run "*--passt* | "run "*--publish* | "qemu "*-netdev* | "protect "*--publish* | \
-      "demo linux "* | "soak power "*) echo passt ;;
-    "soak connections "*) echo passt ssh ;;
-    "soak machines "*) echo passt e2fsprogs ;;
+    "soak power "*--upgrade* | "soak upgrade "*) echo passt ;;&
+    "soak power "*--postgres*) echo postgresql ;;
+    "soak connections "*) echo ssh ;;
+    "soak machines "*) echo e2fsprogs ;;
     "soak blackout "*--without-sync*) echo cc libc ;;&
-    "soak hosts "* | "soak upgrade "* | "soak blackout "*) echo passt e2fsprogs postgresql ;;
-    "host "*--switch* | "up "*--publish*) echo passt ;;
-    # A host may be asked to publish a machine's ports at any time. Where passt cannot be had, all else still works.
-    "host " | "host -"* | "up "*) has passt || [[ " $* " =~ \ (-h|--help)\  ]] || ! can_install || echo passt ;;
-    "demo linux-disk "*) echo passt e2fsprogs cpio ;;
-    "demo debian "* | "soak compilers "*) echo passt e2fsprogs ssh ;;
+    "soak hosts "* | "soak upgrade "* | "soak blackout "*) echo e2fsprogs postgresql ;;
+    "demo linux-disk "*) echo e2fsprogs cpio ;;
+    "demo debian "* | "soak compilers "*) echo e2fsprogs ssh ;;
     # Without apt-get the tests that want these tools are skipped.
     "test "*) on_debian && echo passt e2fsprogs nbdinfo nbdkit qemu-io fio wirefilter dtc chromedriver gdb-multiarch postgresql sqfstar skopeo umoci docker-registry ;;
-    "demo shop "*) echo passt e2fsprogs sqfstar skopeo umoci ;;
-    "bench "*[rR][eE][pP][lL][aA][yY]*) echo passt ;;&
-    "bench "*[nN][bB][dD]*) echo nbdkit fio ;;&
-    "bench "*[sS][eE][rR][vV][iI][cC][eE][sS]* | "bench "*[dD][uU][rR][aA][bB][lL][eE]*) echo passt ;;
+    "demo shop "*) echo e2fsprogs sqfstar skopeo umoci ;;
+    "bench "*[nN][bB][dD]*) echo nbdkit fio ;;
   esac
 }
 
@@ -132,7 +126,7 @@ service_needs() {
   local options=" $* "
   [[ $1 =~ ^(up|protect|run|image)$ && ! ${options%% -- *}\  =~ \ (-h|--help)\  ]] || return 0
   if [[ ${options%% -- *} =~ \ (--container|--file|-f)[\ =] ]]; then
-    echo sqfstar skopeo passt
+    echo sqfstar skopeo
   elif [[ $options =~ \ --(package|copy)[\ =] ]]; then
     echo sqfstar
   fi
@@ -140,10 +134,6 @@ service_needs() {
 
 on_debian() {
   command -v apt-get >/dev/null
-}
-
-can_install() {
-  on_debian && find_root_command
 }
 
 # --- Installing ---

@@ -145,7 +145,7 @@ final class ArchitectureTest {
               resideInAnyPackage(
                   "vmft.channel.netty..",
                   "vmft.net.netty..",
-                  "vmft.net.passt..",
+                  "vmft.net.gateway..",
                   "vmft.net.tap..",
                   "vmft.console.netty..",
                   "vmft.engine.unicorn..",
@@ -162,6 +162,7 @@ final class ArchitectureTest {
               "vmft.engine.unicorn..",
               "vmft.engine.jit..",
               "vmft.net.tap..",
+              "vmft.net.gateway..",
               "vmft.nbd.sparse..",
               "vmft.store.linux..",
               "vmft.replica.runtime..")

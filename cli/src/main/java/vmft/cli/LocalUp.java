@@ -21,7 +21,6 @@ import vmft.local.LocalMachine;
 import vmft.local.LocalMachine.Owner;
 import vmft.local.LocalMachine.State;
 import vmft.net.Publication;
-import vmft.net.passt.PasstUplink;
 import vmft.run.Tracing;
 import vmft.tls.TlsSettings;
 import vmft.up.FolderLock;
@@ -197,7 +196,7 @@ record LocalUp(UpCommand command, UpOptions upOptions, Optional<Path> logs) {
   /** Hosts would keep trying, because on a list another one may have the port. */
   private static void requireFreePorts(UpOptions.Order order) {
     for (Publication port : order.request().guest().map(Blueprint::ports).orElse(List.of())) {
-      var unused = PasstUplink.program();
+
       InetSocketAddress address = new InetSocketAddress(port.host(), port.port());
       try (ServerSocket tcp = new ServerSocket();
           DatagramSocket udp = new DatagramSocket(null)) {

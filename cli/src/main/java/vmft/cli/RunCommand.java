@@ -251,7 +251,7 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
   private RunningReplica start(Surroundings with) throws InterruptedException {
     if (listen != null && needsThisProcess(with)) {
       throw VmftException.badInput(
-          "--listen cannot be combined with --passt, --publish, --tap or a disk with mode=rw: a"
+          "--listen cannot be combined with --nat, --publish, --tap or a disk with mode=rw: a"
               + " backup could not use them; start ./vmft switch and ./vmft disk serve instead");
     }
     PreparedMachine machine = with.prepared();
@@ -336,7 +336,7 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
     if (services.hasNetwork()) {
       throw VmftException.badInput(
           (services.bridge() == null ? "--switch" : "--bridge")
-              + " cannot be combined with --passt, --publish or --tap; give those to ./vmft"
+              + " cannot be combined with --nat, --publish or --tap; give those to ./vmft"
               + " switch");
     }
     try {

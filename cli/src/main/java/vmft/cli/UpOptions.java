@@ -153,7 +153,7 @@ final class UpOptions {
   /** The clients of a list are on other hosts, so a port without an address is for all of them. */
   private static Publication publication(String text, boolean local) {
     Publication parsed = new Main.Parser<>(Publication::parse).convert(text);
-    return local || text.split(":", -1).length == 3
+    return local || text.split(":", -1).length >= 3
         ? parsed
         : new Publication(
             Publication.ALL_ADDRESSES, parsed.port(), parsed.guestPort(), parsed.protocol());

@@ -9,25 +9,25 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import picocli.CommandLine.Option;
 import vmft.net.Publication;
+import vmft.net.gateway.GatewayUplink;
 import vmft.net.netty.SwitchServer;
-import vmft.net.passt.PasstUplink;
 import vmft.net.tap.TapUplink;
 import vmft.tls.TlsSettings;
 
 /** What connects a switch with the world. */
 final class UplinkOptions {
   @Option(
-      names = "--passt",
+      names = {"--nat", "--passt"},
       description =
-          "Connect the guest to this host's network through passt, without root. The guest is"
+          "Connect the guest to this host's network through a gateway, without root. The guest is"
               + " 10.0.2.15, its gateway 10.0.2.2, its name server 10.0.2.3.")
-  private boolean passt;
+  private boolean nat;
 
   @Option(
       names = "--publish",
       paramLabel = "[HOST:]PORT:GUESTPORT[/udp]",
       description =
-          "Forward a port of this host to the guest; implies --passt. Repeatable. HOST defaults to"
+          "Forward a port of this host to the guest; implies --nat. Repeatable. HOST defaults to"
               + " 127.0.0.1.")
   private List<Publication> publications = List.of();
 
@@ -48,11 +48,11 @@ final class UplinkOptions {
 
   /** Whether any option is given. */
   boolean any() {
-    return usesPasst() || tap != null;
+    return usesGateway() || tap != null;
   }
 
-  private boolean usesPasst() {
-    return passt || !publications.isEmpty();
+  private boolean usesGateway() {
+    return nat || !publications.isEmpty();
   }
 
   /**
@@ -64,7 +64,7 @@ final class UplinkOptions {
    */
   ConnectedSwitch start(
       InetSocketAddress address, TlsSettings tls, Optional<Path> capture, Consumer<String> notes)
-      throws IOException, InterruptedException {
+      throws IOException {
     SwitchServer server = SwitchServer.start(address, tls, capture);
     TapUplink tapUplink = null;
     try {
@@ -72,10 +72,10 @@ final class UplinkOptions {
       return new ConnectedSwitch(
           server,
           tapUplink,
-          usesPasst()
-              ? PasstUplink.start(PasstUplink.program(), publications, server, notes)
+          usesGateway()
+              ? GatewayUplink.start(publications, GatewayUplink.Site.SINGLE_SWITCH, server, notes)
               : null);
-    } catch (IOException | InterruptedException | RuntimeException e) {
+    } catch (IOException | RuntimeException e) {
       new ConnectedSwitch(server, tapUplink, null).close();
       throw e;
     }
@@ -85,14 +85,14 @@ final class UplinkOptions {
    * A switch with its uplinks.
    *
    * @param tap null if there is none
-   * @param passt null if there is none
+   * @param gateway null if there is none
    */
-  record ConnectedSwitch(SwitchServer server, TapUplink tap, PasstUplink passt)
+  record ConnectedSwitch(SwitchServer server, TapUplink tap, GatewayUplink gateway)
       implements AutoCloseable {
     @Override
     public void close() {
-      if (passt != null) {
-        passt.close();
+      if (gateway != null) {
+        gateway.close();
       }
       if (tap != null) {
         tap.close();
@@ -107,8 +107,8 @@ final class UplinkOptions {
     if (tap != null) {
       parts.add("connected to TAP interface " + tap);
     }
-    if (usesPasst()) {
-      parts.add("connected to this host's network through passt");
+    if (usesGateway()) {
+      parts.add("connected to this host's network through a gateway");
     }
     for (Publication publication : publications) {
       parts.add("publishes " + publication);

@@ -206,7 +206,7 @@ class QemuCommandTest {
   void isolatedGuestHasNoNetwork(String restrict) {
     assertThat(translate("-netdev user,id=n," + restrict + " -device virtio-net-device,netdev=n"))
         .contains("--virtio=legacy,none,none,none,none,none,none,none,net")
-        .noneMatch(option -> option.startsWith("--passt") || option.startsWith("--publish"));
+        .noneMatch(option -> option.startsWith("--nat") || option.startsWith("--publish"));
     assertThat(notes).singleElement().asString().startsWith("restrict=on: nothing is connected");
   }
 

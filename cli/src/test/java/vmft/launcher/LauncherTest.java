@@ -51,8 +51,8 @@ class LauncherTest {
     assertThat(result.exit()).isEqualTo(3);
     assertThat(result.err())
         .contains("has no apt-get")
-        .contains("Maven", "make", "riscv64-unknown-elf-gcc")
-        .doesNotContain("C compiler", "Unicorn");
+        .contains("Maven", "make", "riscv64-unknown-elf-gcc", "C compiler")
+        .doesNotContain("Unicorn 2");
   }
 
   @Test
@@ -92,32 +92,12 @@ class LauncherTest {
   }
 
   @Test
-  void installsPasstOnlyWhereNeeded() throws Exception {
-    machine.withAllTools("17.0.1");
-    machine.tool("apt-get", "[[ $* != *' install '*passt ]] || cp \"$0\" \"${0%/*}/passt\"");
-
-    assertThat(machine.vmft("switch", "--tap", "tap0").exit()).isZero();
+  void publishingNeedsNoFurtherProgram() throws Exception {
+    machine.withAllTools("17.0.1").tool("apt-get", "");
+    assertThat(machine.vmft("switch", "--publish=8080:80").exit()).isZero();
+    assertThat(machine.vmft("up", "kv", "--publish", "80:80").exit()).isZero();
+    assertThat(machine.vmft("host").exit()).isZero();
     assertThat(machine.callsOf("apt-get")).isEmpty();
-    Result result = machine.vmft("switch", "--publish=8080:80");
-
-    assertThat(result.err()).contains("passt: connects the guest to the network");
-    assertThat(result.exit()).isZero();
-    assertThat(machine.callsOf("apt-get")).last().asString().endsWith("passt");
-  }
-
-  @Test
-  void hostsGetPasstWhereItCanBeInstalledAndNeedItToPublish() throws Exception {
-    machine.withAllTools("17.0.1").withUser(1000);
-    machine.tool("apt-get", "[[ $* != *' install '*passt ]] || cp \"$0\" \"${0%/*}/passt\"");
-    assertThat(machine.vmft("up", "kv").exit()).isZero();
-    assertThat(machine.vmft("up", "kv", "--publish", "80:80").err())
-        .contains("install -y", "passt");
-    assertThat(machine.vmft("host", "--switch").exit()).isEqualTo(3);
-
-    machine.withUser(0);
-    assertThat(machine.vmft("host", "drain").err()).isEmpty();
-    assertThat(machine.vmft("host").err()).contains("installing with apt: passt");
-    assertThat(machine.without("passt").vmft("up", "kv").err()).contains("with apt: passt");
   }
 
   @Test
@@ -136,13 +116,13 @@ class LauncherTest {
         .anySatisfy(
             call ->
                 assertThat(call)
-                    .contains("install -y", "maven", "gcc-riscv64-unknown-elf")
-                    .doesNotContain("jdk", " make ", " gcc "));
+                    .contains("install -y", "maven", "gcc-riscv64-unknown-elf", " gcc")
+                    .doesNotContain("jdk", " make "));
   }
 
   @Test
-  void installsUnicornAndCompilerOnlyForCommandsThatUseThem() throws Exception {
-    machine.withAllTools("17.0.1").without("cc").withoutUnicorn();
+  void installsUnicornOnlyForCommandsThatUseIt() throws Exception {
+    machine.withAllTools("17.0.1").withoutUnicorn();
     machine.tool("apt-works", FakeMachine.MAKE_THAT_BUILDS);
     machine.tool("apt-get", APT_THAT_INSTALLS).tool("dpkg", DPKG_THAT_UNPACKS_UNICORN);
     assertThat(machine.vmft("run", "hello").exit()).isZero();
@@ -151,7 +131,7 @@ class LauncherTest {
 
     Result result = machine.vmft("run", "hello", "--engine", "unicorn");
 
-    assertThat(result.err()).contains("C compiler", "downloading Unicorn", "built");
+    assertThat(result.err()).contains("downloading Unicorn", "built");
     assertThat(result.exit()).isZero();
     assertThat(machine.vmft("run", "hello", "--engine=unicorn").err()).isEmpty();
   }

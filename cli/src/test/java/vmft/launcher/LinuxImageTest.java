@@ -318,7 +318,7 @@ class LinuxImageTest {
 
   @Test
   void demoBuildsItsGuestFirst() throws Exception {
-    machine.withAllTools("17.0.1").tool("make", MAKE).tool("passt", "");
+    machine.withAllTools("17.0.1").tool("make", MAKE);
     Result result = machine.vmftWith(environment(), "demo", "linux");
     assertThat(result.exit()).isZero();
     assertThat(result.err()).contains("linux-redis-server: ");
@@ -329,7 +329,7 @@ class LinuxImageTest {
   @ParameterizedTest
   @ValueSource(strings = {"soak", "bench --quick DISK", "bench linux", "demo linux-disk"})
   void commandsBuildTheLinuxGuestTheyNeed(String command) throws Exception {
-    machine.withAllTools("17.0.1").tool("make", MAKE).tool("passt", "").tool("mke2fs", "");
+    machine.withAllTools("17.0.1").tool("make", MAKE).tool("mke2fs", "");
     Result result = machine.vmftWith(environment(), command.split(" "));
     assertThat(result.exit()).isZero();
     assertThat(result.err()).contains("linux: ");
@@ -338,7 +338,7 @@ class LinuxImageTest {
 
   @Test
   void benchBuildsNoGuestForWrongOptions() throws Exception {
-    machine.withAllTools("17.0.1").tool("make", MAKE).tool("passt", "").tool("mke2fs", "");
+    machine.withAllTools("17.0.1").tool("make", MAKE).tool("mke2fs", "");
     Map<String, String> refusing = new HashMap<>(environment());
     refusing.put("JAVA_EXIT", "2");
     Result result = machine.vmftWith(refusing, "bench", "VOLUME", "--only=redis");
@@ -355,7 +355,7 @@ class LinuxImageTest {
 
   @Test
   void offlineDemoUsesExistingGuestOrFails() throws Exception {
-    machine.withAllTools("17.0.1").tool("make", MAKE).tool("passt", "");
+    machine.withAllTools("17.0.1").tool("make", MAKE);
     Result without = machine.vmftWith(offline(), "demo", "linux");
     assertThat(without.exit()).isEqualTo(3);
     assertThat(lastLine(without)).contains("online?");

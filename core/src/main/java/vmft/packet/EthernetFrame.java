@@ -55,6 +55,12 @@ public record EthernetFrame(
     return MacAddress.get(ByteBuffer.wrap(frame, MacAddress.BYTES, MacAddress.BYTES));
   }
 
+  /** Overwrites the destination, and returns the same array. The frame must have a header. */
+  public static byte[] addressTo(MacAddress destination, byte[] frame) {
+    destination.put(ByteBuffer.wrap(frame));
+    return frame;
+  }
+
   /** The frame's bytes, padded with zeros to {@link #MIN_ENCODED_BYTES}. */
   public byte[] encode() {
     int length = Math.max(HEADER_BYTES + payload.length, MIN_ENCODED_BYTES);

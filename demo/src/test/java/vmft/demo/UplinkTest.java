@@ -1,7 +1,6 @@
 package vmft.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assumptions.assumeThat;
 
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -18,9 +17,8 @@ import org.junit.jupiter.api.io.TempDir;
 import vmft.channel.HostAndPort;
 import vmft.cluster.Cluster;
 import vmft.cluster.Pair;
-import vmft.net.passt.PasstUplink;
 
-/** A program with an ordinary socket talks to a protected machine through passt. */
+/** A program with an ordinary socket talks to a protected machine through a gateway. */
 @Tag("end-to-end")
 class UplinkTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
@@ -37,7 +35,7 @@ class UplinkTest {
 
   @Test
   void ordinarySocketReadsAfterFailoverWhatItWroteBefore() throws Exception {
-    assumeThat(PasstUplink.find()).as("passt is installed").isPresent();
+
     HostAndPort published = Cluster.freePort();
     try (TestCluster cluster = new TestCluster(folder, published.port() + ":7000/udp")) {
       try (Pair pair = cluster.startPair("kv");

@@ -22,8 +22,8 @@ import vmft.fleet.MachineRecord;
 import vmft.fleet.Records;
 import vmft.fleet.Setting;
 import vmft.net.Publication;
+import vmft.net.gateway.GatewayUplink;
 import vmft.net.netty.SwitchServer;
-import vmft.net.passt.PasstUplink;
 import vmft.tas.TestAndSet.Winner;
 
 /**
@@ -47,7 +47,7 @@ public final class SingleSwitches implements AutoCloseable {
   /** By machine, so that each is reported once. */
   private final Map<String, String> faults = new HashMap<>();
 
-  private record Open(SwitchServer server, PasstUplink uplink, String ports) {}
+  private record Open(SwitchServer server, GatewayUplink uplink, String ports) {}
 
   private record Entry(long number, String author, String message) {
     static final Entry NONE = new Entry(0, "", "");
@@ -148,8 +148,10 @@ public final class SingleSwitches implements AutoCloseable {
         SwitchServer.start(address.toListenAddress(), registry.tls(), Optional.empty());
     try {
       return new Open(
-          server, PasstUplink.start(PasstUplink.program(), publications, server, notes), ports);
-    } catch (IOException | InterruptedException | RuntimeException e) {
+          server,
+          GatewayUplink.start(publications, GatewayUplink.Site.SINGLE_SWITCH, server, notes),
+          ports);
+    } catch (IOException | RuntimeException e) {
       server.close();
       throw e;
     }

@@ -133,7 +133,7 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
     for (MachineRecord other : wanted.isEmpty() ? List.<MachineRecord>of() : machines.values()) {
       if (!other.name().equals(name) && other.described().isPresent()) {
         for (Publication port : other.described().get().blueprint().ports()) {
-          if (wanted.stream().anyMatch(it -> overlap(it, port))) {
+          if (wanted.stream().anyMatch(port::overlaps)) {
             return Optional.of(new Conflict(other.name(), port.port()));
           }
         }
@@ -144,14 +144,6 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
 
   /** A port that two machines want. */
   public record Conflict(String machine, int port) {}
-
-  private static boolean overlap(Publication one, Publication other) {
-    return one.port() == other.port()
-        && one.protocol() == other.protocol()
-        && (one.host().equals(other.host())
-            || one.host().equals(Publication.ALL_ADDRESSES)
-            || other.host().equals(Publication.ALL_ADDRESSES));
-  }
 
   /**
    * The ports that every host publishes, by machine. If two commands have given one port to two

@@ -4,24 +4,21 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import vmft.channel.HostAndPort;
-import vmft.core.VmftException;
-import vmft.net.OwnFlows;
 import vmft.net.Publication;
+import vmft.net.gateway.GatewayUplink;
 import vmft.net.netty.GatewayServer;
 import vmft.net.netty.SwitchServer;
-import vmft.net.passt.PasstUplink;
 import vmft.run.Ports;
 import vmft.tls.Hosts;
 import vmft.tls.TlsSettings;
 
 /** Publishes the ports of all machines on this host. Not thread-safe. */
 final class Gateways implements AutoCloseable {
-  /** A port may be freed, or passt installed, at any time. */
+  /** A port may be freed at any time. */
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   private final Hosts hosts;
@@ -31,7 +28,7 @@ final class Gateways implements AutoCloseable {
   private final Map<String, Open> open = new HashMap<>();
   private final Map<String, Failed> failed = new HashMap<>();
 
-  private record Open(List<Publication> ports, SwitchServer server, PasstUplink uplink) {}
+  private record Open(List<Publication> ports, SwitchServer server, GatewayUplink uplink) {}
 
   private record Failed(String reason, long nanos) {}
 
@@ -52,7 +49,7 @@ final class Gateways implements AutoCloseable {
   }
 
   /** Closes what is not wanted before it opens anything, so that a port can change its machine. */
-  void publish(Map<String, List<Publication>> wanted) throws InterruptedException {
+  void publish(Map<String, List<Publication>> wanted) {
     for (String machine : List.copyOf(open.keySet())) {
       if (!open.get(machine).ports.equals(wanted.get(machine))) {
         close(machine);
@@ -68,16 +65,11 @@ final class Gateways implements AutoCloseable {
     }
   }
 
-  private void open(String machine, List<Publication> ports) throws InterruptedException {
+  private void open(String machine, List<Publication> ports) {
     SwitchServer own = server.newSwitch();
     try {
-      PasstUplink uplink = PasstUplink.start(PasstUplink.program(), ports, own, notes);
-      Set<Integer> datagrams =
-          ports.stream()
-              .filter(port -> port.protocol() == Publication.Protocol.UDP)
-              .map(Publication::guestPort)
-              .collect(Collectors.toSet());
-      server.open(hosts.machine(machine), own, new OwnFlows(datagrams), uplink::fault);
+      GatewayUplink uplink = GatewayUplink.start(ports, GatewayUplink.Site.EVERY_HOST, own, notes);
+      server.open(hosts.machine(machine), own, uplink::fault);
       open.put(machine, new Open(ports, own, uplink));
       failed.remove(machine);
       notes.accept(
@@ -85,7 +77,7 @@ final class Gateways implements AutoCloseable {
               .formatted(
                   ports.stream().map(Publication::toString).collect(Collectors.joining(" ")),
                   machine));
-    } catch (IOException | VmftException e) {
+    } catch (IOException e) {
       own.close();
       server.refuse(hosts.machine(machine), e.getMessage());
       Failed last = failed.put(machine, new Failed(e.getMessage(), System.nanoTime()));

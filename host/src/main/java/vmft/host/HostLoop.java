@@ -192,7 +192,7 @@ final class HostLoop implements HostController.Host, AutoCloseable {
     return mebibytes / step * step;
   }
 
-  /** On a thread of its own, because each passt needs a moment to start. */
+  /** On a thread of its own, because each gateway needs a moment to start. */
   private void serve(Optional<SingleSwitches> switches) {
     try {
       while (true) {

@@ -160,7 +160,7 @@ public record Checkup(
         String address =
             port.host().equals(Publication.ALL_ADDRESSES)
                 ? fleet.host(host).map(HostRecord::address).orElse(host)
-                : port.host();
+                : port.host().replaceAll("[\\[\\]]", "");
         addresses.add(new HostAndPort(address, port.port()) + protocol);
       }
     }

@@ -72,7 +72,7 @@ public final class BenchCommand implements Callable<Integer> {
     DISK,
     /** A volume of the same guest. */
     VOLUME,
-    /** A TCP connection of the same guest; needs passt. */
+    /** A TCP connection of the same guest. */
     STREAM,
     /** Real programs, compared with the same packages on the host. */
     PROGRAMS,
@@ -82,7 +82,7 @@ public final class BenchCommand implements Callable<Integer> {
     REPLAY,
     /** Redis with and without a store; needs a guest built by {@code vmft image}. */
     DURABLE,
-    /** Idle hosts and machines, starts and commands; needs the guest of LINUX, and passt. */
+    /** Idle hosts and machines, starts and commands; needs the guest of LINUX. */
     COST,
     /** The disk server next to nbdkit; needs fio and nbdkit. */
     NBD;

@@ -6,17 +6,15 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import vmft.bench.Guest.Phase;
 import vmft.channel.HostAndPort;
-import vmft.cluster.ClusterException;
 import vmft.core.Daemon;
+import vmft.net.gateway.GatewayUplink;
 import vmft.net.netty.SwitchServer;
-import vmft.net.passt.PasstUplink;
 import vmft.setup.GuestFolder;
 import vmft.tls.TlsSettings;
 
@@ -94,12 +92,13 @@ final class StreamBenchmark implements AutoCloseable {
   }
 
   private Transcript run(Guest guest, boolean guarded) throws IOException, InterruptedException {
-    Path passt =
-        PasstUplink.find().orElseThrow(() -> new ClusterException("passt is not installed"));
+
     InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     try (SwitchServer ethernet =
             SwitchServer.start(anyPort, TlsSettings.LOCAL_ONLY, Optional.empty());
-        PasstUplink uplink = PasstUplink.start(passt, List.of(), ethernet, bench::progress)) {
+        GatewayUplink uplink =
+            GatewayUplink.start(
+                List.of(), GatewayUplink.Site.SINGLE_SWITCH, ethernet, bench::progress)) {
       List<String> options = List.of("--switch", HostAndPort.of(ethernet.address()).toString());
       return guarded ? bench.runPair(guest, options, options) : bench.run(guest, options, () -> 0);
     }

@@ -61,7 +61,7 @@ public final class SoakMachinesCommand extends Demo {
    * The outcome, also printed by {@code --json}.
    *
    * @param disturbed the machines that have changed a replica while they were idle
-   * @param each what an idle machine costs all hosts, with its share of {@code vmft host} and passt
+   * @param each what an idle machine costs all hosts, with its share of {@code vmft host}
    * @param secondsToAnswer from the power cut until all have answered
    * @param secondsToBackups from the power cut until all have a backup on the remaining hosts
    * @param secondsToProtection from the return of the host, with its vote, until all are PROTECTED

@@ -19,8 +19,8 @@ import vmft.packet.TcpFrame;
  *   <li>It silences the old primary. If that replica thaws later, it repeats what its successor has
  *       said, and a late frame would make the switch look for the machine at the old port.
  *   <li>It hands the new primary the frames recently sent to the machine. The old primary may have
- *       received them without logging them. TCP would retransmit after 200 ms or more, passt after
- *       2 s. The newest come first, because the new primary drops those that the log has.
+ *       received them without logging them. TCP would retransmit after 200 ms or more. The newest
+ *       come first, because the new primary drops those that the log has.
  * </ul>
  *
  * <p>Ports without a term are ordinary hosts and are never fenced. Confined to one thread; times

@@ -1,18 +1,17 @@
 package vmft.net;
 
 import java.nio.ByteBuffer;
-import java.util.Arrays;
+import java.util.Map;
 import java.util.Optional;
 import vmft.packet.ArpPacket;
 import vmft.packet.EthernetFrame;
 import vmft.packet.Ipv4Address;
-import vmft.packet.Ipv4Packet;
 import vmft.packet.MacAddress;
 
 /**
- * Filters the frames that a gateway for a single guest (passt) may see. Such a gateway answers
- * every ARP request and takes any sender for its guest, so on a switch with several hosts it must
- * see only what the guest sends to it. Confined to one thread.
+ * The gateway as a member of the guest's Ethernet: which frames concern it, and for which addresses
+ * it answers. A switch may have other members besides the guest. Confined to one thread; times are
+ * milliseconds of a monotonic clock.
  */
 public final class GatewayPort {
   // The addresses of QEMU's user network.
@@ -20,75 +19,97 @@ public final class GatewayPort {
   public static final Ipv4Address GATEWAY = Ipv4Address.parse("10.0.2.2");
   public static final Ipv4Address NAMESERVER = Ipv4Address.parse("10.0.2.3");
   public static final Ipv4Address GUEST = Ipv4Address.parse("10.0.2.15");
+  public static final Ipv4Address NETMASK = Ipv4Address.parse("255.255.255.0");
+  public static final int MTU = 1500;
 
-  private static final int SOURCE_OFFSET = 12; // in the IPv4 header
-  private static final int TOTAL_LENGTH_OFFSET = EthernetFrame.HEADER_BYTES + 2; // in the frame
+  private static final int SOURCE_OFFSET = EthernetFrame.HEADER_BYTES + 12;
 
-  private boolean guestSeen;
+  /** Linux repeats an unanswered ARP request after a second. */
+  private static final long MIN_REPEAT_MILLIS = 500;
 
-  /** Whether the gateway may see a frame that the switch would send to its port. */
-  public boolean admits(byte[] frame) {
-    boolean admitted = EthernetFrame.parse(frame).filter(this::concernsGateway).isPresent();
-    guestSeen |= admitted;
-    return admitted;
-  }
+  private static final long MAX_REPEAT_MILLIS = 5_000;
 
-  private boolean concernsGateway(EthernetFrame frame) {
-    boolean broadcast = frame.destination().equals(MacAddress.BROADCAST);
-    if (!broadcast && !frame.destination().equals(MAC)) {
-      return false;
-    }
-    return switch (frame.etherType()) {
-      case EthernetFrame.ARP ->
-          ArpPacket.parse(frame.payload())
-              .filter(arp -> isGuest(arp.sender()) && isKnown(arp.target()))
-              .isPresent();
-      case EthernetFrame.IPV4 ->
-          sourceOf(frame.payload())
-              .filter(source -> broadcast ? source.equals(Ipv4Address.ANY) : isGuest(source))
-              .isPresent();
-      default -> false;
-    };
-  }
+  /** As many as the guest's subnet has. */
+  private static final int MAX_ADDRESSES = 256;
 
-  /** Also works for fragments, which {@link Ipv4Packet} rejects. */
-  private static Optional<Ipv4Address> sourceOf(byte[] packet) {
-    return packet.length < SOURCE_OFFSET + Integer.BYTES
-        ? Optional.empty()
-        : Optional.of(new Ipv4Address(ByteBuffer.wrap(packet).getInt(SOURCE_OFFSET)));
-  }
+  private final boolean mayHaveNeighbours;
 
-  /** A guest that still waits for DHCP has no address. */
-  private boolean isGuest(Ipv4Address sender) {
-    return sender.equals(GUEST) || sender.equals(Ipv4Address.ANY);
-  }
+  /** For addresses of the guest's subnet, whether they are beyond the gateway or on the switch. */
+  private final Map<Ipv4Address, Boolean> beyond = LruTable.of(MAX_ADDRESSES);
 
-  /** The guest's own address is the target when the guest announces itself. */
-  private boolean isKnown(Ipv4Address target) {
-    return target.equals(GATEWAY) || target.equals(NAMESERVER) || target.equals(GUEST);
-  }
-
-  /** Removes Ethernet padding: passt in Debian 12 drops datagrams that are followed by any. */
-  public static byte[] withoutPadding(byte[] frame) {
-    ByteBuffer in = ByteBuffer.wrap(frame);
-    if (frame.length < TOTAL_LENGTH_OFFSET + Short.BYTES
-        || in.getShort(EthernetFrame.HEADER_BYTES - Short.BYTES) != EthernetFrame.IPV4) {
-      return frame;
-    }
-    int length = EthernetFrame.HEADER_BYTES + Short.toUnsignedInt(in.getShort(TOTAL_LENGTH_OFFSET));
-    return length < frame.length ? Arrays.copyOf(frame, length) : frame;
-  }
+  private final Map<Ipv4Address, Long> askedAtMillis = LruTable.of(MAX_ADDRESSES);
+  private MacAddress guest;
 
   /**
-   * An ARP request for the guest in the gateway's name. The answer shows the gateway where to send.
-   *
-   * @return empty once the guest has been seen
+   * @param mayHaveNeighbours whether other hosts than the guest can connect to the switch
    */
-  public Optional<byte[]> question() {
-    if (guestSeen) {
-      return Optional.empty();
+  public GatewayPort(boolean mayHaveNeighbours) {
+    this.mayHaveNeighbours = mayHaveNeighbours;
+  }
+
+  /** Empty until the guest has sent a frame. */
+  public Optional<MacAddress> guest() {
+    return Optional.ofNullable(guest);
+  }
+
+  /** Whether the guest has sent this frame to the gateway. Learns from all frames. */
+  public boolean admits(byte[] frame) {
+    MacAddress destination = EthernetFrame.destinationOf(frame);
+    boolean broadcast = destination.equals(MacAddress.BROADCAST);
+    if (!broadcast && !destination.equals(MAC) && !destination.equals(Routes.IF_OWN)) {
+      return false;
     }
-    ArpPacket question = ArpPacket.request(MAC, GATEWAY, GUEST);
-    return Optional.of(question.toFrame(MacAddress.BROADCAST).encode());
+    Ipv4Address sender =
+        Flow.isIpv4(frame)
+            ? new Ipv4Address(ByteBuffer.wrap(frame).getInt(SOURCE_OFFSET))
+            : arpIn(frame).map(ArpPacket::sender).orElse(Ipv4Address.BROADCAST);
+    if (sender.equals(GUEST)) {
+      guest = EthernetFrame.sourceOf(frame);
+      return true;
+    }
+    if (mayHaveNeighbours && isInSubnet(sender)) {
+      beyond.put(sender, false);
+    }
+    return broadcast && sender.equals(Ipv4Address.ANY); // it still waits for DHCP
+  }
+
+  /** The gateway is about to speak for this peer. Real networks use the guest's subnet, too. */
+  public void speaksFor(Ipv4Address peer) {
+    if (isInSubnet(peer)) {
+      beyond.putIfAbsent(peer, true);
+    }
+  }
+
+  /** The answer to an admitted frame, if it is an ARP request for an address beyond the gateway. */
+  public Optional<byte[]> answer(byte[] frame, long nowMillis) {
+    return arpIn(frame)
+        .filter(arp -> arp.operation() == ArpPacket.Operation.REQUEST && arp.sender().equals(GUEST))
+        .filter(arp -> !arp.target().equals(GUEST) && isBeyond(arp.target(), nowMillis))
+        .map(arp -> ArpPacket.replyTo(arp, MAC).toFrame(arp.senderMac()).encode());
+  }
+
+  /** A member of the switch gets the first chance to answer for an unknown address. */
+  private boolean isBeyond(Ipv4Address target, long nowMillis) {
+    if (!mayHaveNeighbours || target.equals(GATEWAY) || target.equals(NAMESERVER)) {
+      return true;
+    }
+    Long before = askedAtMillis.put(target, nowMillis);
+    long pause = before == null ? 0 : nowMillis - before;
+    return beyond.getOrDefault(target, pause >= MIN_REPEAT_MILLIS && pause <= MAX_REPEAT_MILLIS);
+  }
+
+  /** An ARP request for the guest. The answer shows that it runs, and where to send. */
+  public static byte[] question() {
+    return ArpPacket.request(MAC, GATEWAY, GUEST).toFrame(MacAddress.BROADCAST).encode();
+  }
+
+  private static boolean isInSubnet(Ipv4Address address) {
+    return ((address.bits() ^ GUEST.bits()) & NETMASK.bits()) == 0;
+  }
+
+  private static Optional<ArpPacket> arpIn(byte[] frame) {
+    return EthernetFrame.parse(frame)
+        .filter(it -> it.etherType() == EthernetFrame.ARP)
+        .flatMap(it -> ArpPacket.parse(it.payload()));
   }
 }

@@ -16,7 +16,7 @@ class GatewayPortTest {
   private static final Ipv4Address CLIENT = Ipv4Address.parse("10.0.2.100");
   private static final Ipv4Address WORLD = Ipv4Address.parse("192.0.2.7");
 
-  private final GatewayPort gateway = new GatewayPort();
+  private final GatewayPort gateway = new GatewayPort(/* mayHaveNeighbours= */ true);
 
   @Test
   void gatewaySeesGuestTraffic() {
@@ -38,12 +38,30 @@ class GatewayPortTest {
     assertThat(gateway.admits(question(CLIENT_MAC, CLIENT, GatewayPort.GUEST))).isFalse();
     assertThat(gateway.admits(question(CLIENT_MAC, CLIENT, GatewayPort.GATEWAY))).isFalse();
     assertThat(gateway.admits(packet(CLIENT_MAC, CLIENT, WORLD, GatewayPort.MAC))).isFalse();
-    assertThat(gateway.question()).isPresent();
+    assertThat(gateway.guest()).isEmpty();
   }
 
   @Test
-  void hidesRequestsForOtherHosts() {
-    assertThat(gateway.admits(question(GUEST_MAC, GatewayPort.GUEST, CLIENT))).isFalse();
+  void neverAnswersForAnotherMemberOfTheSwitch() {
+    byte[] question = question(GUEST_MAC, GatewayPort.GUEST, CLIENT);
+    gateway.admits(question(CLIENT_MAC, CLIENT, GatewayPort.GUEST));
+    assertThat(gateway.answer(question, 0)).isEmpty();
+    assertThat(gateway.answer(question, 1000)).isEmpty();
+  }
+
+  @Test
+  void answersForAServerInTheGuestsSubnetUnlessAMemberOfTheSwitchDoes() {
+    byte[] question = question(GUEST_MAC, GatewayPort.GUEST, CLIENT);
+    assertThat(gateway.answer(question, 0)).isEmpty();
+    assertThat(gateway.answer(question, 1000)).isPresent();
+    assertThat(new GatewayPort(/* mayHaveNeighbours= */ false).answer(question, 0)).isPresent();
+  }
+
+  @Test
+  void answersForItsClientAtOnceButNeverForTheGuest() {
+    gateway.speaksFor(CLIENT);
+    assertThat(gateway.answer(question(GUEST_MAC, GatewayPort.GUEST, CLIENT), 0)).isPresent();
+    assertThat(gateway.answer(ArpPacket.gratuitous(GUEST_MAC, GatewayPort.GUEST), 0)).isEmpty();
   }
 
   @Test
@@ -55,34 +73,20 @@ class GatewayPortTest {
   void gatewaySeesDhcpRequests() {
     byte[] discover =
         packet(GUEST_MAC, Ipv4Address.ANY, Ipv4Address.BROADCAST, MacAddress.BROADCAST);
-    byte[] chatter =
-        packet(GUEST_MAC, GatewayPort.GUEST, Ipv4Address.BROADCAST, MacAddress.BROADCAST);
+
     assertThat(gateway.admits(discover)).isTrue();
-    assertThat(gateway.admits(chatter)).isFalse();
   }
 
   @Test
   void asksForGuestUntilItAnswers() {
     ArpPacket question =
-        EthernetFrame.parse(gateway.question().orElseThrow())
+        EthernetFrame.parse(GatewayPort.question())
             .flatMap(frame -> ArpPacket.parse(frame.payload()))
             .orElseThrow();
     assertThat(question.target()).isEqualTo(GatewayPort.GUEST);
     ArpPacket answer = ArpPacket.replyTo(question, GUEST_MAC);
     assertThat(gateway.admits(answer.toFrame(question.senderMac()).encode())).isTrue();
-    assertThat(gateway.question()).isEmpty();
-  }
-
-  @Test
-  void removesOnlyPadding() {
-    byte[] padded = packet(GUEST_MAC, GatewayPort.GUEST, WORLD, GatewayPort.MAC);
-    assertThat(padded).hasSize(EthernetFrame.MIN_ENCODED_BYTES);
-    assertThat(GatewayPort.withoutPadding(padded)).hasSize(14 + 20 + 8);
-    byte[] question = question(GUEST_MAC, GatewayPort.GUEST, GatewayPort.GATEWAY);
-    assertThat(GatewayPort.withoutPadding(question)).isSameAs(question);
-    byte[] longer = padded.clone();
-    longer[16] = (byte) 0xff;
-    assertThat(GatewayPort.withoutPadding(longer)).isSameAs(longer);
+    assertThat(gateway.guest()).contains(GUEST_MAC);
   }
 
   @Test
@@ -90,11 +94,11 @@ class GatewayPortTest {
     Random random = new Random(11);
     byte[] whole = packet(GUEST_MAC, GatewayPort.GUEST, WORLD, GatewayPort.MAC);
     for (int round = 0; round < 10_000; round++) {
-      byte[] garbage = new byte[random.nextInt(80)];
+      byte[] garbage = new byte[EthernetFrame.HEADER_BYTES + random.nextInt(80)];
       random.nextBytes(garbage);
       System.arraycopy(whole, 0, garbage, 0, Math.min(garbage.length, random.nextInt(20)));
       gateway.admits(garbage);
-      GatewayPort.withoutPadding(garbage);
+      assertThat(gateway.answer(garbage, 0)).isEmpty();
     }
   }
 

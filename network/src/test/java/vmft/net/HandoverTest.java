@@ -2,11 +2,13 @@ package vmft.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.ByteBuffer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import vmft.core.Term;
 import vmft.packet.EthernetFrame;
+import vmft.packet.Ipv4Packet;
 import vmft.packet.MacAddress;
 
 class HandoverTest {
@@ -99,8 +101,11 @@ class HandoverTest {
   }
 
   private static byte[] segment(int sequence) {
-    Segment.Header header = new Segment.Header(Segment.ACK, sequence, 0, 0);
-    return Segment.encode(CLIENT, GUEST, new Segment.Route(1, 2, 3, 4), header, new byte[0]);
+    byte[] header =
+        ByteBuffer.allocate(20).putInt(4, sequence).putShort(12, (short) 0x5010).array();
+    return new Ipv4Packet(GatewayPort.GATEWAY, GatewayPort.GUEST, Ipv4Packet.TCP, header)
+        .toFrame(CLIENT, GUEST)
+        .encode();
   }
 
   private byte[] ask(int number, long atMillis) {

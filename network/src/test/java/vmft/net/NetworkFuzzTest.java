@@ -64,6 +64,8 @@ final class NetworkFuzzTest implements FuzzTarget {
         "vmft.net.SwitchCore",
         "vmft.net.Fence",
         "vmft.net.GatewayPort",
+        "vmft.net.Fragments",
+        "vmft.net.Routes",
         "vmft.net.TermFrame",
         "vmft.net.AddressObserver",
         "vmft.net.netty.LengthPrefixCodec",
@@ -81,6 +83,12 @@ final class NetworkFuzzTest implements FuzzTarget {
             ArpPacket.request(GUEST, from, to).toFrame(MacAddress.BROADCAST).encode(),
             frame(new IcmpEcho(IcmpEcho.Kind.REQUEST, 1, 2, new byte[8]).toPacket(from, to)),
             frame(new UdpDatagram(5, 7, new byte[8]).toPacket(from, to)),
+            new Fragments(0)
+                .cut(
+                    new UdpDatagram(5, 7, new byte[1500]).toPacket(from, to),
+                    GUEST,
+                    GatewayPort.MAC)
+                .get(1),
             TermFrame.encode(new Term("machine", 2)));
     Seed switching = new Seed();
     ByteArrayOutputStream capture = new ByteArrayOutputStream();
@@ -152,7 +160,9 @@ final class NetworkFuzzTest implements FuzzTarget {
 
   private static final class Network {
     private final SwitchCore core = new SwitchCore();
-    private final GatewayPort gateway = new GatewayPort();
+    private final GatewayPort gateway = new GatewayPort(/* mayHaveNeighbours= */ true);
+    private final Fragments fragments = new Fragments(0);
+    private final Routes routes = new Routes();
     private final AddressObserver observer = new AddressObserver();
     private final HostStack host = new HostStack(GatewayPort.MAC, GatewayPort.GATEWAY);
 
@@ -190,9 +200,13 @@ final class NetworkFuzzTest implements FuzzTarget {
 
     private void inspect(byte[] frame) {
       if (gateway.admits(frame)) {
-        check(GatewayPort.withoutPadding(frame).length <= frame.length, "frame grows");
+        gateway.answer(frame, nowMillis).ifPresent(host::deliver);
+        fragments.join(frame, nowMillis).ifPresent(it -> fragments.cut(it, GUEST, GatewayPort.MAC));
       }
-      gateway.question().ifPresent(host::deliver);
+      if (!routes.admit(nowMillis % 16 == 0 ? "a" : "b", frame, any -> true)) {
+        host.deliver(Routes.inUse(frame));
+      }
+      check(!routes.route(frame, List.of("a", "b")).isEmpty(), "frame has no route");
       observer.observe(frame);
       observer.announcement().ifPresent(host::deliver);
       host.deliver(frame);

@@ -165,7 +165,7 @@ class PacketsTest {
     HostStack stack = new HostStack(GUEST_MAC, GUEST);
     stack.plugIn(frame -> true);
     AddressObserver observer = new AddressObserver();
-    GatewayPort gateway = new GatewayPort();
+    GatewayPort gateway = new GatewayPort(/* mayHaveNeighbours= */ true);
     SwitchCore core = new SwitchCore();
     core.attach(1);
     core.attach(2);
@@ -181,9 +181,9 @@ class PacketsTest {
               stack.deliver(bytes);
               observer.observe(bytes);
               observer.announcement();
-              gateway.admits(bytes);
-              GatewayPort.withoutPadding(bytes);
               if (EthernetFrame.isFrame(bytes)) {
+                gateway.admits(bytes);
+                gateway.answer(bytes, 0);
                 TermFrame.decode(bytes).ifPresent(term -> core.show(1, term, 0));
                 core.forward(1, bytes, 0);
               }

@@ -407,7 +407,7 @@ public final class QemuTranslation {
       notes.accept("restrict=on: nothing is connected to the guest's network card");
       return;
     }
-    run.add("--passt");
+    run.add("--nat");
     for (String forward : forwards) {
       Matcher match = FORWARD.matcher(forward);
       if (!match.matches()) {

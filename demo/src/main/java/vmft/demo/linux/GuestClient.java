@@ -13,7 +13,7 @@ import vmft.demo.scenario.ClientThreads;
 public abstract class GuestClient implements ClientThreads.Connection {
 
   /**
-   * Connects to a server that may still be starting. Waits for a first answer, because passt
+   * Connects to a server that may still be starting. Waits for a first answer, because the gateway
    * accepts connections before the server does.
    *
    * @param patience how long to retry

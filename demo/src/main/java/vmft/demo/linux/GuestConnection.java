@@ -43,11 +43,6 @@ public abstract class GuestConnection extends GuestClient {
     socket.setSoTimeout((int) timeout.toMillis());
   }
 
-  /** Makes {@link #close} reset the connection. */
-  final void resetAtClose() throws IOException {
-    socket.setSoLinger(true, 0);
-  }
-
   /** Each character is a byte. */
   final void send(String text) throws IOException {
     socket.getOutputStream().write(text.getBytes(ISO_8859_1));

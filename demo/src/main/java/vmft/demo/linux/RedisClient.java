@@ -12,8 +12,6 @@ public final class RedisClient extends GuestConnection {
 
   public RedisClient(InetSocketAddress server, Duration timeout) throws IOException {
     super(server, timeout);
-    // passt keeps spinning on a connection that was closed before the guest took it.
-    resetAtClose();
   }
 
   /** Waits until a new connection gets an answer. */

@@ -78,6 +78,8 @@ public final class GatewayClient implements FrameSink, AutoCloseable {
     }
     if (admitted) {
       frames.accept(frame);
+    } else {
+      Optional.ofNullable(links.get(host)).ifPresent(link -> link.client.send(Routes.inUse(frame)));
     }
   }
 

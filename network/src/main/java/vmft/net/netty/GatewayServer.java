@@ -3,9 +3,8 @@ package vmft.net.netty;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelPromise;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -19,7 +18,6 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import vmft.core.MachineId;
 import vmft.core.Term;
-import vmft.net.OwnFlows;
 import vmft.net.TermFrame;
 import vmft.packet.EthernetFrame;
 import vmft.tls.Newcomers;
@@ -52,7 +50,7 @@ public final class GatewayServer implements AutoCloseable {
    *
    * @param fault why its gateway does not work now
    */
-  private record Entrance(SwitchServer server, OwnFlows flows, Supplier<Optional<String>> fault) {}
+  private record Entrance(SwitchServer server, Supplier<Optional<String>> fault) {}
 
   /**
    * @throws IOException with one line if the address cannot be used
@@ -88,9 +86,8 @@ public final class GatewayServer implements AutoCloseable {
    *
    * @param fault one line while the gateway does not work; must not block
    */
-  public void open(
-      MachineId machine, SwitchServer server, OwnFlows flows, Supplier<Optional<String>> fault) {
-    entrances.put(machine.name(), new Entrance(server, flows, fault));
+  public void open(MachineId machine, SwitchServer server, Supplier<Optional<String>> fault) {
+    entrances.put(machine.name(), new Entrance(server, fault));
     reasons.remove(machine.name());
   }
 
@@ -138,7 +135,7 @@ public final class GatewayServer implements AutoCloseable {
   }
 
   /** Stands between one replica and the switch of its machine. */
-  private final class Doorway extends ChannelDuplexHandler {
+  private final class Doorway extends ChannelInboundHandlerAdapter {
     /** Null before the first frame. */
     private String machine;
 
@@ -157,7 +154,7 @@ public final class GatewayServer implements AutoCloseable {
           context.writeAndFlush(refusal(fault().orElse("")));
         }
       } else if (entrance != null) {
-        entrance.flows.fromGuest(frame).ifPresent(context::fireChannelRead);
+        context.fireChannelRead(frame);
       }
     }
 
@@ -179,12 +176,6 @@ public final class GatewayServer implements AutoCloseable {
       if (entrance != null) {
         entrance.server.adopt(context.channel());
       }
-    }
-
-    @Override
-    public void write(ChannelHandlerContext context, Object frame, ChannelPromise promise) {
-      entrance.flows.toGuest((byte[]) frame);
-      context.write(frame, promise);
     }
 
     @Override

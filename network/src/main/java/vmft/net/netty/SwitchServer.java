@@ -1,15 +1,11 @@
 package vmft.net.netty;
 
-import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.SimpleChannelInboundHandler;
-import io.netty.channel.socket.nio.NioDomainSocketChannel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.net.UnixDomainSocketAddress;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -22,7 +18,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import vmft.net.GatewayPort;
 import vmft.net.SwitchCore;
 import vmft.net.TermFrame;
 import vmft.packet.EthernetFrame;
@@ -40,10 +35,7 @@ import vmft.tls.TlsSettings;
  */
 @SuppressWarnings("FutureReturnValueIgnored") // a failed write or close ends the connection
 public final class SwitchServer implements AutoCloseable {
-  /**
-   * Bytes queued for one port: as many as a TCP connection of a Linux guest has under way, because
-   * passt's end of it needs long to recover from losses.
-   */
+  /** Bytes queued for one port: as many as a TCP connection of a Linux guest has under way. */
   static final int QUEUE_BYTES = 4 << 20;
 
   /** Replicas and clients need far fewer; more connections mean a leak or an attack. */
@@ -113,7 +105,10 @@ public final class SwitchServer implements AutoCloseable {
                 newcomers,
                 connection -> {
                   encryption.accept(connection);
-                  setUp(connection, new TcpPort());
+                  Sockets.limitQueue(connection, QUEUE_BYTES);
+                  connection
+                      .pipeline()
+                      .addLast(Sockets.fewerFlushes(), frameCodec(), new TcpPort());
                 }),
             address);
   }
@@ -128,11 +123,6 @@ public final class SwitchServer implements AutoCloseable {
   /** Gives a port to a connection that has its codec. Call it on the switch's thread. */
   void adopt(Channel connection) {
     connection.pipeline().addLast(new TcpPort());
-  }
-
-  private static void setUp(Channel connection, TcpPort port) {
-    Sockets.limitQueue(connection, QUEUE_BYTES);
-    connection.pipeline().addLast(Sockets.fewerFlushes(), frameCodec(), port);
   }
 
   /**
@@ -158,27 +148,6 @@ public final class SwitchServer implements AutoCloseable {
   }
 
   /**
-   * Connects to a gateway that listens on a Unix-domain socket. The port lives as long as the
-   * connection.
-   *
-   * @param remote names the gateway in messages
-   * @throws IOException if nothing listens on the socket
-   */
-  public void attachGateway(Path socket, String remote, GatewayPort gateway) throws IOException {
-    ChannelFuture connected =
-        new Bootstrap()
-            .group(thread)
-            .channel(NioDomainSocketChannel.class)
-            .handler(
-                Sockets.initializer(connection -> setUp(connection, new UnixPort(remote, gateway))))
-            .connect(UnixDomainSocketAddress.of(socket))
-            .awaitUninterruptibly();
-    if (!connected.isSuccess()) {
-      throw new IOException(Sockets.describe(connected.cause()), connected.cause());
-    }
-  }
-
-  /**
    * Attaches a network interface of this process, such as TAP.
    *
    * @param remote names the interface in messages
@@ -186,10 +155,27 @@ public final class SwitchServer implements AutoCloseable {
    * @throws IOException if all ports are in use
    */
   public LocalPort attach(String remote, Consumer<byte[]> transmit) throws IOException {
+    return attach(remote, transmit, () -> {});
+  }
+
+  /**
+   * @param onTerm called on the switch's thread when a replica shows its term, so that the machine
+   *     may have missed frames
+   */
+  public LocalPort attach(String remote, Consumer<byte[]> transmit, Runnable onTerm)
+      throws IOException {
     Port.Cable cable =
-        frame -> {
-          transmit.accept(frame);
-          return true;
+        new Port.Cable() {
+          @Override
+          public boolean send(byte[] frame) {
+            transmit.accept(frame);
+            return true;
+          }
+
+          @Override
+          public void onTerm() {
+            onTerm.run();
+          }
         };
     return thread
         .submit(() -> open(remote, cable))
@@ -313,7 +299,7 @@ public final class SwitchServer implements AutoCloseable {
   /** A port for a network interface of this process. Thread-safe. */
   public final class LocalPort implements AutoCloseable {
     /** A port's queue holds about as many full frames. */
-    private static final int MAX_QUEUED_FRAMES = 512;
+    private static final int MAX_QUEUED_FRAMES = 4096;
 
     private final Port port;
     private final AtomicInteger queuedFrames = new AtomicInteger();
@@ -346,14 +332,14 @@ public final class SwitchServer implements AutoCloseable {
   }
 
   /** A port for the lifetime of one TCP connection. */
-  private class TcpPort extends SimpleChannelInboundHandler<byte[]> {
-    Port port;
+  private final class TcpPort extends SimpleChannelInboundHandler<byte[]> {
+    private Port port;
 
     TcpPort() {
       super(byte[].class);
     }
 
-    Optional<Port> open(Channel channel) {
+    private Optional<Port> open(Channel channel) {
       newcomers.admit(channel);
       String remote = Sockets.format((InetSocketAddress) channel.remoteAddress());
       return SwitchServer.this.open(remote, new Port.Connection(channel));
@@ -366,7 +352,7 @@ public final class SwitchServer implements AutoCloseable {
       }
     }
 
-    void plugIn(ChannelHandlerContext context) {
+    private void plugIn(ChannelHandlerContext context) {
       port = open(context.channel()).orElse(null);
       if (port == null) {
         refuse(context, "all " + MAX_PORTS + " ports are in use");
@@ -412,40 +398,6 @@ public final class SwitchServer implements AutoCloseable {
         LOG.info("{} closed.", port);
         close(port);
         port = null;
-      }
-    }
-  }
-
-  /** A port for a gateway. */
-  private final class UnixPort extends TcpPort {
-    private final String remote;
-    private final GatewayPort gateway;
-    private GatewayCable cable;
-
-    UnixPort(String remote, GatewayPort gateway) {
-      this.remote = remote;
-      this.gateway = gateway;
-    }
-
-    @Override
-    public void channelActive(ChannelHandlerContext context) {
-      plugIn(context);
-    }
-
-    @Override
-    Optional<Port> open(Channel channel) {
-      cable = new GatewayCable(channel, gateway, this::toSwitch);
-      return SwitchServer.this.open(remote, cable);
-    }
-
-    @Override
-    protected void channelRead0(ChannelHandlerContext context, byte[] frame) {
-      cable.receive(frame);
-    }
-
-    private void toSwitch(byte[] frame) {
-      if (port != null) {
-        receive(port, frame);
       }
     }
   }

@@ -6,7 +6,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -15,7 +14,6 @@ import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import vmft.core.MachineId;
-import vmft.net.OwnFlows;
 import vmft.packet.CableFault;
 import vmft.packet.EthernetFrame;
 import vmft.packet.MacAddress;
@@ -48,7 +46,7 @@ class GatewayServerTest {
         GatewayClient replica = new GatewayClient(zulu, TlsSettings.LOCAL_ONLY, frame -> {});
         GatewayClient stranger =
             new GatewayClient(MachineId.of(alpha.name()), TlsSettings.LOCAL_ONLY, frame -> {})) {
-      host.open(alpha, ofAlpha, new OwnFlows(Set.of()), Optional::empty);
+      host.open(alpha, ofAlpha, Optional::empty);
       host.refuse(zulu, "port 80 is taken");
       Map<String, InetSocketAddress> hosts =
           Map.of("a", new InetSocketAddress(loopback, host.port()));
@@ -63,7 +61,7 @@ class GatewayServerTest {
                       Optional.of(new CableFault(CableFault.Kind.REFUSED, "port 80 is taken"))));
       assertThat(replica.isConnected()).isFalse();
 
-      host.open(zulu, ofZulu, new OwnFlows(Set.of()), Optional::empty);
+      host.open(zulu, ofZulu, Optional::empty);
       await(replica::isConnected);
       stranger.send(FRAME);
       replica.send(FRAME);
@@ -91,8 +89,7 @@ class GatewayServerTest {
       host.open(
           zulu,
           ofZulu,
-          new OwnFlows(Set.of()),
-          () -> Optional.of("passt has ended").filter(it -> probes.incrementAndGet() > 2));
+          () -> Optional.of("it has failed").filter(it -> probes.incrementAndGet() > 2));
       replica.use(Map.of("a", new InetSocketAddress(loopback, host.port())));
 
       await(
@@ -100,7 +97,7 @@ class GatewayServerTest {
               replica
                   .faults()
                   .get("a")
-                  .equals(Optional.of(new CableFault(CableFault.Kind.REFUSED, "passt has ended"))));
+                  .equals(Optional.of(new CableFault(CableFault.Kind.REFUSED, "it has failed"))));
 
       assertThat(replica.isConnected()).isFalse();
     }

@@ -15,7 +15,7 @@ import java.util.concurrent.Executors;
  * A Linux network namespace. It belongs to one thread: only what runs or is opened there sees its
  * interfaces. The kernel removes it when nothing uses it any more.
  */
-final class NetworkNamespace implements AutoCloseable {
+public final class NetworkNamespace implements AutoCloseable {
   private static final int CLONE_NEWNET = 0x4000_0000;
 
   private final ExecutorService thread = Executors.newSingleThreadExecutor();
@@ -29,7 +29,7 @@ final class NetworkNamespace implements AutoCloseable {
   private static native int unshare(int flags) throws LastErrorException;
 
   /** Skips the test if this computer or user cannot have namespaces and TAP interfaces. */
-  static NetworkNamespace create() throws Exception {
+  public static NetworkNamespace create() throws Exception {
     assumeThat(Path.of("/dev/net/tun")).as("TAP interfaces").exists();
     assumeThat(
             Files.isExecutable(Path.of("/usr/sbin/ip")) || Files.isExecutable(Path.of("/sbin/ip")))
@@ -51,7 +51,7 @@ final class NetworkNamespace implements AutoCloseable {
   }
 
   /** Calls the action inside the namespace. */
-  <T> T call(Callable<T> action) throws Exception {
+  public <T> T call(Callable<T> action) throws Exception {
     try {
       return thread.submit(action).get();
     } catch (ExecutionException e) {
@@ -63,7 +63,7 @@ final class NetworkNamespace implements AutoCloseable {
   }
 
   /** Runs a command inside the namespace and returns its exit code. */
-  int run(String... command) throws Exception {
+  public int run(String... command) throws Exception {
     ProcessBuilder builder =
         new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD);
     return call(() -> builder.start().waitFor());

@@ -23,13 +23,14 @@ final class PortsSection {
 
   private final List<Port> ports = new ArrayList<>();
 
-  /** Hosts listen only on IPv4. These stand for the IPv6 entries of ports that have no other. */
+  /** A port on loopback or all addresses has both families. These stand for lone IPv6 entries. */
   private final Map<Port, Value> substitutes = new LinkedHashMap<>();
 
   List<Port> all() {
     substitutes.forEach(
         (port, place) -> {
           if (ports.stream().noneMatch(it -> collide(it, port))) {
+            place.note("port %d is open for IPv4, too", port.published());
             add(place, port);
           }
         });
@@ -86,8 +87,9 @@ final class PortsSection {
   private static Entry entry(
       Value port, String host, String published, String target, String protocol) {
     String address = Objects.toString(host, "").replaceFirst("^\\[(.*)]$", "$1");
-    if (!address.matches("|::1?|" + NetworksSection.IPV4)) {
-      throw port.refuse("expected an IPv4 address, found '%s'", host);
+    if (!address.matches("|(?!fe80)\\p{XDigit}*:[\\p{XDigit}:]+|" + NetworksSection.IPV4)) {
+      throw port.refuse(
+          "expected an IPv4 address, or an IPv6 address that is not link-local, found '%s'", host);
     }
     String kind = Objects.requireNonNullElse(protocol, "tcp").toLowerCase(Locale.ROOT);
     if (!kind.matches("tcp|udp")) {
@@ -112,17 +114,17 @@ final class PortsSection {
           "Docker would choose a free port for %d; vmft publishes it only if you name one, as in 8080:%1$d",
           entry.targets.get(0));
     }
-    boolean isIpv6 = entry.host.contains(":");
-    if (isIpv6) {
-      entry.place.note("ports are published only with IPv4");
-    }
+    boolean hasTwin = entry.host.matches("::1?");
     Optional<String> host =
-        Optional.of(entry.host.equals("::1") ? "127.0.0.1" : entry.host)
-            .filter(it -> !it.matches("(::)?"));
+        switch (entry.host) {
+          case "", "::" -> Optional.empty();
+          case "::1" -> Optional.of("127.0.0.1");
+          default -> Optional.of(entry.host.contains(":") ? "[" + entry.host + "]" : entry.host);
+        };
     for (int i = 0; i < Math.min(entry.published.size(), MAX_PORTS + 1); i++) {
       Port port =
           new Port(host, entry.published.get(i), service, entry.targets.get(i), entry.protocol);
-      if (isIpv6 && substitutes.size() <= MAX_PORTS) {
+      if (hasTwin && substitutes.size() <= MAX_PORTS) {
         substitutes.put(port, entry.place);
       } else {
         add(entry.place, port);
@@ -135,14 +137,15 @@ final class PortsSection {
       return;
     }
     Optional<Port> other = ports.stream().filter(it -> collide(it, port)).findFirst();
-    if (other
-        .filter(it -> it.service().equals(port.service()) && it.target() == port.target())
-        .isPresent()) {
-      // The passt of Debian 12 takes each port only once.
+    boolean sameTarget =
+        other
+            .filter(it -> it.service().equals(port.service()) && it.target() == port.target())
+            .isPresent();
+    if (sameTarget && (isOnAllAddresses(port) || isOnAllAddresses(other.get()))) {
       place.note(
-          "WARNING: a port has one address, so only %s is published; for all addresses, write 0.0.0.0",
+          "WARNING: the addresses of this port overlap, so only %s is published",
           other.get().publication());
-    } else if (other.isPresent()) {
+    } else if (other.isPresent() && !sameTarget) {
       place.report(
           "port %d is already published for %s; choose another one",
           port.published(), other.get().service());
@@ -151,6 +154,10 @@ final class PortsSection {
     } else {
       ports.add(port);
     }
+  }
+
+  private static boolean isOnAllAddresses(Port port) {
+    return port.host().orElse("0.0.0.0").equals("0.0.0.0");
   }
 
   private static boolean collide(Port one, Port other) {

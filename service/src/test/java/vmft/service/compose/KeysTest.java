@@ -157,14 +157,15 @@ final class KeysTest {
   }
 
   @Test
-  void portOnTwoAddressesIsPublishedOnTheFirst() throws IOException {
+  void portOnTwoAddressesIsPublishedOnBoth() throws IOException {
     assertThat(
             read(web(
-                    "ports: ['[::]:80:80', 80:80, 127.0.0.1:53:54, 127.0.0.2:53:54, '[::1]:1-5:22']"))
+                    "ports: ['[::]:80:80', 80:80, 127.0.0.1:53:54, '[fd00::1]:53:54', 127.0.0.2:80:80, '[::1]:1-5:22']"))
                 .ports())
         .map(Application.Port::publication)
-        .containsExactly("80:80/tcp", "127.0.0.1:53:53/tcp", "127.0.0.1:1:1/tcp");
-    assertThat(notes).anyMatch(it -> it.contains("only 127.0.0.1:53:53/tcp is published"));
+        .containsExactly(
+            "80:80/tcp", "127.0.0.1:53:53/tcp", "[fd00::1]:53:53/tcp", "127.0.0.1:1:1/tcp");
+    assertThat(notes).anyMatch(it -> it.contains("only 80:80/tcp is published"));
   }
 
   @Test

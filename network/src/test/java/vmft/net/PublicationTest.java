@@ -1,14 +1,12 @@
-package vmft.net.passt;
+package vmft.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.nio.file.Path;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import vmft.net.Publication;
 import vmft.net.Publication.Protocol;
 import vmft.testing.HostileInput;
 
@@ -54,28 +52,25 @@ class PublicationTest {
   }
 
   @Test
-  void passesPublicationsToPasst() {
-    List<String> line =
-        PasstProcess.command(
-            "/usr/bin/passt",
-            Path.of("/tmp/x/socket"),
-            List.of(Publication.parse("8080:80"), Publication.parse("0.0.0.0:53:5353/udp")));
-    assertThat(line)
-        .startsWith("setsid", "/usr/bin/passt")
-        .contains("--one-off")
-        .containsSequence("--socket", "/tmp/x/socket")
-        .containsSequence("--address", "10.0.2.15")
-        .as("frames that fit into the guest's buffers")
-        .containsSequence("--mtu", "1500")
-        .containsSequence("--tcp-ports", "127.0.0.1/8080:80")
-        .containsSequence("--udp-ports", "0.0.0.0/53:5353");
+  void ipv6AddressIsInBrackets() {
+    Publication publication = Publication.parse("[fd00::1]:8080:80");
+    assertThat(Publication.addressOf(publication.host()).orElseThrow().getHostAddress())
+        .isEqualTo("fd00:0:0:0:0:0:0:1");
+    assertThat(publication.ipv6Twin()).isEmpty();
+    assertThat(Publication.addressOf("localhost")).as("names are not resolved").isEmpty();
   }
 
-  /** What passt of Debian 12 prints last on a host without a default route. */
-  @Test
-  void missingDefaultRouteIsNotMistakenForABusyPort() {
-    assertThat(PasstProcess.explain("External interface not usable"))
-        .contains("no default route", "ip route add default")
-        .doesNotContain("port is free");
+  @ParameterizedTest
+  @CsvSource({
+    "0.0.0.0, 10.1.2.3, true",
+    "0.0.0.0, [fd00::1], true",
+    "127.0.0.1, [::1], true",
+    "127.0.0.1, [::], true",
+    "10.1.2.3, [::], false",
+    "10.1.2.3, 127.0.0.1, false"
+  })
+  void portsOverlapWithTheirIpv6Twins(String one, String other, boolean overlap) {
+    assertThat(Publication.parse(one + ":80:80").overlaps(Publication.parse(other + ":80:81")))
+        .isEqualTo(overlap);
   }
 }

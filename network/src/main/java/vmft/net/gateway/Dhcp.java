@@ -1,0 +1,89 @@
+package vmft.net.gateway;
+
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.OptionalInt;
+import vmft.net.GatewayPort;
+import vmft.packet.Ipv4Address;
+import vmft.packet.Ipv4Packet;
+import vmft.packet.UdpDatagram;
+
+/** Gives the guest its one address, without a time limit (RFC 2131). */
+final class Dhcp {
+  static final int SERVER_PORT = 67;
+  private static final int CLIENT_PORT = 68;
+
+  private static final int YOUR_ADDRESS = 16;
+  private static final int HARDWARE_ADDRESS_END = 44;
+  private static final int COOKIE_OFFSET = 236;
+  private static final int COOKIE = 0x6382_5363;
+  private static final int REPLY_BYTES = 300;
+  private static final byte BOOT_REQUEST = 1;
+  private static final byte BOOT_REPLY = 2;
+
+  // Options
+  private static final byte PADDING = 0;
+  private static final byte NETMASK = 1;
+  private static final byte ROUTER = 3;
+  private static final byte NAME_SERVER = 6;
+  private static final byte REQUESTED_ADDRESS = 50;
+  private static final byte LEASE_SECONDS = 51;
+  private static final byte TYPE = 53;
+  private static final byte SERVER = 54;
+  private static final byte END = -1;
+
+  // Types
+  private static final int DISCOVER = 1;
+  private static final int OFFER = 2;
+  private static final int REQUEST = 3;
+  private static final int ACK = 5;
+  private static final int NAK = 6;
+
+  private Dhcp() {}
+
+  /** Empty if the message needs no answer from this server. */
+  static Optional<Ipv4Packet> answer(byte[] request) {
+    if (request.length < COOKIE_OFFSET || request[0] != BOOT_REQUEST) {
+      return Optional.empty();
+    }
+    int gateway = GatewayPort.GATEWAY.bits();
+    int guest = GatewayPort.GUEST.bits();
+    int type = option(request, TYPE).orElse(REQUEST); // BOOTP has none
+    if ((type != DISCOVER && type != REQUEST)
+        || option(request, SERVER).orElse(gateway) != gateway) {
+      return Optional.empty();
+    }
+    boolean granted = type == DISCOVER || option(request, REQUESTED_ADDRESS).orElse(guest) == guest;
+    ByteBuffer out = ByteBuffer.allocate(REPLY_BYTES).put(request, 0, HARDWARE_ADDRESS_END);
+    out.put(0, BOOT_REPLY).position(COOKIE_OFFSET).putInt(COOKIE);
+    out.put(TYPE).put((byte) 1).put((byte) (type == DISCOVER ? OFFER : granted ? ACK : NAK));
+    put(out, SERVER, gateway);
+    if (granted) {
+      out.putInt(YOUR_ADDRESS, guest);
+      put(out, LEASE_SECONDS, -1);
+      put(out, NETMASK, GatewayPort.NETMASK.bits());
+      put(out, ROUTER, gateway);
+      put(out, NAME_SERVER, GatewayPort.NAMESERVER.bits());
+    }
+    UdpDatagram reply = new UdpDatagram(SERVER_PORT, CLIENT_PORT, out.put(END).array());
+    return Optional.of(reply.toPacket(GatewayPort.GATEWAY, Ipv4Address.BROADCAST));
+  }
+
+  private static void put(ByteBuffer out, byte option, int value) {
+    out.put(option).put((byte) Integer.BYTES).putInt(value);
+  }
+
+  /** The value of an option with one or four bytes. */
+  private static OptionalInt option(byte[] message, byte wanted) {
+    int at = COOKIE_OFFSET + Integer.BYTES;
+    while (at + 2 < message.length && message[at] != END) {
+      int length = Byte.toUnsignedInt(message[at + 1]);
+      if (message[at] == wanted && at + 2 + length <= message.length) {
+        return OptionalInt.of(
+            length == Integer.BYTES ? ByteBuffer.wrap(message).getInt(at + 2) : message[at + 2]);
+      }
+      at += message[at] == PADDING ? 1 : 2 + length;
+    }
+    return OptionalInt.empty();
+  }
+}

@@ -1,0 +1,238 @@
+package vmft.net.gateway;
+
+import java.io.IOException;
+import java.net.Inet6Address;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import vmft.net.Flow;
+import vmft.net.GatewayPort;
+import vmft.net.Publication;
+import vmft.net.Routes;
+import vmft.net.Segment;
+import vmft.packet.EthernetFrame;
+import vmft.packet.FrameDrops;
+import vmft.packet.IcmpEcho;
+import vmft.packet.Ipv4Packet;
+import vmft.packet.MacAddress;
+import vmft.packet.UdpDatagram;
+
+/** Opens the published ports, and passes each frame of the guest to the part that handles it. */
+final class Gateway implements AutoCloseable {
+  /** As many as a few TCP connections of a Linux guest have under way. */
+  private static final int QUEUE_BYTES = 8 << 20;
+
+  /** Then the sockets get their turn. More than one large frame of the guest is cut into. */
+  private static final int FRAMES_PER_TURN = 64;
+
+  private static final long WARNING_MILLIS = 60_000;
+
+  private final Poller poller = new Poller();
+  private final Namespace namespace;
+  private final GuestLink guest;
+  private final TcpForwarder tcp;
+  private final DatagramForwarder datagrams;
+  private final DnsForwarder dns;
+  private final Consumer<String> notes;
+  private final FrameDrops drops;
+  private long nextWarningMillis = Long.MIN_VALUE;
+
+  // Shared with other threads.
+  private final Queue<byte[]> frames = new ConcurrentLinkedQueue<>();
+  private final AtomicInteger queuedBytes = new AtomicInteger();
+  private final AtomicBoolean mayHaveMissedFrames = new AtomicBoolean();
+
+  /**
+   * @throws IOException with one line for the user
+   */
+  Gateway(
+      List<Publication> publications,
+      GatewayUplink.Site site,
+      NameServers nameServers,
+      Consumer<byte[]> toSwitch,
+      Consumer<String> notes)
+      throws IOException {
+    this.notes = notes;
+    drops = FrameDrops.fromGuest(note -> notes.accept("The gateway has " + note.text() + "."));
+    try {
+      namespace = new Namespace(poller);
+    } catch (IOException e) {
+      poller.close();
+      throw e;
+    }
+    guest =
+        new GuestLink(poller, new GatewayPort(site == GatewayUplink.Site.SINGLE_SWITCH), toSwitch);
+    tcp = new TcpForwarder(poller, namespace, guest, nameServers, site, this::warn);
+    datagrams = new DatagramForwarder(poller, guest, site, this::warn);
+    dns = new DnsForwarder(poller, guest, nameServers);
+    try {
+      publish(publications);
+    } catch (IOException e) {
+      close();
+      throw e;
+    }
+  }
+
+  private void publish(List<Publication> publications) throws IOException {
+    for (Publication port : publications) {
+      try {
+        open(port);
+      } catch (Libc.CallFailed e) {
+        throw new IOException(explain(port, e), e);
+      }
+    }
+    for (Publication port : publications) {
+      port.ipv6Twin().filter(twin -> !publications.contains(twin)).ifPresent(this::openTwin);
+    }
+  }
+
+  private void openTwin(Publication twin) {
+    try {
+      open(twin);
+    } catch (Libc.CallFailed e) {
+      boolean hostLacksIpv6 = e.errno == Libc.EAFNOSUPPORT || e.errno == Libc.EADDRNOTAVAIL;
+      if (!hostLacksIpv6) {
+        notes.accept("WARNING: only IPv4 clients are served: " + explain(twin, e) + ".");
+      }
+    } catch (IOException e) {
+      warn(e);
+    }
+  }
+
+  private void open(Publication port) throws IOException {
+    boolean isTcp = port.protocol() == Publication.Protocol.TCP;
+    InetSocketAddress address =
+        new InetSocketAddress(
+            Publication.addressOf(port.host())
+                .orElseThrow(() -> new Libc.CallFailed(Libc.EADDRNOTAVAIL)),
+            port.port());
+    NativeSocket socket =
+        NativeSocket.open(poller, address, isTcp ? Ipv4Packet.TCP : Ipv4Packet.UDP);
+    if (address.getAddress() instanceof Inet6Address) {
+      socket.set(NativeSocket.Option.IPV6_V6ONLY, 1);
+    }
+    if (isTcp) {
+      tcp.publish(socket, address, port.guestPort());
+    } else {
+      datagrams.publish(socket, address, port.guestPort());
+    }
+  }
+
+  private static String explain(Publication port, Libc.CallFailed failure) {
+    String reason =
+        switch (failure.errno) {
+          case Libc.EADDRINUSE ->
+              "it is already in use; stop the program that has it, or choose another port";
+          case Libc.EACCES ->
+              "a port below 1024 needs root or CAP_NET_BIND_SERVICE; grant that, or choose another port";
+          case Libc.EADDRNOTAVAIL ->
+              "this host does not have that address; name one that it has, or none";
+          default -> failure.getMessage();
+        };
+    return "cannot publish %s port %d of %s: %s"
+        .formatted(port.protocol(), port.port(), port.host(), reason);
+  }
+
+  private void warn(IOException failure) {
+    if (Poller.nowMillis() >= nextWarningMillis) {
+      nextWarningMillis = Poller.nowMillis() + WARNING_MILLIS;
+      notes.accept("WARNING: the gateway refuses connections: " + failure.getMessage() + ".");
+    }
+  }
+
+  /** Takes a frame from the switch, or drops it if the gateway is busy. Thread-safe. */
+  void offer(byte[] frame) {
+    if (queuedBytes.get() < QUEUE_BYTES) {
+      frames.add(frame);
+      if (queuedBytes.getAndAdd(frame.length) <= 0) {
+        poller.wakeUp();
+      }
+    }
+  }
+
+  /** The machine has a new primary or a new cable. Thread-safe. */
+  void onTerm() {
+    mayHaveMissedFrames.set(true);
+    poller.wakeUp();
+  }
+
+  /** Makes {@link #takeTurn} return. Thread-safe. */
+  void wakeUp() {
+    poller.wakeUp();
+  }
+
+  /**
+   * Waits for work, and does some.
+   *
+   * @throws IOException if the gateway cannot go on
+   */
+  void takeTurn() throws IOException {
+    poller.poll(/* mayWait= */ frames.isEmpty());
+    tcp.flush();
+    boolean wasFound = guest.isFound();
+    for (int i = 0; i < FRAMES_PER_TURN && !frames.isEmpty(); i++) {
+      byte[] frame = frames.remove();
+      queuedBytes.addAndGet(-frame.length);
+      var unused = drops.guard(() -> fromSwitch(frame));
+    }
+    tcp.flush();
+    if (guest.isFound() && (mayHaveMissedFrames.getAndSet(false) || !wasFound)) {
+      tcp.repeat();
+    }
+    if (namespace.isLost()) {
+      throw new IOException("its child process has ended");
+    }
+  }
+
+  /** Returns whether the frame was for the gateway. */
+  private boolean fromSwitch(byte[] frame) {
+    if (!guest.admits(frame)) {
+      return false;
+    }
+    MacAddress destination = EthernetFrame.destinationOf(frame);
+    Optional<Segment> segment = Segment.parse(frame);
+    if (segment.isEmpty()) {
+      guest.receive(frame).ifPresent(packet -> fromGuest(packet, destination));
+    } else if (!destination.equals(MacAddress.BROADCAST)) {
+      tcp.fromGuest(segment.get());
+    }
+    return true;
+  }
+
+  private void fromGuest(Ipv4Packet packet, MacAddress destination) {
+    boolean onlyToThisGateway = destination.equals(GatewayPort.MAC);
+    UdpDatagram datagram = UdpDatagram.parse(packet).orElse(null);
+    if (datagram == null) {
+      IcmpEcho.parse(packet)
+          .filter(echo -> onlyToThisGateway && echo.kind() == IcmpEcho.Kind.REQUEST)
+          .ifPresent(echo -> datagrams.ping(packet, echo));
+      return;
+    }
+    Flow flow =
+        new Flow(
+            Ipv4Packet.UDP,
+            packet.destination(),
+            datagram.destinationPort(),
+            datagram.sourcePort());
+    if (flow.peerPort() == Dhcp.SERVER_PORT && !destination.equals(Routes.IF_OWN)) {
+      Dhcp.answer(datagram.payload()).ifPresent(guest::send);
+    } else if (NameServers.isAskedBy(flow) && onlyToThisGateway) {
+      dns.fromGuest(flow, datagram.payload());
+    } else if (!destination.equals(MacAddress.BROADCAST)) {
+      datagrams.fromGuest(flow, datagram.payload(), onlyToThisGateway);
+    }
+  }
+
+  @Override
+  public void close() {
+    try (poller;
+        namespace) {
+      tcp.resetAll();
+    }
+  }
+}

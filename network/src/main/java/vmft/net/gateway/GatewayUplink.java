@@ -1,0 +1,134 @@
+package vmft.net.gateway;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import vmft.net.Publication;
+import vmft.net.netty.SwitchServer;
+
+/** A gateway at a port of a switch, with its thread. It restarts if it fails. Thread-safe. */
+public final class GatewayUplink implements AutoCloseable {
+  private static final long RESTART_DELAY_MILLIS = 500;
+
+  /** Where a machine has gateways. */
+  public enum Site {
+    /** At one switch, which other hosts than the guest may use, too. */
+    SINGLE_SWITCH,
+    /** On every host, so a frame of the guest may be meant for another gateway. */
+    EVERY_HOST
+  }
+
+  private final List<Publication> publications;
+  private final Site site;
+  private final NameServers nameServers;
+  private final Consumer<String> notes;
+  private final SwitchServer.LocalPort port;
+  private final CountDownLatch closed = new CountDownLatch(1);
+  private final Thread thread = new Thread(this::run, "gateway");
+  private volatile Gateway gateway;
+
+  /** Null while the gateway works. */
+  private volatile String fault;
+
+  /**
+   * Opens the ports, and connects the gateway to the switch.
+   *
+   * @param notes receives one line for each fault and recovery, on another thread
+   * @throws IOException with one line for the user
+   */
+  public static GatewayUplink start(
+      List<Publication> publications, Site site, SwitchServer server, Consumer<String> notes)
+      throws IOException {
+    NameServers ofHost = new NameServers(Path.of("/etc/resolv.conf"));
+    return new GatewayUplink(publications, site, ofHost, server, notes);
+  }
+
+  GatewayUplink(
+      List<Publication> publications,
+      Site site,
+      NameServers nameServers,
+      SwitchServer server,
+      Consumer<String> notes)
+      throws IOException {
+    this.publications = publications.stream().distinct().toList();
+    this.site = site;
+    this.nameServers = nameServers;
+    this.notes = notes;
+    gateway = newGateway();
+    try {
+      port = server.attach("gateway", frame -> gateway.offer(frame), () -> gateway.onTerm());
+    } catch (IOException e) {
+      gateway.close();
+      throw e;
+    }
+    thread.setDaemon(true);
+    thread.start();
+  }
+
+  private Gateway newGateway() throws IOException {
+    return new Gateway(publications, site, nameServers, frame -> port.receive(frame), notes);
+  }
+
+  private void run() {
+    try {
+      do {
+        serve();
+      } while (restart());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void serve() {
+    try (Gateway current = gateway) {
+      while (closed.getCount() > 0) {
+        current.takeTurn();
+      }
+    } catch (IOException | RuntimeException e) {
+      String reason = e instanceof IOException ? e.getMessage() : e + ", which is a bug in vmft";
+      fault = "its gateway has failed: " + reason;
+      notes.accept(
+          "The gateway has failed: " + reason + ". Its connections are lost; restarting it.");
+    }
+  }
+
+  /** Retries until a gateway runs again. False if the uplink was closed first. */
+  private boolean restart() throws InterruptedException {
+    while (!closed.await(RESTART_DELAY_MILLIS, TimeUnit.MILLISECONDS)) {
+      try {
+        gateway = newGateway();
+        fault = null;
+        notes.accept("The gateway is running again.");
+        return true;
+      } catch (IOException e) {
+        if (!e.getMessage().equals(fault)) {
+          fault = e.getMessage();
+          notes.accept("WARNING: " + fault + ". Retrying.");
+        }
+      }
+    }
+    return false;
+  }
+
+  /** Why the gateway does not work now, in one line. */
+  public Optional<String> fault() {
+    return Optional.ofNullable(fault);
+  }
+
+  /** Resets all connections, and frees the ports. */
+  @Override
+  public void close() {
+    closed.countDown();
+    gateway.wakeUp();
+    try {
+      thread.join();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    port.close();
+  }
+}

@@ -1,0 +1,106 @@
+package vmft.net.gateway;
+
+import com.sun.jna.Memory;
+import java.net.Inet6Address;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.Arrays;
+import java.util.Optional;
+
+/** Native memory for one message, and the kernel's encoding of its address. */
+final class MessageBuffer {
+  /** More than any datagram has. */
+  static final int DATA_BYTES = 1 << 16;
+
+  /** Of {@code struct sockaddr_in6}. */
+  static final int ADDRESS_BYTES = 28;
+
+  /** Of {@code struct cmsghdr}. */
+  static final int CONTROL_HEADER_BYTES = 16;
+
+  private static final int CONTROL_BYTES = 128;
+  private static final int MSG_CMSG_CLOEXEC = 0x4000_0000;
+
+  // Offsets in 'header': struct msghdr, and then what it points to.
+  private static final int NAME_LENGTH = 8;
+  private static final int CONTROL_LENGTH = 40;
+  private static final int VECTOR = 56;
+  private static final int NAME = 72;
+  private static final int CONTROL = 104;
+
+  final Memory data = new Memory(DATA_BYTES);
+  private final Memory header = new Memory(CONTROL + CONTROL_BYTES);
+
+  /**
+   * @param peer null on a Unix socket
+   * @param control ancillary data, in the kernel's encoding
+   */
+  record Message(InetSocketAddress peer, byte[] control, byte[] data) {}
+
+  MessageBuffer() {
+    header.clear();
+    header.setPointer(0, header.share(NAME));
+    header.setPointer(16, header.share(VECTOR));
+    header.setLong(24, 1);
+    header.setPointer(32, header.share(CONTROL));
+    header.setPointer(VECTOR, data);
+  }
+
+  /** Empty if no message waits. */
+  Optional<Message> receive(int socket) throws Libc.CallFailed {
+    setLengths(CONTROL_BYTES, DATA_BYTES);
+    int length;
+    do {
+      length = Libc.result(Libc.recvmsg(socket, header, MSG_CMSG_CLOEXEC));
+    } while (length == -Libc.EINTR);
+    if (length == -Libc.EAGAIN) {
+      return Optional.empty();
+    }
+    if (length < 0) {
+      throw new Libc.CallFailed(-length);
+    }
+    return Optional.of(
+        new Message(
+            header.getInt(NAME_LENGTH) == 0
+                ? null
+                : decode(header.getByteArray(NAME, ADDRESS_BYTES)),
+            header.getByteArray(CONTROL, (int) header.getLong(CONTROL_LENGTH)),
+            data.getByteArray(0, length)));
+  }
+
+  void send(int socket, Message message) {
+    header.write(NAME, encode(message.peer), 0, ADDRESS_BYTES);
+    header.write(CONTROL, message.control, 0, message.control.length);
+    data.write(0, message.data, 0, message.data.length);
+    setLengths(message.control.length, message.data.length);
+    Libc.sendmsg(socket, header, 0);
+  }
+
+  private void setLengths(int controlBytes, int dataBytes) {
+    header.setInt(NAME_LENGTH, ADDRESS_BYTES);
+    header.setLong(CONTROL_LENGTH, controlBytes);
+    header.setLong(VECTOR + Long.BYTES, dataBytes);
+  }
+
+  static byte[] encode(InetSocketAddress address) {
+    ByteBuffer out = ByteBuffer.allocate(ADDRESS_BYTES).putShort(2, (short) address.getPort());
+    out.order(ByteOrder.nativeOrder());
+    if (address.getAddress() instanceof Inet6Address ipv6) {
+      out.putShort((short) Libc.AF_INET6).put(8, ipv6.getAddress()).putInt(24, ipv6.getScopeId());
+    } else {
+      out.putShort((short) Libc.AF_INET).put(4, address.getAddress().getAddress());
+    }
+    return out.array();
+  }
+
+  static InetSocketAddress decode(byte[] address) {
+    ByteBuffer in = ByteBuffer.wrap(address);
+    int port = Short.toUnsignedInt(in.getShort(2));
+    return new InetSocketAddress(
+        in.order(ByteOrder.nativeOrder()).getShort(0) == Libc.AF_INET6
+            ? Addresses.of(Arrays.copyOfRange(address, 8, 24), in.getInt(24))
+            : Addresses.of(Arrays.copyOfRange(address, 4, 8), 0),
+        port);
+  }
+}

@@ -1,0 +1,99 @@
+package vmft.net.gateway;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import vmft.net.Flow;
+import vmft.net.GatewayPort;
+import vmft.net.Publication;
+
+/** The name servers and search domains of the host, as its {@code resolv.conf} has them now. */
+final class NameServers {
+  private static final int PORT = 53;
+
+  /** Then the next server is asked. A guest waits 5 s, and a host has up to three servers. */
+  static final long PATIENCE_MILLIS = 1_000;
+
+  private static final long REREAD_MILLIS = 1_000;
+
+  /** So long a server that has failed is asked last. */
+  private static final long PENALTY_MILLIS = 30_000;
+
+  private final Path file;
+  private final Map<InetSocketAddress, Long> failedMillis = new HashMap<>();
+  private List<InetSocketAddress> addresses = List.of();
+  private List<String> domains = List.of();
+  private long readMillis;
+
+  NameServers(Path file) {
+    this.file = file;
+  }
+
+  static boolean isAskedBy(Flow flow) {
+    return flow.peer().equals(GatewayPort.NAMESERVER) && flow.peerPort() == PORT;
+  }
+
+  /** In the order in which to ask them; never empty. */
+  List<InetSocketAddress> addresses() {
+    refresh();
+    failedMillis.values().removeIf(then -> Poller.nowMillis() - then > PENALTY_MILLIS);
+    return addresses.stream().sorted(Comparator.comparing(failedMillis::containsKey)).toList();
+  }
+
+  List<String> searchDomains() {
+    refresh();
+    return domains;
+  }
+
+  void onFailure(InetSocketAddress server) {
+    failedMillis.put(server, Poller.nowMillis());
+  }
+
+  void onAnswer(InetSocketAddress server) {
+    failedMillis.remove(server);
+  }
+
+  private void refresh() {
+    if (!addresses.isEmpty() && Poller.nowMillis() - readMillis < REREAD_MILLIS) {
+      return;
+    }
+    readMillis = Poller.nowMillis();
+    List<InetSocketAddress> listed = new ArrayList<>();
+    domains = List.of();
+    for (String line : lines()) {
+      List<String> words = List.of(line.replaceFirst("[#;].*", "").strip().split("\\s+"));
+      List<String> values = words.subList(1, words.size());
+      switch (words.get(0)) {
+        case "nameserver" ->
+            values.stream()
+                .findFirst()
+                .flatMap(Publication::addressOf)
+                .ifPresent(it -> listed.add(new InetSocketAddress(it, PORT)));
+        case "search", "domain" -> domains = values;
+        default -> {}
+      }
+    }
+    // Without any, the C library asks this host.
+    addresses =
+        listed.isEmpty()
+            ? List.of(new InetSocketAddress(InetAddress.getLoopbackAddress(), PORT))
+            : listed;
+  }
+
+  private List<String> lines() {
+    try {
+      return Files.readAllLines(file, ISO_8859_1);
+    } catch (IOException e) {
+      return List.of();
+    }
+  }
+}

@@ -1,0 +1,125 @@
+package vmft.net.gateway;
+
+import com.sun.jna.Memory;
+import com.sun.jna.Platform;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.concurrent.TimeUnit;
+
+/** Waits for the sockets and timers of one gateway, and owns those sockets. */
+final class Poller implements AutoCloseable {
+  static final int READABLE = 0x1;
+  static final int WRITABLE = 0x4;
+  static final int FAILED = 0x8;
+
+  /** Reports a socket only when its state changes. */
+  static final int ON_CHANGE = 1 << 31;
+
+  private static final int ADD = 1;
+  private static final int DELETE = 2;
+  private static final int MODIFY = 3;
+  private static final int MAX_EVENTS = 64;
+
+  /** {@code struct epoll_event} is packed on x86-64. */
+  private static final int KEY_OFFSET = Platform.isIntel() ? 4 : 8;
+
+  private static final int EVENT_BYTES = KEY_OFFSET + Long.BYTES;
+  private static final byte[] ONE = {1, 0, 0, 0, 0, 0, 0, 0};
+
+  /** Scratch space for the sockets. */
+  final MessageBuffer buffer = new MessageBuffer();
+
+  private final int epoll;
+  private final int alarm;
+  private final Memory events = new Memory((long) MAX_EVENTS * EVENT_BYTES);
+
+  /** By a key that is never reused. Descriptors are, so an old event could reach a new socket. */
+  private final Map<Long, NativeSocket> sockets = new HashMap<>();
+
+  private final Queue<Timer> timers =
+      new PriorityQueue<>(Comparator.comparingLong(Timer::dueMillis));
+  private long lastKey;
+  private boolean closed;
+
+  private record Timer(long dueMillis, Runnable action) {}
+
+  Poller() throws IOException {
+    epoll = Libc.check(Libc.epoll_create1(Libc.CLOEXEC));
+    try {
+      alarm = Libc.check(Libc.eventfd(0, Libc.CLOEXEC | Libc.NONBLOCK));
+      new NativeSocket(this, alarm).watch(READABLE | ON_CHANGE, ready -> {});
+    } catch (IOException e) {
+      close();
+      throw e;
+    }
+  }
+
+  static long nowMillis() {
+    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+  }
+
+  /** Returns the socket's key. */
+  long add(NativeSocket socket, int descriptor) throws IOException {
+    Libc.check(control(ADD, descriptor, ++lastKey, ON_CHANGE));
+    sockets.put(lastKey, socket);
+    return lastKey;
+  }
+
+  void watch(int descriptor, long key, int wanted) {
+    control(MODIFY, descriptor, key, wanted);
+  }
+
+  /** Closing would not do while a child process that is just starting shares the socket. */
+  void remove(int descriptor, long key) {
+    control(DELETE, descriptor, key, 0);
+    sockets.remove(key);
+  }
+
+  private int control(int operation, int descriptor, long key, int wanted) {
+    ByteBuffer event = ByteBuffer.allocate(EVENT_BYTES).order(ByteOrder.nativeOrder());
+    return Libc.epoll_ctl(
+        epoll, operation, descriptor, event.putInt(wanted).putLong(KEY_OFFSET, key).array());
+  }
+
+  void after(long delayMillis, Runnable action) {
+    timers.add(new Timer(nowMillis() + delayMillis, action));
+  }
+
+  /** Handles the sockets that are ready and the timers that are due. */
+  void poll(boolean mayWait) {
+    long patience = timers.isEmpty() ? -1 : Math.max(0, timers.peek().dueMillis - nowMillis());
+    int ready = Libc.epoll_wait(epoll, events, MAX_EVENTS, mayWait ? (int) patience : 0);
+    for (long at = 0; at < (long) ready * EVENT_BYTES; at += EVENT_BYTES) {
+      NativeSocket socket = sockets.get(events.getLong(at + KEY_OFFSET));
+      if (socket != null) {
+        socket.onReady(events.getInt(at));
+      }
+    }
+    long now = nowMillis();
+    while (!timers.isEmpty() && timers.peek().dueMillis <= now) {
+      timers.remove().action.run();
+    }
+  }
+
+  /** Ends the wait of {@link #poll}. Thread-safe. */
+  synchronized void wakeUp() {
+    if (!closed) {
+      Libc.write(alarm, ONE, ONE.length);
+    }
+  }
+
+  /** Closes all sockets. */
+  @Override
+  public synchronized void close() {
+    closed = true;
+    List.copyOf(sockets.values()).forEach(NativeSocket::close);
+    Libc.close(epoll);
+  }
+}
