@@ -3,6 +3,7 @@
 #
 # The guide's commands are indented and begin with the host: "a$ ./vmft status". The lines below a command are output that must
 # appear; … stands for anything. A command without output must end successfully. Commands without a prompt are not run.
+# Lines that begin with "postgres=#" are typed into the psql that was started without a statement.
 set -euo pipefail
 shopt -s extglob
 
@@ -54,8 +55,13 @@ curl() { # -s localhost:PORT/PATH
   printf 'GET /%s HTTP/1.1\r\nHost: localhost\r\n\r\n' "${2#*/}" >&3
   sed '1,/^\r$/d' <&3
 }
+fetch() { # ADDRESS PORT PATH: the server may still be starting
+  until exec 3<>"/dev/tcp/$1/$2"; do sleep 0.5; done
+  printf 'GET %s HTTP/1.0\r\n\r\n' "$3" >&3
+  cat <&3
+}
 export FOLDER
-export -f at ssh scp psql visit curl
+export -f at ssh scp psql visit curl fetch
 
 # kill_host HOST: like a power failure.
 kill_host() {
@@ -72,9 +78,25 @@ run() {
   case $2 in
     'sudo poweroff -f') kill_host "$1" && install "$1" & ;;
     'sudo reboot') kill_host "$1" & ;;
+    'psql '*' postgres') open_session "$2" ;;
     *) at "${1/@(client|admin)/witness}" "$2" >"$output" 2>&1 </dev/null & ;;
   esac
   process=$!
+}
+
+open_session() {
+  mkfifo "$FOLDER/keys"
+  at witness "$1" >>"$FOLDER/session" 2>&1 <>"$FOLDER/keys" &
+  session=$! silent=no
+}
+
+# type_sql STATEMENTS: psql ends if its connection breaks, because its input is no terminal.
+type_sql() {
+  finish
+  printf '[%d s] postgres=# %s\n' "$SECONDS" "$1"
+  last=(client psql) output=$FOLDER/session process=$session
+  : >"$output"
+  echo "$1" 1<>"$FOLDER/keys"
 }
 
 # finish: waits for the last command if it prints nothing.
@@ -113,7 +135,9 @@ expect() {
   done
 }
 
+number=0
 for host in a b c witness; do
+  ip -n "$host" address add "192.168.1.$((++number))/24" dev eth0
   install "$host"
 done
 silent=no
@@ -122,6 +146,9 @@ while IFS= read -r line; do
   if [[ $line =~ ^\ {4}(a|b|c|witness|client|admin)\$\ (.*) ]]; then
     block=yes
     run "${BASH_REMATCH[1]}" "${BASH_REMATCH[2]}"
+  elif [[ $line =~ ^\ {4}postgres=\*?#\ (.*) ]]; then
+    block=yes
+    type_sql "${BASH_REMATCH[1]}"
   elif [[ $line != '    '* ]]; then
     block=no
   elif [[ $block == yes ]]; then

@@ -155,7 +155,10 @@ record ListedMachines(
       Stream.concat(here.stream().filter(it -> it.machine().equals(id)), elsewhere)
           .map(replica -> Json.MAPPER.<ObjectNode>valueToTree(replica))
           .forEach(
-              node -> replicas.add(node.set("health", Json.MAPPER.valueToTree(checkup.health()))));
+              node -> {
+                checkup.promise().ifPresent(it -> node.put("connections", it.name()));
+                replicas.add(node.set("health", Json.MAPPER.valueToTree(checkup.health())));
+              });
     }
     return replicas;
   }

@@ -233,9 +233,9 @@ public final class MachineOptions {
     if (folder().files().initrd() != null
         && !GuestFolder.understood(Guests.resolve(guest)).contains(argument)) {
       throw VmftException.badInput(
-          "%s would ignore --%s; build it again with ./vmft image. A guest of your own that reads the kernel argument vmft.%2$s"
+          "%s would ignore %3$s; build it again with ./vmft image. A guest of your own that reads the kernel argument vmft.%2$s"
               + " says so in its guest.properties: understands=%2$s",
-          guest, argument);
+          guest, argument, argument.equals("address6") ? "an IPv6 --address" : "--" + argument);
     }
   }
 

@@ -83,7 +83,7 @@ record ServiceGuest(String images, boolean routed, VolumeSetting volume, List<St
     }
   }
 
-  /** On a bridge or switch, everyone reaches the machine's ports. */
+  /** At its own address, everyone reaches the machine's ports. */
   void requireNoPrivatePorts() {
     ports.stream()
         .filter(it -> routed && it.matches("(?!0\\.0\\.0\\.0).*:.*:.*"))
@@ -91,7 +91,7 @@ record ServiceGuest(String images, boolean routed, VolumeSetting volume, List<St
         .ifPresent(
             port -> {
               throw VmftException.badInput(
-                  "the port %s would be open to the whole network of the machine; leave out its address, or --bridge and --switch",
+                  "the port %s would be open to the whole network of the machine; leave out its address, or --address, --bridge and --switch",
                   port);
             });
   }

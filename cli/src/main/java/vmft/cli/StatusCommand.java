@@ -192,6 +192,7 @@ final class StatusCommand implements Callable<Integer> {
       out.println(checkup.sentence());
       if (checkup.holder().isPresent()) {
         out.println("  " + checkup.places(listed.fleet().orElseThrow()));
+        checkup.addressWarnings().forEach(it -> out.println("  WARNING: " + it));
       } else if (checkup.health().level() != Health.Level.SILENT) {
         listed
             .fleet()
@@ -206,6 +207,8 @@ final class StatusCommand implements Callable<Integer> {
       }
       if (listed.hosts().flatMap(Hosts::localFolder).isPresent()) {
         out.println("  " + LocalUp.LIMIT);
+      } else if (checkup.holder().isPresent()) {
+        checkup.promise().ifPresent(it -> out.println("  " + it.sentence()));
       }
       Optional<String> images =
           checkup.machine().described().flatMap(it -> it.blueprint().get(Setting.SERVICES));

@@ -16,6 +16,7 @@ import vmft.core.MachineId;
 import vmft.core.VmftException;
 import vmft.host.HostService;
 import vmft.local.LocalMachine;
+import vmft.up.AddressCheck;
 import vmft.up.Agent;
 import vmft.up.Blueprints;
 import vmft.up.Outcome;
@@ -39,7 +40,7 @@ import vmft.up.ServiceOperator;
       "  ./vmft up shop --package python3 --copy ./shop:/shop --volume /data:1G \\",
       "      --publish 8080:8000 -- python3 /shop/app.py",
       "  ./vmft up cache --container redis:8 --publish 6379:6379",
-      "  ./vmft up blog --file compose.yaml --detach",
+      "  ./vmft up blog --file compose.yaml --address 192.168.1.50 --detach",
       "  ./vmft up linux-redis-server --volume /data:1G --publish 6379:6379 --detach"
     },
     mixinStandardHelpOptions = true)
@@ -85,6 +86,7 @@ class UpCommand extends AgentCommand {
     if (upOptions.detaches()) {
       HostService.requireRunning(registry.hosts());
     }
+    AddressCheck.requireUsable(registry, name, order.request());
     boolean isUpdate = describe(registry, name, order);
     if (!upOptions.detaches()) {
       return runAgent(
@@ -137,6 +139,7 @@ class UpCommand extends AgentCommand {
     refuse(
         option ->
             option.longestName().equals("--bridge")
+                || (option.longestName().equals("--address") && !isGiven("--switch"))
                 || (!isForHosts(option)
                     && !LOCAL.contains(option.longestName())
                     && !MachineOptions.belongsTo(ProtocolOptions.class, option)),

@@ -37,9 +37,6 @@ final class UpOptions {
   static final String NEW = "--new";
   static final String PUBLISH = "--publish";
 
-  private static final String IP =
-      "(?:(?:25[0-5]|2[0-4]\\d|1?\\d?\\d)\\.){3}(?:25[0-5]|2[0-4]\\d|1?\\d?\\d)";
-
   @Option(
       names = "--name",
       paramLabel = "NAME",
@@ -59,28 +56,31 @@ final class UpOptions {
       description =
           "Forward a port of every host to the guest. Repeatable. HOST is an address that the hosts"
               + " listen on (default: all; on one computer, 127.0.0.1). A machine without this option has no network, unless"
-              + " --bridge or --switch names one.")
+              + " --address, --bridge or --switch names one.")
   private List<String> typedPorts = List.of();
 
   private List<Publication> ports = List.of();
 
   @Option(
       names = "--address",
-      paramLabel = "IP/BITS|dhcp",
-      description = "With --bridge, give a Linux guest this address, such as 192.168.1.50/24.")
-  private String address;
+      paramLabel = "IP[/BITS]|dhcp",
+      description =
+          "Give the machine a free address in the network of the hosts, such as 192.168.1.50."
+              + " Its connections then survive the loss of any host. Repeat it for IPv6. dhcp needs --bridge.")
+  private List<String> addresses = List.of();
 
   @Option(
       names = "--gateway",
       paramLabel = "IP",
-      description = "With --address, the guest's router.")
-  private String gateway;
+      description = "With --address, the guest's router (default without a bridge: this host's).")
+  private List<String> gateways = List.of();
 
   @Option(
       names = "--dns",
       paramLabel = "IP",
-      description = "With --address, the guest's name server.")
-  private String dns;
+      description =
+          "With --address, the guest's name server. Repeatable (default without a bridge: this host's).")
+  private List<String> dns = List.of();
 
   @Option(
       names = "--volume",
@@ -211,6 +211,7 @@ final class UpOptions {
     services.ifPresent(it -> adopt(it, network));
     ports = typedPorts.stream().map(it -> publication(it, local)).toList();
     check(network, isGiven);
+    AddressOptions own = AddressOptions.parse(addresses, gateways, dns);
 
     Map<Setting, String> settings =
         Blueprints.settings(machine.configWithoutOutsideDisk(), machine.engine());
@@ -218,9 +219,7 @@ final class UpOptions {
     putIfGiven(settings, Setting.VOLUME, volume);
     putIfGiven(settings, Setting.SWITCH, network.network());
     putIfGiven(settings, Setting.BRIDGE, network.bridge());
-    putIfGiven(settings, Setting.ADDRESS, address);
-    putIfGiven(settings, Setting.GATEWAY, gateway);
-    putIfGiven(settings, Setting.DNS, dns);
+    settings.putAll(own.settings(!local && !network.hasNetwork()));
     putIfGiven(settings, Setting.DURABLE, durable ? Setting.YES : null);
     putIfGiven(settings, Setting.KEEP, keep);
     if (!ports.isEmpty()) {
@@ -256,8 +255,8 @@ final class UpOptions {
     if (volume != null && !volume.isRoot()) {
       machine.requireUnderstood("volume");
     }
-    if (address != null) {
-      machine.requireUnderstood("address");
+    if (!addresses.isEmpty()) {
+      machine.requireUnderstood(own.has(/* ipv6= */ true) ? "address6" : "address");
     }
     settings.put(Setting.GUEST, machine.image().sha256());
     services.ifPresent(
@@ -297,10 +296,10 @@ final class UpOptions {
 
   private void adopt(ServiceGuest guest, Services network) {
     guest.check(volume);
-    if (network.bridge() != null) {
+    if (network.bridge() != null || (!addresses.isEmpty() && !network.hasNetwork())) {
       guest.requireNoPrivatePorts();
     }
-    if (typedPorts.isEmpty() && !network.hasNetwork()) {
+    if (typedPorts.isEmpty() && addresses.isEmpty() && !network.hasNetwork()) {
       typedPorts = guest.ports();
     }
   }
@@ -328,6 +327,10 @@ final class UpOptions {
       throw VmftException.badInput(
           "choose one of --publish, --bridge and --switch; the guest has one network card");
     }
+    if (!addresses.isEmpty() && !ports.isEmpty()) {
+      throw VmftException.badInput(
+          "choose one of --publish and --address; at its own address, clients reach the guest's ports directly");
+    }
     if (volume != null && isGiven.test("--disk")) {
       throw VmftException.badInput("choose one of --volume and --disk; the guest has one disk");
     }
@@ -345,22 +348,6 @@ final class UpOptions {
       throw VmftException.badInput(
           "--volume-from: expected a raw image, found a saved machine; its volume would be %s",
           SnapshotFile.volumeOf(content));
-    }
-    require(
-        "--address",
-        address,
-        "dhcp|" + IP + "/([1-9]|[12]\\d|3[0-2])",
-        "dhcp or an address such as 192.168.1.50/24");
-    require("--gateway", gateway, IP, "an address such as 192.168.1.1");
-    require("--dns", dns, IP, "an address such as 192.168.1.1");
-    if ((gateway != null || dns != null) && (address == null || address.equals("dhcp"))) {
-      throw VmftException.badInput("--gateway and --dns need a fixed --address");
-    }
-  }
-
-  private static void require(String option, String value, String form, String expected) {
-    if (value != null && !value.matches(form)) {
-      throw VmftException.badInput("%s: expected %s, found '%s'", option, expected, value);
     }
   }
 }

@@ -76,6 +76,8 @@ class BadInputTest {
   void optionForSeveralHostsIsRefusedOnOneComputer() throws Exception {
     Map<String, String> none = Map.of("VMFT_CERTS", folder.resolve("none").toString());
     assertFails(2, none, List.of("up", "kv", "--bridge", "br0"), "--bridge needs a list of hosts");
+    assertFails(
+        2, none, List.of("up", "kv", "--address", "192.0.2.50"), "--address needs a list of hosts");
     assertFails(2, none, List.of("up", "--memory", "64M"), "no guest given");
   }
 

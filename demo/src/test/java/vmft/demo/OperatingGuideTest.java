@@ -39,6 +39,12 @@ class OperatingGuideTest {
     follow(List.of(Path.of("../docs/PROTECT.md")));
   }
 
+  @Test
+  void composeFileKeepsItsAddressesWhenItsPrimaryFreezes() throws Exception {
+    buildImage("--parts", "--package", "busybox-static");
+    followOnHosts("addresses.md");
+  }
+
   /** Tasks and mistakes that the manual does not type out. They share their hosts. */
   @Test
   @Tag("campaign")

@@ -317,7 +317,7 @@ public final class Advice {
   public static String settings(Blueprint blueprint) {
     String options =
         blueprint.settings().entrySet().stream()
-            .filter(it -> it.getKey() != Setting.GUEST)
+            .filter(it -> it.getKey() != Setting.GUEST && it.getKey() != Setting.LAN)
             .filter(it -> blueprint.chosen().contains(it.getKey()) || it.getKey() == Setting.VOLUME)
             .filter(it -> it.getKey() != Setting.DURABLE || blueprint.isDurable())
             .map(

@@ -12,6 +12,8 @@ import java.util.stream.Stream;
 import vmft.json.Json;
 import vmft.nbd.NbdUri;
 import vmft.net.Publication;
+import vmft.net.address.IpAddress;
+import vmft.net.address.Lan;
 
 /**
  * What a machine is made of.
@@ -66,6 +68,7 @@ public record Blueprint(
           && settings.values().stream().allMatch(it -> it != null && it.matches("[ -~]*"))
           && memoryMiB() >= 0
           && !keep().isNegative()
+          && lan().map(Lan::mtu).orElse(1) > 0
           && ports().size() <= MAX_PORTS
           && volume().map(VolumeSetting::bytes).orElse(1L) > 0;
     } catch (IllegalArgumentException e) {
@@ -142,6 +145,23 @@ public record Blueprint(
   /** A machine that an older release has started keeps its switch until it is stopped. */
   public boolean usesGateways() {
     return settings.containsKey(Setting.PUBLISH) && !settings.containsKey(Setting.SWITCH);
+  }
+
+  /** Whether the machine has its address at the network card of its host, without a bridge. */
+  public boolean sharesCard() {
+    return settings.containsKey(Setting.LAN);
+  }
+
+  /** Empty unless the guest has fixed addresses. */
+  public Optional<Lan> lan() {
+    return get(Setting.LAN)
+        .map(Lan::parse)
+        .or(() -> get(Setting.ADDRESS).filter(it -> !it.equals(Setting.DHCP)).map(Lan::of))
+        .map(it -> it.preferring(get(Setting.GATEWAY).orElse(""), get(Setting.DNS).orElse("")));
+  }
+
+  public List<IpAddress> addresses() {
+    return lan().map(Lan::addresses).orElse(List.of());
   }
 
   public int memoryMiB() {

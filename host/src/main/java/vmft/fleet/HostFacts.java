@@ -17,6 +17,7 @@ import vmft.channel.HostAndPort;
  * @param arbiterDiskSick whether that is why it does not vote
  * @param filesPort where it offers the files of machines that do not run, beside its gateway; 0 if
  *     it neither offers nor fetches any
+ * @param addresses whether its replicas can have an address without a bridge
  */
 public record HostFacts(
     boolean votes,
@@ -27,7 +28,8 @@ public record HostFacts(
     long setAside,
     Optional<HostDisk> disk,
     boolean arbiterDiskSick,
-    int filesPort) {
+    int filesPort,
+    OwnAddress.Support addresses) {
   /** How often a host repeats its record. */
   public static final Duration PERIOD = Duration.ofSeconds(2);
 
@@ -46,7 +48,14 @@ public record HostFacts(
             .put("gateway", gateway.map(HostAndPort::toString).orElse(""))
             .put("aside", setAside == 0 ? "" : setAside)
             .put("arbiter", arbiterDiskSick ? "sick" : "")
-            .put("files", filesPort == 0 ? "" : filesPort);
+            .put("files", filesPort == 0 ? "" : filesPort)
+            .put(
+                "addresses",
+                switch (addresses) {
+                  case YES -> "yes";
+                  case LACKS_RIGHTS -> "denied";
+                  case OLD_RELEASE -> "";
+                });
     disk.ifPresent(it -> it.addTo(fields));
     return fields.toString();
   }
@@ -62,6 +71,11 @@ public record HostFacts(
         fields.number("aside"),
         HostDisk.parse(fields),
         !fields.get("arbiter").isEmpty(),
-        fields.number("files") > MAX_PORT ? 0 : (int) fields.number("files"));
+        fields.number("files") > MAX_PORT ? 0 : (int) fields.number("files"),
+        switch (fields.get("addresses")) {
+          case "yes" -> OwnAddress.Support.YES;
+          case "" -> OwnAddress.Support.OLD_RELEASE;
+          default -> OwnAddress.Support.LACKS_RIGHTS;
+        });
   }
 }

@@ -166,7 +166,8 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
     Optional<Reach> spare = follower().flatMap(Sighting::reach);
     if (blueprint.usesGateways()) {
       gateways(blueprint, spare);
-    } else if (blueprint.get(Setting.SWITCH).or(() -> blueprint.get(Setting.BRIDGE)).isPresent()) {
+    } else if (blueprint.sharesCard()
+        || blueprint.get(Setting.SWITCH).or(() -> blueprint.get(Setting.BRIDGE)).isPresent()) {
       cable(blueprint, spare);
     }
     spare
@@ -224,6 +225,7 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
         blueprint
             .get(Setting.BRIDGE)
             .map(bridge -> "the network behind " + bridge)
+            .or(() -> blueprint.get(Setting.LAN).map(it -> "the network of its address"))
             .orElseGet(() -> "its switch at " + blueprint.get(Setting.SWITCH).orElseThrow());
     if (live.reach().filter(it -> !it.connected()).isPresent()) {
       add(Kind.NETWORK, "it does not reach %s", cable);

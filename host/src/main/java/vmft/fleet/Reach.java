@@ -10,9 +10,14 @@ import vmft.replica.Durability;
  * @param gateways the hosts that should publish the machine's ports
  * @param diskFault why its disk does not serve the guest; null if it does
  * @param store null unless the machine is durable
+ * @param addressWarning what may keep clients from the machine's own address; null if nothing does
  */
 public record Reach(
-    boolean connected, List<Gateway> gateways, String diskFault, Durability.Report store) {
+    boolean connected,
+    List<Gateway> gateways,
+    String diskFault,
+    Durability.Report store,
+    String addressWarning) {
   /**
    * @param fault why the host does not publish the ports for this replica; null if it does
    */
@@ -22,13 +27,18 @@ public record Reach(
     gateways = gateways == null ? List.of() : List.copyOf(gateways);
   }
 
+  public Reach(
+      boolean connected, List<Gateway> gateways, String diskFault, Durability.Report store) {
+    this(connected, gateways, diskFault, store, null);
+  }
+
   /** Without a store. */
   public Reach(boolean connected, List<Gateway> gateways, String diskFault) {
     this(connected, gateways, diskFault, null);
   }
 
   public Reach with(Durability.Report report) {
-    return new Reach(connected, gateways, diskFault, report);
+    return new Reach(connected, gateways, diskFault, report, addressWarning);
   }
 
   /** The hosts through which clients reach this replica. */

@@ -22,6 +22,7 @@ public enum Setting {
   PUBLISH("--publish"),
   SWITCH("--switch"),
   BRIDGE("--bridge"),
+  /** {@link #DHCP}, or addresses. Blanks separate these, and those of the next two settings. */
   ADDRESS("--address"),
   GATEWAY("--gateway"),
   DNS("--dns"),
@@ -31,10 +32,17 @@ public enum Setting {
   /** {@link #YES} if each replica keeps a store. */
   DURABLE("--durable"),
   /** A {@link TimeSpan}: how far back the stores reach. */
-  KEEP("--keep");
+  KEEP("--keep"),
+  /**
+   * For an address without a bridge: the {@link vmft.net.address.Lan} that the host of {@code vmft
+   * up} has derived. Release 1.0.0 does not know it, and so never runs the machine without its
+   * network.
+   */
+  LAN("--address");
 
   public static final String YES = "yes";
   public static final String NO = "no";
+  public static final String DHCP = "dhcp";
 
   /** Each host names a disk server of its own. */
   public static final String SEPARATE_DISKS = "separate";

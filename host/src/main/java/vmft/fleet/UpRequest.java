@@ -60,7 +60,7 @@ public record UpRequest(
   /** The given settings that a machine does not have. */
   public List<Setting> differences(Blueprint blueprint) {
     return given.keySet().stream()
-        .filter(setting -> !isLocal(setting, blueprint))
+        .filter(setting -> setting != Setting.LAN && !isLocal(setting, blueprint))
         .filter(setting -> !given.get(setting).equals(valueIn(blueprint, setting)))
         .sorted()
         .toList();
@@ -99,7 +99,7 @@ public record UpRequest(
    *
    * @param takesGuest whether this host's guest replaces the machine's, with its own settings
    */
-  Blueprint applyTo(Blueprint old, boolean takesGuest) {
+  public Blueprint applyTo(Blueprint old, boolean takesGuest) {
     Blueprint base = takesGuest ? guest.orElse(old) : old;
     Map<Setting, String> settings = new TreeMap<>(base.settings());
     old.settings()
@@ -112,18 +112,33 @@ public record UpRequest(
             });
     given.keySet().forEach(setting -> settings.keySet().removeAll(excludedBy(setting)));
     settings.putAll(given);
+    if (settings.containsKey(Setting.BRIDGE) || settings.containsKey(Setting.SWITCH)) {
+      settings.remove(Setting.LAN);
+    }
     Set<Setting> chosen = new TreeSet<>(old.chosen());
     chosen.addAll(given.keySet());
     return new Blueprint(old.life(), old.formerLives(), base.files(), settings, chosen);
   }
 
   /** A machine has one disk and one network card. */
-  private static Set<Setting> excludedBy(Setting setting) {
+  private Set<Setting> excludedBy(Setting setting) {
     return switch (setting) {
       case DISK -> Set.of(Setting.VOLUME);
       case VOLUME -> Set.of(Setting.DISK, Setting.DISK_READS);
       case PUBLISH ->
-          Set.of(Setting.SWITCH, Setting.BRIDGE, Setting.ADDRESS, Setting.GATEWAY, Setting.DNS);
+          Set.of(
+              Setting.SWITCH,
+              Setting.BRIDGE,
+              Setting.ADDRESS,
+              Setting.GATEWAY,
+              Setting.DNS,
+              Setting.LAN);
+      case ADDRESS -> Set.of(Setting.PUBLISH, Setting.LAN);
+      // With a prefix length, the address may be a new one on the machine's bridge.
+      case LAN ->
+          given.getOrDefault(Setting.ADDRESS, "").contains("/")
+              ? Set.of()
+              : Set.of(Setting.BRIDGE, Setting.SWITCH);
       case SWITCH -> Set.of(Setting.PUBLISH, Setting.BRIDGE);
       case BRIDGE -> Set.of(Setting.PUBLISH, Setting.SWITCH);
       default -> Set.of();

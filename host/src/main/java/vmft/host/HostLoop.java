@@ -24,6 +24,8 @@ import vmft.controller.Supervisor;
 import vmft.core.Daemon;
 import vmft.fleet.Fleet;
 import vmft.fleet.HostFacts;
+import vmft.fleet.OwnAddress;
+import vmft.net.tap.HostNetwork;
 import vmft.run.Ports;
 import vmft.tas.raft.HostArbiter;
 import vmft.tls.Hosts;
@@ -159,7 +161,8 @@ final class HostLoop implements HostController.Host, AutoCloseable {
         setAside(),
         Optional.of(disk.disk()),
         arbiter.fault().isPresent(),
-        files.map(ChannelServer::port).orElse(0));
+        files.map(ChannelServer::port).orElse(0),
+        HostNetwork.mayShareCard() ? OwnAddress.Support.YES : OwnAddress.Support.LACKS_RIGHTS);
   }
 
   private synchronized long setAside() {

@@ -3,6 +3,7 @@ package vmft.run;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 import vmft.channel.HostAndPort;
 import vmft.console.GuestConsole;
@@ -10,9 +11,12 @@ import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.fleet.Reach;
 import vmft.mail.Mailbox;
+import vmft.net.address.IpAddress;
 import vmft.net.netty.SwitchClient;
+import vmft.net.tap.AddressPort;
 import vmft.net.tap.BridgePort;
 import vmft.packet.FrameSink;
+import vmft.packet.MacAddress;
 import vmft.replica.runtime.NetworkInput;
 import vmft.replica.runtime.World;
 import vmft.run.MachineOffer.Services;
@@ -31,7 +35,11 @@ public record Network(FrameSink cable, Runnable unplug, Supplier<List<Reach.Gate
 
   Reach reach(DiskAttachment disk) {
     return new Reach(
-        cable != null && cable.isConnected(), gateways.get(), disk.fault().orElse(null));
+        cable != null && cable.isConnected(),
+        gateways.get(),
+        disk.fault().orElse(null),
+        null,
+        cable instanceof AddressPort port ? port.warning().orElse(null) : null);
   }
 
   World world(GuestConsole console, Mailbox mail) {
@@ -56,6 +64,27 @@ public record Network(FrameSink cable, Runnable unplug, Supplier<List<Reach.Gate
   public static Network attach(InetSocketAddress ethernet, NetworkInput input, TlsSettings tls) {
     SwitchClient cable = SwitchClient.connect(ethernet, tls, input);
     return new Network(cable, cable::close);
+  }
+
+  /**
+   * Gives a machine its addresses at a network card of this host.
+   *
+   * @param starts whether no replica runs it yet, so that the addresses must be free
+   */
+  public static Network attachToCard(
+      MacAddress guest, List<IpAddress> addresses, boolean starts, NetworkInput input)
+      throws InterruptedException {
+    try {
+      AddressPort cable = AddressPort.open(guest, addresses, input);
+      Optional<String> inUse = starts ? cable.probe() : Optional.empty();
+      if (inUse.isPresent()) {
+        cable.close();
+        throw VmftException.badInput("--address: %s", inUse.get());
+      }
+      return new Network(cable, cable::close);
+    } catch (IOException e) {
+      throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
+    }
   }
 
   private static Network attachToBridge(Services services, NetworkInput input) {

@@ -25,6 +25,7 @@ import vmft.log.MachineIdentity;
 import vmft.machine.MachineConfig;
 import vmft.machine.VirtioSlots;
 import vmft.nbd.NbdUri;
+import vmft.net.address.Lan;
 import vmft.packet.MacAddress;
 import vmft.run.GuestFile;
 import vmft.run.MachineOffer;
@@ -141,9 +142,7 @@ public final class Blueprints {
   private static String bootArguments(Blueprint blueprint) {
     return Stream.of(
             blueprint.get(Setting.APPEND).filter(it -> !it.isEmpty()),
-            blueprint.get(Setting.ADDRESS).map(it -> "vmft.address=" + it),
-            blueprint.get(Setting.GATEWAY).map(it -> "vmft.gateway=" + it),
-            blueprint.get(Setting.DNS).map(it -> "vmft.dns=" + it),
+            blueprint.lan().map(Lan::kernelArguments).or(() -> dhcpArguments(blueprint)),
             blueprint.volume().filter(it -> !it.isRoot()).map(it -> "vmft.volume=" + it.path()),
             blueprint
                 .sharedDisk()
@@ -154,6 +153,12 @@ public final class Blueprints {
                 .map(it -> "vmft.volume=" + VolumeSetting.ONLY_SIZE))
         .flatMap(Optional::stream)
         .collect(Collectors.joining(" "));
+  }
+
+  private static Optional<String> dhcpArguments(Blueprint blueprint) {
+    return Stream.of(Setting.ADDRESS, Setting.GATEWAY, Setting.DNS)
+        .flatMap(key -> blueprint.get(key).map(it -> "vmft." + word(key) + "=" + it).stream())
+        .reduce((one, other) -> one + " " + other);
   }
 
   /**

@@ -21,6 +21,7 @@ import vmft.core.Daemon;
 import vmft.core.MachineId;
 import vmft.fleet.BackupRecord;
 import vmft.fleet.Blueprint;
+import vmft.fleet.ConnectionPromise;
 import vmft.fleet.Copy;
 import vmft.fleet.Description;
 import vmft.fleet.Fleet;
@@ -151,6 +152,19 @@ public record Checkup(
     return text + "." + (clients.isEmpty() ? "" : " Clients: " + clients);
   }
 
+  /** Empty for a machine without a network. */
+  public Optional<ConnectionPromise> promise() {
+    return machine.described().flatMap(it -> ConnectionPromise.of(it.blueprint()));
+  }
+
+  /** What the replicas have noticed about the machine's own address. */
+  public List<String> addressWarnings() {
+    return Stream.of(holder, backup)
+        .flatMap(it -> it.map(ReplicaReport::reach).map(Reach::addressWarning).stream())
+        .distinct()
+        .toList();
+  }
+
   private String clients(Blueprint blueprint, Fleet fleet) {
     List<String> serving = holder.map(ReplicaReport::reach).map(Reach::serving).orElse(List.of());
     List<String> addresses = new ArrayList<>();
@@ -164,10 +178,11 @@ public record Checkup(
         addresses.add(new HostAndPort(address, port.port()) + protocol);
       }
     }
+    blueprint.addresses().forEach(it -> addresses.add(it.toString()));
     blueprint
         .get(Setting.ADDRESS)
-        .map(it -> it.equals("dhcp") ? "the address from DHCP" : it.replaceFirst("/.*", ""))
-        .ifPresent(addresses::add);
+        .filter(Setting.DHCP::equals)
+        .ifPresent(it -> addresses.add("the address from DHCP"));
     return addresses.stream().distinct().collect(Collectors.joining(", "));
   }
 }

@@ -203,7 +203,15 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
 
   @Override
   public Network connect(
-      Services services, NetworkInput input, TlsSettings settings, EventSink sink) {
+      Services services, NetworkInput input, TlsSettings settings, EventSink sink)
+      throws InterruptedException {
+    if (blueprint.sharesCard()) {
+      return Network.attachToCard(
+          Blueprints.config(blueprint).mac(),
+          blueprint.addresses(),
+          !(lifecycle.step() instanceof Join),
+          input);
+    }
     if (!services.published()) {
       return Network.attach(
           assignment.network().hasNetwork() ? assignment.network() : services, input, settings);

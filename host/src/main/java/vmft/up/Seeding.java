@@ -15,7 +15,6 @@ import vmft.fleet.Blueprint;
 import vmft.fleet.Change;
 import vmft.fleet.Copy;
 import vmft.fleet.Inventory;
-import vmft.fleet.Setting;
 import vmft.fleet.VolumeSetting;
 import vmft.image.GuestFiles;
 import vmft.machine.MachineConfig;
@@ -62,12 +61,7 @@ record Seeding(MachineFolder folder, TlsSettings tls, Blueprint blueprint, Sourc
     if (sources.volumeContent() != null && blueprint.storage() != Blueprint.Storage.COPIES) {
       throw VmftException.badInput("--volume-from needs a --volume");
     }
-    boolean ownNetwork =
-        blueprint.get(Setting.BRIDGE).or(() -> blueprint.get(Setting.SWITCH)).isPresent();
-    if (blueprint.get(Setting.ADDRESS).isPresent() && !ownNetwork) {
-      throw VmftException.badInput(
-          "--address needs --bridge, which connects the machine to the network of the hosts");
-    }
+    AddressCheck.requireComplete(blueprint);
     try {
       MachineConfig config = Blueprints.config(blueprint);
       if (blueprint.volume().isPresent()) {

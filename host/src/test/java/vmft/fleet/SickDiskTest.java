@@ -20,7 +20,9 @@ class SickDiskTest {
 
   private static void reports(Situation at, String host, State state, long roomMiB) {
     Optional<HostDisk> disk = Optional.of(new HostDisk("/data", state, roomMiB));
-    HostFacts facts = new HostFacts(true, false, false, 1024, Optional.empty(), 0, disk, false, 0);
+    HostFacts facts =
+        new HostFacts(
+            true, false, false, 1024, Optional.empty(), 0, disk, false, 0, OwnAddress.Support.YES);
     at.write(at.records.host(at.fleet().host(host).orElseThrow(), facts));
   }
 

@@ -125,7 +125,8 @@ public final class Situation {
         0,
         Optional.empty(),
         false,
-        gateway.isEmpty() ? 0 : 7500);
+        gateway.isEmpty() ? 0 : 7500,
+        OwnAddress.Support.YES);
   }
 
   static HostAndPort at(String host) {

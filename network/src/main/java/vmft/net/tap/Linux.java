@@ -4,6 +4,9 @@ import com.sun.jna.LastErrorException;
 import com.sun.jna.Memory;
 import com.sun.jna.Native;
 import com.sun.jna.Pointer;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import vmft.net.address.IpAddress;
 
 /** System calls and constants from the kernel's headers. Failures throw the errno. */
 final class Linux {
@@ -11,6 +14,8 @@ final class Linux {
   static final int O_NONBLOCK = 0x800;
   static final int O_CLOEXEC = 0x80000;
   static final int AF_INET = 2;
+  static final int AF_INET6 = 10;
+  static final int AF_NETLINK = 16;
   static final int AF_PACKET = 17;
   static final int SOCK_DGRAM = 2;
   static final int SOCK_RAW = 3;
@@ -30,6 +35,7 @@ final class Linux {
 
   static final short IFF_UP = 1;
   static final short IFF_TAP = 2;
+  static final short IFF_RUNNING = 0x40;
   static final short IFF_NO_PI = 0x1000;
 
   static final int EPERM = 1;
@@ -40,6 +46,7 @@ final class Linux {
   static final int EBUSY = 16;
   static final int ENODEV = 19;
   static final int EINVAL = 22;
+  static final int ENETDOWN = 100;
 
   static {
     Native.register(Linux.class, "c");
@@ -68,11 +75,37 @@ final class Linux {
     return polled.getShort(REVENTS_OFFSET) != 0;
   }
 
+  /** Reads and writes the fields of a structure of the kernel. */
+  static ByteBuffer struct(byte[] bytes) {
+    return ByteBuffer.wrap(bytes).order(ByteOrder.nativeOrder());
+  }
+
+  static int familyOf(IpAddress address) {
+    return address.isIpv6() ? AF_INET6 : AF_INET;
+  }
+
+  /** Lets a packet socket receive the frames of one EtherType at an interface. */
+  static void bindToCard(int socket, int index, short etherType) {
+    byte[] address = new byte[20]; // struct sockaddr_ll
+    struct(address)
+        .putShort((short) AF_PACKET)
+        .putShort(Short.reverseBytes(etherType))
+        .putInt(index);
+    bind(socket, address, address.length);
+  }
+
   static native int open(String path, int flags) throws LastErrorException;
 
   static native int socket(int domain, int type, int protocol) throws LastErrorException;
 
   static native int bind(int socket, byte[] address, int length) throws LastErrorException;
+
+  static native int setsockopt(int socket, int level, int option, byte[] value, int length)
+      throws LastErrorException;
+
+  static native long sendto(
+      int socket, byte[] from, long count, int flags, byte[] address, int length)
+      throws LastErrorException;
 
   static native int eventfd(int initial, int flags) throws LastErrorException;
 
@@ -81,6 +114,8 @@ final class Linux {
   static native int poll(Pointer fds, long count, int timeoutMillis) throws LastErrorException;
 
   static native long read(int fd, byte[] into, long count) throws LastErrorException;
+
+  static native long read(int fd, Pointer into, long count) throws LastErrorException;
 
   static native long write(int fd, byte[] from, long count) throws LastErrorException;
 

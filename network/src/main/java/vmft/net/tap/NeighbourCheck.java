@@ -23,7 +23,7 @@ import vmft.packet.MacAddress;
 /**
  * Finds out whether a cable beyond this host is cut. The host's own cable then still has carrier,
  * so this asks by ARP, in the host's name: the default gateway, or if there is none behind the
- * bridge, the neighbours that the host knows. Confined to one thread.
+ * interface, the neighbours that the host knows. Confined to one thread.
  */
 final class NeighbourCheck {
   /** Rounds without any answer until the cable counts as cut. Single frames get lost. */
@@ -39,7 +39,7 @@ final class NeighbourCheck {
 
   private static final int MAX_NEIGHBOURS = 8;
 
-  private final NetworkDevice bridge;
+  private final NetworkDevice device;
 
   /** Who answered in the last round with any answer. */
   private Set<Ipv4Address> witnesses = Set.of();
@@ -50,8 +50,8 @@ final class NeighbourCheck {
   /** A gateway must answer once before it counts. */
   private int missed = MAX_MISSED;
 
-  NeighbourCheck(NetworkDevice bridge) {
-    this.bridge = bridge;
+  NeighbourCheck(NetworkDevice device) {
+    this.device = device;
   }
 
   /**
@@ -90,10 +90,10 @@ final class NeighbourCheck {
         .map(line -> line.strip().split("\\s+"));
   }
 
-  /** The default gateway, if it is behind the bridge. */
+  /** The default gateway, if it is behind the interface. */
   private Optional<Ipv4Address> gateway() throws IOException {
     return table("route")
-        .filter(route -> route[0].equals(bridge.name()) && route[1].equals("00000000"))
+        .filter(route -> route[0].equals(device.name()) && route[1].equals("00000000"))
         .map(route -> new Ipv4Address(Integer.reverseBytes(Integer.parseUnsignedInt(route[2], 16))))
         .filter(address -> !address.equals(Ipv4Address.ANY))
         .findFirst();
@@ -102,7 +102,7 @@ final class NeighbourCheck {
   private Set<Ipv4Address> neighbours() throws IOException {
     Stream<Ipv4Address> known =
         table("arp")
-            .filter(entry -> entry[5].equals(bridge.name()) && !entry[2].equals("0x0"))
+            .filter(entry -> entry[5].equals(device.name()) && !entry[2].equals("0x0"))
             .map(entry -> Ipv4Address.parse(entry[0]));
     return Stream.of(witnesses.stream(), earlier.stream(), known)
         .flatMap(hosts -> hosts)
@@ -113,15 +113,14 @@ final class NeighbourCheck {
 
   /** Returns early once every host has answered. */
   private Set<Ipv4Address> ask(Set<Ipv4Address> hosts) throws IOException {
-    MacAddress mac = bridge.macAddress();
+    MacAddress mac = device.macAddress();
     int socket =
         Linux.socket(
             Linux.AF_PACKET,
             Linux.SOCK_RAW | Linux.O_NONBLOCK | Linux.O_CLOEXEC,
             /* protocol= */ 0);
     try {
-      byte[] address = packetAddress(bridge.index());
-      Linux.bind(socket, address, address.length);
+      Linux.bindToCard(socket, device.index(), (short) EthernetFrame.ARP);
       for (Ipv4Address host : hosts) {
         ArpPacket question = ArpPacket.request(mac, addressTowards(host), host);
         byte[] frame = question.toFrame(MacAddress.BROADCAST).encode();
@@ -131,14 +130,6 @@ final class NeighbourCheck {
     } finally {
       Linux.close(socket);
     }
-  }
-
-  /** The kernel's {@code struct sockaddr_ll} for ARP at an interface. */
-  private static byte[] packetAddress(int index) {
-    ByteBuffer address = ByteBuffer.allocate(20);
-    address.putShort(Short.reverseBytes((short) Linux.AF_PACKET));
-    address.putShort((short) EthernetFrame.ARP);
-    return address.putInt(Integer.reverseBytes(index)).array();
   }
 
   /** The address that this host uses for connections to another one. Sends nothing. */

@@ -17,6 +17,7 @@ record NetworkDevice(String name) {
 
   private static final int VALUE = 16;
 
+  private static final int ARPHRD_ETHER = 1;
   private static final int ETHTOOL_GDRVINFO = 3;
   private static final int DRIVER_INFO_BYTES = 196;
 
@@ -67,6 +68,19 @@ record NetworkDevice(String name) {
     return get(Linux.SIOCGIFINDEX);
   }
 
+  int mtu() {
+    return get(Linux.SIOCGIFMTU);
+  }
+
+  boolean isEthernet() {
+    return (short) get(Linux.SIOCGIFHWADDR) == ARPHRD_ETHER;
+  }
+
+  /** Whether it is up and has carrier. */
+  boolean isRunning() {
+    return (get(Linux.SIOCGIFFLAGS) & Linux.IFF_RUNNING) != 0;
+  }
+
   /** Does nothing if the interface is up: its user may not have the right to change that. */
   void bringUp() {
     short flags = (short) get(Linux.SIOCGIFFLAGS);
@@ -102,6 +116,6 @@ record NetworkDevice(String name) {
     Memory address = ask(Linux.SIOCGIFHWADDR, request(port.name, 0));
     address.write(VALUE + 2, new byte[] {(byte) 0xFE, (byte) 0xFF, (byte) 0xFF}, 0, 3);
     ask(Linux.SIOCSIFHWADDR, address);
-    ask(Linux.SIOCSIFMTU, request(port.name, get(Linux.SIOCGIFMTU)));
+    ask(Linux.SIOCSIFMTU, request(port.name, mtu()));
   }
 }

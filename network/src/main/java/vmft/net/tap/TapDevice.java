@@ -2,8 +2,9 @@ package vmft.net.tap;
 
 import com.sun.jna.LastErrorException;
 import com.sun.jna.Memory;
-import java.util.Arrays;
+import java.util.Set;
 import java.util.function.Consumer;
+import vmft.net.address.Offloads;
 import vmft.packet.EthernetFrame;
 
 /** An open TAP interface: a cable whose other end is a network card of this host. Thread-safe. */
@@ -95,6 +96,10 @@ final class TapDevice implements AutoCloseable {
 
   /** A thread that reads frames from a file descriptor until it is closed. */
   static final class Receiver implements AutoCloseable {
+    /** A packet socket also reports that its card was down, or a frame that it cannot describe. */
+    private static final Set<Integer> PASSING =
+        Set.of(Linux.EINTR, Linux.EAGAIN, Linux.ENETDOWN, Linux.EINVAL);
+
     private final int source;
     private final int wakeUp = Linux.eventfd(0, Linux.O_CLOEXEC);
     private final Thread thread;
@@ -108,8 +113,8 @@ final class TapDevice implements AutoCloseable {
     }
 
     private void read(Consumer<byte[]> frames, Consumer<String> failed) {
-      byte[] buffer = new byte[EthernetFrame.MAX_BYTES];
-      try (Memory polled = Linux.pollfds(source, wakeUp)) {
+      try (Memory polled = Linux.pollfds(source, wakeUp);
+          Memory buffer = new Memory(Offloads.HEADER_BYTES + EthernetFrame.MAX_BYTES)) {
         while (!closed) {
           receive(polled, buffer, frames);
         }
@@ -118,21 +123,21 @@ final class TapDevice implements AutoCloseable {
       }
     }
 
-    private void receive(Memory polled, byte[] buffer, Consumer<byte[]> frames) {
+    private void receive(Memory polled, Memory buffer, Consumer<byte[]> frames) {
       int length;
       try {
         Linux.poll(polled, 2, -1);
         if (!Linux.isFirstReady(polled)) {
           return;
         }
-        length = (int) Linux.read(source, buffer, buffer.length);
+        length = (int) Linux.read(source, buffer, buffer.size());
       } catch (LastErrorException e) {
-        if (e.getErrorCode() != Linux.EINTR && e.getErrorCode() != Linux.EAGAIN) {
+        if (!PASSING.contains(e.getErrorCode())) {
           throw e;
         }
         return;
       }
-      frames.accept(Arrays.copyOf(buffer, length));
+      frames.accept(buffer.getByteArray(0, length));
     }
 
     @Override

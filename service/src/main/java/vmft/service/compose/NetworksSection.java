@@ -45,7 +45,7 @@ final class NetworksSection {
     lender.ifPresent(it -> implied.put(it, place));
     if (mode.equals("host")) {
       place.note(
-          "the service has the network of the machine, not of a host; clients reach the ports under 'ports' and 'expose', or all with --bridge");
+          "the service has the network of the machine, not of a host; clients reach the ports under 'ports' and 'expose', or all with --address");
     } else if (!mode.matches("|none|service:.+")) {
       place.report("expected bridge, host, none or service:NAME, found '%s'", mode);
     }
@@ -159,7 +159,7 @@ final class NetworksSection {
       network
           .get("driver")
           .report(
-              "a service cannot join a network of the hosts; delete this line, and put the machine there with --bridge");
+              "a service cannot join a network of the hosts; delete this line, and put the machine there with --address");
     }
     if (MountsSection.isExternal(network)) {
       network

@@ -12,6 +12,7 @@ import vmft.controller.Supervisor;
 import vmft.fleet.Fleet;
 import vmft.fleet.HostDisk;
 import vmft.fleet.HostFacts;
+import vmft.fleet.OwnAddress;
 
 /** {@code vmft host}: runs a {@link HostController} and a {@link Supervisor}. */
 final class HostProcess extends Task implements HostController.Host, Supervisor.Host {
@@ -70,7 +71,8 @@ final class HostProcess extends Task implements HostController.Host, Supervisor.
         0,
         Optional.of(disk),
         false,
-        node.witness ? 0 : 7500);
+        node.witness ? 0 : 7500,
+        OwnAddress.Support.YES);
   }
 
   @Override

@@ -1,0 +1,241 @@
+package vmft.net.tap;
+
+import com.sun.jna.LastErrorException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import vmft.core.Term;
+import vmft.net.address.IpAddress;
+import vmft.net.address.Refusals;
+import vmft.net.address.SharedCard;
+import vmft.packet.FrameSink;
+import vmft.packet.MacAddress;
+
+/** A replica's cable to the network of its host, through a {@link SharedCard}. Thread-safe. */
+public final class AddressPort implements FrameSink, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger("vmft.network");
+  private static final int PROBES = 3;
+  private static final long PROBE_MILLIS = 60;
+
+  /** A machine has two addresses at most, so more would be repetitions. */
+  private static final int MAX_LESSONS = 16;
+
+  private final List<IpAddress> addresses;
+  private final SharedCard shared;
+  private final List<FirewallCheck> firewalls;
+  private final List<Thread> threads = new ArrayList<>();
+
+  /** For the host's neighbour table. Changing that can block, which a replica must not. */
+  private final BlockingQueue<IpAddress> lessons = new ArrayBlockingQueue<>(MAX_LESSONS);
+
+  private volatile CardSockets sockets;
+  private volatile Optional<String> fault = Optional.empty();
+  private boolean closed;
+
+  // Confined to the thread that watches
+  private NeighbourCheck neighbours;
+  private boolean neighboursHaveAnswered;
+
+  private AddressPort(MacAddress guest, List<IpAddress> addresses, Consumer<byte[]> frames) {
+    this.addresses = addresses;
+    NetworkDevice card = findCard();
+    shared = new SharedCard(guest, addresses, hostAt(card), new Wires(frames), now());
+    firewalls = addresses.stream().map(it -> new FirewallCheck(shared, it)).toList();
+    plugInto(card);
+  }
+
+  /**
+   * Listens at the card whose network has the addresses. The port passes no frames before {@link
+   * #showTerm}.
+   *
+   * @param frames receives the guest's frames, on any thread; must neither block nor close
+   * @throws IOException if that is impossible; one line for the user
+   */
+  public static AddressPort open(
+      MacAddress guest, List<IpAddress> addresses, Consumer<byte[]> frames) throws IOException {
+    if (!HostNetwork.mayShareCard()) {
+      throw new IOException("--address: vmft " + Refusals.LACKS_RIGHTS);
+    }
+    try {
+      AddressPort port = new AddressPort(guest, addresses, frames);
+      port.start("address-watch", port::watch);
+      port.start("address-tick", port::tickAndTeach);
+      port.firewalls.forEach(it -> port.start("address-ping", it));
+      return port;
+    } catch (IllegalArgumentException | LastErrorException e) {
+      throw new IOException("--address: " + e.getMessage(), e);
+    }
+  }
+
+  private void start(String name, Runnable work) {
+    Thread thread = new Thread(work, name);
+    thread.setDaemon(true);
+    threads.add(thread);
+    thread.start();
+  }
+
+  private static long now() {
+    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+  }
+
+  private NetworkDevice findCard() {
+    return new NetworkDevice(HostNetwork.routes().deviceFor(addresses));
+  }
+
+  private static SharedCard.Host hostAt(NetworkDevice card) {
+    return new SharedCard.Host(card.macAddress(), HostNetwork.addressesOf(card));
+  }
+
+  private synchronized void plugInto(NetworkDevice card) {
+    if (closed) {
+      return;
+    }
+    CardSockets old = sockets;
+    sockets = new CardSockets(card, addresses);
+    neighbours = new NeighbourCheck(card);
+    if (old != null) {
+      old.close();
+    }
+    sockets.start(frame -> shared.fromNetwork(frame, now()));
+  }
+
+  /** Asks the network for a moment. Returns one line if another device has an address. */
+  public Optional<String> probe() throws InterruptedException {
+    for (int i = 0; i < PROBES; i++) {
+      shared.probe();
+      Thread.sleep(PROBE_MILLIS);
+    }
+    return rival();
+  }
+
+  private Optional<String> rival() {
+    return shared.rival(now()).map(it -> Refusals.inUse(it.address(), it.mac()));
+  }
+
+  @Override
+  public boolean send(byte[] frame) {
+    return shared.fromGuest(frame, now());
+  }
+
+  @Override
+  public void showTerm(Term term) {
+    shared.onTerm(term.number(), now());
+  }
+
+  @Override
+  public boolean isConnected() {
+    return fault.isEmpty();
+  }
+
+  /** What keeps clients from the machine, or may do so; one line. */
+  public Optional<String> warning() {
+    return fault
+        .or(this::rival)
+        .or(() -> firewalls.stream().flatMap(it -> it.warning().stream()).findFirst());
+  }
+
+  private void tickAndTeach() {
+    long tickAt = now();
+    while (true) {
+      if (now() >= tickAt) {
+        shared.onTick(now());
+        tickAt = now() + SharedCard.TICK_MILLIS;
+      }
+      try {
+        IpAddress address = lessons.poll(tickAt - now(), TimeUnit.MILLISECONDS);
+        if (address != null) {
+          HostNetwork.learn(address, sockets.card());
+        }
+      } catch (LastErrorException e) {
+        // The card is down. The host asks again when it is up.
+      } catch (InterruptedException e) {
+        return;
+      }
+    }
+  }
+
+  private void watch() {
+    Optional<String> reported = Optional.empty();
+    try {
+      while (true) {
+        long next = now() + SharedCard.TICK_MILLIS;
+        fault = check();
+        Optional<String> found = warning();
+        if (!found.equals(reported)) {
+          found.ifPresent(it -> LOG.warn("The machine's address: {}.", it));
+          reported = found;
+        }
+        Thread.sleep(Math.max(1, next - now()));
+      }
+    } catch (InterruptedException e) {
+      // closed
+    }
+  }
+
+  /** Follows changes of the host's network. Returns why clients cannot reach the card. */
+  private Optional<String> check() {
+    try {
+      if (sockets.isStale()) {
+        plugInto(findCard());
+      }
+      NetworkDevice card = sockets.card();
+      SharedCard.Host host = hostAt(card);
+      if (!card.isRunning()) {
+        return Optional.of(card.name() + " is down or has no cable");
+      }
+      if (host.addresses().stream().noneMatch(IpAddress::isUnicast) && !findCard().equals(card)) {
+        plugInto(findCard()); // the card has become part of a bond or bridge
+        return fault;
+      }
+      shared.onHost(host, now());
+      // A router that has never answered says nothing about the clients.
+      Optional<String> silence = neighbours.obstacle();
+      neighboursHaveAnswered |= silence.isEmpty();
+      return silence.filter(it -> neighboursHaveAnswered);
+    } catch (IllegalArgumentException | LastErrorException e) {
+      return Optional.of("the host has no interface in the network of " + addresses.get(0));
+    }
+  }
+
+  @Override
+  public synchronized void close() {
+    closed = true;
+    sockets.close();
+    threads.forEach(Thread::interrupt);
+  }
+
+  private final class Wires implements SharedCard.Wires {
+    private final Consumer<byte[]> guest;
+
+    Wires(Consumer<byte[]> guest) {
+      this.guest = guest;
+    }
+
+    @Override
+    public boolean toNetwork(byte[] frame) {
+      return sockets.toNetwork(frame);
+    }
+
+    @Override
+    public void toGuest(byte[] frame) {
+      guest.accept(frame);
+    }
+
+    @Override
+    public boolean toHost(IpAddress destination, byte[] packet) {
+      return sockets.toHost(destination, packet);
+    }
+
+    @Override
+    public void directHostTo(IpAddress address) {
+      var unused = lessons.offer(address);
+    }
+  }
+}

@@ -1,0 +1,189 @@
+package vmft.net.tap;
+
+import com.sun.jna.LastErrorException;
+import com.sun.jna.Memory;
+import com.sun.jna.Pointer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import vmft.net.address.CardFilter;
+import vmft.net.address.IpAddress;
+import vmft.net.address.Offloads;
+import vmft.packet.MacAddress;
+
+/**
+ * All that the kernel holds for a machine at a card of its host. These are only sockets, so nothing
+ * outlives the process. Thread-safe.
+ */
+final class CardSockets implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger("vmft.network");
+
+  private static final int SOL_SOCKET = 1;
+  private static final int SO_SNDBUF = 7;
+  private static final int SO_RCVBUF = 8;
+  private static final int SO_ATTACH_FILTER = 26;
+  private static final int SO_SNDBUFFORCE = 32;
+  private static final int SO_RCVBUFFORCE = 33;
+  private static final int SOL_IPV6 = 41;
+  private static final int IPV6_JOIN_GROUP = 20;
+  private static final int SOL_PACKET = 263;
+  private static final int PACKET_VNET_HDR = 15;
+  private static final int IPPROTO_RAW = 255;
+  private static final short ETH_P_ALL = 3;
+
+  /** What a TCP connection has under way; the output rule releases that in one burst. */
+  private static final int BUFFER_BYTES = 6 << 20;
+
+  private final NetworkDevice card;
+  private final int index;
+  private final MacAddress mac;
+  private final List<Runnable> closers = new ArrayList<>();
+  private final int packets;
+  private int ipv4 = -1;
+  private int ipv6 = -1;
+  private boolean closed;
+
+  /**
+   * @throws LastErrorException if the card is gone, or a right is missing
+   */
+  CardSockets(NetworkDevice card, List<IpAddress> addresses) {
+    this.card = card;
+    index = card.index();
+    mac = card.macAddress();
+    try {
+      packets = open(Linux.AF_PACKET, 0);
+      addresses.forEach(this::openTowardsHost);
+      listenFor(addresses);
+    } catch (LastErrorException e) {
+      close();
+      throw e;
+    }
+    try {
+      closers.add(IngressDrop.install(card, addresses)::close);
+    } catch (LastErrorException e) {
+      LOG.warn(
+          "This kernel lacks the nftables of Linux 5.12 (error {}). Turn off forwarding on {}, or the machine gets packets twice.",
+          e.getErrorCode(),
+          card.name());
+    }
+  }
+
+  private int open(int family, int protocol) {
+    int socket =
+        Linux.socket(family, Linux.SOCK_RAW | Linux.O_NONBLOCK | Linux.O_CLOEXEC, protocol);
+    closers.add(() -> Linux.close(socket));
+    enlarge(socket, SO_SNDBUFFORCE, SO_SNDBUF);
+    return socket;
+  }
+
+  private void openTowardsHost(IpAddress address) {
+    if (address.isIpv6()) {
+      ipv6 = open(Linux.AF_INET6, IPPROTO_RAW);
+      // Cards and switches pass a group's frames only to its members.
+      set(
+          ipv6,
+          SOL_IPV6,
+          IPV6_JOIN_GROUP,
+          Netlink.join(address.solicitedNode().toBytes(), number(index)));
+    } else {
+      ipv4 = open(Linux.AF_INET, IPPROTO_RAW);
+    }
+  }
+
+  private void listenFor(List<IpAddress> addresses) {
+    byte[] filter = CardFilter.of(mac, addresses);
+    try (Memory instructions = new Memory(filter.length)) {
+      instructions.write(0, filter, 0, filter.length);
+      byte[] program = new byte[16]; // struct sock_fprog
+      Linux.struct(program)
+          .putShort((short) (filter.length / CardFilter.INSTRUCTION_BYTES))
+          .putLong(8, Pointer.nativeValue(instructions));
+      set(packets, SOL_SOCKET, SO_ATTACH_FILTER, program);
+    }
+    set(packets, SOL_PACKET, PACKET_VNET_HDR, number(1));
+    enlarge(packets, SO_RCVBUFFORCE, SO_RCVBUF);
+    Linux.bindToCard(packets, index, ETH_P_ALL);
+  }
+
+  private static void enlarge(int socket, int forced, int limited) {
+    try {
+      set(socket, SOL_SOCKET, forced, number(BUFFER_BYTES));
+    } catch (LastErrorException e) { // in a user namespace
+      set(socket, SOL_SOCKET, limited, number(BUFFER_BYTES));
+    }
+  }
+
+  private static void set(int socket, int level, int option, byte[] value) {
+    Linux.setsockopt(socket, level, option, value, value.length);
+  }
+
+  private static byte[] number(int value) {
+    byte[] bytes = new byte[Integer.BYTES];
+    Linux.struct(bytes).putInt(value);
+    return bytes;
+  }
+
+  /** Passes on the machine's frames, on another thread. */
+  void start(Consumer<byte[]> frames) {
+    TapDevice.Receiver receiver =
+        new TapDevice.Receiver(
+            "card-" + card.name(),
+            packets,
+            received -> Offloads.undo(received, frames),
+            reason -> LOG.warn("The machine receives nothing from {}: {}.", card.name(), reason));
+    closers.add(0, receiver::close);
+  }
+
+  NetworkDevice card() {
+    return card;
+  }
+
+  /** Whether the card was removed, made anew, or given another MAC address. */
+  boolean isStale() {
+    try {
+      return card.index() != index || !card.macAddress().equals(mac);
+    } catch (LastErrorException e) {
+      return true;
+    }
+  }
+
+  /** Returns false if the card is down, or its queue is full. */
+  synchronized boolean toNetwork(byte[] frame) {
+    byte[] sent = new byte[Offloads.HEADER_BYTES + frame.length];
+    System.arraycopy(frame, 0, sent, Offloads.HEADER_BYTES, frame.length);
+    try {
+      return !closed && Linux.write(packets, sent, sent.length) > 0;
+    } catch (LastErrorException e) {
+      return false;
+    }
+  }
+
+  synchronized boolean toHost(IpAddress destination, byte[] packet) {
+    byte[] to = new byte[28]; // struct sockaddr_in6, or sockaddr_in with padding
+    Linux.struct(to)
+        .putShort((short) Linux.familyOf(destination))
+        .put(destination.isIpv6() ? 8 : 4, destination.toBytes())
+        .putInt(24, index);
+    try {
+      return !closed
+          && Linux.sendto(
+                  destination.isIpv6() ? ipv6 : ipv4, packet, packet.length, 0, to, to.length)
+              > 0;
+    } catch (LastErrorException e) {
+      return false;
+    }
+  }
+
+  @Override
+  public void close() {
+    synchronized (this) {
+      if (closed) {
+        return;
+      }
+      closed = true;
+    }
+    closers.forEach(Runnable::run);
+  }
+}

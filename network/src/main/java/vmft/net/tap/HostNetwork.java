@@ -1,0 +1,170 @@
+package vmft.net.tap;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import com.sun.jna.LastErrorException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import vmft.net.address.HostRoutes;
+import vmft.net.address.IpAddress;
+import vmft.net.address.Lan;
+import vmft.net.address.Subnet;
+import vmft.packet.MacAddress;
+
+/** The routes, addresses and neighbours of this host. The public methods need no rights. */
+public final class HostNetwork {
+  private static final int GET_ADDRESSES = 22;
+  private static final int GET_ROUTES = 26;
+  private static final int NEW_NEIGHBOUR = 28;
+  private static final int GET_NEIGHBOURS = 30;
+
+  // Sizes of the kernel's ifaddrmsg, rtmsg and ndmsg
+  private static final int ADDRESS_BYTES = 8;
+  private static final int ROUTE_BYTES = 12;
+  private static final int NEIGHBOUR_BYTES = 12;
+
+  // Attributes
+  private static final int ADDRESS = 1;
+  private static final int MAC = 2;
+  private static final int DEVICE = 4;
+  private static final int ROUTER = 5;
+
+  private static final byte MAIN_TABLE = (byte) 254;
+  private static final short REACHABLE = 2;
+  private static final long NET_ADMIN_AND_RAW = 1 << 12 | 1 << 13;
+  private static final int PING_MILLIS = 500;
+
+  /** The later files name the servers behind a local one, such as systemd's 127.0.0.53. */
+  private static final List<String> RESOLVER_FILES =
+      List.of(
+          "/etc/resolv.conf",
+          "/run/systemd/resolve/resolv.conf",
+          "/run/NetworkManager/no-stub-resolv.conf",
+          "/run/dnsmasq/resolv.conf");
+
+  private HostNetwork() {}
+
+  /** See {@link HostRoutes#lanFor}. */
+  public static Lan lanFor(List<Subnet> wanted) {
+    return routes()
+        .lanFor(
+            wanted,
+            RESOLVER_FILES.stream()
+                .flatMap(it -> values(it, "nameserver"))
+                .flatMap(it -> IpAddress.parse(it).stream())
+                .toList());
+  }
+
+  /** Whether this process has the rights for an {@link AddressPort}. */
+  public static boolean mayShareCard() {
+    return values("/proc/thread-self/status", "CapEff:")
+        .anyMatch(it -> (Long.parseUnsignedLong(it, 16) & NET_ADMIN_AND_RAW) == NET_ADMIN_AND_RAW);
+  }
+
+  private static Stream<String> values(String file, String key) {
+    try {
+      return Files.readAllLines(Path.of(file), ISO_8859_1).stream()
+          .map(it -> it.strip().split("\\s+"))
+          .filter(it -> it.length > 1 && it[0].equals(key))
+          .map(it -> it[1]);
+    } catch (IOException e) {
+      return Stream.empty();
+    }
+  }
+
+  /**
+   * The device that has an address, which may be this host. An old entry in the neighbour table
+   * proves nothing, so this misses a known neighbour that ignores pings.
+   */
+  public static Optional<MacAddress> userOf(IpAddress address) {
+    NetworkDevice card = new NetworkDevice(routes().deviceFor(List.of(address)));
+    if (addressesOf(card).contains(address)) {
+      return Optional.of(card.macAddress());
+    }
+    boolean known = neighbour(address).isPresent();
+    return answersPing(address, PING_MILLIS) || !known ? neighbour(address) : Optional.empty();
+  }
+
+  static boolean answersPing(IpAddress address, int timeoutMillis) {
+    try {
+      return address.toInetAddress().isReachable(timeoutMillis);
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  private static Optional<MacAddress> neighbour(IpAddress address) {
+    return dump(GET_NEIGHBOURS, NEIGHBOUR_BYTES)
+        .filter(it -> ip(it, NEIGHBOUR_BYTES, ADDRESS).equals(Optional.of(address)))
+        .flatMap(it -> Netlink.find(it, NEIGHBOUR_BYTES, MAC).stream())
+        .filter(it -> it.length == MacAddress.BYTES)
+        .map(MacAddress::of)
+        .findFirst();
+  }
+
+  /** Makes an ordinary entry in the neighbour table. It expires, and announcements replace it. */
+  static void learn(IpAddress address, NetworkDevice card) {
+    byte[] entry = new byte[NEIGHBOUR_BYTES];
+    Linux.struct(entry)
+        .put((byte) Linux.familyOf(address))
+        .putInt(4, card.index())
+        .putShort(8, REACHABLE);
+    try (Netlink kernel = new Netlink(Netlink.ROUTE)) {
+      kernel.ask(
+          Netlink.message(
+              NEW_NEIGHBOUR,
+              Netlink.CREATE | Netlink.REPLACE | Netlink.ACK,
+              entry,
+              Netlink.attribute(ADDRESS, address.toBytes()),
+              Netlink.attribute(MAC, card.macAddress().toBytes())));
+    }
+  }
+
+  static Set<IpAddress> addressesOf(NetworkDevice card) {
+    int index = card.index();
+    return dump(GET_ADDRESSES, ADDRESS_BYTES)
+        .filter(it -> Linux.struct(it).getInt(4) == index)
+        .flatMap(it -> ip(it, ADDRESS_BYTES, ADDRESS).stream())
+        .collect(Collectors.toSet());
+  }
+
+  static HostRoutes routes() {
+    return new HostRoutes(
+        dump(GET_ROUTES, ROUTE_BYTES)
+            .filter(it -> it[4] == MAIN_TABLE)
+            .flatMap(it -> route(it).stream())
+            .toList());
+  }
+
+  private static Optional<HostRoutes.Route> route(byte[] entry) {
+    IpAddress network =
+        ip(entry, ROUTE_BYTES, ADDRESS).orElse(IpAddress.any(entry[0] == Linux.AF_INET6));
+    Subnet to = new Subnet(network, entry[1] & 0xff);
+    try {
+      return Netlink.find(entry, ROUTE_BYTES, DEVICE)
+          .map(it -> NetworkDevice.withIndex(Linux.struct(it).getInt()))
+          .filter(NetworkDevice::isEthernet)
+          .map(it -> new HostRoutes.Route(to, ip(entry, ROUTE_BYTES, ROUTER), it.name(), it.mtu()));
+    } catch (LastErrorException e) { // the interface was removed meanwhile
+      return Optional.empty();
+    }
+  }
+
+  private static Optional<IpAddress> ip(byte[] entry, int offset, int attribute) {
+    return Netlink.find(entry, offset, attribute)
+        .map(it -> IpAddress.at(it, 0, entry[0] == Linux.AF_INET6));
+  }
+
+  private static Stream<byte[]> dump(int table, int headerBytes) {
+    try (Netlink kernel = new Netlink(Netlink.ROUTE)) {
+      return kernel.ask(Netlink.message(table, Netlink.DUMP, new byte[headerBytes])).stream()
+          .filter(it -> it[0] == Linux.AF_INET || it[0] == Linux.AF_INET6);
+    }
+  }
+}
