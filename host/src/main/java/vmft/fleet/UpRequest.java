@@ -112,6 +112,11 @@ public record UpRequest(
             });
     given.keySet().forEach(setting -> settings.keySet().removeAll(excludedBy(setting)));
     settings.putAll(given);
+    if (!anew) { // a guest that continues has read its settings already
+      old.get(Setting.LAN)
+          .filter(it -> settings.containsKey(Setting.ADDRESS))
+          .ifPresent(it -> settings.put(Setting.LAN, it));
+    }
     if (settings.containsKey(Setting.BRIDGE) || settings.containsKey(Setting.SWITCH)) {
       settings.remove(Setting.LAN);
     }

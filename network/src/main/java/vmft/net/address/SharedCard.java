@@ -163,7 +163,12 @@ public final class SharedCard {
       announce(now);
     } else if (message.kind() == Kind.QUESTION && forHost) {
       wires.toGuest(
-          new NeighbourMessage(Kind.ANSWER, host.mac, peer, message.sender(), Optional.empty())
+          new NeighbourMessage(
+                  Kind.ANSWER,
+                  host.mac,
+                  /* sender= */ peer,
+                  /* peer= */ message.sender(),
+                  Optional.empty())
               .toFrame(guest));
     } else if (message.kind() == Kind.QUESTION) {
       // Linux may ask from its link-local address, where no answer would arrive.
