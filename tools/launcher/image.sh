@@ -135,9 +135,9 @@ ensure_guest_for() {
     " bench"*" durable "*) ensure_linux_guest --package redis-server ;;&
     " soak hosts"*" --bank "*) ;;
     " soak blackout "*) ensure_linux_guest --name linux-blackout --package postgresql --package redis-server ;;
-    " soak hosts "* | " soak upgrade "* | " soak power"*" --postgres "*) ensure_linux_guest --package postgresql ;;
+    " soak hosts "* | " soak applications "* | " soak upgrade "* | " soak power"*" --postgres "*) ensure_linux_guest --package postgresql ;;
     " soak disk "* | " soak power "* | " soak machines "* | *" --guest"*) ;;
-    " soak connections "*) ensure_linux_guest --package dropbear ;;
+    " soak connections "*) ;; # builds its own, maybe with another release
     " soak compilers "*)
       ensure_guest debian --name debian-compilers --memory 1536 --size 8G --package openjdk-21-jdk-headless \
         --package nodejs --package gcc --package libc6-dev

@@ -36,7 +36,8 @@ import vmft.up.Checkup;
 
 /**
  * The hosts a, b and c, set up as in docs/PROTECT.md: each has its own home folder and runs {@code
- * vmft host}. This process is their operator and their client. Confined to one thread.
+ * vmft host}. This process is their operator and their client. Confined to one thread, but several
+ * may type commands.
  */
 public final class HostGroup implements AutoCloseable {
   public static final List<String> NAMES = List.of("a", "b", "c");
@@ -376,6 +377,10 @@ public final class HostGroup implements AutoCloseable {
 
   /** Waits until every machine's status is as wanted, and returns the first one. */
   public Checkup awaitStatus(Predicate<Checkup> wanted) throws InterruptedException {
+    return awaitAll(wanted).get(0);
+  }
+
+  private List<Checkup> awaitAll(Predicate<Checkup> wanted) throws InterruptedException {
     return Await.success(
         () -> {
           Fleet fleet = registry.read();
@@ -385,7 +390,10 @@ public final class HostGroup implements AutoCloseable {
               throw new IOException(machine.sentence());
             }
           }
-          return machines.stream().findFirst().orElseThrow(() -> new IOException("no machine"));
+          if (machines.isEmpty()) {
+            throw new IOException("no machine");
+          }
+          return machines;
         },
         PATIENCE,
         "vmft status did not say what it should");
@@ -393,7 +401,12 @@ public final class HostGroup implements AutoCloseable {
 
   /** Waits until every machine is PROTECTED, and reached through every host. */
   public Checkup awaitProtection() throws InterruptedException {
-    return awaitStatus(
+    return awaitProtectionOfAll().get(0);
+  }
+
+  /** The same, with the status of each machine. */
+  public List<Checkup> awaitProtectionOfAll() throws InterruptedException {
+    return awaitAll(
         it ->
             it.health().level() == Health.Level.PROTECTED
                 && it.holder().orElseThrow().reach().gateways().stream()

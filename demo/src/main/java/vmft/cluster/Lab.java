@@ -1,6 +1,8 @@
 package vmft.cluster;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import vmft.core.VmftException;
@@ -12,6 +14,7 @@ import vmft.core.VmftException;
 public final class Lab {
   public static final String WITNESS = "witness";
   public static final String BRIDGE = "br0";
+  public static final String ADDRESS_OF_A = "10.77.0.1";
 
   /** Free in the lab's network. */
   public static final String GUEST_ADDRESS = "10.77.0.50";
@@ -37,6 +40,17 @@ public final class Lab {
     if (!isPresent()) {
       throw VmftException.badInput("this needs the hosts of a lab; type: tools/lab up " + usage);
     }
+  }
+
+  /** Whether its links can only be cut in both directions. */
+  public static boolean isFast() {
+    return !Files.exists(Path.of("/run", WITNESS + ".cable"));
+  }
+
+  /** Replaces the name servers of all hosts. */
+  public static void useNameServers(List<String> addresses) throws IOException {
+    Files.write(
+        Path.of("/run/resolv.conf"), addresses.stream().map(it -> "nameserver " + it).toList());
   }
 
   /** The words that run a command on a host. */
@@ -77,5 +91,19 @@ public final class Lab {
         ip route add default dev $0
         """;
     run("on", host, "sh", "-c", script, BRIDGE, host);
+  }
+
+  /**
+   * Gives a host {@link #BRIDGE} on a second cable. Its first card and its address stay as they
+   * are.
+   */
+  public static void addBridgeWithOwnCable(String host) throws IOException, InterruptedException {
+    String script =
+        """
+        ip link add $0 arp off up type bridge
+        ip link add eth1 up master $0 type veth peer name $1-eth1 netns lab
+        ip -n lab link set dev $1-eth1 master lan up
+        """;
+    run("on", host, "sh", "-ec", script, BRIDGE, host);
   }
 }

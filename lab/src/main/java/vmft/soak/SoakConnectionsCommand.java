@@ -1,178 +1,128 @@
 package vmft.soak;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.Collections;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.TimeUnit;
-import java.util.function.ToLongFunction;
+import java.util.Objects;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
-import vmft.channel.HostAndPort;
 import vmft.cli.Ranges;
-import vmft.cluster.Await;
-import vmft.cluster.Cluster;
-import vmft.cluster.Lab;
-import vmft.cluster.Pair;
-import vmft.cluster.VmftProcess;
-import vmft.demo.linux.LinuxBoot;
-import vmft.demo.scenario.Demo;
-import vmft.demo.scenario.FaultLoop;
-import vmft.net.GatewayPort;
-import vmft.replica.Milestone;
+import vmft.cluster.HostGroup;
+import vmft.core.VmftException;
+import vmft.soak.connections.Servers;
+import vmft.soak.connections.Suite;
+import vmft.soak.connections.Target;
 
-/** {@code vmft soak connections}: the same TCP connections through many slow takeovers. */
+/** {@code vmft soak connections}: machines must behave like a plain Linux socket. */
 @Command(
     name = "connections",
     description = {
-      "Keep ssh, a subscription, a download, an upload and an idle connection open through many"
-          + " takeovers. Each time, frames are lost, the live replica is killed, and its backup is"
-          + " frozen for the length of the outage.",
-      "Run it in the lab: tools/lab up ./vmft soak connections",
+      "Check every byte of TCP, UDP and name lookups, over each way in and to each kind of guest."
+          + " The same server on a plain host is the reference. All rules run without takeovers,"
+          + " and then through them: frames are lost, the live replica is killed, and its backup"
+          + " is frozen for the length of the outage.",
+      "It starts a lab, unless it runs in one.",
       ""
     })
-public final class SoakConnectionsCommand extends Demo {
-  private static final Duration TIMEOUT = Duration.ofMinutes(3);
+public final class SoakConnectionsCommand extends LabSoak {
+  @Option(
+      names = "--quick",
+      description = "Check three machines instead of nine, with short silences and one takeover.")
+  private boolean quick;
 
-  /** Every stream sends something in this time. */
-  private static final long LOSS_MILLIS = 300;
+  @Option(
+      names = "--way",
+      paramLabel = "NAME",
+      split = ",",
+      description = "Check only these ways in: published, address or bridge.")
+  private List<Target.Way> ways = List.of();
+
+  @Option(names = "--bridge", description = "The same as --way bridge.")
+  private boolean bridge;
+
+  @Option(
+      names = "--kind",
+      paramLabel = "NAME",
+      split = ",",
+      description = "Check only these kinds of guest: linux, container or compose.")
+  private List<Target.Kind> kinds = List.of();
+
+  @Option(
+      names = "--only",
+      paramLabel = "TEXT",
+      description = "Check only the rules that contain this text, such as half-close.")
+  private String only = "";
+
+  @Option(
+      names = "--silence",
+      paramLabel = "SECONDS",
+      description = "How long quiet connections stay quiet (default 200, with --quick 5).")
+  private Integer silence;
 
   @Option(
       names = "--outages",
       paramLabel = "SECONDS",
       split = ",",
-      defaultValue = "1,5,30",
-      description = "Lengths of the outages, each 1 to 600 (default ${DEFAULT-VALUE}).")
+      description = "Lengths of the outages, each 1 to 600 (default 1,5,30, with --quick 1).")
   private List<Integer> outages;
 
   @Option(
       names = "--times",
       paramLabel = "N",
-      defaultValue = "20",
-      description = "Takeovers for each length (default ${DEFAULT-VALUE}).")
+      defaultValue = "1",
+      description = "Takeovers for each length; 0 for none (default ${DEFAULT-VALUE}).")
   private int times;
 
   @Option(
-      names = "--bridge",
-      description = "Reach the guest through a bridge on each host instead of published ports.")
-  private boolean bridge;
+      names = "--release",
+      paramLabel = "COMMIT",
+      description =
+          "Check an earlier release of this clone's history. 1.0.0 needs --way published,bridge.")
+  private String release;
 
-  private Path guest;
-  private final List<Round> rounds = new ArrayList<>();
-
-  /**
-   * One takeover.
-   *
-   * @param outageMillis from the kill until the backup was live
-   * @param pauseMillis for each connection, the longest wait for a line after that, before a new
-   *     backup joins
-   */
-  record Round(int plannedSeconds, long outageMillis, Map<String, Long> pauseMillis) {}
-
-  /** A failure ends the run with an error instead. */
-  record Survival(boolean verdict, List<Round> rounds, Map<String, Long> checkedBytes)
-      implements Result {}
+  private Suite.Plan plan;
+  private Servers servers;
 
   @Override
   protected void checkOptions() {
-    outages.forEach(seconds -> Ranges.require("--outages", seconds, 1, 600));
-    Ranges.require("--times", times, 1, 1000);
-    Lab.require("./vmft soak connections");
-    guest = LinuxBoot.guest("linux --package dropbear", "linux-dropbear");
+    List<Integer> lengths =
+        Objects.requireNonNullElse(outages, quick ? List.of(1) : List.of(1, 5, 30));
+    int silentSeconds = Objects.requireNonNullElse(silence, quick ? 5 : 200);
+    lengths.forEach(seconds -> Ranges.require("--outages", seconds, 1, 600));
+    Ranges.require("--times", times, 0, 1000);
+    Ranges.require("--silence", silentSeconds, 1, 86_400);
+    List<Integer> takeovers =
+        Collections.nCopies(times, lengths).stream().flatMap(List::stream).toList();
+    plan =
+        new Suite.Plan(
+            machines(), only, Duration.ofSeconds(silentSeconds), takeovers, quick, release != null);
+    if (!plan.hasRules()) {
+      throw VmftException.badInput(
+          "--only: no rule contains '%s'; a run with --quick lists the rules", only);
+    }
+  }
+
+  private List<Target> machines() {
+    boolean anyWay = ways.isEmpty() && !bridge;
+    return Stream.of(Target.Way.values())
+        .filter(way -> anyWay || ways.contains(way) || (bridge && way == Target.Way.BRIDGE))
+        .flatMap(way -> Stream.of(Target.Kind.values()).map(kind -> new Target(way, kind)))
+        .filter(it -> kinds.isEmpty() ? !quick || it.isSample() : kinds.contains(it.kind()))
+        .toList();
+  }
+
+  @Override
+  protected void buildGuests() throws IOException, InterruptedException {
+    servers = new Servers(release == null ? launcher() : ForegroundMachine.release(release));
   }
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-    // A busy host must not cause a takeover. A killed replica is noticed without the limit.
-    List<String> options = new ArrayList<>(List.of("--silence-limit", "60000"));
-    try (Cluster cluster = new Cluster(folder());
-        OpenConnections connections = new OpenConnections(prepareNetwork(cluster, options))) {
-      cluster.startServices(false);
-      Pair.Settings settings = new Pair.Settings(guest.toString(), false, false, options);
-      Pair pair = new Pair(cluster, folder(), settings).protect();
-      LinuxBoot.await(pair, screen()).close();
-      connections.open(folder().resolve("ssh.log"));
-      FaultLoop.Faults faults = round -> takeOver(pair, connections, round - 1);
-      FaultLoop.run(round -> round <= times * outages.size(), proof -> {}, faults, screen());
-      return summarize(connections.checkedBytes());
+    try (HostGroup hosts = new HostGroup(folder(), HostGroup.Site.LAB)) {
+      hosts.use(release == null ? withOwnCache() : ForegroundMachine.release(release));
+      return new Suite(plan, hosts, seed(), screen()).run(servers);
     }
-  }
-
-  /** Adds the replicas' options for the network, and returns where clients reach each port. */
-  private Map<Integer, HostAndPort> prepareNetwork(Cluster cluster, List<String> options)
-      throws IOException, InterruptedException {
-    if (bridge) {
-      Lab.addBridge("a");
-      Lab.addBridge("b");
-      Lab.run(
-          "on", Lab.WITNESS, "ip", "address", "add", GatewayPort.GATEWAY + "/24", "dev", "eth0");
-      options.addAll(List.of("--bridge", Lab.BRIDGE));
-    }
-    Map<Integer, HostAndPort> addresses = new HashMap<>();
-    for (int port : OpenConnections.GUEST_PORTS) {
-      addresses.put(
-          port,
-          bridge
-              ? new HostAndPort(GatewayPort.GUEST.toString(), port)
-              : new HostAndPort("127.0.0.1", cluster.publish(port).port()));
-    }
-    return addresses;
-  }
-
-  /** The lengths take turns, and so do the directions in which the clients' host loses frames. */
-  private String takeOver(Pair pair, OpenConnections connections, int done)
-      throws IOException, InterruptedException {
-    int seconds = outages.get(done % outages.size());
-    VmftProcess victim = pair.live();
-    VmftProcess survivor = pair.standby();
-    Lab.run("cut", Lab.WITNESS, done / outages.size() % 2 == 0 ? "out" : "in");
-    TimeUnit.MILLISECONDS.sleep(LOSS_MILLIS);
-    survivor.freeze();
-    long killed = System.nanoTime();
-    victim.kill();
-    Lab.run("mend", Lab.WITNESS);
-    TimeUnit.NANOSECONDS.sleep(killed + TimeUnit.SECONDS.toNanos(seconds) - System.nanoTime());
-    survivor.thaw();
-    survivor.require(Milestone.Kind.LIVE, TIMEOUT);
-    long live = System.nanoTime();
-    connections.awaitProgress();
-    connections.awaitStreams(); // the first line may have been under way before the outage
-    Round round = new Round(seconds, (live - killed) / 1_000_000, connections.pauseMillis(live));
-    rounds.add(round);
-
-    pair.replace(victim);
-    Await.until(pair::isProtected, TIMEOUT, () -> "the machine did not get a new backup");
-    connections.awaitStreams(); // a connection can also hang after its first new lines
-    return "outage of %d ms; then pauses in ms: %s"
-        .formatted(round.outageMillis, round.pauseMillis);
-  }
-
-  private Result summarize(Map<String, Long> checked) {
-    screen().heading("Longest outage, and longest pause after it, in ms");
-    printRow(List.of("planned", "takeovers", "outage"), checked.keySet().stream());
-    for (int seconds : outages) {
-      List<Round> alike = rounds.stream().filter(round -> round.plannedSeconds == seconds).toList();
-      printRow(
-          List.of(seconds + " s", alike.size(), max(alike, Round::outageMillis)),
-          checked.keySet().stream().map(name -> max(alike, it -> it.pauseMillis.get(name))));
-    }
-    printRow(List.of("bytes checked", "", ""), checked.values().stream());
-    screen()
-        .verdict(
-            true, "no connection hung in " + rounds.size() + " takeovers; every byte arrived once");
-    return new Survival(true, rounds, checked);
-  }
-
-  private static long max(List<Round> rounds, ToLongFunction<Round> millis) {
-    return rounds.stream().mapToLong(millis).max().orElseThrow();
-  }
-
-  private void printRow(List<?> first, Stream<?> connections) {
-    Object[] cells = Stream.concat(first.stream(), connections).toArray();
-    screen().line("%14s".repeat(cells.length).formatted(cells));
   }
 }

@@ -1,0 +1,157 @@
+package vmft.soak.connections;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+
+/** The traffic of the rules about single TCP connections. */
+final class Streams {
+  /** More than all buffers between server and client hold. */
+  private static final int WINDOW_FILLER_BYTES = 12_000_000;
+
+  private static final Duration LONGEST_STALL = Duration.ofSeconds(8);
+
+  private Streams() {}
+
+  static void bothDirections(Client client, Conversation server)
+      throws IOException, InterruptedException {
+    Payload up = client.payload(500_000 + client.random.nextInt(500_000));
+    Payload down = client.payload(up.size());
+    server.order("exchange %d %s; say ok", down.offset(), up);
+    client.together(List.of(() -> server.send(up), () -> server.expect(down)));
+    server.expectLine("ok");
+  }
+
+  /** Requests and answers from one byte to 128 KiB, with pauses of both ends. */
+  static void randomDialogue(Client client, Conversation server)
+      throws IOException, InterruptedException {
+    Random random = client.random;
+    for (int turn = 0; turn < 15; turn++) {
+      Payload request = client.payload(1 + random.nextInt(1 << random.nextInt(18)));
+      Payload answer = client.payload(1 + random.nextInt(1 << random.nextInt(18)));
+      server.order("pause %d; expect %s; say ok; send %s", random.nextInt(100), request, answer);
+      server.send(request);
+      Thread.sleep(random.nextInt(100));
+      server.expectLine("ok");
+      server.expect(answer);
+    }
+  }
+
+  /** Like a consumer of a message broker: small receipts cross a backlog of messages. */
+  static void consumer(Client client) throws IOException, InterruptedException {
+    int count = 1_000;
+    int perBurst = 20;
+    Conversation server = client.connect();
+    Payload message = client.payload(100);
+    Payload receipt = client.payload(8);
+    server.order(
+        "drip %d %d 10 %d; expect %d %d; say ok",
+        message.offset(),
+        perBurst * message.size(),
+        count / perBurst,
+        receipt.offset(),
+        count * receipt.size());
+    for (int i = 0; i < count; i++) {
+      server.expect(message);
+      Thread.sleep(1);
+      server.send(receipt);
+      message = message.next();
+      receipt = receipt.next();
+    }
+    server.expectLine("ok");
+  }
+
+  static void pausedDownload(Client client, Duration pause)
+      throws IOException, InterruptedException {
+    Conversation server = client.connect();
+    Payload file = client.payload(WINDOW_FILLER_BYTES);
+    server.order("send %s", file);
+    Thread.sleep(pause.toMillis());
+    Duration stall = server.expect(file);
+    if (client.phase.isCalm() && stall.compareTo(LONGEST_STALL) > 0) {
+      throw new IOException("it stalled for " + stall.toSeconds() + " s after the pause");
+    }
+  }
+
+  static void pausedUpload(Client client, Duration pause) throws IOException, InterruptedException {
+    Conversation server = client.connect();
+    Payload file = client.payload(WINDOW_FILLER_BYTES / 2);
+    server.order("pause %d; expect %s; say ok", pause.toMillis(), file);
+    client.together(
+        List.of(
+            () -> server.send(file),
+            () -> {
+              Thread.sleep(pause.toMillis());
+              server.expectLine("ok");
+            }));
+  }
+
+  static void answerAfterHalfClose(Client client, Conversation server, Duration delay)
+      throws IOException, InterruptedException {
+    Payload request = client.payload(3_000);
+    Payload answer = client.payload(100_000);
+    server.order("expect %s; expect_end; pause %d; send %s", request, delay.toMillis(), answer);
+    server.send(request);
+    server.halfClose();
+    Thread.sleep(delay.toMillis());
+    server.expect(answer);
+    server.expectEnd();
+  }
+
+  static void uploadAfterHalfClose(Client client, Conversation server, Duration delay)
+      throws IOException, InterruptedException {
+    Payload late = client.payload(100_000);
+    int key = client.random.nextInt(Integer.MAX_VALUE);
+    server.order("name %d; half_close; expect %s", key, late);
+    server.expectEnd();
+    Thread.sleep(delay.toMillis());
+    server.send(late);
+    server.halfClose();
+    expectEnding(client, key, "end");
+  }
+
+  static void resetByClient(Client client, Conversation server)
+      throws IOException, InterruptedException {
+    int key = client.random.nextInt(Integer.MAX_VALUE);
+    server.order("name %d; say ok", key);
+    server.expectLine("ok");
+    server.reset();
+    expectEnding(client, key, "ConnectionResetError");
+  }
+
+  static void resetByServer(Client client, Conversation server) throws IOException {
+    server.download(client.payload(100));
+    server.order("reset");
+    server.expectReset();
+  }
+
+  private static void expectEnding(Client client, int key, String wanted)
+      throws IOException, InterruptedException {
+    Conversation control = client.connect();
+    control.order("ending %d", key);
+    control.expectLine(wanted);
+  }
+
+  static void refusal(Client client) throws IOException, InterruptedException {
+    Conversation control = client.connect();
+    control.order("dial %s %d", Site.CLIENT, Site.CLOSED_PORT);
+    control.expectLine("ConnectionRefusedError");
+  }
+
+  static void keepsAddress(Client client, String from) throws IOException, InterruptedException {
+    Conversation server = client.connect(from, client.target.ipv4(), client.target.port());
+    server.order("who");
+    server.expectLine(from);
+  }
+
+  /** The server speaks first after the silence, so no packet of the client reopens the way. */
+  static void lateNews(Client client, Conversation server, Duration silence)
+      throws IOException, InterruptedException {
+    Payload news = client.payload(3_000);
+    server.order("pause %d; send %s", silence.toMillis(), news);
+    Thread.sleep(silence.toMillis());
+    server.expect(news);
+    server.upload(client.payload(3_000));
+  }
+}

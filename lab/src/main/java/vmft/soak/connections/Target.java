@@ -1,0 +1,91 @@
+package vmft.soak.connections;
+
+import java.util.List;
+import java.util.Locale;
+import vmft.cluster.HostGroup;
+
+/** One server under test: a kind of guest, and the way in to it. */
+public record Target(Way way, Kind kind) {
+  /** The same server on a host, without vmft. */
+  static final Target REFERENCE = new Target(null, null);
+
+  /** How clients reach a machine. */
+  public enum Way {
+    PUBLISHED,
+    ADDRESS,
+    BRIDGE
+  }
+
+  /** What runs the server. */
+  public enum Kind {
+    LINUX,
+    CONTAINER,
+    COMPOSE
+  }
+
+  /** Whether it is among three targets that together have each way and each kind. */
+  public boolean isSample() {
+    return way.ordinal() + kind.ordinal() == 2;
+  }
+
+  boolean isMachine() {
+    return way != null;
+  }
+
+  String name() {
+    return isMachine() ? (way + "-" + kind).toLowerCase(Locale.ROOT) : "reference";
+  }
+
+  private int number() {
+    return isMachine() ? way.ordinal() * Kind.values().length + kind.ordinal() : 9;
+  }
+
+  /** Where it starts. */
+  String home() {
+    return HostGroup.NAMES.get(number() % HostGroup.NAMES.size());
+  }
+
+  /** Clients of a published port choose a, which also carries the guest's own traffic. */
+  private int lastByte() {
+    return isMachine() && way != Way.PUBLISHED ? 50 + number() : 1;
+  }
+
+  String ipv4() {
+    return "10.77.0." + lastByte();
+  }
+
+  String ipv6() {
+    return "fd77::" + lastByte();
+  }
+
+  /** For steps over TCP, and for datagrams. */
+  int port() {
+    return 21_000 + 10 * number();
+  }
+
+  int echoPort() {
+    return port() + 1;
+  }
+
+  int lowPort() {
+    return 53 + number();
+  }
+
+  int sshPort() {
+    return way == Way.PUBLISHED ? port() + 2 : 22;
+  }
+
+  /** The server's ports, in the syntax of Compose and of {@code --publish}. */
+  List<String> ports() {
+    return List.of(
+        "%d:%<d".formatted(port()),
+        "%d:%<d".formatted(echoPort()),
+        "%d:%<d/udp".formatted(port()),
+        "%d:%<d/udp".formatted(lowPort()));
+  }
+
+  List<String> serverCommand(String script) {
+    return List.of(
+        "/usr/bin/python3", "-S", script, Integer.toString(port()), Integer.toString(lowPort()));
+  }
+}
