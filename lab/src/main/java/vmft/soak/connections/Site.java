@@ -10,7 +10,7 @@ import vmft.cluster.Programs;
 
 /** What the suite adds to the lab's network: addresses of clients, name servers and bridges. */
 final class Site implements Closeable {
-  /** The witness, where this process runs. */
+  /** The witness, where this process runs. It is also the router of hosts and guests. */
   static final String CLIENT = "10.77.0.3";
 
   /** In the network that a guest with published ports takes for its own. */
@@ -29,6 +29,7 @@ final class Site implements Closeable {
     }
     Lab.useNameServers(NAME_SERVERS);
     for (String host : HostGroup.NAMES) {
+      Lab.run("on", host, "ip", "route", "replace", "default", "via", CLIENT);
       Lab.addBridgeWithOwnCable(host);
     }
   }
