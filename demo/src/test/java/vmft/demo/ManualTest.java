@@ -48,7 +48,7 @@ class ManualTest {
   @Test
   void troubleshootingQuotesOnlyMessagesThatTheCodeHas() throws IOException {
     StringBuilder messages = new StringBuilder();
-    for (String module : List.of("cli", "host", "replica", "hypervisor")) {
+    for (String module : List.of("cli", "host", "replica", "hypervisor", "network")) {
       for (Path file : files(module + "/src/main/java", ".java")) {
         String joined = Files.readString(file).replaceAll("\"\\s+\\+ \"", "");
         find(LITERAL, joined).forEach(messages::append);
