@@ -3,6 +3,7 @@ package vmft.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
+import java.io.OutputStream;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -55,8 +56,16 @@ public final class Programs {
   }
 
   private static Outcome attempt(ProcessBuilder program) throws IOException, InterruptedException {
+    return attempt(program, new byte[0]);
+  }
+
+  /** Runs a program that may fail, with input that fits into a pipe. */
+  public static Outcome attempt(ProcessBuilder program, byte[] input)
+      throws IOException, InterruptedException {
     Process process = program.redirectErrorStream(true).start();
-    process.getOutputStream().close();
+    try (OutputStream stdin = process.getOutputStream()) {
+      stdin.write(input);
+    }
     String text = new String(process.getInputStream().readAllBytes(), UTF_8).strip();
     return new Outcome(process.waitFor(), text);
   }

@@ -21,7 +21,7 @@ final class Rules {
   enum Timing {
     /** Once in the calm phase, and then into each outage. */
     BRIEF,
-    /** Only in the calm phase, because TCP does not repeat a lost reset. */
+    /** Only in the calm phase: an outage may cost a reset, or the first packets of a connection. */
     CALM,
     /** Once in each phase, from its start. */
     LASTING,
@@ -76,14 +76,7 @@ final class Rules {
     inAndOut(CALM, "the client's reset arrives as a reset", Streams::resetByClient);
     inAndOut(CALM, "the server's reset arrives as a reset", Streams::resetByServer);
     add(BRIEF, "a closed port refuses the server", Streams::refusal);
-    add(
-        BRIEF,
-        "consumers confirm messages while more arrive",
-        it -> {
-          for (int left = it.phase.isCalm() ? 10 : 1; left > 0; left--) {
-            Streams.consumer(it);
-          }
-        });
+    add(BRIEF, "a consumer confirms messages while more arrive", Streams::consumer);
   }
 
   private void steadyStreams() {
@@ -101,7 +94,7 @@ final class Rules {
   private void silences() {
     Duration silence = plan.silence();
     Duration pause = Collections.min(List.of(silence, READER_PAUSE));
-    add(LASTING, "a paused download resumes at once", it -> Streams.pausedDownload(it, pause));
+    add(LASTING, "a paused download resumes at once", it -> Streams.pausedDownloads(it, pause));
     add(LASTING, "an upload waits for a closed window", it -> Streams.pausedUpload(it, pause));
     inAndOut(
         LASTING,
@@ -154,7 +147,11 @@ final class Rules {
           "a client from " + from + " keeps its address",
           it -> Streams.keepsAddress(it, from));
     }
+    String ipv4 = target.hasOwnAddress() ? target.ipv4() : "127.0.0.1";
+    String ipv6 = target.hasOwnAddress() ? target.ipv6() : "::1";
+    add(CALM, "consumers on the hosts confirm messages", it -> Streams.consumersOnHosts(it, ipv4));
     if (plan.hasFullNetwork(target)) {
+      add(CALM, "consumers on the hosts use IPv6", it -> Streams.consumersOnHosts(it, ipv6));
       add(
           BRIEF,
           "an IPv6 client exchanges data",

@@ -1,5 +1,7 @@
 package vmft.soak.connections;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
@@ -47,11 +49,15 @@ public final class Servers {
     return output.substring(output.lastIndexOf('\n') + 1);
   }
 
+  static String script(String name) throws IOException {
+    try (InputStream script = Servers.class.getResourceAsStream(name)) {
+      return new String(script.readAllBytes(), UTF_8);
+    }
+  }
+
   /** Writes the script, and a container image with it, into the folder of a run. */
   void install(Path folder) throws IOException, InterruptedException {
-    try (InputStream script = Servers.class.getResourceAsStream("peer.py")) {
-      Files.copy(script, Path.of(folder + SCRIPT));
-    }
+    Files.writeString(Path.of(folder + SCRIPT), script("peer.py"));
     String commands =
         """
         cd "$0"

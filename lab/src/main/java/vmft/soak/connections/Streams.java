@@ -2,8 +2,12 @@ package vmft.soak.connections;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import vmft.cluster.HostGroup;
+import vmft.cluster.Lab;
+import vmft.cluster.Programs;
 
 /** The traffic of the rules about single TCP connections. */
 final class Streams {
@@ -62,10 +66,36 @@ final class Streams {
     server.expectLine("ok");
   }
 
-  static void pausedDownload(Client client, Duration pause)
+  /** The same from each host. Loopback has other segment sizes and windows than a cable. */
+  static void consumersOnHosts(Client client, String address)
+      throws IOException, InterruptedException {
+    for (String host :
+        client.target.isMachine() ? HostGroup.NAMES : List.of(client.target.home())) {
+      Payload messages = client.payload(40_000);
+      List<String> command = new ArrayList<>(Lab.on(host));
+      command.addAll(List.of("python3", "-Sc", Servers.script("consumer.py"), address));
+      command.addAll(
+          List.of(Integer.toString(client.target.port()), Long.toString(messages.offset())));
+      Programs.Outcome consumer = Programs.attempt(new ProcessBuilder(command), messages.bytes());
+      if (consumer.exitCode() != 0) {
+        throw new IOException("on " + host + ": " + consumer.lastLine());
+      }
+    }
+  }
+
+  /** Two lengths, because one pause may end just before the sender probes the window anyway. */
+  static void pausedDownloads(Client client, Duration pause)
+      throws IOException, InterruptedException {
+    Payload file = client.payload(WINDOW_FILLER_BYTES);
+    client.together(
+        List.of(
+            () -> pausedDownload(client, file, pause),
+            () -> pausedDownload(client, file, pause.multipliedBy(7).dividedBy(10))));
+  }
+
+  private static void pausedDownload(Client client, Payload file, Duration pause)
       throws IOException, InterruptedException {
     Conversation server = client.connect();
-    Payload file = client.payload(WINDOW_FILLER_BYTES);
     server.order("send %s", file);
     Thread.sleep(pause.toMillis());
     Duration stall = server.expect(file);

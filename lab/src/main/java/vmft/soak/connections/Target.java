@@ -32,6 +32,10 @@ public record Target(Way way, Kind kind) {
     return way != null;
   }
 
+  boolean hasOwnAddress() {
+    return isMachine() && way != Way.PUBLISHED;
+  }
+
   String name() {
     return isMachine() ? (way + "-" + kind).toLowerCase(Locale.ROOT) : "reference";
   }
@@ -47,7 +51,7 @@ public record Target(Way way, Kind kind) {
 
   /** Clients of a published port choose a, which also carries the guest's own traffic. */
   private int lastByte() {
-    return isMachine() && way != Way.PUBLISHED ? 50 + number() : 1;
+    return hasOwnAddress() ? 50 + number() : 1;
   }
 
   String ipv4() {
@@ -75,17 +79,21 @@ public record Target(Way way, Kind kind) {
     return way == Way.PUBLISHED ? port() + 2 : 22;
   }
 
+  /** Differs wherever ports are mapped: equal ones would hide that a NAT forgets a connection. */
+  private String inside(int port) {
+    return Integer.toString(way == Way.PUBLISHED || kind == Kind.COMPOSE ? port + 500 : port);
+  }
+
   /** The server's ports, in the syntax of Compose and of {@code --publish}. */
   List<String> ports() {
-    return List.of(
-        "%d:%<d".formatted(port()),
-        "%d:%<d".formatted(echoPort()),
-        "%d:%<d/udp".formatted(port()),
-        "%d:%<d/udp".formatted(lowPort()));
+    return List.of(map(port()), map(echoPort()), map(port()) + "/udp", map(lowPort()) + "/udp");
+  }
+
+  private String map(int port) {
+    return port + ":" + inside(port);
   }
 
   List<String> serverCommand(String script) {
-    return List.of(
-        "/usr/bin/python3", "-S", script, Integer.toString(port()), Integer.toString(lowPort()));
+    return List.of("/usr/bin/python3", "-S", script, inside(port()), inside(lowPort()));
   }
 }

@@ -1,8 +1,6 @@
 package vmft.soak.connections;
 
 import java.io.IOException;
-import java.util.HashSet;
-import java.util.Set;
 import java.util.concurrent.CompletionService;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorCompletionService;
@@ -20,7 +18,7 @@ final class Tasks implements AutoCloseable {
 
   private final ExecutorService threads;
   private final CompletionService<Void> results;
-  private final Set<Future<Void>> running = new HashSet<>();
+  private int running;
 
   Tasks() {
     this(Executors.newCachedThreadPool(Daemon.threads("client")));
@@ -36,21 +34,21 @@ final class Tasks implements AutoCloseable {
   }
 
   void start(Action action) {
-    running.add(
+    running++;
+    Future<Void> unused =
         results.submit(
             () -> {
               action.run();
               return null;
-            }));
+            });
   }
 
   /** Waits for all actions, or throws the first failure. */
   void await() throws IOException, InterruptedException {
-    while (!running.isEmpty()) {
-      Future<Void> result = results.take();
-      running.remove(result);
+    while (running > 0) {
+      running--;
       try {
-        result.get();
+        results.take().get();
       } catch (ExecutionException e) {
         throw new IOException(e.getCause().getMessage(), e);
       }
