@@ -13,6 +13,7 @@ import java.util.stream.Stream;
 import vmft.channel.HostAndPort;
 import vmft.cluster.Await;
 import vmft.cluster.ClusterException;
+import vmft.cluster.ConsoleProcess;
 import vmft.cluster.HostGroup;
 import vmft.cluster.Programs;
 import vmft.core.DurableFile;
@@ -124,6 +125,13 @@ final class Database implements GuestService.Measured {
         },
         HostGroup.PATIENCE,
         "PostgreSQL did not answer");
+  }
+
+  /** One connection that prints only rows, and ends at its first error. */
+  ConsoleProcess session() throws IOException {
+    return new ConsoleProcess(
+        client(address.get(), "psql", "-XAtq", "--set=ON_ERROR_STOP=1"),
+        folder.resolve("psql.log"));
   }
 
   /** Runs a shell command as the server's user. */

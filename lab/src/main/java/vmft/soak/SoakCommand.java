@@ -41,6 +41,7 @@ import vmft.setup.GuestFolder;
       SoakPowerCommand.class,
       SoakNetworkCommand.class,
       SoakConnectionsCommand.class,
+      SoakApplicationsCommand.class,
       SoakCompilersCommand.class,
       SoakHostsCommand.class,
       SoakBlackoutCommand.class,

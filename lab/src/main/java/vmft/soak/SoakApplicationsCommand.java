@@ -1,0 +1,132 @@
+package vmft.soak;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import vmft.channel.HostAndPort;
+import vmft.cli.Ranges;
+import vmft.cluster.ClusterException;
+import vmft.cluster.ConsoleProcess;
+import vmft.cluster.HostGroup;
+import vmft.cluster.Lab;
+import vmft.cluster.Programs;
+import vmft.demo.scenario.Proof;
+import vmft.picture.PictureData.Check;
+import vmft.up.Checkup;
+
+/** {@code vmft soak applications}: the connections of real programs outlive every host. */
+@Command(
+    name = "applications",
+    description = {
+      "Let each host in turn lose power and return, under a RabbitMQ consumer, 3,000 idle MQTT"
+          + " clients, a download and an open PostgreSQL transaction. The machines have addresses,"
+          + " so no connection may break.",
+      "Run it as root. It starts a lab, unless it runs in one.",
+      ""
+    })
+public final class SoakApplicationsCommand extends LabSoak {
+  private static final String BROKERS_ADDRESS = "10.77.0.51";
+  private static final List<String> PACKAGES =
+      List.of("--package=busybox", "--package=mosquitto", "--package=rabbitmq-server");
+
+  @Option(
+      names = "--times",
+      paramLabel = "N",
+      defaultValue = "1",
+      description = "How often each host loses power (default ${DEFAULT-VALUE}).")
+  private int times;
+
+  private record Results(boolean verdict, List<Check> checks) implements Result {}
+
+  @Override
+  protected void checkOptions() {
+    Ranges.require("--times", times, 1, 100);
+  }
+
+  @Override
+  protected void buildGuests() throws IOException, InterruptedException {
+    Programs.output(
+        new ProcessBuilder(
+            launcher().apply(Programs.concat(List.of("image", "--parts"), PACKAGES))));
+  }
+
+  @Override
+  protected Result run() throws IOException, InterruptedException {
+    Proof proof = new Proof();
+    int cuts = times * HostGroup.NAMES.size();
+    try (HostGroup hosts = new HostGroup(folder(), HostGroup.Site.LAB_WITH_DISKS);
+        BrokerClients clients = new BrokerClients(BROKERS_ADDRESS, folder());
+        ConsoleProcess psql = startMachines(hosts).session()) {
+      clients.open();
+      String transaction =
+          ask(psql, "begin; create table cuts (host text); select txid_current();");
+      screen().progress("all clients are connected");
+      for (int cut = 0; cut < cuts; cut++) {
+        String host = HostGroup.NAMES.get(cut % HostGroup.NAMES.size());
+        List<String> roles =
+            hosts.awaitProtectionOfAll().stream()
+                .map(Checkup::machine)
+                .map(it -> HostGroup.roleOf(host, it) + " of " + it.name())
+                .toList();
+        long start = System.nanoTime();
+        hosts.cutPower(host);
+        ask(psql, "insert into cuts values ('%s') returning host;".formatted(host));
+        clients.awaitMessage();
+        screen()
+            .progress(
+                "%s (%s) is off; both machines answered within %.1f s",
+                host, String.join(", ", roles), secondsSince(start));
+        hosts.boot(host);
+        hosts.process(host, "host").awaitReady(HostGroup.PATIENCE);
+      }
+      hosts.awaitProtection();
+      String rows =
+          ask(psql, "commit; select count(*) from cuts where xmin = %s;".formatted(transaction));
+      proof.check(
+          rows.equals(Integer.toString(cuts)),
+          "one transaction committed a row for each power cut",
+          rows + " rows");
+      clients.audit(proof);
+    }
+    return new Results(
+        screen().conclude(proof, "no connection broke in " + cuts + " power cuts"), proof.checks());
+  }
+
+  private Database startMachines(HostGroup hosts) throws IOException, InterruptedException {
+    Path script = hosts.folder().resolve("brokers.sh");
+    try (InputStream resource = getClass().getResourceAsStream("brokers.sh")) {
+      Files.copy(resource, script);
+    }
+    hosts.use(withOwnCache());
+    hosts.startAll();
+    List<String> brokers =
+        List.of(
+            "brokers",
+            "--address=" + BROKERS_ADDRESS,
+            "--copy=" + script + ":/",
+            "--",
+            "sh",
+            "/brokers.sh");
+    screen().line(hosts.up("a", Programs.concat(PACKAGES, brokers)));
+    List<String> database =
+        List.of(
+            Database.requireGuest().toString(),
+            "--name=" + Database.NAME,
+            "--volume=/data:256M",
+            "--address=" + Lab.GUEST_ADDRESS);
+    screen().line(hosts.up("b", database));
+    return Database.on(hosts, () -> new HostAndPort(Lab.GUEST_ADDRESS, Database.PORT));
+  }
+
+  private static String ask(ConsoleProcess psql, String statements)
+      throws IOException, InterruptedException {
+    return psql.ask(statements, Pattern.compile("(.+)"), HostGroup.PATIENCE)
+        .orElseThrow(
+            () -> new ClusterException("psql: " + psql.lastErrorLine().orElse("no answer")));
+  }
+}
