@@ -75,14 +75,14 @@ class ReleaseToolTest {
   }
 
   @Test
-  void versionIsThatOfThePomAndCountsCommitsSinceItsTag() throws Exception {
+  void versionIsThatOfThePomAndCountsCommitsSinceItWasSet() throws Exception {
     String version = "VMFT_HOME=$PWD && source tools/launcher/build.sh && built_version";
-    machine.bash("printf '  <version>1.2.0</version>\\n    <version>7</version>\\n' >pom.xml");
-    machine.bash("git init -q && " + COMMIT + "zeroth && git tag v1.1.0 && " + COMMIT + "first");
+    machine.bash("printf '  <version>1.1.0</version>\\n    <version>7</version>\\n' >pom.xml");
+    machine.bash("git init -q && " + COMMIT + "zeroth");
+    machine.bash("sed -i s/1.1.0/1.2.0/ pom.xml && " + COMMIT + "release");
     assertThat(machine.bash(version).out()).matches("1\\.2\\.0\\+[0-9a-f]{40}\n");
-    machine.bash("git tag v1.2.0");
-    assertThat(machine.bash(version).out()).matches("1\\.2\\.0\\+[0-9a-f]{40}\n");
-    machine.bash(COMMIT + "second && " + COMMIT + "third && echo >>pom.xml");
+    machine.bash("sed -i s/7/8/ pom.xml && " + COMMIT + "library");
+    machine.bash(COMMIT + "third && echo >>pom.xml");
     assertThat(machine.bash(version).out()).matches("1\\.2\\.0-2\\+[0-9a-f]{40}\\.modified\n");
   }
 

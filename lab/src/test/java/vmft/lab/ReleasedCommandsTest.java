@@ -10,7 +10,7 @@ import vmft.cli.Main;
 
 /** Scripts for earlier releases keep working. */
 class ReleasedCommandsTest {
-  /** Every command of the releases so far, with its options. Never remove any. */
+  /** Every command of the releases up to 1.0.0 (d59513d0), with its options. Never remove any. */
   private static final String OPTIONS =
       """
       backup: --add-disk --append --bios --bridge --certs --console --console-device
@@ -20,7 +20,7 @@ class ReleasedCommandsTest {
           --stop-with-stdin --switch --tas --trace --verbose --virtio -append -bios -dtb -initrd
           -kernel -m -smp
       bank: --history
-      bench: --beside --guest --json --only --qemu-runs --quick --repetitions
+      bench: --beside --check-options --guest --json --only --qemu-runs --quick --repetitions
       bisect: --bios --dtb --entry --initrd --kernel --test -bios -dtb -initrd -kernel
       certs: --dir --observer
       check:
@@ -28,31 +28,36 @@ class ReleasedCommandsTest {
       conformance: --count-check --engine --filter --json --limit --memory --record --smp
           --timeout --traces -m
       console: --certs --insecure --linger --patience
+      copies: --certs --delete --insecure
       count-check: --add-disk --append --bios --certs --console --console-device
           --console-listen --cpu --disk --disk-reads --dtb --engine --entry --initrd --insecure
           --interactive --kernel --mac --memory --no-reboot --semihosting --smp --virtio -append
           -bios -dtb -initrd -kernel -m -smp
+      cp: --certs --insecure --machine --service
       demo: --again --by-hand --clients --dir --freeze --hand-over --json --kill --partition
-          --seconds --seed --tmux
-      demo blackout: --dir --json --seed
-      demo debian: --dir --freeze --hand-over --json --kill --partition --seconds --seed --times
+          --seconds --seed --silence-limit --times --tmux
+      demo blackout: --dir --json --seed --silence-limit
+      demo debian: --again --dir --freeze --hand-over --json --kill --partition --seconds --seed
+          --silence-limit --times
       demo disk: --clients --dir --json --seconds --seed --silence-limit
       demo linux: --again --dir --freeze --hand-over --json --kill --memory --partition
-          --seconds --seed --silence-limit -m
-      demo linux-disk: --dir --disk-away --freeze --hand-over --json --kill --partition --root
-          --seconds --seed --silence-limit --times
-      demo shop: --dir --images --json --seed
+          --seconds --seed --silence-limit --times -m
+      demo linux-disk: --again --dir --disk-away --freeze --hand-over --json --kill --partition
+          --root --seconds --seed --silence-limit --times
+      demo shop: --dir --images --json --seed --silence-limit
       determinism: --add-disk --append --bios --certs --console-device --cpu --digest-every
           --disk --disk-reads --dtb --engine --entry --folder --initrd --insecure --json
           --kernel --mac --memory --no-reboot --runs --seconds --seed --semihosting --smp
           --virtio -append -bios -dtb -initrd -kernel -m -smp
       dev:
       disk:
-      disk copy: --certs --insecure --tls-cert --tls-key --tls-trust --verify
-      disk info: --certs --insecure
-      disk level: --certs --insecure --tls-cert --tls-key --tls-trust
+      disk copy: --certs --insecure --tls --tls-cert --tls-clients --tls-key --tls-trust
+          --verify
+      disk info: --certs --insecure --tls --tls-cert --tls-clients --tls-key --tls-trust
+      disk level: --certs --insecure --tls --tls-cert --tls-clients --tls-key --tls-trust
       disk serve: --certs --export --insecure --json --listen --stop-with-stdin --tls --tls-cert
-          --tls-clients --tls-key
+          --tls-clients --tls-key --tls-trust
+      disk snapshot:
       doctor:
       exec: --certs --insecure --machine --service --user
       explore: --add-disk --after --append --bios --certs --console-device --cpu --disk
@@ -65,8 +70,9 @@ class ReleasedCommandsTest {
           --json --max-silence --on-event --silence-limit --stop-with-stdin --switch --witness
       host drain: --cancel --certs --insecure
       host remove: --certs --insecure
-      image: --container --copy --env --env-file --file --memory --package --publish --refresh
-          --user --volume --workdir -e -f -m
+      image: --container --copy --env --env-file --file --memory --name --package --profile
+          --publish --refresh --user --volume --workdir -e -f -m
+      local-hosts: --option
       lockstep: --add-disk --append --bios --certs --console-device --cpu --disk --disk-reads
           --dtb --engine --entry --initrd --insecure --kernel --mac --memory --no-reboot
           --seconds --seed --semihosting --smp --virtio -append -bios -dtb -initrd -kernel -m
@@ -78,40 +84,52 @@ class ReleasedCommandsTest {
           --max-silence --memory --name --no-reboot --patience --semihosting --silence-limit
           --smp --stop-with-stdin --switch --tas --trace --verbose --virtio -append -bios -dtb
           -initrd -kernel -m -smp
-      protect: --add-disk --append --bios --certs --console-device --cpu --digest-every --dir
-          --disk --disk-reads --dtb --engine --entry --full-digest-each --initrd --insecure
-          --kernel --mac --max-silence --memory --no-reboot --publish --semihosting
-          --silence-limit --smp --trace --virtio --volume -append -bios -dtb -initrd -kernel -m
-          -smp
+      protect: --add-disk --address --append --bios --bridge --certs --console --console-device
+          --console-listen --container --copy --cpu --detach --digest-every --dir --discard-disk
+          --discard-memory --disk --disk-reads --dns --dtb --durable --engine --entry --env
+          --env-file --file --full-digest-each --gateway --initrd --insecure --interactive
+          --json --keep --kernel --mac --max-silence --memory --name --new --no-durable
+          --no-reboot --package --profile --publish --refresh --semihosting --silence-limit
+          --smp --stop-with-stdin --switch --tas --trace --user --verbose --virtio --volume
+          --volume-from --workdir -append -bios -d -dtb -e -f -initrd -kernel -m -smp
       qemu:
+      recover: --certs --discard-memory --insecure
       remove: --certs --discard --insecure
       replay: --at --bios --console --disk --dtb --engine --entry --gdb --image --initrd --jobs
           --json --kernel --last-write --shake --slice --snapshot --to -bios -dtb -initrd
           -kernel
+      replica: --add-disk --append --bios --bridge --certs --console --console-device
+          --console-listen --cpu --digest-every --disk --disk-reads --dtb --engine --entry
+          --full-digest-each --initrd --insecure --interactive --json --kernel --local-host
+          --mac --machine --max-silence --memory --no-reboot --semihosting --silence-limit --smp
+          --stop-with-stdin --switch --tas --trace --verbose --virtio -append -bios -dtb -initrd
+          -kernel -m -smp
       reprotect: --certs --insecure
+      rollback: --certs --insecure
       run: --add-disk --append --at --bios --bridge --certs --console --console-device
           --console-listen --container --copy --cpu --digest-every --disk --disk-reads --dtb
           --dump-dtb --engine --entry --env --env-file --file --from --gdb --initrd --insecure
           --interactive --json --kernel --listen --mac --memory --no-reboot --package --passt
-          --pid-file --publish --refresh --semihosting --smp --stop-with-stdin --stopped
-          --switch --tap --trace --user --virtio --volume --workdir -append -bios -dtb -e -f
-          -initrd -kernel -m -smp
+          --pid-file --profile --publish --refresh --semihosting --smp --stop-with-stdin
+          --stopped --switch --tap --trace --user --virtio --volume --workdir -append -bios -dtb
+          -e -f -initrd -kernel -m -smp
       simulate: --count --fleet --load --seed --seeds --stores --verbose --without -v
       snapshot: --at --certs --insecure
       soak: --dir --guest --json --minutes --seed --silence-limit --trace
-      soak blackout: --dir --fill --host-option --in-turn --json --seed --stretch --times
-          --without-sync
-      soak compilers: --dir --json --kill-every --minutes --seed --smp
-      soak connections: --bridge --dir --json --outages --seed --times
+      soak blackout: --dir --fill --host-option --in-turn --json --launcher --seed
+          --silence-limit --stretch --times --without-sync
+      soak compilers: --dir --json --kill-every --minutes --seed --silence-limit --smp
+      soak connections: --bridge --dir --json --outages --seed --silence-limit --times
       soak disk: --dir --disk-reads --image-mib --json --kill --kills --seed --silence-limit
-      soak hosts: --all --bank --bridge --dir --json --max-silence --seed --times
-      soak machines: --count --dir --host-silence --json --seed
-      soak network: --dir --json --minutes --seed
-      soak power: --dir --fill --json --postgres --seed --stay --times --upgrade
-      soak upgrade: --dir --json --seed --separate-disks
+      soak hosts: --all --bank --bridge --dir --disks --json --max-silence --seed
+          --silence-limit --times
+      soak machines: --count --dir --host-silence --json --minutes --seed --silence-limit
+      soak network: --dir --json --minutes --seed --silence-limit
+      soak power: --dir --fill --json --postgres --seed --silence-limit --stay --times --upgrade
+      soak upgrade: --detach --dir --durable --json --seed --separate-disks --silence-limit
       start: --certs --insecure
       status: --certs --insecure --json
-      stop: --certs --insecure
+      stop: --certs --force --insecure --power-off
       suspend: --certs --insecure
       switch: --capture --certs --insecure --json --listen --passt --publish --stop-with-stdin
           --tap
@@ -126,9 +144,10 @@ class ReleasedCommandsTest {
           --discard-memory --disk --disk-reads --dns --dtb --durable --engine --entry --env
           --env-file --file --full-digest-each --gateway --initrd --insecure --interactive
           --json --keep --kernel --mac --max-silence --memory --name --new --no-durable
-          --no-reboot --package --publish --refresh --semihosting --silence-limit --smp
-          --stop-with-stdin --switch --tas --trace --user --verbose --virtio --volume
+          --no-reboot --package --profile --publish --refresh --semihosting --silence-limit
+          --smp --stop-with-stdin --switch --tas --trace --user --verbose --virtio --volume
           --volume-from --workdir -append -bios -d -dtb -e -f -initrd -kernel -m -smp
+      warm-up: --host --tls
       """;
 
   /** From the manuals of these releases. */
@@ -139,6 +158,7 @@ class ReleasedCommandsTest {
           "bisect run.trace --test true",
           "conformance riscv-tests/isa --filter rv64*-p-* --record",
           "count-check torture",
+          "cp blog:/data/notes notes --service web",
           "demo --kill backup",
           "demo --freeze",
           "demo linux-disk --disk-away 30",
@@ -158,8 +178,10 @@ class ReleasedCommandsTest {
           "logs db -f",
           "primary kv --backup b:7200 --tas t1=a:7300,t2=b:7300,t3=c:7300 --silence-limit 60",
           "protect linux-nginx --publish 8080:80",
+          "recover db",
           "qemu -machine virt -m 512 -nographic -bios none -kernel build/RTOSDemo.axf",
           "remove db --discard",
+          "rollback blog",
           "replay cache --gdb 1234 --at -5m",
           "run linux --disk data.img --interactive",
           "run --kernel Image --initrd initramfs.cpio.gz --memory 256 --append root=/dev/vda",
@@ -170,8 +192,10 @@ class ReleasedCommandsTest {
           "simulate --stores --seeds 1..100000",
           "snapshot cache then.vm --at 14:03:20",
           "soak disk --kills 200 --kill primary",
+          "soak connections --bridge --outages 1,5,30 --times 20",
           "start db",
           "stop db",
+          "stop cache --power-off",
           "switch --publish 8080:80 --publish 0.0.0.0:5353:53/udp",
           "tas --id t1 --group t1=a:7300,t2=b:7300,t3=c:7300 --dir arbiter",
           "trace dump torture.trace --from 2000000 --to 2012000 --type disk-done,power-off",
@@ -179,6 +203,7 @@ class ReleasedCommandsTest {
           "up kv --trace kv.trace --max-silence 9000",
           "up bank --disk nbd://127.0.0.1:10809/disk --switch c:7100",
           "up blog --file compose.yaml --detach",
+          "up blog --file compose.yaml --file more.yaml --profile debug --cpu crypto",
           "up cache --container redis:8 --publish 6379:6379",
           "up db --new --discard-memory --volume-from backup.img --discard-disk a,b",
           "up db --no-durable --new --discard-memory",
