@@ -22,9 +22,6 @@ final class GuestLink {
   /** A guest that runs has answered a new gateway by then. */
   private static final long FIRST_ANSWER_MILLIS = 3_000;
 
-  /** Longer than a takeover. */
-  private static final long MAX_SILENCE_MILLIS = 30_000;
-
   private static final byte DESTINATION_UNREACHABLE = 3;
   private static final byte HOST_UNREACHABLE = 1;
   private static final byte PORT_UNREACHABLE = 3;
@@ -37,8 +34,6 @@ final class GuestLink {
   private final Consumer<byte[]> toSwitch;
   private final Fragments fragments = new Fragments(ThreadLocalRandom.current().nextInt());
   private final long startMillis = Poller.nowMillis();
-  private long heardMillis = startMillis;
-  private long askedMillis = startMillis;
 
   GuestLink(Poller poller, GatewayPort port, Consumer<byte[]> toSwitch) {
     this.poller = poller;
@@ -58,33 +53,21 @@ final class GuestLink {
     return port.guest().isPresent();
   }
 
-  /** Whether a client that has waited since then should try elsewhere. Asks a silent guest. */
-  boolean isAbsent(long waitingSinceMillis) {
-    long now = Poller.nowMillis();
-    if (!isFound()) {
-      return now - startMillis > FIRST_ANSWER_MILLIS;
-    }
-    long silentSince = Math.max(heardMillis, waitingSinceMillis);
-    if (now - Math.max(silentSince, askedMillis) > QUESTION_MILLIS) {
-      askedMillis = now;
-      toSwitch.accept(GatewayPort.question());
-    }
-    return now - silentSince > MAX_SILENCE_MILLIS;
+  /** Whether the guest boots or is stopped, so that clients should not wait. */
+  boolean isAbsent() {
+    return !isFound() && Poller.nowMillis() - startMillis > FIRST_ANSWER_MILLIS;
   }
 
   /** Whether the guest has sent this frame to the gateway. */
   boolean admits(byte[] frame) {
-    boolean admitted = port.admits(frame);
-    if (admitted) {
-      heardMillis = Poller.nowMillis();
-    }
-    return admitted;
+    return port.admits(frame);
   }
 
   /** Answers ARP and joins fragments. Returns the packet that an admitted frame completes. */
   Optional<Ipv4Packet> receive(byte[] frame) {
-    port.answer(frame, heardMillis).ifPresent(toSwitch);
-    return fragments.join(frame, heardMillis);
+    long now = Poller.nowMillis();
+    port.answer(frame, now).ifPresent(toSwitch);
+    return fragments.join(frame, now);
   }
 
   /** The flow in which the guest sees a client. */

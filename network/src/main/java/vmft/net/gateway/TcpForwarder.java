@@ -164,7 +164,7 @@ final class TcpForwarder {
       if (relayed || !equals(connections.get(flow))) {
         return;
       }
-      if (guest.isAbsent(startMillis) || Poller.nowMillis() - startMillis > HANDSHAKE_MILLIS) {
+      if (guest.isAbsent() || Poller.nowMillis() - startMillis > HANDSHAKE_MILLIS) {
         close();
       } else {
         poller.after(CHECK_MILLIS, this::superviseHandshake);
