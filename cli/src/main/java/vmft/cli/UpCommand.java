@@ -81,6 +81,9 @@ class UpCommand extends AgentCommand {
   private int up(Registry registry) throws IOException, InterruptedException {
     String name = upOptions.name(options());
     options().useMac(Blueprints.macOf(registry.hosts().machine(name)));
+    if (options().services().isPresent()) {
+      keepAddress(registry, name);
+    }
     UpOptions.Order order = order(false);
     upOptions.refusePortsOf(registry.hosts());
     if (upOptions.detaches()) {
@@ -97,6 +100,18 @@ class UpCommand extends AgentCommand {
         .getOut()
         .println(awaitProtection(registry, name, isUpdate, events().sink()::note));
     return ExitStatus.OK.code();
+  }
+
+  private void keepAddress(Registry registry, String name) {
+    try {
+      registry
+          .read(name)
+          .machine(name)
+          .described()
+          .ifPresent(it -> upOptions.keepAddressOf(it.blueprint()));
+    } catch (IOException e) {
+      // The command goes on to wait for a majority.
+    }
   }
 
   final UpOptions.Order order(boolean local) {

@@ -141,6 +141,9 @@ final class UpOptions {
   /** The default for a guest with services, in the place of its own. */
   private Optional<VolumeSetting> leftVolume = Optional.empty();
 
+  /** Whether the machine has an address of its own already. */
+  private boolean hasAddress;
+
   /** Only checks the text: the address that it leaves out depends on the hosts. */
   static final class PublicationConverter implements ITypeConverter<String> {
     @Override
@@ -185,6 +188,11 @@ final class UpOptions {
     } else if (left.exists() && services.isPresent()) {
       leftVolume = left.setting();
     }
+  }
+
+  /** Before {@link #order}: the ports of a Compose file must not replace the machine's address. */
+  void keepAddressOf(Blueprint machine) {
+    hasAddress = machine.sharesCard();
   }
 
   /** After {@link #order}, which adds the ports of the guest. */
@@ -296,10 +304,12 @@ final class UpOptions {
 
   private void adopt(ServiceGuest guest, Services network) {
     guest.check(volume);
-    if (network.bridge() != null || (!addresses.isEmpty() && !network.hasNetwork())) {
+    boolean usesAddress =
+        !network.hasNetwork() && (!addresses.isEmpty() || (hasAddress && typedPorts.isEmpty()));
+    if (network.bridge() != null || usesAddress) {
       guest.requireNoPrivatePorts();
     }
-    if (typedPorts.isEmpty() && addresses.isEmpty() && !network.hasNetwork()) {
+    if (typedPorts.isEmpty() && !usesAddress && !network.hasNetwork()) {
       typedPorts = guest.ports();
     }
   }
