@@ -34,6 +34,10 @@ why() {
     chromedriver) echo "Chromium with its driver: shows the page that vmft draws" ;;
     gdb-multiarch) echo "gdb for other processors: looks into recorded guests" ;;
     postgresql) echo "PostgreSQL: pgbench, and a server for the tests of database clients" ;;
+    python3) echo "Python: runs the server that guests' connections are compared with" ;;
+    pyflakes3) echo "Pyflakes: checks the Python scripts" ;;
+    amqp-consume) echo "AMQP tools: clients of RabbitMQ" ;;
+    mosquitto_sub) echo "Mosquitto's clients: hold MQTT connections" ;;
     dtc) echo "device tree compiler: checks the device trees that vmft generates" ;;
     shellcheck) echo "ShellCheck: checks the shell scripts" ;;
     asciidoctor) echo "Asciidoctor: writes the man pages of a package" ;;
@@ -60,7 +64,9 @@ packages_of() {
     dtc) echo device-tree-compiler ;;
     chromedriver) echo chromium-driver ;;
     sqfstar) echo squashfs-tools ;;
-    skopeo | umoci | docker-registry) echo "$1" ;;
+    amqp-consume) echo amqp-tools ;;
+    mosquitto_sub) echo mosquitto-clients ;;
+    skopeo | umoci | docker-registry | python3 | pyflakes3) echo "$1" ;;
     dpkg | cpio | fakeroot | passt | e2fsprogs | nbdkit | fio | gdb-multiarch | postgresql | shellcheck | asciidoctor | zip) echo "$1" ;;
   esac
 }
@@ -108,14 +114,16 @@ extra_needs() {
   case "$* " in
     "soak power "*--upgrade* | "soak upgrade "*) echo passt ;;&
     "soak power "*--postgres*) echo postgresql ;;
-    "soak connections "*) echo ssh ;;
+    "soak connections "*--release*) echo passt ;;&
+    "soak connections "*) echo ssh python3 sqfstar skopeo umoci ;;
+    "soak applications "*) echo e2fsprogs sqfstar postgresql amqp-consume mosquitto_sub ;;
     "soak machines "*) echo e2fsprogs ;;
     "soak blackout "*--without-sync*) echo cc libc ;;&
     "soak hosts "* | "soak upgrade "* | "soak blackout "*) echo e2fsprogs postgresql ;;
     "demo linux-disk "*) echo e2fsprogs cpio ;;
     "demo debian "* | "soak compilers "*) echo e2fsprogs ssh ;;
     # Without apt-get the tests that want these tools are skipped.
-    "test "*) on_debian && echo passt e2fsprogs nbdinfo nbdkit qemu-io fio wirefilter dtc chromedriver gdb-multiarch postgresql sqfstar skopeo umoci docker-registry ;;
+    "test "*) on_debian && echo passt e2fsprogs nbdinfo nbdkit qemu-io fio wirefilter dtc chromedriver gdb-multiarch postgresql sqfstar skopeo umoci docker-registry ssh python3 pyflakes3 ;;
     "demo shop "*) echo e2fsprogs sqfstar skopeo umoci ;;
     "bench "*[nN][bB][dD]*) echo nbdkit fio ;;
   esac

@@ -434,7 +434,10 @@ class LinuxImageTest {
             "sqfstar",
             "skopeo",
             "umoci",
-            "docker-registry")) {
+            "docker-registry",
+            "ssh",
+            "python3",
+            "pyflakes3")) {
       machine.tool(tool, "");
     }
   }
