@@ -23,7 +23,9 @@ import vmft.trace.TraceReader;
 enum Release {
   A8F80D7("a8f80d7", "torture: round 4400 steady c1d1172c07213f05"),
   DE3C8AB0("de3c8ab0", "torture: round 4400 steady 6312c98cf16b14ea"),
-  V8AE2B1E2("8ae2b1e2", "torture: round 2200 steady ef7000692a46d2cf");
+  V8AE2B1E2("8ae2b1e2", "torture: round 2200 steady ef7000692a46d2cf"),
+  /** Version 1.0.0. */
+  D59513D0("d59513d0", "torture: round 4400 steady 6312c98cf16b14ea");
 
   static final Path CLONE = Path.of("..").toAbsolutePath().normalize();
 

@@ -34,14 +34,16 @@ class ReleasedDataTest {
     "A8F80D7, privileged-traps",
     "DE3C8AB0, clock",
     "V8AE2B1E2, clock",
-    "V8AE2B1E2, privileged-paging"
+    "V8AE2B1E2, privileged-paging",
+    "D59513D0, clock",
+    "D59513D0, privileged-paging"
   })
   void tracesReplayOnTheReleaseThatRecordedThem(Release release, String guest) throws Exception {
     assertThat(replay(release.trace(scratch, guest)).get("count").asLong()).isPositive();
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"DE3C8AB0", "V8AE2B1E2"})
+  @EnumSource(names = {"DE3C8AB0", "V8AE2B1E2", "D59513D0"})
   void traceOfFourHartsReplays(Release release) throws Exception {
     Path trace = release.trace(scratch, "harts-short", "--smp", "4");
     assertThat(replay(trace).get("endedInOrder").asBoolean()).isTrue();

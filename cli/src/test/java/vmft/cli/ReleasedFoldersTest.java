@@ -19,13 +19,14 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import vmft.core.FreePorts;
 import vmft.json.Json;
 
 /** A release writes the folders of a computer or of three hosts, and this one continues there. */
 @Tag("end-to-end")
 class ReleasedFoldersTest {
-  private static final Release RELEASE = Release.V8AE2B1E2;
   private static final List<String> HOSTS = List.of("a", "b", "c");
 
   /** What {@code status --json} has for each replica of a protected, durable machine. */
@@ -44,8 +45,9 @@ class ReleasedFoldersTest {
   private final Map<Computer, Computer.Command> services = new HashMap<>();
 
   @BeforeAll
-  static void buildRelease() throws Exception {
-    RELEASE.build();
+  static void buildReleases() throws Exception {
+    Release.V8AE2B1E2.build();
+    Release.D59513D0.build();
   }
 
   @AfterEach
@@ -53,8 +55,9 @@ class ReleasedFoldersTest {
     Computer.powerOff(computers);
   }
 
-  @Test
-  void volumeOnOneComputerOpensWithUpAndRun() throws Exception {
+  @ParameterizedTest
+  @EnumSource(names = {"V8AE2B1E2", "D59513D0"})
+  void volumeOnOneComputerOpensWithUpAndRun(Release release) throws Exception {
     // Commands find the replicas of all processes of this user by the name of their machine.
     String name = "notes" + ProcessHandle.current().pid();
     String service = name + " --package busybox --memory 192";
@@ -62,7 +65,7 @@ class ReleasedFoldersTest {
     Computer computer = new Computer(folder);
     computers.add(computer);
 
-    computer.install(RELEASE);
+    computer.install(release);
     Computer.Command up =
         computer.start("up " + service + " --volume /data:32M -- sh -c", script, "old");
     up.awaitOutput("notes: old");
@@ -89,15 +92,25 @@ class ReleasedFoldersTest {
     assertThat(volume).doesNotExist();
   }
 
-  /** The guest {@code echo} numbers its lines, which shows whether it has kept its memory. */
   @Test
   void hostsContinueStoppedAndDurableMachines() throws Exception {
+    continueMachinesOf(Release.D59513D0);
+  }
+
+  @Test
+  @Tag("campaign")
+  void hostsContinueMachinesOfTheFourthPreview() throws Exception {
+    continueMachinesOf(Release.V8AE2B1E2);
+  }
+
+  /** The guest {@code echo} numbers its lines, which shows whether it has kept its memory. */
+  private void continueMachinesOf(Release release) throws Exception {
     Path image = randomImage();
-    createHosts();
+    createHosts(release);
     Computer a = computers.get(0);
     Computer c = computers.get(2);
 
-    computers.forEach(host -> host.install(RELEASE));
+    computers.forEach(host -> host.install(release));
     startHosts();
     String up = "up echo --memory 16 --detach --name ";
     a.run(0, up + "saved --volume /data:8M --volume-from", image.toString());
@@ -137,11 +150,12 @@ class ReleasedFoldersTest {
     assertVolume(c, "saved", image);
   }
 
-  @Test
+  @ParameterizedTest
+  @EnumSource(names = {"V8AE2B1E2", "D59513D0"})
   @Tag("campaign")
-  void hostsAreUpgradedOneByOneWhileMachinesRun() throws Exception {
-    createHosts();
-    computers.forEach(host -> host.install(RELEASE));
+  void hostsAreUpgradedOneByOneWhileMachinesRun(Release release) throws Exception {
+    createHosts(release);
+    computers.forEach(host -> host.install(release));
     startHosts();
     Computer a = computers.get(0);
     String up = "up echo --memory 16 --detach --name ";
@@ -182,7 +196,7 @@ class ReleasedFoldersTest {
   @Tag("campaign")
   void laterReleaseTakesOverADurableMachineWithItsVolume() throws Exception {
     Path image = randomImage();
-    createHosts();
+    createHosts(Release.D59513D0);
     startHosts();
     Computer a = computers.get(0);
     a.run(0, "up echo --memory 16 --detach --durable --volume /data:8M --volume-from " + image);
@@ -208,9 +222,9 @@ class ReleasedFoldersTest {
     assertThat(Files.mismatch(copy, image)).as("first difference of the volume").isEqualTo(-1);
   }
 
-  private void createHosts() throws IOException, InterruptedException {
+  private void createHosts(Release release) throws IOException, InterruptedException {
     try (Computer admin = new Computer(folder)) {
-      admin.install(RELEASE);
+      admin.install(release);
       admin.run(
           0,
           "certs",
