@@ -14,7 +14,8 @@ import vmft.cluster.Programs;
 
 /**
  * A service and its usual benchmark client. Each has a script among the resources, which runs among
- * the native packages with the server's password in {@code PASSWORD}, and these arguments:
+ * the native packages with the server's password in {@code PASSWORD}, its address in {@code
+ * SERVER}, and these arguments:
  *
  * <ul>
  *   <li>{@code serve PORT}: runs the native server.

@@ -15,13 +15,15 @@ import vmft.demo.scenario.Demo;
  * a new server, because an idle protected machine would take CPU time from the others.
  *
  * <p>A protected machine runs as operators have it: detached on three hosts with TLS, with a volume
- * and a published port.
+ * and a published port. In a lab, a further one has an address instead, and clients have their own
+ * host.
  */
 record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages) {
   /** With {@code --only}, this leaves out the machines without a backup. */
   static final String ONLY_PROTECTED = "protected";
 
   private static final String MACHINE = "bench";
+  private static final String AT_ADDRESS = "vmft at an address";
   private static final String CPU = ", CPU";
 
   /**
@@ -43,6 +45,9 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
       sheet(service.loads().get(0))
           .note("to protect the other vmft too, run this in tools/lab up --fast");
     }
+    if (Lab.isPresent()) {
+      machines.add(AT_ADDRESS);
+    }
     lineup.takeTurns(machines, this::run);
     for (Load load : service.loads()) {
       Sheet sheet = sheet(load);
@@ -55,6 +60,7 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
       }
       if (sheet.has(Lineup.OTHER + Lineup.PROTECTED)) {
         sheet.addRatio(Lineup.PROTECTED + CPU, Lineup.OTHER + Lineup.PROTECTED + CPU).atMost(1);
+        sheet.addRatio(AT_ADDRESS + CPU, Lineup.OTHER + Lineup.PROTECTED + CPU).atMost(0.9);
       }
     }
   }
@@ -65,13 +71,13 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
 
   private void run(String contender) throws IOException, InterruptedException {
     int port = Cluster.freePort().port();
-    if (contender.endsWith(Lineup.PROTECTED)) {
+    if (contender.endsWith(Lineup.PROTECTED) || contender.equals(AT_ADDRESS)) {
       lineup.onHosts(contender, hosts -> runProtected(contender, hosts, port));
       return;
     }
     try (Session server = new Session(contender, command(contender, port))) {
       int warmUp = contender.endsWith(Lineup.VMFT) ? 8 : 2;
-      ServiceClient client = new ServiceClient(service, packages, server, List.of(), port);
+      ServiceClient client = new ServiceClient(service, packages, server, "127.0.0.1", port);
       client.prepare();
       applyLoads(client, warmUp, 3);
     }
@@ -88,17 +94,28 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
     };
   }
 
+  /** An option of {@code up}, and where clients then connect. */
+  private record WayIn(String option, String host, int port) {}
+
+  private WayIn wayIn(String contender, int port) {
+    if (contender.equals(AT_ADDRESS)) {
+      return new WayIn("--address=" + Lab.GUEST_ADDRESS, Lab.GUEST_ADDRESS, service.guestPort());
+    }
+    return Lab.isPresent()
+        ? new WayIn("--publish=" + port + ":" + service.guestPort(), Lab.ADDRESS_OF_A, port)
+        : new WayIn(service.publication(port), "127.0.0.1", port);
+  }
+
   private void runProtected(String contender, HostGroup hosts, int port)
       throws IOException, InterruptedException {
     String guest = packages.guest().files().kernel().toAbsolutePath().getParent().toString();
+    WayIn way = wayIn(contender, port);
     hosts.startAll();
-    hosts.up(
-        "a", List.of(guest, "--name=" + MACHINE, "--volume=/data:1G", service.publication(port)));
+    hosts.up("a", List.of(guest, "--name=" + MACHINE, "--volume=/data:1G", way.option));
     long term = hosts.holder(MACHINE).term();
-    List<String> onHost = Lab.isPresent() ? Lab.on("a") : List.of();
     try (Session console =
         new Session(contender, hosts.command("a", List.of("console", MACHINE)).command())) {
-      ServiceClient client = new ServiceClient(service, packages, console, onHost, port);
+      ServiceClient client = new ServiceClient(service, packages, console, way.host, way.port);
       client.prepare();
       console.kill(); // it polls the arbiter
       applyLoads(client, 40, 20);

@@ -10,13 +10,13 @@ import vmft.cluster.Await;
 import vmft.cluster.Programs;
 
 /**
- * The native client of a service that a contender runs on a loopback port.
+ * The native client of a service that a contender runs.
  *
  * @param server has the guest's console
- * @param onHost precedes a command to run it on the host with that port
+ * @param host the IP address of the service
  */
 record ServiceClient(
-    Service service, NativePackages packages, Session server, List<String> onHost, int port) {
+    Service service, NativePackages packages, Session server, String host, int port) {
   private static final Pattern PASSWORD = Pattern.compile("password of the user \\w+ is (\\w+)");
 
   /** A guest reports that it is ready after a minute, even if its database still initializes. */
@@ -52,6 +52,7 @@ record ServiceClient(
 
   private List<String> command(Object... arguments) throws IOException {
     String password = server.transcript().find(PASSWORD).orElse("");
-    return Programs.concat(onHost, packages.command(service.script(password, arguments)));
+    return packages.command(
+        Programs.concat(List.of("env", "SERVER=" + host), service.script(password, arguments)));
   }
 }

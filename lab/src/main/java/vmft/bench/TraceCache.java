@@ -89,7 +89,7 @@ record TraceCache(Lineup lineup, Path cache) {
     long requests = (long) (seconds * WARM * service.coldRate());
     Driver driver =
         server -> {
-          ServiceClient client = new ServiceClient(service, packages, server, List.of(), port);
+          ServiceClient client = new ServiceClient(service, packages, server, "127.0.0.1", port);
           client.prepare();
           for (Load load : service.loads()) {
             mark(server, Phase.workload(load.name()).from());

@@ -1,7 +1,7 @@
 #!/bin/sh
 # nginx for 'vmft bench SERVICES', with the guest's settings and its page. Service.java describes the arguments.
 set -e
-address=127.0.0.1:$2
+address=${SERVER:-127.0.0.1}:$2
 case $1 in
   serve)
     mkdir -p /var/log/nginx /var/lib/nginx

@@ -2,7 +2,7 @@
 # PostgreSQL for 'vmft bench SERVICES', with the guest's settings and its data in memory. Service.java describes the arguments.
 set -e
 PATH=$(echo /usr/lib/postgresql/*/bin):$PATH
-export PGHOST=127.0.0.1 PGPORT="$2" PGUSER=postgres PGPASSWORD="${PASSWORD-}"
+export PGHOST="${SERVER:-127.0.0.1}" PGPORT="$2" PGUSER=postgres PGPASSWORD="${PASSWORD-}"
 case $1 in
   serve)
     head -c 12 /dev/urandom | hexdump -e '12/1 "%02x" "\n"' >/tmp/password

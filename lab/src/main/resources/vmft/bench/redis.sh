@@ -7,6 +7,6 @@ case $1 in
     echo "vmft: ready"
     exec redis-server --bind 127.0.0.1 --port "$port" --save '' --appendonly no --loglevel warning
     ;;
-  probe) redis-cli -h 127.0.0.1 -p "$port" -e ping ;;
-  load) redis-benchmark -h 127.0.0.1 -p "$port" -c "$3" -n "$5" -t set -r 100000 --csv ;;
+  probe) redis-cli -h "$SERVER" -p "$port" -e ping ;;
+  load) redis-benchmark -h "$SERVER" -p "$port" -c "$3" -n "$5" -t set -r 100000 --csv ;;
 esac
