@@ -86,7 +86,8 @@ run() {
 
 open_session() {
   mkfifo "$FOLDER/keys"
-  at witness "$1" >>"$FOLDER/session" 2>&1 <>"$FOLDER/keys" &
+  exec 8<>"$FOLDER/keys" # a pipe that no process has open loses what was typed
+  at witness "$1" >>"$FOLDER/session" 2>&1 <&8 &
   session=$! silent=no
 }
 
@@ -96,7 +97,7 @@ type_sql() {
   printf '[%d s] postgres=# %s\n' "$SECONDS" "$1"
   last=(client psql) output=$FOLDER/session process=$session
   : >"$output"
-  echo "$1" 1<>"$FOLDER/keys"
+  echo "$1" >&8
 }
 
 # finish: waits for the last command if it prints nothing.
