@@ -28,6 +28,9 @@ record ServiceAccess(
   /** The guest reports every second, also to a replica that has just taken over. */
   private static final Duration REPORT = Duration.ofSeconds(3);
 
+  /** A service prints its first lines before the guest reports that it runs. */
+  private static final Duration START = Duration.ofSeconds(30);
+
   private static final long POLL_MILLIS = 100;
 
   /** What a command does there. */
@@ -79,8 +82,8 @@ record ServiceAccess(
   private String choose(boolean hasServices, ReplicaReport first, Supplier<ReplicaReport> again)
       throws InterruptedException {
     ServicesReport report = first.services();
-    for (long end = System.nanoTime() + REPORT.toNanos();
-        report == null && hasServices && System.nanoTime() < end; ) {
+    long begin = System.nanoTime();
+    while (System.nanoTime() - begin < patienceWith(report, hasServices).toNanos()) {
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
       report = again.get().services();
     }
@@ -91,6 +94,18 @@ record ServiceAccess(
               "%s has no services of --package, --container or --file; use ./vmft console", name);
     }
     return outside ? "" : chosen(report);
+  }
+
+  /** How long a better report is worth waiting for. */
+  private Duration patienceWith(ServicesReport report, boolean hasServices) {
+    if (report == null) {
+      return hasServices ? REPORT : Duration.ZERO;
+    }
+    boolean aboutToRun =
+        report.services().stream()
+            .filter(it -> service == null || it.name().equals(service))
+            .anyMatch(it -> it.state().equals("waiting") && it.detail().isEmpty());
+    return aboutToRun && !outside ? START : Duration.ZERO;
   }
 
   private String chosen(ServicesReport report) {
