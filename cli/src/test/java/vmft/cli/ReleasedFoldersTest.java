@@ -92,19 +92,10 @@ class ReleasedFoldersTest {
     assertThat(volume).doesNotExist();
   }
 
-  @Test
-  void hostsContinueStoppedAndDurableMachines() throws Exception {
-    continueMachinesOf(Release.D59513D0);
-  }
-
-  @Test
-  @Tag("campaign")
-  void hostsContinueMachinesOfTheFourthPreview() throws Exception {
-    continueMachinesOf(Release.V8AE2B1E2);
-  }
-
   /** The guest {@code echo} numbers its lines, which shows whether it has kept its memory. */
-  private void continueMachinesOf(Release release) throws Exception {
+  @ParameterizedTest
+  @EnumSource(names = {"V8AE2B1E2", "D59513D0"})
+  void hostsContinueStoppedAndDurableMachines(Release release) throws Exception {
     Path image = randomImage();
     createHosts(release);
     Computer a = computers.get(0);
