@@ -24,6 +24,8 @@ import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
 import vmft.machine.MachineConfig.Cpu;
 import vmft.machine.VirtioSlots;
+import vmft.net.GatewayPort;
+import vmft.net.address.Lan;
 import vmft.packet.MacAddress;
 import vmft.run.DiskAttachment;
 import vmft.run.RemoteDiskArgument;
@@ -236,6 +238,18 @@ public final class MachineOptions {
           "%s would ignore %3$s; build it again with ./vmft image. A guest of your own that reads the kernel argument vmft.%2$s"
               + " says so in its guest.properties: understands=%2$s",
           guest, argument, argument.equals("address6") ? "an IPv6 --address" : "--" + argument);
+    }
+  }
+
+  /** The small guests of vmft read no kernel arguments, and always have the same address. */
+  void requireReachableAt(Lan lan) {
+    String fixed = GatewayPort.GUEST.toString();
+    if (hasGuest()
+        && namesOnlyItsGuest()
+        && !GuestFolder.isOne(Guests.resolve(guest))
+        && !lan.addresses().stream().allMatch(it -> it.toString().equals(fixed))) {
+      throw VmftException.badInput(
+          "--address: %s always has the address %s; use --publish, or a Linux guest", guest, fixed);
     }
   }
 

@@ -14,6 +14,7 @@ import vmft.control.Registry;
 import vmft.control.ThisHost;
 import vmft.core.MachineId;
 import vmft.core.VmftException;
+import vmft.fleet.Blueprint;
 import vmft.host.HostService;
 import vmft.local.LocalMachine;
 import vmft.up.AddressCheck;
@@ -90,6 +91,12 @@ class UpCommand extends AgentCommand {
       HostService.requireRunning(registry.hosts());
     }
     AddressCheck.requireUsable(registry, name, order.request());
+    order
+        .request()
+        .guest()
+        .filter(Blueprint::sharesCard)
+        .flatMap(Blueprint::lan)
+        .ifPresent(options()::requireReachableAt);
     boolean isUpdate = describe(registry, name, order);
     if (!upOptions.detaches()) {
       return runAgent(
