@@ -15,7 +15,7 @@
   <dependencies>
     <dependency>
       <groupId>vmft</groupId>
-      <artifactId>vmft-host</artifactId>
+      <artifactId>vmft-replica</artifactId>
     </dependency>
     <dependency>
       <!-- Tests run the guests. -->

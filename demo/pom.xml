@@ -17,10 +17,6 @@
       <artifactId>vmft-cli</artifactId>
     </dependency>
     <dependency>
-      <groupId>vmft</groupId>
-      <artifactId>vmft-simulator</artifactId>
-    </dependency>
-    <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
     </dependency>

@@ -24,9 +24,5 @@
       <groupId>vmft</groupId>
       <artifactId>vmft-shared-disk</artifactId>
     </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId>
-      <artifactId>jackson-databind</artifactId>
-    </dependency>
   </dependencies>
 </project>

@@ -17,9 +17,9 @@ import java.io.ByteArrayOutputStream;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
-import vmft.controller.Disposal;
-import vmft.controller.MachineFiles;
 import vmft.core.DurableFile;
+import vmft.host.loops.Disposal;
+import vmft.host.loops.MachineFiles;
 
 /**
  * Rules for dependencies. They are tested here because this module depends on all others.
@@ -39,7 +39,8 @@ final class ArchitectureTest {
     "vmft.snapshot",
     "vmft.replay",
     "vmft.protocol",
-    "vmft.fleet",
+    "vmft.host.records",
+    "vmft.host.decisions",
     "vmft.replica",
     "vmft.sim"
   };
@@ -105,7 +106,7 @@ final class ArchitectureTest {
   static final ArchRule controllersRunInTheSimulator =
       noClasses()
           .that()
-          .resideInAPackage("vmft.controller")
+          .resideInAPackage("vmft.host.loops")
           .should()
           .dependOnClassesThat(
               resideInAnyPackage(

@@ -8,7 +8,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import vmft.core.VmftException;
-import vmft.fleet.Setting;
+import vmft.host.records.Setting;
 import vmft.net.address.HostRoutes;
 import vmft.net.address.IpAddress;
 import vmft.net.address.Subnet;

@@ -5,11 +5,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import vmft.cli.terminal.InterruptGuard;
 import vmft.control.Registry;
 import vmft.control.ThisHost;
+import vmft.host.agent.Agent;
 import vmft.run.Ports;
 import vmft.run.ProtectedRun;
 import vmft.run.ReplicaEnd;
 import vmft.run.ReplicaSetup;
-import vmft.up.Agent;
 
 /** Runs an {@link Agent}. A signal lets its replica hand the machine over, or save it. */
 abstract class AgentCommand extends PairCommand {

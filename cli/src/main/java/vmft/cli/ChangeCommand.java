@@ -27,11 +27,11 @@ import vmft.core.Failure;
 import vmft.core.MachineId;
 import vmft.core.VmftException;
 import vmft.event.EventSink;
+import vmft.host.commands.Checkup;
 import vmft.protocol.ReplicaState;
 import vmft.run.Orders;
 import vmft.tls.Hosts;
 import vmft.tls.TlsSettings;
-import vmft.up.Checkup;
 
 /**
  * Makes the live replica of a running machine do something. A machine of the list of hosts may run

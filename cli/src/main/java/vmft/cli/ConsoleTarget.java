@@ -19,10 +19,10 @@ import vmft.control.ThisHost;
 import vmft.core.Daemon;
 import vmft.core.Failure;
 import vmft.core.VmftException;
-import vmft.fleet.Holder;
-import vmft.fleet.MachineRecord;
+import vmft.host.commands.Checkup;
+import vmft.host.records.Holder;
+import vmft.host.records.MachineRecord;
 import vmft.tls.TlsSettings;
-import vmft.up.Checkup;
 
 /** The consoles of a machine's replicas: at fixed addresses, or wherever the hosts move them. */
 final class ConsoleTarget implements AutoCloseable {

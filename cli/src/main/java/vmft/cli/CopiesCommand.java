@@ -10,12 +10,12 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 import vmft.control.Registry;
-import vmft.controller.Disposal;
 import vmft.core.VmftException;
-import vmft.fleet.Fleet;
-import vmft.fleet.MachineRecord;
-import vmft.up.FolderLock;
-import vmft.up.SetAsideCopy;
+import vmft.host.files.FolderLock;
+import vmft.host.files.SetAsideCopy;
+import vmft.host.loops.Disposal;
+import vmft.host.records.Fleet;
+import vmft.host.records.MachineRecord;
 
 @Command(
     name = "copies",

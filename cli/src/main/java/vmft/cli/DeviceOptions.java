@@ -22,7 +22,8 @@ import vmft.device.disk.ImageDisk;
 import vmft.device.disk.ImageDisk.Mode;
 import vmft.device.disk.RemoteDisk;
 import vmft.disk.FileDiskLink;
-import vmft.fleet.Setting;
+import vmft.host.files.Blueprints;
+import vmft.host.records.Setting;
 import vmft.image.DiskFile;
 import vmft.machine.MachineConfig;
 import vmft.machine.MachineConfig.Console;
@@ -36,7 +37,6 @@ import vmft.run.MachineOffer;
 import vmft.run.RemoteDiskArgument;
 import vmft.setup.Guests;
 import vmft.tls.TlsSettings;
-import vmft.up.Blueprints;
 
 /** Options for the machine's optional devices. */
 final class DeviceOptions {

@@ -6,13 +6,14 @@ import java.util.List;
 import picocli.CommandLine.Mixin;
 import vmft.channel.HostAndPort;
 import vmft.control.ThisHost;
-import vmft.controller.ClusterClient;
 import vmft.core.VmftException;
-import vmft.fleet.Blueprint;
-import vmft.fleet.Description;
-import vmft.fleet.Holder;
-import vmft.fleet.MachineRecord;
-import vmft.fleet.Records;
+import vmft.host.files.MachineFolder;
+import vmft.host.loops.ClusterClient;
+import vmft.host.records.Blueprint;
+import vmft.host.records.Description;
+import vmft.host.records.Holder;
+import vmft.host.records.MachineRecord;
+import vmft.host.records.Records;
 import vmft.local.LocalMachine;
 import vmft.nbd.NbdUri;
 import vmft.nbd.client.ClientSettings;
@@ -22,7 +23,6 @@ import vmft.nbd.store.RemoteStore;
 import vmft.run.Disks;
 import vmft.run.MachineOffer;
 import vmft.tls.Hosts;
-import vmft.up.MachineFolder;
 
 /** How commands open disks. */
 final class DiskClientOptions {

@@ -11,19 +11,19 @@ import vmft.cli.terminal.Terminal;
 import vmft.console.netty.ConsoleClient;
 import vmft.control.Registry;
 import vmft.control.ReplicaReport;
-import vmft.controller.Notes;
 import vmft.core.Daemon;
 import vmft.core.Failure;
 import vmft.core.VmftException;
-import vmft.fleet.Description.Wanted;
-import vmft.fleet.Health;
-import vmft.fleet.Holder.Phase;
-import vmft.fleet.MachineRecord;
-import vmft.fleet.NextStep;
+import vmft.host.commands.Checkup;
+import vmft.host.decisions.Health;
+import vmft.host.decisions.NextStep;
+import vmft.host.loops.Notes;
+import vmft.host.records.Description.Wanted;
+import vmft.host.records.Holder.Phase;
+import vmft.host.records.MachineRecord;
 import vmft.local.EmbeddedHosts;
 import vmft.local.LocalMachine;
 import vmft.mail.ServicesReport;
-import vmft.up.Checkup;
 
 /**
  * Shows a {@link LocalMachine} in the terminal of the command that runs its hosts: its console, and

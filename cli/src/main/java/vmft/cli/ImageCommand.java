@@ -16,7 +16,7 @@ import picocli.CommandLine.Spec;
 import vmft.core.Failure;
 import vmft.core.UserFolders;
 import vmft.core.VmftException;
-import vmft.fleet.VolumeSetting;
+import vmft.host.records.VolumeSetting;
 import vmft.net.Publication;
 import vmft.service.FileProblem;
 import vmft.service.guest.GuestBuilder;

@@ -20,19 +20,19 @@ import vmft.core.MachineId;
 import vmft.core.Spelling;
 import vmft.core.VmftException;
 import vmft.event.EventSink;
-import vmft.fleet.Adoption;
-import vmft.fleet.Blueprint;
-import vmft.fleet.Change;
-import vmft.fleet.Description;
-import vmft.fleet.Holder;
-import vmft.fleet.MachineRecord;
+import vmft.host.commands.Operator;
+import vmft.host.commands.Outcome;
+import vmft.host.commands.ServiceOperator;
+import vmft.host.decisions.Adoption;
+import vmft.host.decisions.Change;
+import vmft.host.records.Blueprint;
+import vmft.host.records.Description;
+import vmft.host.records.Holder;
+import vmft.host.records.MachineRecord;
 import vmft.local.LocalMachine;
 import vmft.local.LocalMachine.Owner;
 import vmft.local.LocalMachine.State;
 import vmft.mail.GuestCommand;
-import vmft.up.Operator;
-import vmft.up.Outcome;
-import vmft.up.ServiceOperator;
 
 /** Changes what operators want of a machine. Works on any host of the list. */
 abstract class LifecycleCommand implements Callable<Integer> {

@@ -5,7 +5,7 @@ import vmft.control.Registry;
 import vmft.control.ThisHost;
 import vmft.core.Failure;
 import vmft.core.VmftException;
-import vmft.fleet.Records;
+import vmft.host.records.Records;
 import vmft.tls.TlsSettings;
 
 /** Commands that talk to the hosts of this host's list. */

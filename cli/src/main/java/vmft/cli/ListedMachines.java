@@ -13,18 +13,18 @@ import vmft.control.MachineReport;
 import vmft.control.Registry;
 import vmft.control.ReplicaReport;
 import vmft.control.ThisHost;
-import vmft.controller.MachineCommand;
 import vmft.core.Failure;
 import vmft.core.MachineId;
 import vmft.core.VmftException;
-import vmft.fleet.Fleet;
-import vmft.fleet.MachineRecord;
+import vmft.host.commands.Checkup;
+import vmft.host.commands.FlightRecorder;
+import vmft.host.loops.MachineCommand;
+import vmft.host.records.Fleet;
+import vmft.host.records.MachineRecord;
 import vmft.json.Json;
 import vmft.local.LocalMachine;
 import vmft.tls.Hosts;
 import vmft.tls.TlsSettings;
-import vmft.up.Checkup;
-import vmft.up.FlightRecorder;
 
 /**
  * The machines of the list of hosts that a name selects, and how they are.

@@ -9,13 +9,13 @@ import java.util.function.IntFunction;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
-import vmft.fleet.Copy;
-import vmft.fleet.MachineRecord;
 import vmft.host.HostService;
+import vmft.host.files.FolderLock;
+import vmft.host.records.Copy;
+import vmft.host.records.MachineRecord;
 import vmft.local.EmbeddedHosts;
 import vmft.local.LocalMachine;
 import vmft.tls.TlsSettings;
-import vmft.up.FolderLock;
 
 /** The options of {@code vmft host} for the hosts of a {@link LocalMachine}. */
 final class LocalHostOptions {

@@ -18,11 +18,11 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import vmft.core.Failure;
 import vmft.core.VmftException;
-import vmft.fleet.MachineRecord;
+import vmft.host.files.FolderLock;
+import vmft.host.records.MachineRecord;
 import vmft.local.EmbeddedHosts;
 import vmft.local.LocalMachine;
 import vmft.local.LocalMachine.Owner;
-import vmft.up.FolderLock;
 
 /** The process that runs the hosts of a detached {@link LocalMachine}, until it is stopped. */
 @Command(

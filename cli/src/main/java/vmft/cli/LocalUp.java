@@ -13,9 +13,11 @@ import vmft.control.Registry;
 import vmft.core.Failure;
 import vmft.core.FreePorts;
 import vmft.core.VmftException;
-import vmft.fleet.Blueprint;
-import vmft.fleet.Holder;
-import vmft.fleet.UpRequest;
+import vmft.host.commands.ServiceOperator;
+import vmft.host.decisions.UpRequest;
+import vmft.host.files.FolderLock;
+import vmft.host.records.Blueprint;
+import vmft.host.records.Holder;
 import vmft.local.EmbeddedHosts;
 import vmft.local.LocalMachine;
 import vmft.local.LocalMachine.Owner;
@@ -23,8 +25,6 @@ import vmft.local.LocalMachine.State;
 import vmft.net.Publication;
 import vmft.run.Tracing;
 import vmft.tls.TlsSettings;
-import vmft.up.FolderLock;
-import vmft.up.ServiceOperator;
 
 /**
  * Finds or starts the hosts for {@code vmft up} on one computer. From there on, the command is the

@@ -8,7 +8,7 @@ import java.time.ZonedDateTime;
 import java.time.format.DateTimeParseException;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
-import vmft.fleet.TimeSpan;
+import vmft.host.records.TimeSpan;
 
 /** Converts {@code -5m}, {@code 14:03:20} or {@code 2026-12-24T14:03:20} to a time of this host. */
 final class PastTime implements ITypeConverter<Instant> {

@@ -23,7 +23,8 @@ import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.debug.TraceDebugger;
 import vmft.event.EventSink;
-import vmft.fleet.Records;
+import vmft.host.commands.FlightRecorder;
+import vmft.host.records.Records;
 import vmft.image.GuestFiles;
 import vmft.inspect.Lockstep;
 import vmft.inspect.SlicedReplay;
@@ -40,7 +41,6 @@ import vmft.setup.Engine;
 import vmft.store.StoreException;
 import vmft.tls.Hosts;
 import vmft.trace.TraceReader;
-import vmft.up.FlightRecorder;
 
 /** Replays a trace offline. */
 @Command(

@@ -7,12 +7,12 @@ import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import vmft.host.HostService;
+import vmft.host.agent.Agent;
+import vmft.host.agent.CrashWatch;
 import vmft.protocol.ProtocolSettings;
 import vmft.run.MachineOffer.Services;
 import vmft.run.ReplicaSetup.Audience;
 import vmft.tls.TlsSettings;
-import vmft.up.Agent;
-import vmft.up.CrashWatch;
 
 /** The process that {@code vmft host} starts for one replica. */
 @Command(

@@ -21,7 +21,8 @@ import vmft.core.VmftException;
 import vmft.debug.MachineDebugger;
 import vmft.disk.FileDiskLink;
 import vmft.event.EventSink;
-import vmft.fleet.VolumeSetting;
+import vmft.host.files.FolderLock;
+import vmft.host.records.VolumeSetting;
 import vmft.local.LocalMachine;
 import vmft.local.LocalVolume;
 import vmft.log.LogEntry;
@@ -50,7 +51,6 @@ import vmft.trace.TraceException;
 import vmft.trace.TraceHeader;
 import vmft.trace.TraceHeader.Role;
 import vmft.trace.TraceReader;
-import vmft.up.FolderLock;
 
 @Command(
     name = "run",
@@ -257,7 +257,7 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
     PreparedMachine machine = with.prepared();
     MachineIdentity self = machine.self();
     // Whatever else can fail comes before an old trace is replaced.
-    debugger = gdb == null ? null : new MachineDebugger(gdb, stopped, with.events());
+    debugger = gdb == null ? null : new MachineDebugger(gdb, stopped, with.events()::note);
     traceLock = OutputFiles.lockTrace(tracePath());
     Consumer<LogEntry> log = with.tracing().begin(self, Role.UNPROTECTED, machine.guestFiles());
     machine.disk().begin(self);
@@ -268,7 +268,8 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
     }
     RunningReplica replica =
         start(with, world.tiedTo(debugger), log.andThen(debugger::record), digests);
-    debugger.serve(replica, machine, with.tracing()::dropLast);
+    debugger.serve(
+        replica, machine.machine(), Engine.of(machine.self().engine()), with.tracing()::dropLast);
     return replica;
   }
 

@@ -10,12 +10,12 @@ import vmft.control.ReplicaReport;
 import vmft.core.Failure;
 import vmft.core.MachineId;
 import vmft.core.VmftException;
+import vmft.host.commands.Checkup;
+import vmft.host.commands.ListedRoute;
 import vmft.local.LocalMachine;
 import vmft.mail.GuestCommand;
 import vmft.mail.ServicesReport;
 import vmft.tls.TlsSettings;
-import vmft.up.Checkup;
-import vmft.up.ListedRoute;
 
 /**
  * Finds a service of a running machine, on a list of hosts or on this computer.

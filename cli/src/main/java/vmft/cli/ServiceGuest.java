@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import vmft.core.Failure;
 import vmft.core.VmftException;
-import vmft.fleet.VolumeSetting;
+import vmft.host.records.VolumeSetting;
 import vmft.machine.MachineConfig;
 import vmft.service.Mount;
 import vmft.service.guest.GuestBuilder;

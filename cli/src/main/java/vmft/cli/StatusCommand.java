@@ -29,12 +29,16 @@ import vmft.control.ReplicaReport;
 import vmft.core.Failure;
 import vmft.core.MachineId;
 import vmft.core.VmftException;
-import vmft.fleet.Advice;
-import vmft.fleet.Fleet;
-import vmft.fleet.Health;
-import vmft.fleet.HostDisk;
-import vmft.fleet.HostRecord;
-import vmft.fleet.Setting;
+import vmft.host.commands.Checkup;
+import vmft.host.decisions.Advice;
+import vmft.host.decisions.Health;
+import vmft.host.decisions.Keepers;
+import vmft.host.files.MachineFolder;
+import vmft.host.files.SetAsideCopy;
+import vmft.host.records.Fleet;
+import vmft.host.records.HostDisk;
+import vmft.host.records.HostRecord;
+import vmft.host.records.Setting;
 import vmft.json.Json;
 import vmft.local.LocalMachine;
 import vmft.mail.ServicesReport;
@@ -43,9 +47,6 @@ import vmft.replica.ReplicaStatus;
 import vmft.replica.ReplicaStatus.Tolerance;
 import vmft.tls.Hosts;
 import vmft.trace.TraceException;
-import vmft.up.Checkup;
-import vmft.up.MachineFolder;
-import vmft.up.SetAsideCopy;
 
 /**
  * Says whether each machine is protected; if not, why, since when, and what to type. Clients that
@@ -197,7 +198,7 @@ final class StatusCommand implements Callable<Integer> {
         listed
             .fleet()
             .filter(it -> listed.hosts().flatMap(Hosts::localFolder).isEmpty())
-            .flatMap(it -> it.keepers(checkup.machine()).sentence())
+            .flatMap(it -> new Keepers(it, checkup.machine()).sentence())
             .ifPresent(it -> out.println("  " + it));
       } else {
         listed

@@ -17,7 +17,6 @@ import picocli.CommandLine.Spec;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.inspect.TraceDump;
-import vmft.inspect.TraceReport;
 import vmft.inspect.TraceStatistics;
 import vmft.log.EntryType;
 import vmft.picture.Picture;

@@ -14,14 +14,14 @@ import vmft.control.Registry;
 import vmft.control.ThisHost;
 import vmft.core.MachineId;
 import vmft.core.VmftException;
-import vmft.fleet.Blueprint;
 import vmft.host.HostService;
+import vmft.host.agent.Agent;
+import vmft.host.commands.AddressCheck;
+import vmft.host.commands.Outcome;
+import vmft.host.commands.ServiceOperator;
+import vmft.host.files.Blueprints;
+import vmft.host.records.Blueprint;
 import vmft.local.LocalMachine;
-import vmft.up.AddressCheck;
-import vmft.up.Agent;
-import vmft.up.Blueprints;
-import vmft.up.Outcome;
-import vmft.up.ServiceOperator;
 
 /** Describes a machine at the arbiter, and takes this host's steps for it unless it is detached. */
 @Command(

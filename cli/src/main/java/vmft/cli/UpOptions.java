@@ -14,11 +14,14 @@ import java.util.stream.Stream;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import vmft.core.VmftException;
-import vmft.fleet.Blueprint;
-import vmft.fleet.Setting;
-import vmft.fleet.TimeSpan;
-import vmft.fleet.UpRequest;
-import vmft.fleet.VolumeSetting;
+import vmft.host.commands.Operator;
+import vmft.host.decisions.UpRequest;
+import vmft.host.files.Blueprints;
+import vmft.host.files.MachineFolder;
+import vmft.host.records.Blueprint;
+import vmft.host.records.Setting;
+import vmft.host.records.TimeSpan;
+import vmft.host.records.VolumeSetting;
 import vmft.image.GuestFiles;
 import vmft.local.LocalMachine;
 import vmft.local.LocalVolume;
@@ -28,9 +31,6 @@ import vmft.run.MachineOffer.Services;
 import vmft.run.Ports;
 import vmft.store.SnapshotFile;
 import vmft.tls.Hosts;
-import vmft.up.Blueprints;
-import vmft.up.MachineFolder;
-import vmft.up.Operator;
 
 /** What {@code vmft up} describes besides the machine itself, and what it may replace. */
 final class UpOptions {

@@ -10,11 +10,11 @@ import vmft.control.Registry;
 import vmft.core.Daemon;
 import vmft.core.DurableFile;
 import vmft.core.VmftException;
+import vmft.host.adapters.RemoteCluster;
 import vmft.tas.raft.ArbiterGroup;
 import vmft.tas.raft.HostArbiter;
 import vmft.tls.Hosts;
 import vmft.tls.TlsSettings;
-import vmft.up.RemoteCluster;
 
 /** The part of {@link WarmUpCommand} in which a host starts a durable machine, and recovers it. */
 final class WarmUpHost {

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.control.Registry;
-import vmft.fleet.MachineRecord;
-import vmft.fleet.Records;
+import vmft.host.records.MachineRecord;
+import vmft.host.records.Records;
 import vmft.tas.TestAndSet;
 import vmft.tls.Hosts;
 

@@ -56,9 +56,8 @@ import vmft.replica.runtime.NetworkInput;
 import vmft.replica.runtime.RunningReplica;
 import vmft.replica.runtime.TermClaimer;
 import vmft.replica.runtime.World;
-import vmft.run.MachineOffer.Services;
-import vmft.run.PreparedMachine;
 import vmft.run.Tracing;
+import vmft.setup.Engine;
 import vmft.setup.TestGuests;
 import vmft.tas.TestAndSet;
 import vmft.tls.CertificateAuthority;
@@ -129,7 +128,7 @@ class JoinedMachineTest {
   void protectedMachineRunsOnWhileGdbLooksAtIt() throws Exception {
     GuestImage loaded = GuestImage.load(image, CONFIG.imageRange());
     List<String> notes = new CopyOnWriteArrayList<>();
-    MachineDebugger debugger = new MachineDebugger(0, false, event -> notes.add(event.toString()));
+    MachineDebugger debugger = new MachineDebugger(0, false, notes::add);
     try (Machine machine = new Machine(CONFIG, loaded, TestGuests.ENGINE);
         Machine copy = new Machine(CONFIG, loaded, TestGuests.ENGINE);
         RunningReplica live = start(machine, debugger::record, debugger)) {
@@ -139,11 +138,7 @@ class JoinedMachineTest {
           RunningReplica.join(
               parts, live.address(), Duration.ofSeconds(20), identity -> entry -> {}, null)) {
         await(() -> live.status().isProtected() && backup.status().isProtected());
-        debugger.serve(
-            live,
-            new PreparedMachine(
-                machine, identity(loaded, machine), image.toString(), null, Services.NONE, null),
-            entries -> {});
+        debugger.serve(live, machine, Engine.of(identity(loaded, machine).engine()), entries -> {});
         CompletableFuture<String> gdb =
             CompletableFuture.supplyAsync(
                 () ->

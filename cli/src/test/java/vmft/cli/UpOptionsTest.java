@@ -9,8 +9,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
-import vmft.fleet.Blueprint;
-import vmft.fleet.VolumeSetting;
+import vmft.host.records.Blueprint;
+import vmft.host.records.VolumeSetting;
 import vmft.run.MachineOffer.Services;
 import vmft.setup.TestGuests;
 

@@ -2,9 +2,9 @@ package vmft.debug;
 
 import java.io.IOException;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import vmft.core.Daemon;
-import vmft.event.EventSink;
 import vmft.log.LogEntry;
 import vmft.log.LogEntry.Command;
 import vmft.machine.Machine;
@@ -15,7 +15,6 @@ import vmft.replica.Input;
 import vmft.replica.LiveReplica;
 import vmft.replica.Tether;
 import vmft.replica.runtime.RunningReplica;
-import vmft.run.PreparedMachine;
 import vmft.setup.Engine;
 
 /**
@@ -28,7 +27,7 @@ public final class MachineDebugger implements Tether {
   public static final DigestSchedule DIGESTS = DigestSchedule.every(1 << 25);
 
   private final GdbListener listener;
-  private final EventSink events;
+  private final Consumer<String> notes;
 
   /** The {@link Leash} of the present gdb. Replaced on the replica's thread. */
   private volatile Tether present;
@@ -47,10 +46,10 @@ public final class MachineDebugger implements Tether {
   /**
    * @param held whether the guest must not start before gdb lets it
    */
-  public MachineDebugger(int port, boolean held, EventSink events) {
+  public MachineDebugger(int port, boolean held, Consumer<String> notes) {
     this.listener = TraceDebugger.listen(port);
     this.present = held ? new Stopped() : Tether.NONE;
-    this.events = events;
+    this.notes = notes;
   }
 
   private static final class Stopped implements Tether {
@@ -128,16 +127,19 @@ public final class MachineDebugger implements Tether {
   /**
    * Waits for gdb on a thread of its own, as long as the machine runs.
    *
+   * @param engine that runs the machine
    * @param dropFromTrace takes so many entries from the end of the machine's trace
    */
-  public void serve(RunningReplica replica, PreparedMachine prepared, IntConsumer dropFromTrace) {
-    Daemon.start("gdb", () -> run(new ReplicaThread(replica), prepared, dropFromTrace));
-    events.note(
+  public void serve(
+      RunningReplica replica, Machine machine, Engine engine, IntConsumer dropFromTrace) {
+    Daemon.start("gdb", () -> run(new ReplicaThread(replica), machine, engine, dropFromTrace));
+    notes.accept(
         "gdb can look at the machine: gdb-multiarch KERNEL -ex 'target remote :%d'"
             .formatted(listener.port()));
   }
 
-  private void run(ReplicaThread replica, PreparedMachine prepared, IntConsumer dropFromTrace) {
+  private void run(
+      ReplicaThread replica, Machine machine, Engine engine, IntConsumer dropFromTrace) {
     try (listener) {
       while (!replica.hasEnded()) {
         try (GdbListener.Connection gdb = listener.accept()) {
@@ -148,16 +150,16 @@ public final class MachineDebugger implements Tether {
             serveOne(gdb, replica, () -> standing);
             continue;
           }
-          Leash attached = replica.call(live -> attach(live, prepared.machine(), dropFromTrace));
+          Leash attached = replica.call(live -> attach(live, machine, dropFromTrace));
           if (attached != null) {
-            LiveHistory history = new LiveHistory(replica, attached, events::note);
-            serveOne(gdb, replica, () -> openCopy(gdb, history, prepared));
+            LiveHistory history = new LiveHistory(replica, attached, notes);
+            serveOne(gdb, replica, () -> openCopy(gdb, history, machine, engine));
           }
         }
       }
     } catch (IOException | RuntimeException e) {
       if (!replica.hasEnded()) {
-        events.note("gdb has lost the machine: " + e.getMessage());
+        notes.accept("gdb has lost the machine: " + e.getMessage());
       }
     } finally {
       detach(replica);
@@ -174,24 +176,25 @@ public final class MachineDebugger implements Tether {
   }
 
   /** A grader only continues the guest, and may never need the copy, which would delay the boot. */
-  private Debugger openCopy(GdbListener.Connection gdb, History history, PreparedMachine prepared)
+  private Debugger openCopy(
+      GdbListener.Connection gdb, History history, Machine machine, Engine engine)
       throws IOException {
     if (gdb.beginsWithContinue()) {
       var unused = history.runFreely(gdb::isInterruptPending); // the server answers that packet
     }
-    Engine engine = Engine.of(prepared.self().engine()).forDebugger();
-    standing = new Debugger(history, prepared.machine().blank(engine.factory()));
+
+    standing = new Debugger(history, machine.blank(engine.forDebugger().factory()));
     return standing;
   }
 
   private void serveOne(GdbListener.Connection gdb, ReplicaThread replica, GdbListener.Opener copy)
       throws IOException {
-    if (!gdb.serve(copy, events::note, it -> server = it)) {
+    if (!gdb.serve(copy, notes, it -> server = it)) {
       replica.replica().input(new Input.Operator(Command.POWER_OFF));
     } else if (server != null
         && server.hasLeftGuestStanding()
         && replica.call(live -> live.state() == ReplicaState.UNPROTECTED)) {
-      events.note("gdb has left without 'detach', so the machine stands until the next one comes");
+      notes.accept("gdb has left without 'detach', so the machine stands until the next one comes");
       return;
     }
     detach(replica);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,9 +39,8 @@ import vmft.replica.Durability;
 import vmft.replica.Durability.Timing;
 import vmft.replica.runtime.NetworkInput;
 import vmft.replica.runtime.RunningReplica;
+import vmft.replica.runtime.VolumeOfStore;
 import vmft.replica.runtime.World;
-import vmft.run.ImageCopy;
-import vmft.run.VolumeOfStore;
 import vmft.setup.TestGuests;
 import vmft.snapshot.Checkpoint;
 import vmft.store.Catalog;
@@ -502,7 +502,8 @@ class StoreTest {
     }
 
     for (Catalog.CheckpointName checkpoint : Catalog.of(files()).checkpoints()) {
-      try (BlockStore copy = ImageCopy.of(file, folder.resolve("copy"))) {
+      Files.copy(file, folder.resolve("copy"), StandardCopyOption.REPLACE_EXISTING);
+      try (BlockStore copy = FileStore.open(folder.resolve("copy"), false)) {
         VolumePast.rewind(files(), checkpoint, new VolumeOfStore(copy));
       }
       assertThat(folder.resolve("copy")).hasBinaryContent(before.remove(0));

@@ -22,17 +22,17 @@ import vmft.cli.JavaCommand;
 import vmft.control.Registry;
 import vmft.core.DurableFile;
 import vmft.core.FreePorts;
-import vmft.fleet.Fleet;
-import vmft.fleet.Health;
-import vmft.fleet.HostRecord;
-import vmft.fleet.MachineRecord;
+import vmft.host.commands.Checkup;
+import vmft.host.decisions.Health;
+import vmft.host.records.Fleet;
+import vmft.host.records.HostRecord;
+import vmft.host.records.MachineRecord;
 import vmft.replica.ReplicaStatus;
 import vmft.run.OfferedMachine;
 import vmft.tls.CertificateAuthority;
 import vmft.tls.Hosts;
 import vmft.tls.Hosts.Host;
 import vmft.tls.TlsSettings;
-import vmft.up.Checkup;
 
 /**
  * The hosts a, b and c, set up as in docs/PROTECT.md: each has its own home folder and runs {@code

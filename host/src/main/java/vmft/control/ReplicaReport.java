@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.regex.Pattern;
 import vmft.event.Event;
-import vmft.fleet.Reach;
+import vmft.host.records.Reach;
 import vmft.mail.ServicesReport;
 import vmft.replica.ReplicaStatus;
 

@@ -11,8 +11,8 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
-import vmft.fleet.HostDisk;
-import vmft.fleet.HostDisk.State;
+import vmft.host.records.HostDisk;
+import vmft.host.records.HostDisk.State;
 
 /** Finds out whether the disk under a folder works. Its callers never wait for that disk. */
 final class DiskWatch {

@@ -10,17 +10,17 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import vmft.control.Registry;
-import vmft.controller.Notes;
 import vmft.core.Failure;
 import vmft.core.VmftException;
-import vmft.fleet.Advice;
-import vmft.fleet.Fleet;
-import vmft.fleet.Holder;
-import vmft.fleet.Keepers;
-import vmft.fleet.MachineRecord;
+import vmft.host.decisions.Advice;
+import vmft.host.decisions.Keepers;
+import vmft.host.files.FolderLock;
+import vmft.host.files.MachineFolder;
+import vmft.host.loops.Notes;
+import vmft.host.records.Fleet;
+import vmft.host.records.Holder;
+import vmft.host.records.MachineRecord;
 import vmft.tls.Hosts;
-import vmft.up.FolderLock;
-import vmft.up.MachineFolder;
 
 /**
  * Empties this host for maintenance. A file asks {@code vmft host} to record that at the arbiter,
@@ -92,7 +92,7 @@ public final class Drain {
     while (true) {
       Set<String> waiting = new TreeSet<>();
       for (MachineRecord machine : fleet.machines().values()) {
-        Keepers keepers = fleet.keepers(machine);
+        Keepers keepers = new Keepers(fleet, machine);
         if (machine.described().isPresent() && machine.keepers().contains(self)) {
           kept.add(machine.name());
         }
@@ -113,7 +113,7 @@ public final class Drain {
       fleet = registry.read();
     }
     for (String name : kept) {
-      progress.accept(whereCopiesAre(fleet.keepers(fleet.machine(name)), self));
+      progress.accept(whereCopiesAre(new Keepers(fleet, fleet.machine(name)), self));
     }
   }
 

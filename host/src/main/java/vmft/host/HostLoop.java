@@ -17,23 +17,23 @@ import vmft.channel.netty.ChannelServer;
 import vmft.control.Registry;
 import vmft.control.SingleSwitches;
 import vmft.control.ThisHost;
-import vmft.controller.Context;
-import vmft.controller.HostController;
-import vmft.controller.Promise;
-import vmft.controller.Supervisor;
 import vmft.core.Daemon;
-import vmft.fleet.Fleet;
-import vmft.fleet.HostFacts;
-import vmft.fleet.OwnAddress;
+import vmft.host.adapters.RemoteCluster;
+import vmft.host.adapters.ThreadLoop;
+import vmft.host.files.CopyServer;
+import vmft.host.files.MachineFolder;
+import vmft.host.files.SetAsideCopy;
+import vmft.host.loops.Context;
+import vmft.host.loops.HostController;
+import vmft.host.loops.Promise;
+import vmft.host.loops.Supervisor;
+import vmft.host.records.Fleet;
+import vmft.host.records.HostFacts;
+import vmft.host.records.OwnAddress;
 import vmft.net.tap.HostNetwork;
 import vmft.run.Ports;
 import vmft.tas.raft.HostArbiter;
 import vmft.tls.Hosts;
-import vmft.up.CopyServer;
-import vmft.up.MachineFolder;
-import vmft.up.RemoteCluster;
-import vmft.up.SetAsideCopy;
-import vmft.up.ThreadLoop;
 
 /** Runs the {@link HostController} of {@code vmft host}, and the gateways that it feeds. */
 final class HostLoop implements HostController.Host, AutoCloseable {

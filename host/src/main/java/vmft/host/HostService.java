@@ -12,21 +12,22 @@ import vmft.channel.HostAndPort;
 import vmft.control.Registry;
 import vmft.control.SingleSwitches;
 import vmft.control.ThisHost;
-import vmft.controller.Supervisor;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.event.EventSink;
-import vmft.fleet.Advice;
-import vmft.fleet.Fleet;
-import vmft.fleet.HostRecord;
+import vmft.host.decisions.Advice;
+import vmft.host.decisions.Keepers;
+import vmft.host.files.FolderLock;
+import vmft.host.files.MachineFolder;
+import vmft.host.loops.Supervisor;
+import vmft.host.records.Fleet;
+import vmft.host.records.HostRecord;
 import vmft.nbd.server.netty.ServerSettings;
 import vmft.tas.raft.ArbiterGroup;
 import vmft.tas.raft.ArbiterServer;
 import vmft.tas.raft.HostArbiter;
 import vmft.tls.Hosts;
 import vmft.tls.TlsSettings;
-import vmft.up.FolderLock;
-import vmft.up.MachineFolder;
 
 /**
  * The service of every host: its part of the arbiter, its replicas, published ports, disks and
@@ -202,7 +203,7 @@ public record HostService(
             "%s is up, and has %s; type there first: ./vmft host drain",
             name, String.join(", ", machines));
       }
-      List<String> resting = fleet.keptOnlyOn(name);
+      List<String> resting = Keepers.keptOnlyOn(fleet, name);
       if (!resting.isEmpty() && registry.voting(fleet).contains(name)) {
         throw VmftException.badInput(Advice.keptOnlyOn(name, resting.get(0)));
       }

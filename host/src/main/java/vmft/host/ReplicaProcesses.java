@@ -3,9 +3,9 @@ package vmft.host;
 import java.io.IOException;
 import java.util.List;
 import java.util.OptionalInt;
-import vmft.controller.Supervisor;
+import vmft.host.files.MachineFolder;
+import vmft.host.loops.Supervisor;
 import vmft.tls.Hosts;
-import vmft.up.MachineFolder;
 
 /** The real folders and processes of a {@link Supervisor}. */
 record ReplicaProcesses(Hosts hosts, HostService.Launcher launcher) implements Supervisor.Host {

@@ -26,18 +26,18 @@ import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.event.Event;
 import vmft.event.EventSink;
-import vmft.fleet.Description.Wanted;
-import vmft.fleet.Holder;
-import vmft.fleet.Holder.Phase;
-import vmft.fleet.MachineRecord;
-import vmft.fleet.Records.Reliance;
 import vmft.host.Alarms;
 import vmft.host.ExportArgument;
 import vmft.host.HostService;
+import vmft.host.files.FolderLock;
+import vmft.host.files.MachineFolder;
+import vmft.host.records.Description.Wanted;
+import vmft.host.records.Holder;
+import vmft.host.records.Holder.Phase;
+import vmft.host.records.MachineRecord;
+import vmft.host.records.Records.Reliance;
 import vmft.local.LocalMachine.State;
 import vmft.tls.TlsSettings;
-import vmft.up.FolderLock;
-import vmft.up.MachineFolder;
 
 /**
  * The three hosts of a {@link LocalMachine}, each a {@link HostService} on a thread of this

@@ -24,11 +24,11 @@ import vmft.core.FreePorts;
 import vmft.core.UserFolders;
 import vmft.core.VmftException;
 import vmft.host.HostService;
+import vmft.host.files.FolderLock;
+import vmft.host.files.MachineFolder;
 import vmft.tls.Hosts;
 import vmft.tls.Hosts.Host;
 import vmft.trace.TraceException;
-import vmft.up.FolderLock;
-import vmft.up.MachineFolder;
 
 /**
  * The folder of a machine on a computer without a list of hosts. Each such machine has three hosts

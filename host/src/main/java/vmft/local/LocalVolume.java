@@ -7,13 +7,13 @@ import java.util.List;
 import java.util.Optional;
 import vmft.core.DurableFile;
 import vmft.core.VmftException;
-import vmft.fleet.Blueprint;
-import vmft.fleet.Copy;
-import vmft.fleet.Holder.Phase;
-import vmft.fleet.MachineRecord;
-import vmft.fleet.VolumeSetting;
+import vmft.host.files.MachineFolder;
+import vmft.host.records.Blueprint;
+import vmft.host.records.Copy;
+import vmft.host.records.Holder.Phase;
+import vmft.host.records.MachineRecord;
+import vmft.host.records.VolumeSetting;
 import vmft.nbd.store.FileStore;
-import vmft.up.MachineFolder;
 
 /**
  * The file {@code volume.img} of a local machine, which {@code vmft run} and backups use.

@@ -9,7 +9,7 @@ import vmft.channel.HostAndPort;
 import vmft.console.GuestConsole;
 import vmft.core.Failure;
 import vmft.core.VmftException;
-import vmft.fleet.Reach;
+import vmft.host.records.Reach;
 import vmft.mail.Mailbox;
 import vmft.net.address.IpAddress;
 import vmft.net.netty.SwitchClient;

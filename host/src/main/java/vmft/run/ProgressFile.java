@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import vmft.core.DurableFile;
-import vmft.fleet.Progress;
+import vmft.host.records.Progress;
 
 /**
  * The {@link Progress} of a volume, in a file beside its image. It changes after the flush that it

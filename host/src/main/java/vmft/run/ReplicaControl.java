@@ -32,7 +32,7 @@ import vmft.control.ReplicaReport;
 import vmft.core.MachineId;
 import vmft.engine.jit.HostLimits;
 import vmft.engine.jit.WindowRules;
-import vmft.fleet.Reach;
+import vmft.host.records.Reach;
 import vmft.image.GuestFiles;
 import vmft.json.Json;
 import vmft.log.MachineIdentity;

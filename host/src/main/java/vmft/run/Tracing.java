@@ -14,6 +14,7 @@ import vmft.image.GuestFiles;
 import vmft.log.LogEntry;
 import vmft.log.MachineIdentity;
 import vmft.replay.MachineSnapshot;
+import vmft.replica.runtime.CheckpointSaver;
 import vmft.replica.runtime.RunningReplica;
 import vmft.snapshot.Checkpoint;
 import vmft.store.ImageIdentity;

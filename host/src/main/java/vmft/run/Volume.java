@@ -24,6 +24,7 @@ import vmft.nbd.server.netty.NbdServer;
 import vmft.nbd.server.netty.ServerSettings;
 import vmft.nbd.store.BlockStore;
 import vmft.nbd.store.RemoteStore;
+import vmft.replica.runtime.VolumeOfStore;
 import vmft.replica.runtime.World;
 import vmft.store.StoredVolume;
 import vmft.tls.TlsSettings;

@@ -9,13 +9,13 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 import vmft.control.MachineReport;
 import vmft.control.ReplicaReport;
-import vmft.fleet.Health;
-import vmft.fleet.Holder;
-import vmft.fleet.MachineRecord;
+import vmft.host.commands.Checkup;
+import vmft.host.decisions.Health;
+import vmft.host.records.Holder;
+import vmft.host.records.MachineRecord;
 import vmft.mail.ServicesReport;
 import vmft.picture.PictureData.Sample;
 import vmft.replica.ReplicaStatus;
-import vmft.up.Checkup;
 import vmft.watch.MachineEvent.Kind;
 
 /** What has happened to a machine while it was watched. Not thread-safe. */

@@ -28,15 +28,15 @@ import vmft.control.MachineReport;
 import vmft.control.Registry;
 import vmft.control.ReplicaReport;
 import vmft.core.Daemon;
-import vmft.fleet.BackupRecord;
-import vmft.fleet.Fleet;
-import vmft.fleet.Health;
-import vmft.fleet.MachineRecord;
+import vmft.host.commands.Checkup;
+import vmft.host.decisions.Health;
+import vmft.host.records.BackupRecord;
+import vmft.host.records.Fleet;
+import vmft.host.records.MachineRecord;
 import vmft.protocol.ReplicaState;
 import vmft.run.OfferedMachine;
 import vmft.tls.Hosts;
 import vmft.tls.TlsSettings;
-import vmft.up.Checkup;
 import vmft.watch.WatchPages.Page;
 
 /**

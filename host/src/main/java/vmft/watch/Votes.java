@@ -1,6 +1,6 @@
 package vmft.watch;
 
-import vmft.fleet.Advice;
+import vmft.host.decisions.Advice;
 
 /**
  * What a watch knows of the arbiter.

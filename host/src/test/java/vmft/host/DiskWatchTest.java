@@ -11,7 +11,7 @@ import java.util.Queue;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import vmft.fleet.HostDisk.State;
+import vmft.host.records.HostDisk.State;
 
 class DiskWatchTest {
   private final Queue<Runnable> checks = new ArrayDeque<>();

@@ -14,16 +14,16 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import vmft.fleet.Blueprint;
-import vmft.fleet.Copy;
-import vmft.fleet.Description;
-import vmft.fleet.Holder;
-import vmft.fleet.MachineRecord;
-import vmft.fleet.Setting;
+import vmft.host.files.Blueprints;
+import vmft.host.records.Blueprint;
+import vmft.host.records.Copy;
+import vmft.host.records.Description;
+import vmft.host.records.Holder;
+import vmft.host.records.MachineRecord;
+import vmft.host.records.Setting;
 import vmft.image.GuestFiles;
 import vmft.machine.MachineConfig;
 import vmft.setup.Engine;
-import vmft.up.Blueprints;
 
 class LocalVolumeTest {
   private static final Copy ON_A = new Copy("a", "1");

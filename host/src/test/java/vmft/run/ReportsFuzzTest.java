@@ -14,8 +14,8 @@ import vmft.channel.HostAndPort;
 import vmft.control.MachineReport;
 import vmft.control.ReplicaReport;
 import vmft.event.Event;
-import vmft.fleet.Blueprint;
-import vmft.fleet.Setting;
+import vmft.host.records.Blueprint;
+import vmft.host.records.Setting;
 import vmft.json.Json;
 import vmft.protocol.ReplicaState;
 import vmft.replica.Milestone;
@@ -46,8 +46,8 @@ final class ReportsFuzzTest implements FuzzTarget {
         "vmft.watch.Metrics",
         "vmft.watch.WatchPages",
         "vmft.event.Event",
-        "vmft.fleet.Blueprint",
-        "vmft.fleet.VolumeSetting");
+        "vmft.host.records.Blueprint",
+        "vmft.host.records.VolumeSetting");
   }
 
   @Override

@@ -24,7 +24,7 @@ import vmft.core.VmftException;
 import vmft.device.disk.DiskAnswer;
 import vmft.device.disk.DiskRequest;
 import vmft.device.disk.DiskRequest.Operation;
-import vmft.fleet.Progress;
+import vmft.host.records.Progress;
 import vmft.nbd.Holder;
 import vmft.nbd.client.ClientSettings;
 import vmft.nbd.client.netty.NbdClient;

@@ -6,12 +6,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import vmft.fleet.Health;
-import vmft.fleet.Health.Level;
-import vmft.fleet.Holder;
-import vmft.fleet.MachineRecord;
+import vmft.host.commands.Checkup;
+import vmft.host.decisions.Health;
+import vmft.host.decisions.Health.Level;
+import vmft.host.records.Holder;
+import vmft.host.records.MachineRecord;
 import vmft.protocol.ReplicaState;
-import vmft.up.Checkup;
 import vmft.watch.MachineEvent.Kind;
 import vmft.watch.WatchPages.Page;
 

@@ -14,8 +14,8 @@ import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
 import vmft.control.ReplicaReport;
 import vmft.event.Event;
+import vmft.host.commands.Checkup;
 import vmft.replica.Milestone;
-import vmft.up.Checkup;
 
 /**
  * Three hosts run a detached machine, and its live replica fails again and again.

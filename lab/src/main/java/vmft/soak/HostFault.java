@@ -8,10 +8,10 @@ import java.util.concurrent.TimeUnit;
 import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
 import vmft.control.ReplicaReport;
-import vmft.fleet.Blueprint;
-import vmft.fleet.Setting;
+import vmft.host.commands.Checkup;
+import vmft.host.records.Blueprint;
+import vmft.host.records.Setting;
 import vmft.tas.raft.ArbiterGroup;
-import vmft.up.Checkup;
 
 /** What can befall one host of a lab. */
 enum HostFault {

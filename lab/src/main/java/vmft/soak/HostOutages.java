@@ -15,12 +15,12 @@ import vmft.cluster.HostGroup;
 import vmft.demo.scenario.AnswerTimes;
 import vmft.demo.scenario.FaultLoop;
 import vmft.demo.scenario.Proof;
-import vmft.fleet.Health;
-import vmft.fleet.HostDisk;
-import vmft.fleet.HostRecord;
-import vmft.fleet.MachineRecord;
+import vmft.host.commands.Checkup;
+import vmft.host.decisions.Health;
+import vmft.host.records.HostDisk;
+import vmft.host.records.HostRecord;
+import vmft.host.records.MachineRecord;
 import vmft.protocol.ReplicaState;
-import vmft.up.Checkup;
 
 /** One host after the other fails while pgbench works, and returns. */
 final class HostOutages implements FaultLoop.Clients, FaultLoop.Faults {

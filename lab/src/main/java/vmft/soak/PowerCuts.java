@@ -21,7 +21,7 @@ import vmft.demo.scenario.Demo;
 import vmft.demo.scenario.FaultLoop;
 import vmft.demo.scenario.Proof;
 import vmft.demo.scenario.Screen;
-import vmft.fleet.MachineRecord;
+import vmft.host.records.MachineRecord;
 import vmft.picture.PictureData.Check;
 import vmft.soak.Moments.Moment;
 

@@ -16,8 +16,8 @@ import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
 import vmft.cluster.Programs;
 import vmft.demo.scenario.Proof;
+import vmft.host.commands.Checkup;
 import vmft.picture.PictureData.Check;
-import vmft.up.Checkup;
 
 /** {@code vmft soak applications}: the connections of real programs outlive every host. */
 @Command(

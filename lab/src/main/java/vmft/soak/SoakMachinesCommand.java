@@ -15,8 +15,8 @@ import vmft.cli.Ranges;
 import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
 import vmft.demo.scenario.Demo;
-import vmft.fleet.Fleet;
-import vmft.fleet.MachineRecord;
+import vmft.host.records.Fleet;
+import vmft.host.records.MachineRecord;
 
 /** {@code vmft soak machines}: what many small machines cost, and how they survive a host. */
 @Command(

@@ -16,8 +16,8 @@ import vmft.demo.kv.KvWorkload;
 import vmft.demo.scenario.Demo;
 import vmft.demo.scenario.FaultLoop;
 import vmft.demo.scenario.Proof;
+import vmft.host.commands.Checkup;
 import vmft.picture.PictureData.Check;
-import vmft.up.Checkup;
 
 /** {@code vmft soak network}: one fault after the other between the hosts of tools/lab. */
 @Command(

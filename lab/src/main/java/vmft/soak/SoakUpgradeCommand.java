@@ -23,9 +23,9 @@ import vmft.core.VmftException;
 import vmft.demo.linux.LinuxBoot;
 import vmft.demo.scenario.Demo;
 import vmft.demo.scenario.Proof;
-import vmft.fleet.Health;
+import vmft.host.commands.Checkup;
+import vmft.host.decisions.Health;
 import vmft.picture.PictureData.Check;
-import vmft.up.Checkup;
 
 /** {@code vmft soak upgrade}: the section "Upgrade" of docs/OPERATING.md, under pgbench. */
 @Command(

@@ -12,9 +12,9 @@ import vmft.cluster.HostGroup;
 import vmft.demo.kv.KvWorkload;
 import vmft.demo.scenario.Demo;
 import vmft.demo.scenario.Proof;
+import vmft.host.commands.Checkup;
 import vmft.picture.PictureData.Check;
 import vmft.replica.ReplicaStatus;
-import vmft.up.Checkup;
 
 /** {@code vmft demo blackout}: a machine without a disk survives the end of all its hosts. */
 @Command(

@@ -15,7 +15,7 @@ import vmft.core.UserFolders;
 import vmft.core.VmftException;
 import vmft.demo.scenario.Demo;
 import vmft.demo.scenario.Proof;
-import vmft.fleet.MachineRecord;
+import vmft.host.records.MachineRecord;
 import vmft.json.Json;
 import vmft.picture.PictureData.Check;
 

@@ -11,7 +11,7 @@ import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
 import vmft.cluster.Programs;
 import vmft.control.ReplicaReport;
-import vmft.up.Checkup;
+import vmft.host.commands.Checkup;
 
 /**
  * Takes all machines through an outage together: frames are lost, the live replicas are killed, and

@@ -2,10 +2,10 @@ package vmft.sim.fleet;
 
 import java.util.List;
 import java.util.Map;
-import vmft.controller.Decisions;
-import vmft.fleet.Fleet;
-import vmft.fleet.Health;
-import vmft.fleet.MachineRecord;
+import vmft.host.decisions.Health;
+import vmft.host.loops.Decisions;
+import vmft.host.records.Fleet;
+import vmft.host.records.MachineRecord;
 import vmft.net.Publication;
 import vmft.sim.StoreBug;
 

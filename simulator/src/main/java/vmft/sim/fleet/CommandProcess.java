@@ -7,15 +7,15 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import vmft.controller.MachineCommand;
-import vmft.controller.Observation;
-import vmft.controller.Promise;
-import vmft.fleet.Adoption;
-import vmft.fleet.Blueprint;
-import vmft.fleet.Change;
-import vmft.fleet.Copy;
-import vmft.fleet.Inventory;
-import vmft.fleet.UpRequest;
+import vmft.host.decisions.Adoption;
+import vmft.host.decisions.Change;
+import vmft.host.decisions.UpRequest;
+import vmft.host.loops.MachineCommand;
+import vmft.host.loops.Observation;
+import vmft.host.loops.Promise;
+import vmft.host.records.Blueprint;
+import vmft.host.records.Copy;
+import vmft.host.records.Inventory;
 import vmft.sim.fleet.Folder.Disk;
 
 /** An operator's command about one machine: runs a {@link MachineCommand}. */

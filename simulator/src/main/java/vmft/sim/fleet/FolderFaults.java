@@ -5,7 +5,7 @@ import static vmft.sim.EventQueue.SECOND;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import vmft.fleet.HostDisk;
+import vmft.host.records.HostDisk;
 
 /** What befalls the folder in which a host keeps its machines. */
 final class FolderFaults {

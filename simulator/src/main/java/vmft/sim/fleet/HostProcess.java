@@ -7,12 +7,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import vmft.channel.HostAndPort;
-import vmft.controller.HostController;
-import vmft.controller.Supervisor;
-import vmft.fleet.Fleet;
-import vmft.fleet.HostDisk;
-import vmft.fleet.HostFacts;
-import vmft.fleet.OwnAddress;
+import vmft.host.loops.HostController;
+import vmft.host.loops.Supervisor;
+import vmft.host.records.Fleet;
+import vmft.host.records.HostDisk;
+import vmft.host.records.HostFacts;
+import vmft.host.records.OwnAddress;
 
 /** {@code vmft host}: runs a {@link HostController} and a {@link Supervisor}. */
 final class HostProcess extends Task implements HostController.Host, Supervisor.Host {

@@ -11,18 +11,18 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import vmft.channel.HostAndPort;
-import vmft.fleet.BackupRecord;
-import vmft.fleet.Blueprint;
-import vmft.fleet.Blueprint.Storage;
-import vmft.fleet.Copy;
-import vmft.fleet.Description;
-import vmft.fleet.Fleet;
-import vmft.fleet.Health;
-import vmft.fleet.Holder.Phase;
-import vmft.fleet.HostFacts;
-import vmft.fleet.Inventory;
-import vmft.fleet.MachineRecord;
-import vmft.fleet.Reach;
+import vmft.host.decisions.Health;
+import vmft.host.records.BackupRecord;
+import vmft.host.records.Blueprint;
+import vmft.host.records.Blueprint.Storage;
+import vmft.host.records.Copy;
+import vmft.host.records.Description;
+import vmft.host.records.Fleet;
+import vmft.host.records.Holder.Phase;
+import vmft.host.records.HostFacts;
+import vmft.host.records.Inventory;
+import vmft.host.records.MachineRecord;
+import vmft.host.records.Reach;
 import vmft.net.Publication;
 import vmft.sim.GuestRun;
 import vmft.sim.Violation;
@@ -101,7 +101,7 @@ final class Inspector {
 
   // ---- PROTECTED -------------------------------------------------------------------------------
 
-  /** Gathers the evidence as {@link vmft.up.Checkup} does. */
+  /** Gathers the evidence as {@link vmft.host.commands.Checkup} does. */
   Health health(String name, Node observer) {
     Fleet fleet = world.arbiter.fleet();
     MachineRecord machine = fleet.machine(name);

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import vmft.fleet.HostDisk;
+import vmft.host.records.HostDisk;
 
 /** A host: its processes, its files, and what has befallen it. */
 final class Node {

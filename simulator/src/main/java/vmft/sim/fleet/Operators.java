@@ -10,13 +10,13 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import vmft.controller.Observation;
-import vmft.fleet.Adoption;
-import vmft.fleet.Blueprint;
-import vmft.fleet.Change;
-import vmft.fleet.Description;
-import vmft.fleet.Setting;
-import vmft.fleet.UpRequest;
+import vmft.host.decisions.Adoption;
+import vmft.host.decisions.Change;
+import vmft.host.decisions.UpRequest;
+import vmft.host.loops.Observation;
+import vmft.host.records.Blueprint;
+import vmft.host.records.Description;
+import vmft.host.records.Setting;
 import vmft.sim.SimRandom;
 
 /** Types any command on any host. */

@@ -4,11 +4,11 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;
 import vmft.channel.HostAndPort;
-import vmft.controller.MachineController;
-import vmft.controller.Promise;
-import vmft.controller.ReplicaLifecycle;
-import vmft.controller.Supervisor;
-import vmft.fleet.Blueprint;
+import vmft.host.loops.MachineController;
+import vmft.host.loops.Promise;
+import vmft.host.loops.ReplicaLifecycle;
+import vmft.host.loops.Supervisor;
+import vmft.host.records.Blueprint;
 import vmft.run.ReplicaEnd;
 
 /** The process of a replica: runs a {@link MachineController} with simulated machines. */

@@ -11,17 +11,17 @@ import java.util.function.Predicate;
 import vmft.channel.HostAndPort;
 import vmft.control.ControlSocket.Request.Kind;
 import vmft.control.ReplicaReport;
-import vmft.controller.ClusterClient;
-import vmft.controller.Context;
-import vmft.controller.EventLoop;
-import vmft.controller.Original;
-import vmft.controller.Promise;
 import vmft.core.VmftException;
-import vmft.fleet.Blueprint;
-import vmft.fleet.Fleet;
-import vmft.fleet.KeptCopy;
-import vmft.fleet.Records;
-import vmft.fleet.Records.Write;
+import vmft.host.loops.ClusterClient;
+import vmft.host.loops.Context;
+import vmft.host.loops.EventLoop;
+import vmft.host.loops.Original;
+import vmft.host.loops.Promise;
+import vmft.host.records.Blueprint;
+import vmft.host.records.Fleet;
+import vmft.host.records.KeptCopy;
+import vmft.host.records.Records;
+import vmft.host.records.Records.Write;
 import vmft.tas.TestAndSet.Verdict;
 
 /**

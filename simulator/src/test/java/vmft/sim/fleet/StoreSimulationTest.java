@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import vmft.fleet.Setting;
+import vmft.host.records.Setting;
 import vmft.sim.Report;
 import vmft.sim.Report.Figure;
 import vmft.sim.SimRandom;

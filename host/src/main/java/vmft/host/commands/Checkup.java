@@ -1,0 +1,188 @@
+package vmft.host.commands;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import vmft.channel.HostAndPort;
+import vmft.control.MachineReport;
+import vmft.control.Registry;
+import vmft.control.ReplicaReport;
+import vmft.core.Daemon;
+import vmft.core.MachineId;
+import vmft.host.decisions.ConnectionPromise;
+import vmft.host.decisions.Health;
+import vmft.host.loops.ClusterClient;
+import vmft.host.records.BackupRecord;
+import vmft.host.records.Blueprint;
+import vmft.host.records.Copy;
+import vmft.host.records.Description;
+import vmft.host.records.Fleet;
+import vmft.host.records.HostRecord;
+import vmft.host.records.MachineRecord;
+import vmft.host.records.Reach;
+import vmft.host.records.Setting;
+import vmft.net.Publication;
+import vmft.run.OfferedMachine;
+import vmft.tls.TlsException;
+import vmft.tls.TlsSettings;
+
+/**
+ * The {@link Health} of a machine, from one question to each of its replicas.
+ *
+ * @param holder what the replica at the holder's address has said, if it is one of this machine
+ * @param backup the same for the backup
+ */
+public record Checkup(
+    MachineRecord machine,
+    Health health,
+    Optional<ReplicaReport> holder,
+    Optional<ReplicaReport> backup) {
+  private static final int THREADS = 32;
+
+  /**
+   * @param fleet just read
+   */
+  public static Checkup of(Registry registry, Fleet fleet, String name) {
+    return ofAll(registry, fleet, List.of(name)).get(0);
+  }
+
+  private static Checkup of(
+      Registry registry, Fleet fleet, Supplier<Set<String>> voting, String name) {
+    MachineRecord machine = fleet.machine(name);
+    MachineId id = registry.hosts().machine(name);
+    TlsSettings tls = registry.tls();
+    Optional<ReplicaReport> holder = machine.holder().address().flatMap(at -> ask(at, id, tls));
+    Optional<ReplicaReport> backup =
+        machine.backup().flatMap(BackupRecord::address).flatMap(at -> ask(at, id, tls));
+    return of(fleet, true, voting.get(), name, holder, backup);
+  }
+
+  /**
+   * Judges answers that are there already.
+   *
+   * @param fresh whether the fleet has been read within the last seconds
+   */
+  public static Checkup of(
+      Fleet fleet,
+      boolean fresh,
+      Set<String> voting,
+      String name,
+      Optional<ReplicaReport> holder,
+      Optional<ReplicaReport> backup) {
+    MachineRecord machine = fleet.machine(name);
+    Health.Evidence evidence =
+        new Health.Evidence(
+            fleet, fresh, voting, holder.map(Checkup::sighting), backup.map(Checkup::sighting));
+    return new Checkup(machine, Health.of(machine, evidence), holder, backup);
+  }
+
+  /** Checks many machines at once, because each silent host costs seconds. */
+  public static List<Checkup> ofAll(Registry registry, Fleet fleet, List<String> names) {
+    ExecutorService threads = Executors.newFixedThreadPool(THREADS, Daemon.threads("checkup"));
+    try {
+      CompletableFuture<Set<String>> voting =
+          CompletableFuture.supplyAsync(
+              () -> names.isEmpty() ? Set.of() : registry.voting(fleet), threads);
+      return names.stream()
+          .map(
+              name ->
+                  CompletableFuture.supplyAsync(
+                      () -> of(registry, fleet, voting::join, name), threads))
+          .toList()
+          .stream()
+          .map(CompletableFuture::join)
+          .toList();
+    } finally {
+      threads.shutdown();
+    }
+  }
+
+  /** What its replicas have said; empty if none has answered. */
+  public Optional<MachineReport> report() {
+    return MachineReport.of(Stream.concat(holder.stream(), backup.stream()).toList()).stream()
+        .findFirst();
+  }
+
+  public String sentence() {
+    return health.sentence(machine.name(), report().map(MachineReport::since).orElse(""));
+  }
+
+  private static Optional<ReplicaReport> ask(
+      HostAndPort address, MachineId machine, TlsSettings tls) {
+    try {
+      return Optional.of(OfferedMachine.status(address, tls, ClusterClient.PATIENCE))
+          .filter(report -> report.machine().equals(machine.name()));
+    } catch (IOException | TlsException e) {
+      return Optional.empty(); // its process has ended, or its host cannot be reached
+    }
+  }
+
+  private static Health.Sighting sighting(ReplicaReport report) {
+    return new Health.Sighting(report.status(), Optional.ofNullable(report.reach()));
+  }
+
+  /** Where the replicas are and where clients find the machine, for people. */
+  public String places(Fleet fleet) {
+    StringBuilder text = new StringBuilder("it runs on " + machine.holder().host());
+    machine.backup().ifPresent(it -> text.append(", ").append(it.host()).append(" follows"));
+    List<String> spares = new ArrayList<>(fleet.candidates(machine));
+    machine.backup().ifPresent(it -> spares.remove(it.host()));
+    if (!spares.isEmpty() && machine.described().filter(Description::detached).isPresent()) {
+      Collections.sort(spares);
+      text.append(", ")
+          .append(String.join(" and ", spares))
+          .append(spares.size() == 1 ? " is a spare" : " are spares");
+    }
+    String clients = machine.described().map(it -> clients(it.blueprint(), fleet)).orElse("");
+    if (machine.described().filter(it -> it.blueprint().isDurable()).isPresent()) {
+      String stores =
+          machine.currentStores().stream().map(Copy::host).collect(Collectors.joining(" and "));
+      text.append(". It is durable, with ")
+          .append(stores.isEmpty() ? "no store" : "stores on " + stores);
+    }
+    return text + "." + (clients.isEmpty() ? "" : " Clients: " + clients);
+  }
+
+  /** Empty for a machine without a network. */
+  public Optional<ConnectionPromise> promise() {
+    return machine.described().flatMap(it -> ConnectionPromise.of(it.blueprint()));
+  }
+
+  /** What the replicas have noticed about the machine's own address. */
+  public List<String> addressWarnings() {
+    return Stream.of(holder, backup)
+        .flatMap(it -> it.map(ReplicaReport::reach).map(Reach::addressWarning).stream())
+        .distinct()
+        .toList();
+  }
+
+  private String clients(Blueprint blueprint, Fleet fleet) {
+    List<String> serving = holder.map(ReplicaReport::reach).map(Reach::serving).orElse(List.of());
+    List<String> addresses = new ArrayList<>();
+    for (Publication port : blueprint.ports()) {
+      String protocol = port.protocol() == Publication.Protocol.UDP ? "/udp" : "";
+      for (String host : serving) {
+        String address =
+            port.host().equals(Publication.ALL_ADDRESSES)
+                ? fleet.host(host).map(HostRecord::address).orElse(host)
+                : port.host().replaceAll("[\\[\\]]", "");
+        addresses.add(new HostAndPort(address, port.port()) + protocol);
+      }
+    }
+    blueprint.addresses().forEach(it -> addresses.add(it.toString()));
+    blueprint
+        .get(Setting.ADDRESS)
+        .filter(Setting.DHCP::equals)
+        .ifPresent(it -> addresses.add("the address from DHCP"));
+    return addresses.stream().distinct().collect(Collectors.joining(", "));
+  }
+}

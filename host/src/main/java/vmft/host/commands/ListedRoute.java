@@ -1,0 +1,43 @@
+package vmft.host.commands;
+
+import java.io.IOException;
+import vmft.channel.HostAndPort;
+import vmft.control.Registry;
+import vmft.core.Failure;
+import vmft.core.VmftException;
+import vmft.mail.GuestCommand;
+import vmft.run.Orders;
+
+/** The way to the guest of a machine of the list, wherever it runs. Thread-safe. */
+public final class ListedRoute implements GuestCommand.Route {
+  private final Registry registry;
+  private final String name;
+
+  /** Null after a failure. */
+  private volatile HostAndPort live;
+
+  public ListedRoute(Registry registry, String name) {
+    this.registry = registry;
+    this.name = name;
+  }
+
+  @Override
+  public byte[] exchange(byte[] request) throws IOException {
+    HostAndPort replica = live;
+    if (replica == null) {
+      replica =
+          registry
+              .read(name)
+              .machine(name)
+              .holder()
+              .address()
+              .orElseThrow(() -> new VmftException(Failure.UNREACHABLE, name + " has stopped"));
+    }
+    live = null;
+    byte[] answer =
+        Orders.send(
+            replica, registry.tls(), registry.hosts().machine(name), Orders.Errand.MAIL, request);
+    live = replica;
+    return answer;
+  }
+}

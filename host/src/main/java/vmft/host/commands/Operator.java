@@ -1,0 +1,146 @@
+package vmft.host.commands;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import vmft.control.Registry;
+import vmft.control.SingleSwitches;
+import vmft.core.Failure;
+import vmft.core.MachineId;
+import vmft.core.UserFolders;
+import vmft.core.VmftException;
+import vmft.host.adapters.RemoteCluster;
+import vmft.host.adapters.ThreadLoop;
+import vmft.host.decisions.Adoption;
+import vmft.host.decisions.Change;
+import vmft.host.decisions.UpRequest;
+import vmft.host.files.Blueprints;
+import vmft.host.files.MachineFolder;
+import vmft.host.loops.ClusterClient;
+import vmft.host.loops.Context;
+import vmft.host.loops.MachineCommand;
+import vmft.host.loops.Observation;
+import vmft.host.loops.Promise;
+import vmft.host.records.Blueprint;
+import vmft.host.records.Copy;
+import vmft.host.records.Inventory;
+import vmft.image.GuestFiles;
+import vmft.run.MachineOffer;
+import vmft.run.RemoteDiskArgument;
+import vmft.tls.Hosts;
+
+/**
+ * Runs a {@link MachineCommand} on this host.
+ *
+ * @param log receives one line when the command has to wait
+ */
+public record Operator(Registry registry, String name, Consumer<String> log) {
+  /**
+   * The files on this host that a request names.
+   *
+   * @param guest those files of the guest that this host has
+   * @param volumeContent image for a new volume; null for zeros
+   * @param ownDisk this host's separate disk
+   */
+  public record Sources(
+      GuestFiles guest, Path volumeContent, Optional<RemoteDiskArgument> ownDisk) {}
+
+  /** See {@link MachineCommand#up}. */
+  public void up(UpRequest request, Sources sources, boolean waitsForGuest)
+      throws InterruptedException {
+    run(sources, command -> command.up(request, waitsForGuest));
+  }
+
+  /** See {@link MachineCommand#change}. */
+  public void change(Function<Observation, Change> decision) throws InterruptedException {
+    run(new Sources(GuestFiles.NONE, null, Optional.empty()), command -> command.change(decision));
+  }
+
+  /** See {@link MachineCommand#recover}. */
+  public void recover(Adoption.Request request) throws InterruptedException {
+    run(new Sources(GuestFiles.NONE, null, Optional.empty()), command -> command.recover(request));
+  }
+
+  private void run(Sources sources, Function<MachineCommand, Promise<Change>> verb)
+      throws InterruptedException {
+    MachineFolder folder = MachineFolder.of(registry.hosts(), name);
+    try (ThreadLoop loop = new ThreadLoop("command")) {
+      Context context = new RemoteCluster(loop, registry).context(log);
+      MachineCommand command =
+          new MachineCommand(context, name, folder, new LocalInputs(folder, sources));
+      var unused = loop.await(() -> verb.apply(command));
+    } catch (IOException e) {
+      throw new VmftException(Failure.UNREACHABLE, e.getMessage(), e);
+    }
+  }
+
+  /** The separate disk that an older release has used on this host. */
+  public static Optional<String> formerDisk(Hosts hosts, String name) {
+    return formerOffer(hosts.machine(name))
+        .filter(offer -> offer.separateDisk().isPresent())
+        .map(offer -> offer.services().disk())
+        .map(disk -> RemoteDiskArgument.parse(disk).uri().toString());
+  }
+
+  /** Older releases kept a file with the settings of each machine that this host had run. */
+  private static Optional<MachineOffer> formerOffer(MachineId id) {
+    Path folder = UserFolders.data(System.getenv()).resolve("machines");
+    try {
+      return Optional.of(MachineOffer.parse(Files.readString(folder.resolve(id.name() + ".json"))));
+    } catch (IOException | IllegalArgumentException e) { // also of a newer release
+      return Optional.empty();
+    }
+  }
+
+  private final class LocalInputs implements MachineCommand.Inputs {
+    private final MachineFolder folder;
+    private final Sources sources;
+
+    LocalInputs(MachineFolder folder, Sources sources) {
+      this.folder = folder;
+      this.sources = sources;
+    }
+
+    @Override
+    public Optional<String> ownDisk() {
+      return sources
+          .ownDisk()
+          .map(it -> it.uri().toString())
+          .or(() -> formerDisk(registry.hosts(), name));
+    }
+
+    @Override
+    public Optional<Blueprint> ofOlderRelease(Observation seen) throws IOException {
+      Optional<MachineOffer> offer =
+          seen.holder().isPresent()
+              ? Optional.of(
+                  MachineOffer.ask(
+                      seen.machine().holder().address().orElseThrow(),
+                      registry.tls(),
+                      ClusterClient.PATIENCE))
+              : formerOffer(registry.hosts().machine(name));
+      try {
+        return offer.isEmpty()
+            ? Optional.empty()
+            : Optional.of(Blueprints.of(offer.get(), SingleSwitches.portsOf(registry, name)));
+      } catch (IllegalArgumentException e) {
+        throw new IOException("cannot register %s: %s".formatted(name, e.getMessage()), e);
+      }
+    }
+
+    @Override
+    public Optional<Copy> seed(Change.Boot boot, Inventory local) {
+      return new Seeding(folder, registry.tls(), boot.next().blueprint(), sources)
+          .prepare(boot.seed(), local);
+    }
+
+    @Override
+    public long epochSeconds() {
+      return Instant.now().getEpochSecond();
+    }
+  }
+}

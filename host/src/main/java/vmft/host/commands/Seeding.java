@@ -1,0 +1,166 @@
+package vmft.host.commands;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import vmft.core.DurableFile;
+import vmft.core.Failure;
+import vmft.core.VmftException;
+import vmft.device.disk.RemoteDisk;
+import vmft.host.commands.Operator.Sources;
+import vmft.host.decisions.Change;
+import vmft.host.files.Blueprints;
+import vmft.host.files.MachineFolder;
+import vmft.host.loops.Disposal;
+import vmft.host.records.Blueprint;
+import vmft.host.records.Copy;
+import vmft.host.records.Inventory;
+import vmft.host.records.VolumeSetting;
+import vmft.image.GuestFiles;
+import vmft.machine.MachineConfig;
+import vmft.nbd.store.BlockStore;
+import vmft.nbd.store.DiskCopy;
+import vmft.nbd.store.FileStore;
+import vmft.run.DiskConnection;
+import vmft.run.Disks;
+import vmft.run.GuestCache;
+import vmft.run.GuestFile;
+import vmft.run.RemoteDiskArgument;
+import vmft.tls.TlsSettings;
+import vmft.trace.TraceException;
+
+/** Puts on this host what a boot needs: the guest's files and the first copy of the disk. */
+record Seeding(MachineFolder folder, TlsSettings tls, Blueprint blueprint, Sources sources) {
+  private static final int EXT4_SUPERBLOCK = 1024;
+  private static final int EXT4_MAGIC = 0xef53;
+
+  /**
+   * @return the copy that becomes current; empty if the current ones stay
+   * @throws VmftException if the machine could not start
+   */
+  Optional<Copy> prepare(Change.Seed seed, Inventory here) {
+    try {
+      checkSettings();
+      DurableFile.createFolders(folder.path(), DurableFile.PRIVATE_FOLDER);
+      stock(folder.guest(blueprint), blueprint, sources.guest());
+      return switch (seed) {
+        case NONE -> Optional.empty();
+        case OWN_COPY -> Optional.of(folder.ownCopy(blueprint, here));
+        case FRESH -> Optional.of(fresh());
+      };
+    } catch (IOException e) {
+      throw new VmftException(
+          Failure.FAILED,
+          "cannot store the machine in %s: %s".formatted(folder.path(), TraceException.reason(e)),
+          e);
+    }
+  }
+
+  private void checkSettings() {
+    if (sources.volumeContent() != null && blueprint.storage() != Blueprint.Storage.COPIES) {
+      throw VmftException.badInput("--volume-from needs a --volume");
+    }
+    AddressCheck.requireComplete(blueprint);
+    try {
+      MachineConfig config = Blueprints.config(blueprint);
+      if (blueprint.volume().isPresent()) {
+        var unused =
+            config.withDisk(
+                new RemoteDisk(
+                    RemoteDisk.Use.SEPARATE, blueprint.volume().get().bytes(), true, "volume"));
+      }
+    } catch (IllegalArgumentException e) {
+      throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
+    }
+    blueprint
+        .sharedDisk()
+        .ifPresent(
+            disk -> DiskConnection.toShared(RemoteDiskArgument.parse(disk).uri(), tls).close());
+  }
+
+  /** Copies, because the originals change when a guest is built again. */
+  static void stock(Path into, Blueprint blueprint, GuestFiles guest) throws IOException {
+    List<Path> originals = guest.parts();
+    GuestCache shelf = new GuestCache(into, Long.MAX_VALUE);
+    for (GuestFile file : Blueprints.guestFiles(blueprint)) {
+      Optional<Path> original = originals.stream().filter(file::equalsContentOf).findFirst();
+      if (original.isPresent()) {
+        shelf.add(file, original.get());
+      }
+    }
+  }
+
+  private Copy fresh() throws IOException {
+    if (blueprint.hasSeparateDisks() && sources.ownDisk().isEmpty()) {
+      throw VmftException.badInput(
+          "the machine has a separate disk on each host; name this one's with --disk");
+    }
+    Copy copy = folder.newCopy(blueprint);
+    try {
+      if (blueprint.hasSeparateDisks()) {
+        useServer(copy, sources.ownDisk().get());
+      } else {
+        createVolume(folder.volume(blueprint, copy.id()), blueprint.volume().orElseThrow());
+      }
+      return copy;
+    } catch (IOException | VmftException e) {
+      Disposal.deleteSeed(folder, blueprint, copy, List.of());
+      throw e;
+    }
+  }
+
+  private void useServer(Copy copy, RemoteDiskArgument own) throws IOException {
+    if (own.levelWith().isPresent()) {
+      try (DiskConnection disk = DiskConnection.toSeparate(own.uri(), tls)) {
+        var unused = disk.levelWith(own.levelWith().get(), DiskCopy.Progress.NONE);
+      }
+    }
+    folder.useServer(blueprint, copy.id(), own.uri().toString());
+  }
+
+  /** It gets its full size when the machine starts. */
+  private void createVolume(Path image, VolumeSetting volume) throws IOException {
+    if (sources.volumeContent() == null) {
+      if (volume.isRoot()) {
+        throw VmftException.badInput(
+            "the guest boots from its volume, and this host has no image for it; name one with --volume-from");
+      }
+      FileStore.create(image, volume.bytes()).close();
+      return;
+    }
+    try (BlockStore content = Disks.open(() -> FileStore.open(sources.volumeContent(), true))) {
+      if (content.bytes() > volume.bytes()) {
+        throw VmftException.badInput(
+            "%s has %d bytes, more than the volume %s; give --volume a larger size",
+            sources.volumeContent(), content.bytes(), volume);
+      }
+      long needed = ext4Bytes(content);
+      if (needed > content.bytes()) {
+        throw VmftException.badInput(
+            "%s is cut short: its file system has %d bytes, the file only %d. Use a complete backup; to try this one anyway: truncate --size %2$d %1$s",
+            sources.volumeContent(), needed, content.bytes());
+      }
+      try (BlockStore copy = FileStore.create(image, content.bytes())) {
+        DiskCopy.copy(content, copy, DiskCopy.Progress.NONE);
+      }
+    }
+  }
+
+  /**
+   * The size that the superblock of an ext4 image states, up to 2^32 blocks; 0 for other content.
+   */
+  private static long ext4Bytes(BlockStore image) throws IOException {
+    ByteBuffer block = ByteBuffer.allocate(64).order(ByteOrder.LITTLE_ENDIAN);
+    if (image.bytes() >= EXT4_SUPERBLOCK + block.capacity()) {
+      image.read(EXT4_SUPERBLOCK, block);
+    }
+    long blocks = Integer.toUnsignedLong(block.getInt(4));
+    int logKiB = block.getInt(24);
+    return block.getChar(56) == EXT4_MAGIC && logKiB >= 0 && logKiB <= 6
+        ? blocks << (10 + logKiB)
+        : 0;
+  }
+}

@@ -1,0 +1,342 @@
+package vmft.host.decisions;
+
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import vmft.host.records.Blueprint;
+import vmft.host.records.Copies;
+import vmft.host.records.Copy;
+import vmft.host.records.Description;
+import vmft.host.records.Holder;
+import vmft.host.records.HostDisk;
+import vmft.host.records.HostRecord;
+import vmft.host.records.Inventory;
+import vmft.host.records.MachineRecord;
+import vmft.host.records.Setting;
+import vmft.host.records.StoreRecord;
+import vmft.host.records.TimeSpan;
+
+/**
+ * What operators read about a machine that does not run, and what they can type. No advice loses
+ * data without naming it.
+ */
+public final class Advice {
+  public static final String NO_MAJORITY =
+      "no majority of the hosts answers; run ./vmft host on each of them. Where it runs, check that its disk has room and works."
+          + " If they are lost for good, docs/TROUBLESHOOTING.md has the steps";
+
+  private Advice() {}
+
+  /** One line for a host that waits. */
+  public static String of(NextStep.Reason reason, MachineRecord machine) {
+    String name = machine.name();
+    String host = machine.holder().host();
+    return switch (reason) {
+      case NOT_DESCRIBED -> forgotten(name);
+      case OFF -> off(machine);
+      case STOPPED -> "%s is stopped. To continue it: ./vmft start %1$s".formatted(name);
+      case NOT_THIS_HOST -> "this host takes no replica of " + name + " now";
+      case SICK_DISK -> "the disk of this host is full, fails or hangs; see ./vmft status";
+      case SPARE ->
+          "SPARE: the machine runs at %s and has a backup. This host becomes the next one"
+              .formatted(host);
+      case PROTECTION_OFF ->
+          "an operator has turned protection off; to turn it on: ./vmft reprotect " + name;
+      case TURN -> "another host comes first for " + name;
+      case NO_ANSWER -> noAnswer(machine);
+      case SAVED_ELSEWHERE -> savedOn(machine);
+      case STORED_ELSEWHERE -> storedOn(name, machine.currentStores());
+      case LOST -> lost(machine);
+      case NO_CURRENT_COPY -> noCurrentCopy(machine);
+      case UNREPORTED_COPY -> unreported(machine, machine.copies().unreported());
+      case OLDER_COPY -> olderCopy(machine);
+      case NO_GUEST ->
+          ("this host lacks the guest of %s, and waits for one that has it. If that lasts, type"
+                  + " ./vmft recover %1$s on such a host, which sets the copy here aside. %2$s")
+              .formatted(name, withoutGuest(name));
+    };
+  }
+
+  /** The same, with what else may help if the arbiter counts on files that this host lacks. */
+  public static String of(NextStep.Wait wait, MachineRecord machine, Inventory here) {
+    boolean hasSecondDisk =
+        wait.reason() == NextStep.Reason.NO_CURRENT_COPY
+            && machine.currentCopies().size() > 1
+            && wait.lacksFiles(machine, here);
+    String advice = hasSecondDisk ? otherDisk(machine, here.host()) : of(wait.reason(), machine);
+    return wait.lacksFiles(machine, here)
+        ? "if a disk of this host is not mounted, mount it. If ./vmft recover %s was cut short, repeat it. Otherwise, %s"
+            .formatted(machine.name(), advice)
+        : advice;
+  }
+
+  static String off(MachineRecord machine) {
+    String name = machine.name();
+    if (machine.isHalfRecovered()) {
+      boolean hasDisk =
+          machine.described().orElseThrow().blueprint().storage() == Blueprint.Storage.COPIES;
+      return ("the arbiter does not know which host has %s. Type this on the host that ran it last, or"
+              + " where the command was cut short: ./vmft recover %1$s. If no host has its files:"
+              + " ./vmft up %1$s --new --discard-memory%2$s")
+          .formatted(name, hasDisk ? " --discard-disk none" : "");
+    }
+    if (machine.isHalfReplaced()) {
+      return "an up is replacing %s. If that was interrupted, the hosts boot the machine as it was after a minute. To do that now: ./vmft start %1$s"
+          .formatted(name);
+    }
+    if (machine.described().filter(it -> it.blueprint().hasServices()).isPresent()) {
+      return "%s has powered off, as it may during ./vmft stop and during an up that changes it. Repeat that command, or boot it as it was: ./vmft start %1$s"
+          .formatted(name);
+    }
+    return "%s was switched off by its guest. To start it again: ./vmft up %1$s --new"
+        .formatted(name);
+  }
+
+  static String withoutGuest(String name) {
+    return "If no host can start it for lack of its guest, boot it from the guest's files: ./vmft up %s --new --discard-memory"
+        .formatted(name);
+  }
+
+  static String noAnswer(MachineRecord machine) {
+    return "%s runs on %s, which does not answer here"
+        .formatted(machine.name(), machine.holder().host());
+  }
+
+  static String savedOn(MachineRecord machine) {
+    return "%s is saved on %s, and continues there. Start that host. If it is lost, so is the machine's memory: ./vmft up %1$s --new --discard-memory"
+        .formatted(machine.name(), String.join(" or ", machine.keepers()));
+  }
+
+  /** For a durable machine that no replica runs, and whose stores are on hosts that are down. */
+  static String storedOn(String name, List<Copy> stores) {
+    return "%s continues from its store on %s. Start that host. If the store is lost, so is the machine's memory: ./vmft up %1$s --new --discard-memory"
+        .formatted(name, hosts(stores, " or "));
+  }
+
+  static String hosts(List<Copy> stores, String conjunction) {
+    return stores.stream().map(Copy::host).collect(Collectors.joining(conjunction));
+  }
+
+  static String storeFault(StoreRecord fault) {
+    String what = fault.state() == StoreRecord.State.LAPSED ? "has failed" : "cannot be recovered";
+    return "its store on %s %s: %s".formatted(fault.store().host(), what, fault.why());
+  }
+
+  /** Says what remains of a durable machine whose stores are all unusable. */
+  static String withoutStore(MachineRecord machine, Blueprint blueprint) {
+    String left =
+        blueprint.volume().isPresent()
+            ? "Its volume is left, with everything that the guest has flushed"
+            : "An earlier state may be left; to save it, type there: ./vmft snapshot %s FILE --at -0s"
+                .formatted(machine.name());
+    return "The hosts keep trying. %s. To give up its memory and boot it: ./vmft up %s --new --discard-memory"
+        .formatted(left, machine.name());
+  }
+
+  /** For a machine that only these hosts can start, and they are up. */
+  static String waitsFor(List<HostRecord> hosts, MachineRecord machine) {
+    String names = hosts.stream().map(HostRecord::name).collect(Collectors.joining(" or "));
+    if (hosts.stream().allMatch(HostRecord::isDraining)) {
+      return "it continues only on %s, after this there: ./vmft host drain --cancel"
+          .formatted(names);
+    }
+    return machine.described().filter(Description::detached).isPresent()
+        ? "it waits for %s to start it. If that lasts, the log of that host says why"
+            .formatted(names)
+        : "to start it, type on %s: ./vmft up %s".formatted(names, machine.name());
+  }
+
+  static String lost(MachineRecord machine) {
+    return "%s ran on %s, and its replica there has been silent for long. Only that can have its memory. To give it up and boot the machine: ./vmft up %1$s --new"
+        .formatted(machine.name(), machine.holder().host());
+  }
+
+  /** For a host that has lost one of two current disks. */
+  private static String otherDisk(MachineRecord machine, String host) {
+    List<Copy> others =
+        machine.currentCopies().stream().filter(it -> !it.host().equals(host)).toList();
+    return "%s has a current disk of %s, too. If the machine does not start there, boot it from that disk: %s"
+        .formatted(hosts(others, " and "), machine.name(), giveUp(machine, host));
+  }
+
+  private static String giveUp(MachineRecord machine) {
+    return giveUp(machine, machine.hostsOfCopies(","));
+  }
+
+  /** The command that boots a machine without its memory, and without the disks on these hosts. */
+  private static String giveUp(MachineRecord machine, String hosts) {
+    boolean hasMemory = machine.copies().areStores() || machine.phase() == Holder.Phase.SAVED;
+    return "./vmft up %s --new%s%s"
+        .formatted(
+            machine.name(),
+            hasMemory ? " --discard-memory" : "",
+            hosts.isEmpty() ? "" : " --discard-disk " + hosts);
+  }
+
+  static String noCurrentCopy(MachineRecord machine) {
+    if (machine.currentCopies().isEmpty()) {
+      return ("no host is known to have the newest disk of %s. On the host whose disk is to count:"
+              + " ./vmft up %1$s --new --discard-disk none")
+          .formatted(machine.name());
+    }
+    String rest =
+        machine.olderCopies().isEmpty()
+            ? "no other is known. To boot with this host's, or an empty one"
+            : "type on %s, which has the newest of the others"
+                .formatted(machine.olderCopies().get(0).copy().host());
+    return ("the newest disk of %s is on %s, so it starts there. If that disk is lost for good, %s:"
+            + " %s")
+        .formatted(machine.name(), machine.hostsOfCopies(" or "), rest, giveUp(machine));
+  }
+
+  /**
+   * @param hosts with newer copies than this one, the newest first
+   */
+  static String betterCopy(MachineRecord machine, List<String> hosts, UpRequest request) {
+    Set<String> all = new TreeSet<>(request.discardedDisks());
+    all.addAll(hosts);
+    return "%s has a newer disk of %s than this host; type this command there. To give that up, too: --discard-disk %s"
+        .formatted(hosts.get(0), machine.name(), String.join(",", all));
+  }
+
+  static String unreported(MachineRecord machine, List<Copy> silent) {
+    return ("the copy of %s on %s may be newer, so the start waits up to %d s for that host."
+            + " If it is newer and returns later, it is set aside")
+        .formatted(machine.name(), hosts(silent, " or "), Copies.PATIENCE.toSeconds());
+  }
+
+  /** For a machine with a current copy that must not start. */
+  static String olderCopy(MachineRecord machine) {
+    List<Copy> furthest = machine.copies().furthest();
+    if (furthest.isEmpty() || machine.copies().needOperator()) {
+      return ("the files of %s on %s are missing or older than they were, as after a restore. Bring"
+              + " the newer ones back. To continue from the older ones instead, type on their host:"
+              + " ./vmft recover %1$s. If no host has any: %3$s")
+          .formatted(machine.name(), hosts(machine.copies().current(), " and "), giveUp(machine));
+    }
+    return ("the copy of %s on %s is the newest, so it starts there. If that host is lost for"
+            + " good, type on the host of the other copy: ./vmft recover %1$s. If no host has any: %3$s")
+        .formatted(machine.name(), hosts(furthest, " and "), giveUp(machine));
+  }
+
+  static String cannotSave(MachineRecord machine, String obstacle) {
+    return ("%s runs on, because its %d MiB of memory may not be saved: %s. Repair that. If the backup has a"
+            + " better disk, you can move the machine with ./vmft failover %1$s. To try it all the same, add --force")
+        .formatted(
+            machine.name(), machine.described().orElseThrow().blueprint().memoryMiB(), obstacle);
+  }
+
+  /** For a host that is up. */
+  public static String sickDisk(String host, HostDisk disk) {
+    return disk.describe(host) + ". That host takes replicas again once its disk works";
+  }
+
+  /** For a host that is about to leave. */
+  public static String keptOnlyOn(String host, String name) {
+    return ("%s does not run, and only %s has its data. Before that host goes for good, drain it while"
+            + " another host can take a copy. If none does, end its drain, type ./vmft start %1$s, and"
+            + " drain it again")
+        .formatted(name, host);
+  }
+
+  static String forgotten(String name) {
+    return ("this host has files of %s, which the arbiter does not know. If no replica of it runs,"
+            + " type this on the host that ran it last: ./vmft recover %1$s")
+        .formatted(name);
+  }
+
+  static String forgottenMemory(String name) {
+    return ("--new would discard the memory of %s that this host has. To continue it: ./vmft recover"
+            + " %1$s. To boot it instead, add --discard-memory")
+        .formatted(name);
+  }
+
+  static String undescribed(MachineRecord machine) {
+    return ("%s ran on %s, which has been silent for long. Type ./vmft up %1$s there. If that host"
+            + " is lost, so is the machine's memory: ./vmft up %1$s --new")
+        .formatted(machine.name(), machine.holder().host());
+  }
+
+  static String undescribedDisk(MachineRecord machine) {
+    return "this host lacks the disk and the settings of %s; type on %s: ./vmft recover %1$s. If that disk is lost for good: %s"
+        .formatted(machine.name(), machine.hostsOfCopies(" or "), giveUp(machine));
+  }
+
+  static String savedMemory(MachineRecord machine) {
+    return ("--new would discard the memory of %s that is saved on %s. To continue it: ./vmft start"
+            + " %1$s. To boot it instead, add --discard-memory")
+        .formatted(
+            machine.name(),
+            machine.currentStores().isEmpty()
+                ? machine.phase() == Holder.Phase.SAVED
+                    ? String.join(" and ", machine.keepers())
+                    : machine.holder().host()
+                : hosts(machine.currentStores(), " and "));
+  }
+
+  static String replacedDisk(MachineRecord machine) {
+    return "this would discard the disk of %s on %s. If you want that, add --discard-disk %s"
+        .formatted(machine.name(), machine.hostsOfCopies(" and "), machine.hostsOfCopies(","));
+  }
+
+  /** Says how a command differs from a machine, and how to get either. */
+  static String differences(
+      MachineRecord machine, Blueprint blueprint, UpRequest request, List<Setting> differences) {
+    String name = machine.name();
+    String what =
+        differences.stream()
+            .map(setting -> difference(setting, blueprint, request))
+            .collect(Collectors.joining("; "));
+    boolean keepsMemory = differences.stream().allMatch(it -> request.keepsMemory(it, blueprint));
+    String stop =
+        machine.phase() == Holder.Phase.RUNNING ? "type ./vmft stop " + name + ", then " : "";
+    String boot =
+        machine.phase() == Holder.Phase.RUNNING || machine.phase() == Holder.Phase.SAVED
+            ? "--new --discard-memory. For the guest, that is like a power cut"
+            : "--new";
+    String change =
+        keepsMemory && !differences.isEmpty() && !stop.isEmpty()
+            ? "To change it, %srepeat this command without --new".formatted(stop)
+            : "To boot it with the change, %srepeat this command with %s".formatted(stop, boot);
+    String other =
+        differences.contains(Setting.GUEST) ? " A second machine needs another --name." : "";
+    return what.isEmpty()
+        ? "%s is %s. %s".formatted(name, stop.isEmpty() ? "not running" : "running", change)
+        : "%s has %s.%s To use it as it is: ./vmft up %1$s. %s"
+            .formatted(name, what, other, change);
+  }
+
+  private static String difference(Setting setting, Blueprint blueprint, UpRequest request) {
+    if (setting == Setting.GUEST) {
+      return "another guest";
+    }
+    if (setting == Setting.DURABLE) {
+      return blueprint.isDurable() ? "--durable" : "no --durable";
+    }
+    if (setting == Setting.KEEP && blueprint.isDurable()) {
+      return "--keep %s, not %s"
+          .formatted(new TimeSpan(blueprint.keep()), request.given().get(setting));
+    }
+    String wanted = request.given().get(setting);
+    return blueprint
+        .get(setting)
+        .map(has -> "%s %s, not %s".formatted(setting.option(), has, wanted))
+        .orElse("no " + setting.option());
+  }
+
+  /** The settings that an operator has chosen, as options. */
+  public static String settings(Blueprint blueprint) {
+    String options =
+        blueprint.settings().entrySet().stream()
+            .filter(it -> it.getKey() != Setting.GUEST && it.getKey() != Setting.LAN)
+            .filter(it -> blueprint.chosen().contains(it.getKey()) || it.getKey() == Setting.VOLUME)
+            .filter(it -> it.getKey() != Setting.DURABLE || blueprint.isDurable())
+            .map(
+                it ->
+                    it.getKey().option()
+                        + (it.getKey() == Setting.DURABLE ? "" : " " + it.getValue()))
+            .collect(Collectors.joining(" "));
+    return options.isEmpty() ? "those of its guest, without a network" : options;
+  }
+}

@@ -1,0 +1,142 @@
+package vmft.host.decisions;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import vmft.host.records.Blueprint;
+import vmft.host.records.Blueprint.Storage;
+import vmft.host.records.Copy;
+import vmft.host.records.Description;
+import vmft.host.records.Description.Wanted;
+import vmft.host.records.Fleet;
+import vmft.host.records.Holder.Phase;
+import vmft.host.records.KeptCopy;
+import vmft.host.records.MachineRecord;
+import vmft.host.records.Records.Reliance;
+import vmft.host.records.Setting;
+
+/** What an operator's command does at the arbiter. A command that loses a race decides again. */
+public sealed interface Change {
+  /** The machine is as the operator wants it. */
+  record None() implements Change {}
+
+  /** Write the next description. */
+  record Describe(Description next, Reliance reliance) implements Change {}
+
+  /**
+   * End the machine's run and ask for a boot: claim a term, then write the next description. The
+   * claim makes it happen once.
+   *
+   * @param copies of the disk that stay current
+   * @param seed where a new first copy on this host comes from
+   */
+  record Boot(Description next, List<Copy> copies, Seed seed, Reliance reliance)
+      implements Change {}
+
+  /**
+   * Continue the machine from files on this host: write the next description, then claim a term.
+   * The files get the new life of that description, so the copies on other hosts are set aside.
+   */
+  record Adopt(Description next, KeptCopy copy, Reliance reliance) implements Change {}
+
+  /** Nothing can be decided yet; {@code why} is one line for the operator. */
+  record Wait(String why) implements Change {}
+
+  /** The command is wrong; {@code why} says what to type instead. */
+  record Refuse(String why) implements Change {}
+
+  /** The content of a disk that no current copy has. */
+  enum Seed {
+    NONE,
+    /** The file that the operator names, the guest's own disk, or zeros. */
+    FRESH,
+    /** The older copy that this host has. */
+    OWN_COPY
+  }
+
+  /** {@code vmft start}: continues a stopped machine, and boots one that is off. */
+  static Change start(MachineRecord machine, boolean answers) {
+    Description now = machine.described().orElseThrow();
+    Blueprint blueprint = now.blueprint();
+    if (machine.phase() != Phase.RUNNING && blueprint.get(Setting.PUBLISH).isPresent()) {
+      blueprint =
+          blueprint.with(Setting.SWITCH, null); // every host publishes the ports from now on
+    }
+    if (machine.isHalfRecovered()) {
+      return new Refuse(Advice.off(machine));
+    }
+    Description next = now.changed(Wanted.RUNNING, now.detached(), blueprint);
+    if (machine.phase() == Phase.OFF) {
+      return new Boot(next, machine.currentCopies(), Seed.NONE, Reliance.DESCRIPTION);
+    }
+    if (!answers
+        && machine.isLost(Duration.ZERO)
+        && blueprint.storage() == Storage.MEMORY
+        && machine.currentStores().isEmpty()
+        && now.wanted() == Wanted.RUNNING) {
+      return new Refuse(Advice.lost(machine));
+    }
+    return now.wanted() == Wanted.RUNNING ? new None() : new Describe(next, Reliance.DESCRIPTION);
+  }
+
+  /** Precedes the power-off of a replacing {@code vmft up}, so that hosts can undo it. */
+  static Change beginReplacement(MachineRecord machine) {
+    Description now = machine.described().orElseThrow();
+    return now.detached() && now.wanted() == Wanted.RUNNING && machine.phase() == Phase.RUNNING
+        ? new Describe(
+            new Description(now.version() + 1, Wanted.RUNNING, true, now.blueprint(), true),
+            Reliance.DESCRIPTION)
+        : new None();
+  }
+
+  /**
+   * {@code vmft stop}: the live replica saves the machine.
+   *
+   * @param forced whether to try that without room for all of its memory
+   */
+  static Change stop(Fleet fleet, MachineRecord machine, boolean forced) {
+    Description now = machine.described().orElseThrow();
+    if (now.wanted() == Wanted.STOPPED) {
+      return new None();
+    }
+    Optional<String> obstacle = fleet.obstacleToSaving(machine).filter(it -> !forced);
+    return obstacle.isPresent()
+        ? new Refuse(Advice.cannotSave(machine, obstacle.get()))
+        : new Describe(now.changed(Wanted.STOPPED), Reliance.NOTHING);
+  }
+
+  /**
+   * {@code vmft remove}: every host deletes the machine's files.
+   *
+   * @param discards whether the operator accepts the loss of its disk and its saved memory
+   */
+  static Change remove(MachineRecord machine, boolean answers, boolean discards) {
+    Description now = machine.described().orElseThrow();
+    String name = machine.name();
+    boolean running = machine.phase() == Phase.RUNNING;
+    if (running && answers) {
+      return new Refuse("%s is running; stop it first: ./vmft stop %1$s".formatted(name));
+    }
+    if (running && !machine.isLost(Duration.ZERO)) {
+      return new Wait(Advice.noAnswer(machine));
+    }
+    List<String> data = new ArrayList<>();
+    if (now.blueprint().volume().isPresent()) {
+      data.add("its volume on " + machine.hostsOfCopies(" and "));
+    }
+    if (machine.phase() == Phase.SAVED) {
+      data.add("its saved memory on " + String.join(" and ", machine.keepers()));
+    } else if (!machine.currentStores().isEmpty()) {
+      data.add("its memory, which is stored on " + Advice.hosts(machine.currentStores(), " and "));
+    }
+    if (!data.isEmpty() && !discards) {
+      return new Refuse(
+          "removing %s deletes %s; if you want that: ./vmft remove %1$s --discard"
+              .formatted(name, String.join(", and ", data)));
+    }
+    return new Describe(
+        now.changed(Wanted.REMOVED),
+        running ? Reliance.DESCRIPTION_AND_SILENCE : Reliance.DESCRIPTION);
+  }
+}

@@ -1,0 +1,179 @@
+package vmft.host.decisions;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import vmft.host.records.BackupRecord;
+import vmft.host.records.Blueprint;
+import vmft.host.records.Description;
+import vmft.host.records.Description.Wanted;
+import vmft.host.records.Fleet;
+import vmft.host.records.Holder;
+import vmft.host.records.HostRecord;
+import vmft.host.records.MachineRecord;
+import vmft.protocol.ReplicaState;
+
+/** What a running replica does next about the operators' commands. */
+public enum Duty {
+  CONTINUE,
+  /** Let the backup take over. */
+  HAND_OVER,
+  /** Win the next term, which ends the backup. */
+  DROP_BACKUP,
+  /** Ask the live replica to do that. If it has just died, this backup takes over instead. */
+  ASK_TO_BE_DROPPED,
+  /** Write the machine's memory to this host's disk, and end. */
+  SAVE,
+  /** End at once. */
+  END;
+
+  /** Why a host gives up its replicas. */
+  public enum Departure {
+    NONE,
+    /** Its disk is sick, and the machine needs one. */
+    SICK_DISK,
+    /** An operator empties it, and waits as long as that takes. */
+    DRAINING,
+    /** It shuts down, and kills what has not ended within two minutes. */
+    SHUTTING_DOWN
+  }
+
+  /** Lets every candidate have its turn at becoming the backup. */
+  private static final Duration SUCCESSOR = Duration.ofSeconds(30);
+
+  /** A waiting {@code vmft up} joins at once, so a longer wait would bring no backup. */
+  private static final Duration INVITED_SUCCESSOR = Duration.ofSeconds(3);
+
+  /** Longer than an election of the arbiter. */
+  private static final Duration VERDICT = Duration.ofSeconds(5);
+
+  /** Without a majority the backup ends first, so that the primary can save the machine. */
+  private static final Duration BACKUP_PATIENCE = Duration.ofSeconds(15);
+
+  private static final Duration PRIMARY_PATIENCE = Duration.ofSeconds(30);
+
+  /** Leaves half of the time of a shutdown for saving. */
+  private static final Duration SHUTDOWN = Duration.ofSeconds(60);
+
+  /**
+   * A running replica.
+   *
+   * @param life see {@link Blueprint#life}
+   * @param inState for how long it has been in this state while its host departs
+   * @param departing for how long its host has been departing
+   */
+  public record Replica(
+      String life, ReplicaState state, Departure departure, Duration inState, Duration departing) {}
+
+  /**
+   * @param machine as last read, which may be long ago
+   */
+  public static Duty of(Fleet fleet, MachineRecord machine, Replica replica) {
+    Optional<Description> description = machine.description();
+    if (description.filter(it -> isRemoved(it, replica.life())).isPresent()) {
+      return END;
+    }
+    if (description.filter(it -> it.wanted() == Wanted.STOPPED).isPresent()) {
+      switch (replica.state()) {
+        case PRIMARY -> {
+          return DROP_BACKUP;
+        }
+        case UNPROTECTED, ADDING_BACKUP -> {
+          return SAVE;
+        }
+        default -> {}
+      }
+    }
+    return switch (replica.departure()) {
+      case NONE -> CONTINUE;
+      case SICK_DISK -> leavingDisk(fleet, machine, replica.state());
+      case DRAINING, SHUTTING_DOWN -> departing(fleet, machine, replica);
+    };
+  }
+
+  /**
+   * What a live replica tells an arbiter that has lost its data, or that describes another machine
+   * of this name although the replica holds the newest term. That one's files are then set aside. A
+   * replica of an earlier boot may also have told the arbiter its old settings.
+   *
+   * @param own the last description that the replica has read of its own machine
+   */
+  public static Optional<Description> descriptionToRestore(
+      MachineRecord machine, Description own, String replica) {
+    if (machine.description().isEmpty()) {
+      return Optional.of(own);
+    }
+    String life = own.blueprint().life();
+    return machine
+        .described()
+        .filter(it -> !it.blueprint().equals(own.blueprint()) && !isRemoved(it, life))
+        .filter(
+            it ->
+                machine.phase() == Holder.Phase.RUNNING
+                    && machine.holder().replica().equals(replica))
+        .map(it -> it.changed(it.wanted(), own.detached(), own.blueprint()));
+  }
+
+  private static boolean isRemoved(Description description, String life) {
+    Blueprint blueprint = description.blueprint();
+    return blueprint.formerLives().contains(life)
+        || (description.wanted() == Wanted.REMOVED && blueprint.life().equals(life));
+  }
+
+  /** Without a spare host the replica stays, because it still protects the machine's memory. */
+  private static Duty leavingDisk(Fleet fleet, MachineRecord machine, ReplicaState state) {
+    List<String> able = fleet.candidates(machine);
+    String backup = machine.backup().map(BackupRecord::host).orElse("");
+    if (able.stream().allMatch(backup::equals)) {
+      return CONTINUE;
+    }
+    return switch (state) {
+      case PRIMARY -> {
+        if (backup.isEmpty()) {
+          yield CONTINUE; // it has not said yet that it could take over
+        }
+        yield fleet.host(backup).filter(it -> it.hasSickDisk() || it.isDraining()).isPresent()
+            ? DROP_BACKUP
+            : HAND_OVER;
+      }
+      case BACKUP -> ASK_TO_BE_DROPPED;
+      default -> CONTINUE;
+    };
+  }
+
+  private static Duty departing(Fleet fleet, MachineRecord machine, Replica replica) {
+    boolean urgent = replica.departure() == Departure.SHUTTING_DOWN;
+    Predicate<Duration> after = time -> replica.inState().compareTo(time) >= 0;
+    boolean overdue = urgent && replica.departing().compareTo(SHUTDOWN) >= 0;
+    return switch (replica.state()) {
+      case PRIMARY -> {
+        if (urgent && after.test(PRIMARY_PATIENCE)) {
+          // A backup cannot save, so it must not be left alone while it cannot take over. If it
+          // can, the primary refuses to save, and the backup takes over as after a failure.
+          yield after.test(PRIMARY_PATIENCE.plus(BACKUP_PATIENCE)) ? END : SAVE;
+        }
+        boolean backupStays =
+            machine
+                .backup()
+                .flatMap(it -> fleet.host(it.host()))
+                .filter(HostRecord::isDraining)
+                .isEmpty();
+        yield backupStays ? HAND_OVER : DROP_BACKUP;
+      }
+      case UNPROTECTED -> {
+        boolean detached = machine.description().filter(Description::detached).isPresent();
+        boolean hopeless = detached && fleet.candidates(machine).isEmpty();
+        yield overdue || hopeless || after.test(detached ? SUCCESSOR : INVITED_SUCCESSOR)
+            ? SAVE
+            : CONTINUE;
+      }
+      case ADDING_BACKUP -> overdue ? SAVE : CONTINUE;
+      case CLAIMING_TO_STAY_LIVE -> urgent && after.test(VERDICT) ? SAVE : CONTINUE;
+      case BACKUP -> urgent && after.test(BACKUP_PATIENCE) ? END : ASK_TO_BE_DROPPED;
+      case PAIRING, JOINING -> END;
+      case CLAIMING_TO_TAKE_OVER -> overdue ? END : CONTINUE;
+      case HANDING_OVER, CATCHING_UP, POWERED_OFF, HALTED -> CONTINUE;
+    };
+  }
+}

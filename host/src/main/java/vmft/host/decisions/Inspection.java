@@ -1,0 +1,266 @@
+package vmft.host.decisions;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import vmft.host.decisions.Health.Evidence;
+import vmft.host.decisions.Health.Gap;
+import vmft.host.decisions.Health.Kind;
+import vmft.host.decisions.Health.Sighting;
+import vmft.host.records.Blueprint;
+import vmft.host.records.Description;
+import vmft.host.records.Fields;
+import vmft.host.records.Fleet;
+import vmft.host.records.HostFacts;
+import vmft.host.records.HostRecord;
+import vmft.host.records.MachineRecord;
+import vmft.host.records.Reach;
+import vmft.host.records.Setting;
+import vmft.host.records.StoreRecord;
+import vmft.nbd.NbdUri;
+import vmft.protocol.ReplicaState;
+import vmft.replica.Durability;
+import vmft.replica.ReplicaStatus;
+import vmft.tas.Majority;
+
+/**
+ * Looks for the gaps in the {@link Health} of a machine that runs.
+ *
+ * @param live the replica that knows most
+ * @param gaps receives what is found
+ */
+record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap> gaps) {
+  void run() {
+    outputs();
+    backup();
+    votes();
+    live.reach()
+        .map(Reach::diskFault)
+        .ifPresent(fault -> add(Kind.DISK, "its disk does not answer: %s", fault));
+    machine.described().map(Description::blueprint).ifPresent(this::services);
+    if (machine.described().filter(it -> it.blueprint().isDurable()).isPresent()) {
+      store(live, machine.holder().host());
+      follower().ifPresent(it -> machine.backup().ifPresent(backup -> store(it, backup.host())));
+    }
+  }
+
+  /** The replica learns of a fault first, and the arbiter learns last that it has passed. */
+  private void store(Sighting replica, String host) {
+    Optional<Durability.Report> report = replica.reach().map(Reach::store);
+    Optional<String> recorded =
+        machine.stores().stream()
+            .filter(it -> it.host().equals(host))
+            .flatMap(it -> machine.faultOf(it).stream())
+            .map(StoreRecord::why)
+            .findFirst();
+    Optional<String> fault = report.map(Durability.Report::fault).or(() -> recorded);
+    if (fault.isPresent()) {
+      add(
+          Kind.STORE,
+          "its store on %s has failed, so a power cut may lose its memory: %s. The host writes a new store when it can",
+          host,
+          fault.get());
+    } else if (report.isEmpty()) {
+      add(Kind.STORE, "its replica on %s keeps no store", host);
+    }
+  }
+
+  private void add(Kind kind, String text, Object... values) {
+    gaps.add(new Gap(kind, text.formatted(values)));
+  }
+
+  private void outputs() {
+    ReplicaStatus status = live.status();
+    if (status.state().isClaiming()) {
+      add(Kind.OUTPUT, "clients wait, because a replica asks the arbiter who continues");
+    } else if (status.clientsWait() != null) {
+      add(
+          Kind.OUTPUT,
+          "clients wait, because %s. To continue without the backup: ./vmft unprotect %s",
+          status.clientsWait(),
+          machine.name());
+    }
+  }
+
+  private void backup() {
+    ReplicaStatus status = live.status();
+    if (!status.isProtected()) {
+      add(Kind.BACKUP, "%s. %s", status.reason(), howToProtect(status));
+    } else if (status.weakness() != null) {
+      add(Kind.BACKUP, "%s", status.weakness());
+    } else if (live.reach().isPresent() && status.term() == machine.term()) {
+      // Backups of older releases do not record themselves, and follow only their own release.
+      if (machine.backup().isEmpty() || follower().isEmpty()) {
+        add(Kind.BACKUP, "its backup has not confirmed that it could take over");
+      } else if (machine.backup().get().host().equals(machine.holder().host())) {
+        add(Kind.BACKUP, "its backup runs on the same host; stop one of them");
+      }
+    } else if (status.term() != machine.term()) {
+      add(Kind.BACKUP, "it has just lost a replica");
+    }
+  }
+
+  private Optional<Sighting> follower() {
+    return seen.backup()
+        .filter(it -> it.status().state() == ReplicaState.BACKUP)
+        .filter(it -> it.status().term() == live.status().term());
+  }
+
+  private String howToProtect(ReplicaStatus status) {
+    if (status.protectionOff()) {
+      return "To turn protection on: ./vmft reprotect " + machine.name();
+    }
+    if (status.state() != ReplicaState.UNPROTECTED) {
+      return "That needs no operator";
+    }
+    if (machine.described().filter(Description::detached).isEmpty()) {
+      return "To protect it, type on another host: ./vmft up " + machine.name();
+    }
+    List<String> candidates = seen.fleet().candidates(machine);
+    if (!candidates.isEmpty()) {
+      // A record from before the takeover would offer the host that has taken over.
+      return "It gets a backup on "
+          + (status.term() == machine.term() ? candidates.get(0) : "another host");
+    }
+    return seen.fleet().hosts().stream()
+        .filter(
+            host ->
+                host.present().isPresent()
+                    && host.isDraining()
+                    && !host.name().equals(machine.holder().host()))
+        .findFirst()
+        .map(
+            host ->
+                "To get a backup on %s, type there: ./vmft host drain --cancel"
+                    .formatted(host.name()))
+        .orElse(
+            "No other host is up, takes machines, and has the memory and a working disk; start ./vmft host on one");
+  }
+
+  /** A replica that loses its partner's host needs a majority without that host. */
+  private void votes() {
+    List<String> members = seen.fleet().hosts().stream().map(HostRecord::name).toList();
+    Majority majority = Majority.of(members, seen.voting());
+    if (!seen.fresh() || members.stream().allMatch(host -> majority.losing(host).exists())) {
+      return;
+    }
+    List<String> silent = members.stream().filter(it -> !seen.voting().contains(it)).toList();
+    Optional<HostRecord> sick =
+        seen.fleet().hosts().stream()
+            .filter(host -> host.present().filter(HostFacts::arbiterDiskSick).isPresent())
+            .findFirst();
+    if (sick.isPresent()) {
+      add(
+          Kind.SPARE_VOTE,
+          "%s does not vote until the disk of its arbiter has room and works, so no further host may fail",
+          sick.get().name());
+    } else if (!majority.exists()) {
+      add(
+          Kind.SPARE_VOTE,
+          "%s did not answer in time, so it is unknown whether a takeover would find a majority. The hosts may be overloaded",
+          String.join(" and ", silent));
+    } else if (silent.isEmpty()) {
+      add(Kind.SPARE_VOTE, "a takeover needs the votes of three hosts; add one with ./vmft certs");
+    } else {
+      add(
+          Kind.SPARE_VOTE,
+          "%s not vote, so no further host may fail. Start ./vmft host there. If it is lost,"
+              + " type ./vmft host remove %s, and then add a new host",
+          String.join(" and ", silent) + (silent.size() == 1 ? " does" : " do"),
+          silent.get(0));
+    }
+  }
+
+  private void services(Blueprint blueprint) {
+    Optional<Reach> spare = follower().flatMap(Sighting::reach);
+    if (blueprint.usesGateways()) {
+      gateways(blueprint, spare);
+    } else if (blueprint.sharesCard()
+        || blueprint.get(Setting.SWITCH).or(() -> blueprint.get(Setting.BRIDGE)).isPresent()) {
+      cable(blueprint, spare);
+    }
+    spare
+        .map(Reach::diskFault)
+        .ifPresent(fault -> add(Kind.SPARE_DISK, "the backup's disk does not answer: %s", fault));
+    blueprint
+        .sharedDisk()
+        .flatMap(disk -> memberAt(NbdUri.parse(disk.replaceFirst(",.*", "")).host()))
+        .ifPresent(
+            host ->
+                add(
+                    Kind.SPARE_DISK,
+                    "its disk is only on %s; a --volume would be on both replicas' hosts",
+                    host));
+  }
+
+  private void gateways(Blueprint blueprint, Optional<Reach> spare) {
+    Optional<Fleet.Conflict> conflict = seen.fleet().conflict(machine.name(), blueprint);
+    if (conflict.isPresent()) {
+      add(
+          Kind.NETWORK,
+          "%s has port %d, too; stop and remove one of the two",
+          conflict.get().machine(),
+          conflict.get().port());
+      return;
+    }
+    Reach reach = live.reach().orElse(new Reach(false, List.of(), null));
+    String faults =
+        reach.gateways().stream()
+            .filter(it -> it.fault() != null)
+            .collect(
+                Collectors.groupingBy(
+                    Reach.Gateway::fault,
+                    TreeMap::new,
+                    Collectors.mapping(Reach.Gateway::host, Collectors.joining(", "))))
+            .entrySet()
+            .stream()
+            .map(it -> "; " + it.getValue() + ": " + it.getKey())
+            .collect(Collectors.joining());
+    List<String> serving = reach.serving();
+    if (serving.isEmpty()) {
+      add(Kind.NETWORK, "no host publishes its ports%s", faults);
+    } else if (seen.fleet().isOneComputer()) {
+      return; // a port can be opened only once there
+    } else if (serving.size() == 1) {
+      add(Kind.SPARE_NETWORK, "only %s publishes its ports%s", serving.get(0), faults);
+    } else if (spare.isPresent()
+        && spare.get().serving().stream().allMatch(machine.holder().host()::equals)) {
+      add(Kind.SPARE_NETWORK, "the backup reaches no other host that publishes its ports");
+    }
+  }
+
+  private void cable(Blueprint blueprint, Optional<Reach> spare) {
+    String cable =
+        blueprint
+            .get(Setting.BRIDGE)
+            .map(bridge -> "the network behind " + bridge)
+            .or(() -> blueprint.get(Setting.LAN).map(it -> "the network of its address"))
+            .orElseGet(() -> "its switch at " + blueprint.get(Setting.SWITCH).orElseThrow());
+    if (live.reach().filter(it -> !it.connected()).isPresent()) {
+      add(Kind.NETWORK, "it does not reach %s", cable);
+    } else if (spare.filter(it -> !it.connected()).isPresent()) {
+      add(Kind.SPARE_NETWORK, "the backup does not reach %s", cable);
+    }
+    String cure =
+        blueprint.get(Setting.PUBLISH).isPresent()
+            ? ". To publish its ports on every host: ./vmft stop %s && ./vmft start %1$s"
+                .formatted(machine.name())
+            : "; --publish and --bridge depend on no single host";
+    blueprint
+        .get(Setting.SWITCH)
+        .flatMap(Fields::address)
+        .flatMap(address -> memberAt(address.host()))
+        .ifPresent(
+            host -> add(Kind.SPARE_NETWORK, "clients reach it only through %s%s", host, cure));
+  }
+
+  /** A server elsewhere is none of the hosts whose loss PROTECTED speaks of. */
+  private Optional<String> memberAt(String address) {
+    return seen.fleet().hosts().stream()
+        .filter(host -> !seen.fleet().isOneComputer())
+        .filter(host -> host.address().equals(address) || host.name().equals(address))
+        .map(HostRecord::name)
+        .findFirst();
+  }
+}

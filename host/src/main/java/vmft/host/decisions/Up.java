@@ -1,0 +1,351 @@
+package vmft.host.decisions;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import vmft.host.decisions.Change.Boot;
+import vmft.host.decisions.Change.Describe;
+import vmft.host.decisions.Change.None;
+import vmft.host.decisions.Change.Refuse;
+import vmft.host.decisions.Change.Seed;
+import vmft.host.decisions.Change.Wait;
+import vmft.host.records.Blueprint;
+import vmft.host.records.Blueprint.Storage;
+import vmft.host.records.Copy;
+import vmft.host.records.Description;
+import vmft.host.records.Description.Wanted;
+import vmft.host.records.Fleet;
+import vmft.host.records.Holder.Phase;
+import vmft.host.records.HostFacts;
+import vmft.host.records.HostRecord;
+import vmft.host.records.Inventory;
+import vmft.host.records.KnownCopy;
+import vmft.host.records.MachineRecord;
+import vmft.host.records.Records.Reliance;
+import vmft.host.records.Setting;
+import vmft.host.records.VolumeSetting;
+
+/**
+ * Decides the {@link Change} of {@code vmft up}.
+ *
+ * @param machine {@linkplain MachineRecord#watchedFor as long as this command has watched it}
+ * @param watched how long that is
+ * @param hasMemory whether this host has a store or saved memory of the machine
+ * @param answers whether the holder answers
+ * @param inherited what the machine was like before the arbiter had its description: from the
+ *     holder if that answers, else from this host's files
+ */
+public record Up(
+    Fleet fleet,
+    MachineRecord machine,
+    Duration watched,
+    boolean answers,
+    Optional<Blueprint> inherited,
+    Inventory here,
+    boolean hasMemory,
+    UpRequest request) {
+  /** A host that has missed more removals than this keeps the files of the oldest ones. */
+  private static final int MAX_FORMER_LIVES = 8;
+
+  public Change change() {
+    if (machine.described().isPresent()) {
+      return checked(ofDescribed(machine.described().get()));
+    }
+    if (machine.holder().phase() == Phase.NEW && machine.holder().version() > machine.version()) {
+      boolean abandoned = machine.silence().compareTo(MachineRecord.LOST) >= 0;
+      return abandoned ? checked(create()) : new Wait("another host is creating " + name());
+    }
+    boolean isNew =
+        machine.description().isPresent() || (machine.term() == 0 && inherited.isEmpty());
+    return checked(isNew ? create() : ofUndescribed());
+  }
+
+  private String name() {
+    return machine.name();
+  }
+
+  private Change create() {
+    if (request.guest().isEmpty()) {
+      return new Wait(
+          "no host runs %s, and this one has no such guest. Type the command on a host that has"
+              .formatted(name()));
+    }
+    List<String> lives = new ArrayList<>();
+    machine
+        .description()
+        .map(Description::blueprint)
+        .ifPresent(
+            removed -> {
+              lives.add(removed.life());
+              removed.formerLives().stream().limit(MAX_FORMER_LIVES - 1).forEach(lives::add);
+            });
+    Blueprint guest = request.guest().get();
+    // The hosts would delete its files as those of the removed one.
+    if (lives.contains(guest.life())) {
+      return new Refuse(
+          "another command has removed %s meanwhile; repeat this one".formatted(name()));
+    }
+    Blueprint first =
+        new Blueprint(guest.life(), lives, guest.files(), guest.settings(), guest.chosen());
+    Seed seed = first.storage() == Storage.COPIES ? Seed.FRESH : Seed.NONE;
+    return new Boot(first(first), List.of(), seed, Reliance.DESCRIPTION);
+  }
+
+  private Description first(Blueprint blueprint) {
+    return new Description(machine.version() + 1, Wanted.RUNNING, request.detach(), blueprint);
+  }
+
+  /** An older release has started the machine, or the arbiter has lost its folders. */
+  private Change ofUndescribed() {
+    boolean running = machine.phase() == Phase.RUNNING;
+    if (running
+        && inherited.isPresent()
+        && (answers || machine.holder().host().equals(here.host()))) {
+      // Only the holder's host is sure to know the machine's last settings.
+      Description adopted = new Description(1, Wanted.RUNNING, false, inherited.get());
+      return new Describe(adopted, Reliance.DESCRIPTION);
+    }
+    if (running && (answers || !machine.isLost(Duration.ZERO))) {
+      return new Wait(Advice.noAnswer(machine));
+    }
+    if (request.anew() && hasMemory && !request.discardsMemory()) {
+      return new Refuse(Advice.forgottenMemory(name()));
+    }
+    if (machine.term() == 0 && (!request.anew() || watched.compareTo(MachineRecord.LOST) < 0)) {
+      return new Wait(Advice.forgotten(name()));
+    }
+    if (!request.anew()) {
+      return running ? new Wait(Advice.undescribed(machine)) : new None();
+    }
+    Optional<Blueprint> old = inherited.or(request::guest);
+    if (machine.currentCopies().stream()
+        .anyMatch(it -> isForeign(it) && !request.discardedDisks().contains(it.host()))) {
+      return new Refuse(Advice.undescribedDisk(machine));
+    }
+    return old.isPresent() ? boot(old.get(), request.detach()) : create();
+  }
+
+  /**
+   * Whether this host lacks the settings that belong to a copy, so that a boot would not find it.
+   */
+  private boolean isForeign(Copy copy) {
+    return !copy.id().equals(Copy.UNNAMED)
+        && (inherited.isEmpty()
+            || machine.knownCopies().stream()
+                .anyMatch(
+                    it -> it.copy().equals(copy) && !it.life().equals(inherited.get().life())));
+  }
+
+  private Change ofDescribed(Description now) {
+    List<Setting> differences = request.differences(now.blueprint());
+    boolean discards =
+        request.discardsMemory() || !request.discardedDisks().isEmpty() || request.restores();
+    boolean running = machine.phase() == Phase.RUNNING;
+    if (differences.isEmpty() && !discards && !(request.anew() && needsBoot(now))) {
+      return keep(now, now.blueprint());
+    }
+    if (!differences.isEmpty()
+        && differences.stream().allMatch(it -> request.keepsMemory(it, now.blueprint()))
+        && machine.phase() == Phase.SAVED
+        && !request.anew()) {
+      return keep(now, request.applyTo(now.blueprint(), false));
+    }
+    if (!request.anew() || (running && answers)) {
+      return new Refuse(Advice.differences(machine, now.blueprint(), request, differences));
+    }
+    if (running && !machine.isLost(Duration.ZERO)) {
+      return new Wait(Advice.noAnswer(machine));
+    }
+    if (machine.isHalfRecovered() && !request.discardsMemory()) {
+      return new Refuse(Advice.off(machine));
+    }
+    return boot(now.blueprint(), request.detach() || now.detached());
+  }
+
+  /** Whether {@code --new} has anything to replace, or the machine continues by itself. */
+  private boolean needsBoot(Description now) {
+    return switch (machine.phase()) {
+      case OFF -> true;
+      case NEW -> false;
+      case SAVED -> now.wanted() == Wanted.STOPPED;
+      case RUNNING ->
+          !answers
+              && !here.hasMemoryOf(machine)
+              && machine.currentStores().isEmpty()
+              && now.blueprint().storage() == Storage.MEMORY;
+    };
+  }
+
+  private Change keep(Description now, Blueprint blueprint) {
+    Description next = now.changed(Wanted.RUNNING, now.detached() || request.detach(), blueprint);
+    boolean same =
+        now.wanted() == next.wanted()
+            && now.detached() == next.detached()
+            && now.blueprint().equals(blueprint);
+    return same ? new None() : new Describe(next, Reliance.DESCRIPTION);
+  }
+
+  private Change boot(Blueprint old, boolean detached) {
+    boolean saved =
+        machine.phase() == Phase.SAVED
+            || here.hasMemoryOf(machine)
+            || !machine.currentStores().isEmpty();
+    if (saved && !request.discardsMemory()) {
+      return new Refuse(Advice.savedMemory(machine));
+    }
+    List<Copy> current = old.storage() == Storage.COPIES ? machine.currentCopies() : List.of();
+    // The keepers of a stopped machine have the same volume, so a restore need name only one.
+    boolean replacesAll =
+        request.restores()
+            && machine.backup().isPresent()
+            && machine.keepers().stream().anyMatch(request.discardedDisks()::contains);
+    List<Copy> kept =
+        current.stream()
+            .filter(it -> !replacesAll && !request.discardedDisks().contains(it.host()))
+            .toList();
+    boolean hasRun = machine.term() > 0 || machine.isHalfRecovered();
+    boolean unknown = old.storage() == Storage.COPIES && current.isEmpty() && hasRun;
+    if (unknown && request.discardedDisks().isEmpty()) {
+      return new Refuse(Advice.noCurrentCopy(machine));
+    }
+    // A guest that boots from its volume needs the kernel that belongs to it.
+    boolean keepsRoot = old.volume().filter(VolumeSetting::isRoot).isPresent() && !kept.isEmpty();
+    // The name of a machine means a guest only if no other guest was chosen for it.
+    boolean keepsGuest = keepsRoot || old.chosen().contains(Setting.GUEST);
+    Blueprint next =
+        request.applyTo(old, !keepsGuest || request.given().containsKey(Setting.GUEST));
+    boolean sameDisk =
+        next.storage() == Storage.COPIES && next.hasSeparateDisks() == old.hasSeparateDisks();
+    if (!kept.isEmpty() && (!sameDisk || request.restores())) {
+      return new Refuse(Advice.replacedDisk(machine));
+    }
+    boolean newGuest = !next.get(Setting.GUEST).equals(old.get(Setting.GUEST));
+    List<Copy> furthest = kept.stream().filter(machine.copies().furthest()::contains).toList();
+    List<Copy> able = furthest.isEmpty() ? kept : furthest;
+    if (newGuest
+        && !able.isEmpty()
+        && able.stream().map(Copy::host).noneMatch(request.stocked()::contains)
+        && here.currentCopy(machine).filter(able::contains).isEmpty()) {
+      if (kept.stream()
+          .allMatch(it -> fleet.host(it.host()).flatMap(HostRecord::present).isEmpty())) {
+        return new Refuse(Advice.noCurrentCopy(machine));
+      }
+      return new Refuse(
+          "this host has another guest than %s, and not its newest disk; type this command on %s%s"
+              .formatted(
+                  name(),
+                  able.stream().map(Copy::host).collect(Collectors.joining(" or ")),
+                  old.hasServices() && detached ? ", or here after ./vmft start " + name() : ""));
+    }
+    Seed seed = Seed.NONE;
+    if (next.storage() == Storage.COPIES && kept.isEmpty()) {
+      boolean own =
+          sameDisk
+              && !request.restores()
+              && !here.copies().isEmpty()
+              && !request.discardedDisks().contains(here.host());
+      seed = own ? Seed.OWN_COPY : Seed.FRESH;
+      List<String> better =
+          sameDisk && !request.restores() ? hostsWithBetterCopies(own) : List.of();
+      if (!better.isEmpty()) {
+        return new Refuse(Advice.betterCopy(machine, better, request));
+      }
+      if (!here.hasGuest()
+          && !request
+              .guest()
+              .map(it -> it.get(Setting.GUEST))
+              .equals(Optional.of(next.get(Setting.GUEST)))) {
+        return new Refuse(
+            "this host lacks the guest of %s, so it could not boot it. Type this on a host that has run it, or name the guest: ./vmft up GUEST --name %1$s"
+                .formatted(name()));
+      }
+    }
+    if (seed != Seed.FRESH && sameDisk && bytes(next) < bytes(old)) {
+      return new Refuse(
+          "%s has the volume %s, which can only grow"
+              .formatted(name(), old.volume().orElseThrow()));
+    }
+    return new Boot(
+        new Description(machine.version() + 1, Wanted.RUNNING, detached, next),
+        kept,
+        seed,
+        machine.phase() == Phase.RUNNING ? Reliance.DESCRIPTION_AND_SILENCE : Reliance.DESCRIPTION);
+  }
+
+  /**
+   * Those whose copies a boot on this host would overwrite, and that the operator has not named.
+   *
+   * @param own whether this host's copy would count; otherwise a blank one does
+   */
+  private List<String> hostsWithBetterCopies(boolean own) {
+    long ownTerm =
+        machine.olderCopies().stream()
+            .filter(
+                it ->
+                    own
+                        && it.copy().host().equals(here.host())
+                        && here.copies().contains(it.copy().id()))
+            .mapToLong(KnownCopy::term)
+            .findFirst()
+            .orElse(0);
+    return machine.olderCopies().stream()
+        .filter(it -> it.term() > ownTerm)
+        .map(it -> it.copy().host())
+        .filter(host -> !host.equals(here.host()) && !request.discardedDisks().contains(host))
+        .toList();
+  }
+
+  private static long bytes(Blueprint blueprint) {
+    return blueprint.volume().map(VolumeSetting::bytes).orElse(0L);
+  }
+
+  /** Refuses a description that the hosts could not honour. */
+  private Change checked(Change change) {
+    Description next;
+    if (change instanceof Boot boot) {
+      next = boot.next();
+    } else if (change instanceof Describe describe && machine.description().isPresent()) {
+      next = describe.next();
+    } else {
+      return change;
+    }
+    if (next.detached() && next.blueprint().hasSeparateDisks()) {
+      return new Refuse(
+          "--detach cannot be combined with mode=separate, because each host names its own disk;"
+              + " use --volume instead");
+    }
+    Blueprint parts = next.blueprint();
+    if (parts.isDurable() && (parts.hasSeparateDisks() || parts.sharedDisk().isPresent())) {
+      return new Refuse(
+          "--durable cannot be combined with a disk on a server, which a recovery could not take"
+              + " back; use --volume instead");
+    }
+    if (!parts.isDurable() && request.given().containsKey(Setting.KEEP)) {
+      return new Refuse("--keep needs --durable");
+    }
+    boolean witness =
+        fleet.host(here.host()).flatMap(HostRecord::facts).filter(HostFacts::witness).isPresent();
+    // What an operator has given to a witness must not be stranded there.
+    if (change instanceof Boot boot && boot.seed() != Seed.OWN_COPY && next.detached() && witness) {
+      return new Refuse(
+          "%s is a witness, which runs no machine; type this command on another host"
+              .formatted(here.host()));
+    }
+    if (change instanceof Boot
+        && fleet.host(here.host()).filter(HostRecord::isDraining).isPresent()) {
+      return new Refuse(
+          "%s is drained; type this command on another host, or first: ./vmft host drain --cancel"
+              .formatted(here.host()));
+    }
+    return fleet
+        .conflict(name(), next.blueprint())
+        .<Change>map(
+            taken ->
+                new Refuse(
+                    "port %d belongs to %s; choose another one, or free it: ./vmft remove %2$s"
+                        .formatted(taken.port(), taken.machine())))
+        .orElse(change);
+  }
+}

@@ -1,0 +1,154 @@
+package vmft.host.decisions;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import vmft.host.records.Blueprint;
+import vmft.host.records.Setting;
+
+/**
+ * What an operator has typed after {@code vmft up}.
+ *
+ * @param given the settings that options name
+ * @param guest the machine as this host would create it, with a new life; empty without the guest
+ * @param anew whether a run that has ended or is lost may be replaced
+ * @param discardsMemory whether saved memory may be given up
+ * @param discardedDisks the hosts whose copies of the disk may be given up
+ * @param restores whether a file replaces the content of the volume
+ * @param stocked other hosts that have been given the guest
+ */
+public record UpRequest(
+    Map<Setting, String> given,
+    Optional<Blueprint> guest,
+    boolean detach,
+    boolean anew,
+    boolean discardsMemory,
+    Set<String> discardedDisks,
+    boolean restores,
+    Set<String> stocked) {
+  /** As it is typed. */
+  public UpRequest(
+      Map<Setting, String> given,
+      Optional<Blueprint> guest,
+      boolean detach,
+      boolean anew,
+      boolean discardsMemory,
+      Set<String> discardedDisks,
+      boolean restores) {
+    this(given, guest, detach, anew, discardsMemory, discardedDisks, restores, Set.of());
+  }
+
+  /** The same request for a machine that has powered off, after these hosts have got the guest. */
+  public UpRequest booting(Set<String> hosts) {
+    return new UpRequest(
+        given, guest, detach, true, discardsMemory, discardedDisks, restores, hosts);
+  }
+
+  /** The same request once the run that {@code --new} meant has been replaced or continued. */
+  public UpRequest lapsed() {
+    return new UpRequest(given, guest, detach, false, false, Set.of(), false);
+  }
+
+  /** Whether this host has a guest of the machine's name that is not the machine's. */
+  public boolean hasOtherGuestThan(Blueprint blueprint) {
+    return guest
+        .filter(it -> !it.get(Setting.GUEST).equals(blueprint.get(Setting.GUEST)))
+        .isPresent();
+  }
+
+  /** The given settings that a machine does not have. */
+  public List<Setting> differences(Blueprint blueprint) {
+    return given.keySet().stream()
+        .filter(setting -> setting != Setting.LAN && !isLocal(setting, blueprint))
+        .filter(setting -> !given.get(setting).equals(valueIn(blueprint, setting)))
+        .sorted()
+        .toList();
+  }
+
+  private static String valueIn(Blueprint blueprint, Setting setting) {
+    String usual =
+        switch (setting) {
+          case DURABLE -> Setting.NO;
+          case KEEP -> blueprint.isDurable() ? Blueprint.DEFAULT_KEEP : null;
+          default -> null;
+        };
+    return blueprint.get(setting).orElse(usual);
+  }
+
+  /** Whether a stopped machine can continue with the given value of this setting. */
+  boolean keepsMemory(Setting setting, Blueprint blueprint) {
+    return switch (setting) {
+      case PUBLISH -> blueprint.get(Setting.PUBLISH).isPresent();
+      case DURABLE -> !blueprint.isDurable();
+      case KEEP -> true;
+      default -> false;
+    };
+  }
+
+  /** Each {@code vmft up} may know the machine's bridge or switch under another name. */
+  private boolean isLocal(Setting setting, Blueprint blueprint) {
+    return (setting == Setting.BRIDGE || setting == Setting.SWITCH)
+        && !anew
+        && !detach
+        && blueprint.get(setting).isPresent();
+  }
+
+  /**
+   * Keeps what no option replaces.
+   *
+   * @param takesGuest whether this host's guest replaces the machine's, with its own settings
+   */
+  public Blueprint applyTo(Blueprint old, boolean takesGuest) {
+    Blueprint base = takesGuest ? guest.orElse(old) : old;
+    Map<Setting, String> settings = new TreeMap<>(base.settings());
+    old.settings()
+        .forEach(
+            (setting, value) -> {
+              if (setting != Setting.GUEST
+                  && (old.chosen().contains(setting) || setting == Setting.VOLUME)) {
+                settings.put(setting, value);
+              }
+            });
+    given.keySet().forEach(setting -> settings.keySet().removeAll(excludedBy(setting)));
+    settings.putAll(given);
+    if (!anew) { // a guest that continues has read its settings already
+      old.get(Setting.LAN)
+          .filter(it -> settings.containsKey(Setting.ADDRESS))
+          .ifPresent(it -> settings.put(Setting.LAN, it));
+    }
+    if (settings.containsKey(Setting.BRIDGE) || settings.containsKey(Setting.SWITCH)) {
+      settings.remove(Setting.LAN);
+    }
+    Set<Setting> chosen = new TreeSet<>(old.chosen());
+    chosen.addAll(given.keySet());
+    return new Blueprint(old.life(), old.formerLives(), base.files(), settings, chosen);
+  }
+
+  /** A machine has one disk and one network card. */
+  private Set<Setting> excludedBy(Setting setting) {
+    return switch (setting) {
+      case DISK -> Set.of(Setting.VOLUME);
+      case VOLUME -> Set.of(Setting.DISK, Setting.DISK_READS);
+      case PUBLISH ->
+          Set.of(
+              Setting.SWITCH,
+              Setting.BRIDGE,
+              Setting.ADDRESS,
+              Setting.GATEWAY,
+              Setting.DNS,
+              Setting.LAN);
+      case ADDRESS -> Set.of(Setting.PUBLISH, Setting.LAN);
+      // With a prefix length, the address may be a new one on the machine's bridge.
+      case LAN ->
+          given.getOrDefault(Setting.ADDRESS, "").contains("/")
+              ? Set.of()
+              : Set.of(Setting.BRIDGE, Setting.SWITCH);
+      case SWITCH -> Set.of(Setting.PUBLISH, Setting.BRIDGE);
+      case BRIDGE -> Set.of(Setting.PUBLISH, Setting.SWITCH);
+      default -> Set.of();
+    };
+  }
+}

@@ -1,0 +1,139 @@
+package vmft.host.files;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import vmft.channel.HostAndPort;
+import vmft.channel.Message;
+import vmft.channel.netty.ChannelServer;
+import vmft.channel.netty.Inquiry;
+import vmft.channel.netty.LogChannel;
+import vmft.channel.netty.Responder;
+import vmft.core.MachineId;
+import vmft.image.GuestFiles;
+import vmft.json.Json;
+import vmft.run.GuestCache;
+import vmft.run.GuestFile;
+import vmft.run.GuestShelf;
+import vmft.run.MachineOffer;
+import vmft.run.Orders;
+import vmft.run.Ports;
+import vmft.tls.TlsSettings;
+
+/**
+ * Brings the next guest of a running machine to the hosts of its replicas, which fetch it from the
+ * command. So the machine can be replaced from any host, and is down only for its boot.
+ */
+public final class Delivery {
+  private static final long POLL_MILLIS = 200;
+  private static final String DONE = "done";
+  private static final Duration CONNECTION = Duration.ofSeconds(5);
+
+  /** The argument of {@link Orders.Errand#STOCK}. */
+  private record Parcel(String sha256, long bytes, String from) {}
+
+  private Delivery() {}
+
+  /**
+   * Returns when the host of a replica has all files on its disk.
+   *
+   * @param files with their paths on this host
+   * @param host the address of this host
+   * @throws IOException with one line
+   */
+  public static void send(
+      List<GuestFile> files, HostAndPort replica, MachineId machine, String host, TlsSettings tls)
+      throws IOException, InterruptedException {
+    HostAndPort address = Ports.forService(host);
+    try (GuestShelf shelf = new GuestShelf(files);
+        ChannelServer server =
+            ChannelServer.listen(address, tls, shelf::read, Delivery::turnAway)) {
+      for (GuestFile file : files) {
+        byte[] parcel =
+            Json.line(new Parcel(file.sha256(), Files.size(file.path()), address.toString()))
+                .getBytes(UTF_8);
+        while (!new String(Orders.send(replica, tls, machine, Orders.Errand.STOCK, parcel), UTF_8)
+            .equals(DONE)) {
+          TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+        }
+      }
+    }
+  }
+
+  static LogChannel.Listener turnAway(LogChannel channel) {
+    return new LogChannel.Listener() {
+      @Override
+      public void onMessage(Message message) {
+        channel.close("this is no replica");
+      }
+
+      @Override
+      public void onClosed(String reason) {}
+    };
+  }
+
+  /**
+   * The replica's end. The first order starts to fetch a file, and later ones ask how that went.
+   */
+  public static final class Receiver implements Responder {
+    private final GuestCache shelf;
+    private final TlsSettings tls;
+    private final ExecutorService threads;
+    private final Map<Parcel, Future<Path>> fetches = new HashMap<>();
+
+    public Receiver(Path folder, TlsSettings tls, ExecutorService threads) {
+      this.shelf = new GuestCache(folder, Long.MAX_VALUE);
+      this.tls = tls;
+      this.threads = threads;
+    }
+
+    @Override
+    public synchronized InputStream to(String order) throws IOException {
+      Parcel parcel =
+          Json.read(order, Parcel.class)
+              .filter(
+                  it ->
+                      it.from != null
+                          && GuestFile.isDigest(it.sha256)
+                          && it.bytes <= GuestFiles.MAX_CONTAINER_DISK_BYTES)
+              .orElseThrow(() -> new IOException("expected the digest, size and place of a file"));
+      Future<Path> fetch = fetches.computeIfAbsent(parcel, it -> threads.submit(() -> fetch(it)));
+      if (!fetch.isDone()) {
+        return new ByteArrayInputStream("busy".getBytes(UTF_8));
+      }
+      try {
+        var unused = fetches.remove(parcel).get();
+        return new ByteArrayInputStream(DONE.getBytes(UTF_8));
+      } catch (ExecutionException | InterruptedException e) {
+        throw new IOException(Objects.requireNonNullElse(e.getCause(), e).getMessage(), e);
+      }
+    }
+
+    private Path fetch(Parcel parcel) throws IOException {
+      return shelf.get(
+          new GuestFile(Path.of("the new guest"), parcel.sha256, parcel.bytes, parcel.bytes),
+          copy ->
+              Inquiry.ask(
+                  HostAndPort.parse(parcel.from),
+                  tls,
+                  parcel.sha256,
+                  CONNECTION,
+                  MachineOffer.SILENCE,
+                  parcel.bytes,
+                  copy));
+    }
+  }
+}

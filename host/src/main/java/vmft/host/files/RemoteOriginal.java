@@ -1,0 +1,187 @@
+package vmft.host.files;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.regex.Pattern;
+import vmft.channel.HostAndPort;
+import vmft.channel.netty.Inquiry;
+import vmft.core.DurableFile;
+import vmft.core.Folders;
+import vmft.core.MachineId;
+import vmft.host.files.CopyServer.Ids;
+import vmft.host.files.CopyServer.Listing;
+import vmft.host.files.CopyServer.Request;
+import vmft.host.loops.ClusterClient;
+import vmft.host.loops.MachineFiles.Item;
+import vmft.host.loops.Original;
+import vmft.host.records.Blueprint;
+import vmft.host.records.KeptCopy;
+import vmft.host.records.Progress;
+import vmft.json.Json;
+import vmft.nbd.store.BlockStore;
+import vmft.nbd.store.FileStore;
+import vmft.run.GuestCache;
+import vmft.run.GuestFile;
+import vmft.run.MachineOffer;
+import vmft.run.Orders;
+import vmft.tls.TlsSettings;
+
+/** The files that the {@link CopyServer} of another host has listed. */
+public final class RemoteOriginal implements Original {
+  private static final int MAX_LISTING_BYTES = 8 << 20;
+
+  /** Stays free, because the arbiter often shares the disk. */
+  private static final long RESERVE_BYTES = 64L << 20;
+
+  private static final Pattern NAME = Pattern.compile("(store/|guest/)?\\w[\\w.-]{0,199}");
+
+  private final MachineId id;
+  private final TlsSettings tls;
+  private final HostAndPort at;
+  private final String machine;
+  private final MachineFolder folder;
+  private final Ids ids;
+  private final Listing listing;
+
+  /**
+   * @param id with its key
+   * @param folder receives the copy
+   * @throws IOException with one line unless that host has the files
+   */
+  public RemoteOriginal(
+      MachineId id, TlsSettings tls, HostAndPort at, MachineFolder folder, KeptCopy wanted)
+      throws IOException {
+    this.id = id;
+    this.tls = tls;
+    this.at = at;
+    this.machine = MachineId.displayName(id.name());
+    this.folder = folder;
+    this.ids =
+        new Ids(
+            wanted.id(),
+            wanted.disk().orElse(null),
+            wanted.store().orElse(null),
+            wanted.savedBy().orElse(null));
+    this.listing = list();
+  }
+
+  private Listing list() throws IOException {
+    ByteArrayOutputStream text = new ByteArrayOutputStream();
+    ask(new Request(ids, null, null, 0, null), MAX_LISTING_BYTES, text);
+    return Json.read(text.toString(UTF_8), Listing.class)
+        .filter(this::isValid)
+        .orElseThrow(() -> new IOException("expected a list of the machine's files from " + at));
+  }
+
+  private boolean isValid(Listing it) {
+    if (it.files() == null || it.stamp() == null || it.volume() == null || it.store() == null) {
+      return false;
+    }
+    Map<String, Long> files = it.files();
+    boolean hasMemory =
+        files.containsKey(CopyServer.MEMORY)
+            || (ids.store() != null
+                && files.keySet().stream().anyMatch(name -> name.startsWith(CopyServer.STORE)));
+    return files.keySet().stream().allMatch(NAME.asMatchPredicate())
+        && files.values().stream().allMatch(bytes -> bytes != null && bytes >= 0)
+        && hasMemory == (ids.savedBy() != null)
+        && files.containsKey(CopyServer.VOLUME) == (ids.volume() != null);
+  }
+
+  private void ask(Request request, long maxBytes, OutputStream answer) throws IOException {
+    byte[] argument = Json.line(request).getBytes(UTF_8);
+    String subject = machine + " " + Orders.subject(id, Orders.Errand.FILES, argument);
+    try {
+      Inquiry.ask(at, tls, subject, ClusterClient.PATIENCE, MachineOffer.SILENCE, maxBytes, answer);
+    } catch (IOException e) {
+      throw new IOException("cannot fetch a copy of %s: %s".formatted(machine, e.getMessage()), e);
+    }
+  }
+
+  @Override
+  public boolean hasSavedMemory() {
+    return listing.files().containsKey(CopyServer.MEMORY);
+  }
+
+  @Override
+  public Progress progress(Item item) {
+    return Progress.parse(item == Item.COPY ? listing.volume() : listing.store());
+  }
+
+  /** Files get their names last, when they are known to belong together. */
+  @Override
+  public void copyTo(KeptCopy own) throws IOException {
+    Blueprint blueprint = own.blueprint();
+    GuestCache shelf = new GuestCache(folder.guest(blueprint), Long.MAX_VALUE);
+    for (GuestFile file : Blueprints.guestFiles(blueprint)) {
+      var unused = shelf.get(file, out -> read(CopyServer.GUEST + file.sha256(), out));
+    }
+    Path incoming = folder.incoming(blueprint);
+    Folders.delete(incoming);
+    try {
+      DurableFile.createFolders(incoming.resolve(CopyServer.STORE), DurableFile.PRIVATE_FOLDER);
+      for (String name : listing.files().keySet()) {
+        if (name.equals(CopyServer.VOLUME)) {
+          level(folder.volume(blueprint, own.disk().orElseThrow()));
+        } else if (!name.startsWith(CopyServer.GUEST)) {
+          requireRoom(listing.files().get(name));
+          DurableFile.replace(incoming.resolve(name), out -> read(name, out), DurableFile.PRIVATE);
+        }
+      }
+      if (!list().equals(listing)) {
+        throw new IOException("the files of %s have changed during the copy".formatted(machine));
+      }
+      commit(incoming, own);
+    } finally {
+      Folders.delete(incoming);
+    }
+  }
+
+  private void commit(Path incoming, KeptCopy own) throws IOException {
+    Blueprint blueprint = own.blueprint();
+    Path progress = incoming.resolve(CopyServer.PROGRESS);
+    if (own.disk().isPresent() && Files.exists(progress)) {
+      DurableFile.rename(progress, folder.progress(blueprint, own.disk().get()));
+    }
+    if (own.savedBy().isPresent()) {
+      DurableFile.rename(
+          incoming.resolve(CopyServer.MEMORY), folder.saved(blueprint, own.savedBy().get()));
+    }
+    if (own.store().isPresent()) {
+      DurableFile.rename(
+          incoming.resolve(CopyServer.STORE), folder.store(blueprint, own.store().get()).path());
+    }
+  }
+
+  private void read(String name, OutputStream content) throws IOException {
+    long bytes = listing.files().getOrDefault(name, 0L);
+    ask(new Request(ids, name, listing.stamp(), 0, null), bytes, content);
+  }
+
+  private void level(Path image) throws IOException {
+    try (BlockStore own = FileStore.create(image, listing.files().get(CopyServer.VOLUME))) {
+      VolumeDelta.level(
+          (offset, digests) -> {
+            ByteArrayOutputStream answer = new ByteArrayOutputStream();
+            Request request = new Request(ids, CopyServer.VOLUME, listing.stamp(), offset, digests);
+            ask(request, VolumeDelta.RANGE + digests.length, answer);
+            requireRoom(answer.size());
+            return answer.toByteArray();
+          },
+          own);
+    }
+  }
+
+  private void requireRoom(long bytes) throws IOException {
+    if (folder.path().toFile().getUsableSpace() - RESERVE_BYTES < bytes) {
+      throw new IOException(
+          "a copy of %s does not fit into %s; make room there".formatted(machine, folder.path()));
+    }
+  }
+}

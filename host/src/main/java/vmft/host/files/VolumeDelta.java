@@ -1,0 +1,133 @@
+package vmft.host.files;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.util.Arrays;
+import vmft.core.Sha256;
+import vmft.nbd.store.BlockStore;
+
+/**
+ * Makes an image equal to one on another host, one range at a time. The request has the digests of
+ * the range's chunks. The answer has a byte for each chunk, which is followed by its data if the
+ * chunk differs and is not all zeros.
+ */
+final class VolumeDelta {
+  private static final int CHUNK = 256 << 10;
+
+  /** An answer is kept in memory. */
+  static final int RANGE = 128 * CHUNK;
+
+  /** The unit in which an image stays sparse. */
+  private static final int BLOCK = 4096;
+
+  private static final int DIGEST = 32;
+  private static final byte SAME = 0;
+  private static final byte ZEROS = 1;
+  private static final byte DATA = 2;
+  private static final byte[] BLANK = new byte[CHUNK];
+
+  /** Asks the other host for the {@link #differences} of a range. */
+  @FunctionalInterface
+  interface Source {
+    byte[] differences(long offset, byte[] digests) throws IOException;
+  }
+
+  private VolumeDelta() {}
+
+  /** Hashing the holes of a large image would take minutes. */
+  private static byte[] digest(byte[] chunk) {
+    return isBlank(chunk, 0, chunk.length) ? new byte[DIGEST] : Sha256.create().digest(chunk);
+  }
+
+  private static boolean isBlank(byte[] data, int from, int to) {
+    return Arrays.equals(data, from, to, BLANK, 0, to - from);
+  }
+
+  static InputStream differences(Path image, long offset, byte[] digests) throws IOException {
+    try (FileChannel file = FileChannel.open(image)) {
+      long bytes = file.size();
+      if (offset < 0 || offset >= bytes || digests.length != chunks(bytes, offset) * DIGEST) {
+        throw new IOException("expected the digests of a range of the volume");
+      }
+      ByteArrayOutputStream answer = new ByteArrayOutputStream();
+      for (int i = 0; i < chunks(bytes, offset); i++) {
+        long at = offset + (long) i * CHUNK;
+        ByteBuffer chunk = ByteBuffer.allocate(length(bytes, at));
+        while (chunk.hasRemaining()) {
+          if (file.read(chunk, at + chunk.position()) < 0) {
+            throw new EOFException("the volume has shrunk");
+          }
+        }
+        if (Arrays.equals(
+            digest(chunk.array()), 0, DIGEST, digests, i * DIGEST, (i + 1) * DIGEST)) {
+          answer.write(SAME);
+        } else if (isBlank(chunk.array(), 0, chunk.limit())) {
+          answer.write(ZEROS);
+        } else {
+          answer.write(DATA);
+          answer.write(chunk.array());
+        }
+      }
+      return new ByteArrayInputStream(answer.toByteArray());
+    }
+  }
+
+  private static int chunks(long bytes, long offset) {
+    return (int) ((Math.min(RANGE, bytes - offset) + CHUNK - 1) / CHUNK);
+  }
+
+  private static int length(long bytes, long at) {
+    return (int) Math.min(CHUNK, bytes - at);
+  }
+
+  /** Makes an image of the same size equal to the other one, durably. */
+  static void level(Source source, BlockStore own) throws IOException {
+    long bytes = own.bytes();
+    for (long offset = 0; offset < bytes; offset += RANGE) {
+      ByteBuffer digests = ByteBuffer.allocate(chunks(bytes, offset) * DIGEST);
+      for (long at = offset; digests.hasRemaining(); at += CHUNK) {
+        ByteBuffer chunk = ByteBuffer.allocate(length(bytes, at));
+        own.read(at, chunk);
+        digests.put(digest(chunk.array()));
+      }
+      InputStream answer = new ByteArrayInputStream(source.differences(offset, digests.array()));
+      for (int i = 0; i < chunks(bytes, offset); i++) {
+        apply(answer, own, offset + (long) i * CHUNK);
+      }
+    }
+    own.flush();
+  }
+
+  private static void apply(InputStream answer, BlockStore own, long at) throws IOException {
+    int length = length(own.bytes(), at);
+    int kind = answer.read();
+    byte[] data = answer.readNBytes(kind == DATA ? length : 0);
+    if (kind == ZEROS) {
+      own.writeZeroes(at, length, true);
+    } else if (data.length == length) {
+      writeSparsely(own, at, data);
+    } else if (kind != SAME) {
+      throw new IOException("expected a chunk of the volume at offset " + at);
+    }
+  }
+
+  private static void writeSparsely(BlockStore own, long at, byte[] data) throws IOException {
+    for (int from = 0, to = 0; from < data.length; from = to) {
+      boolean blank = isBlank(data, from, Math.min(from + BLOCK, data.length));
+      while (to < data.length && isBlank(data, to, Math.min(to + BLOCK, data.length)) == blank) {
+        to = Math.min(to + BLOCK, data.length);
+      }
+      if (blank) {
+        own.writeZeroes(at + from, to - from, true);
+      } else {
+        own.write(at + from, ByteBuffer.wrap(data, from, to - from).slice());
+      }
+    }
+  }
+}

@@ -1,0 +1,249 @@
+package vmft.host.loops;
+
+import java.io.IOException;
+import java.util.EnumMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import vmft.host.loops.MachineFiles.Item;
+import vmft.host.records.Blueprint;
+import vmft.host.records.Copies;
+import vmft.host.records.Copy;
+import vmft.host.records.Description;
+import vmft.host.records.Fork;
+import vmft.host.records.KeptCopy;
+import vmft.host.records.MachineRecord;
+import vmft.host.records.Progress;
+import vmft.host.records.StoreRecord;
+import vmft.log.Invariants;
+import vmft.run.Clearance;
+
+/**
+ * The only class that deletes or overwrites a host's volumes, stores and saved memories. Each
+ * method demands its proof. An instance stands for the proof that some files are older than the
+ * machine's; {@link #setAsideUnlessOlder} has moved all others out of reach. Every method blocks.
+ */
+public final class Disposal {
+  private static final Progress UNKNOWN = new Progress(Long.MAX_VALUE, 0);
+
+  private final MachineFiles files;
+  private final Blueprint blueprint;
+
+  /** The files that have nothing that the current copies lack. */
+  private final Map<Item, List<String>> older;
+
+  /** The ids of the files that a replica starts from. */
+  private final Set<String> used;
+
+  private Clearance pending = Clearance.NONE;
+
+  private Disposal(
+      MachineFiles files, Blueprint blueprint, Map<Item, List<String>> older, Set<String> used) {
+    this.files = files;
+    this.blueprint = blueprint;
+    this.older = older;
+    this.used = used;
+  }
+
+  // ---- the proof is a newer copy ---------------------------------------------------------------
+
+  /**
+   * Precedes every replica. The caller holds the lock of the folder.
+   *
+   * @param used ids of the files that the replica starts from
+   */
+  static Disposal setAsideUnlessOlder(
+      Context context, MachineFiles files, Observation seen, Set<String> used) throws IOException {
+    return setAsideUnlessOlder(context, files, seen, used, Optional.empty());
+  }
+
+  /**
+   * The same before this host fetches a copy. No guest changes the volumes, so they compare.
+   *
+   * @param original the progress of the volume that it fetches
+   */
+  static Disposal setAsideUnlessOlder(
+      Context context, MachineFiles files, Observation seen, Progress original) throws IOException {
+    Optional<String> reason = Optional.empty();
+    // An up takes no lock, and may just have created the first copy of a boot.
+    Set<String> seeds = new HashSet<>();
+    for (String id : files.list(seen.blueprint(), Item.COPY)) {
+      Progress has = files.progress(seen.blueprint(), Item.COPY, id);
+      if (seen.blueprint().volume().isPresent() && original.isBehind(has)) {
+        reason = Optional.of("it is newer than the copy of the stopped machine");
+      } else if (has.equals(Progress.NONE)
+          && !files.isIncomplete(seen.blueprint(), new Copy(files.host(), id))) {
+        seeds.add(id);
+      }
+    }
+    return setAsideUnlessOlder(context, files, seen, seeds, reason);
+  }
+
+  private static Disposal setAsideUnlessOlder(
+      Context context,
+      MachineFiles files,
+      Observation seen,
+      Set<String> used,
+      Optional<String> doubt)
+      throws IOException {
+    Blueprint blueprint = seen.blueprint();
+    Copies copies = seen.machine().copies();
+    Optional<Copy> forked = copies.forkOn(files.host()).map(Fork::left);
+    Progress left = Progress.NONE;
+    Map<Item, List<String>> older = new EnumMap<>(Item.class);
+    Map<Item, List<String>> doubtful = new EnumMap<>(Item.class);
+    for (Item item : Item.values()) {
+      older.put(
+          item, files.list(blueprint, item).stream().filter(id -> !used.contains(id)).toList());
+      List<String> ids =
+          older.get(item).stream()
+              .filter(id -> !hasLapsed(seen, item, new Copy(files.host(), id)))
+              .toList();
+      doubtful.put(item, ids);
+      if (item != Item.SAVED && forked.filter(it -> ids.contains(it.id())).isPresent()) {
+        left = files.progress(blueprint, item, forked.get().id());
+        // A store that cannot be read proves nothing about the volume beside it.
+        left = item == Item.STORE && left.equals(Progress.NONE) ? UNKNOWN : left;
+      }
+    }
+    Optional<String> reason =
+        context
+            .decisions()
+            .reasonToKeep(copies, files.host(), files.recordedTerm(blueprint), left)
+            .or(() -> doubt);
+    if (reason.isPresent()) {
+      setAside(context, files, seen, doubtful, reason.get());
+      older.replaceAll(
+          (item, ids) -> ids.stream().filter(id -> !doubtful.get(item).contains(id)).toList());
+    }
+    return new Disposal(files, blueprint, older, used);
+  }
+
+  /** Such a store no longer fits its volume. */
+  private static boolean hasLapsed(Observation seen, Item item, Copy store) {
+    return item == Item.STORE
+        && seen.machine()
+            .faultOf(store)
+            .filter(it -> it.state() == StoreRecord.State.LAPSED)
+            .isPresent();
+  }
+
+  private static void setAside(
+      Context context,
+      MachineFiles files,
+      Observation seen,
+      Map<Item, List<String>> moved,
+      String reason)
+      throws IOException {
+    Blueprint blueprint = seen.blueprint();
+    if (moved.values().stream().anyMatch(it -> !it.isEmpty())) {
+      Blueprint own =
+          files.lives().stream()
+              .filter(it -> it.life().equals(blueprint.life()))
+              .findFirst()
+              .orElse(blueprint);
+      Blueprint aside = own.withLife(context.cluster().newId());
+      files.move(own, aside, moved);
+      context.note(
+          "WARNING: this host's copy of %s is set aside as %s, because %s. See ./vmft copies",
+          seen.machine().name(), aside.life(), reason);
+    }
+    files.setRecordedTerm(blueprint, 0);
+  }
+
+  /**
+   * Deletes the older files of one kind.
+   *
+   * @param kept empty to delete all
+   */
+  void deleteOlder(Item item, String kept) throws IOException {
+    for (String id : older.get(item)) {
+      if (!id.equals(kept)) {
+        files.delete(blueprint, item, id);
+      }
+    }
+  }
+
+  /**
+   * Prepares to give up the older stores and saved memories, and to recycle the newest of the older
+   * volumes, so that only the blocks that differ are copied.
+   *
+   * @param next what that volume becomes; empty if the machine has none
+   */
+  synchronized Clearance makeWayFor(Optional<Copy> next) {
+    pending =
+        () -> {
+          if (next.isPresent()) {
+            files.recycleCopy(
+                blueprint, older.get(Item.COPY).stream().findFirst(), next.get().id());
+          }
+          deleteOlder(Item.STORE, "");
+          deleteOlder(Item.SAVED, "");
+        };
+    return this::makeWay;
+  }
+
+  private synchronized void makeWay() throws IOException {
+    pending.beforeWrite();
+    pending = Clearance.NONE;
+  }
+
+  /** A replica has won its term or follows the winner, so the memory that it has resumed is old. */
+  void onReplicaRuns() throws IOException {
+    makeWay();
+    for (Item item : Item.values()) {
+      deleteOlder(item, "");
+    }
+    for (String id : files.list(blueprint, Item.SAVED)) {
+      if (used.contains(id)) {
+        files.delete(blueprint, Item.SAVED, id);
+      }
+    }
+  }
+
+  // ---- the proof is an operator's command ------------------------------------------------------
+
+  /** Deletes the files of machines that an operator has removed, and of no other. */
+  static void deleteRemoved(MachineFiles files, Description description) throws IOException {
+    for (String life : description.blueprint().formerLives()) {
+      files.deleteLife(life);
+    }
+    if (description.wanted() == Description.Wanted.REMOVED) {
+      files.deleteLife(description.blueprint().life());
+    }
+  }
+
+  /** Deletes a copy that is set aside, and that an operator has named. */
+  public static void deleteNamed(MachineFiles files, KeptCopy copy, MachineRecord machine)
+      throws IOException {
+    Invariants.check(copy.isSetAside(machine), "the machine uses this copy: id=%s", copy.id());
+    files.deleteLife(copy.id());
+  }
+
+  // ---- the proof is that no guest has written there --------------------------------------------
+
+  /**
+   * Deletes the first copy of a boot that has not come about.
+   *
+   * @param current the copies that the arbiter names after the boot's claim; none before it
+   */
+  public static void deleteSeed(
+      MachineFiles files, Blueprint blueprint, Copy seed, List<Copy> current) throws IOException {
+    if (!current.contains(seed)
+        && files.progress(blueprint, Item.COPY, seed.id()).equals(Progress.NONE)) {
+      files.delete(blueprint, Item.COPY, seed.id());
+    }
+  }
+
+  /** Deletes the folder of a life if only the guest is left in it. */
+  static void deleteIfEmpty(MachineFiles files, Blueprint life) throws IOException {
+    for (Item item : Item.values()) {
+      if (!files.list(life, item).isEmpty()) {
+        return;
+      }
+    }
+    files.deleteLife(life.life());
+  }
+}

@@ -1,0 +1,330 @@
+package vmft.host.loops;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import vmft.channel.HostAndPort;
+import vmft.core.Failure;
+import vmft.core.VmftException;
+import vmft.host.decisions.Advice;
+import vmft.host.decisions.NextStep;
+import vmft.host.decisions.NextStep.Reason;
+import vmft.host.decisions.NextStep.Wait;
+import vmft.host.records.Blueprint;
+import vmft.host.records.Description;
+import vmft.host.records.Holder;
+import vmft.host.records.Holder.Phase;
+import vmft.host.records.Inventory;
+import vmft.host.records.MachineRecord;
+import vmft.host.records.Records.Reliance;
+import vmft.host.records.Records.Write;
+import vmft.log.Invariants;
+import vmft.protocol.HaltCause;
+import vmft.run.ReplicaEnd;
+import vmft.tls.TlsException;
+import vmft.trace.TraceException;
+
+/**
+ * The control loop of a replica's process. It holds the lock of one machine's folder, and takes
+ * this host's {@link NextStep} for that machine again and again.
+ */
+public final class MachineController {
+  private static final Duration POLL = Duration.ofSeconds(1);
+
+  /** Typical duration of a takeover. */
+  private static final Duration FIRST_POLL = Duration.ofMillis(50);
+
+  /** What the process can do with a machine. Methods that return no promise may block. */
+  public interface Runner {
+    /** Runs a replica until it ends, and calls the lifecycle at each stage. */
+    Promise<ReplicaEnd> run(ReplicaLifecycle lifecycle);
+
+    /** The address of this host's separate disk. */
+    Optional<String> ownDisk(Blueprint blueprint) throws IOException;
+
+    /** Begins to restore the last store, in case it has to be recovered. */
+    void preload();
+
+    /** Frees the memory that {@link #preload} has taken. */
+    void dropPreloaded();
+
+    /** Looks for the guest's files elsewhere on this host, and returns whether it has them now. */
+    boolean findGuest(Blueprint blueprint);
+
+    /**
+     * Gets ready to become the backup, and waits for a while, or until the live replica needs one.
+     *
+     * @return whether the machine is still protected
+     */
+    Promise<Boolean> standBy(HostAndPort live, Blueprint blueprint, boolean hasGuest);
+
+    /** Tells the operator that this host is a spare. It must not block. */
+    void onSpare(String line);
+  }
+
+  /**
+   * How the process ends.
+   *
+   * @param replica the last one, if the process ends because that has ended
+   */
+  public record Exit(Optional<ReplicaEnd> replica) {}
+
+  private static final Optional<Exit> IDLE = Optional.of(new Exit(Optional.empty()));
+  private static final Optional<Exit> AGAIN = Optional.empty();
+
+  private final Context context;
+  private final EventLoop loop;
+  private final String name;
+  private final MachineFiles files;
+  private final Runner runner;
+  private final boolean invited;
+  private final Observer observer;
+  private final Notes notes;
+
+  /** Null until this process has it. */
+  private volatile MachineFiles.Lock lock;
+
+  private Optional<ReplicaLifecycle> running = Optional.empty();
+  private boolean shuttingDown;
+  private Promise<Void> pause = Promise.done();
+
+  /** Whether the last replica here has just lost the machine to another one. */
+  private boolean replaced;
+
+  /** Shorter than usual right after a failure. */
+  private Duration poll = POLL;
+
+  /**
+   * @param invited whether an operator has typed {@code vmft up}. Otherwise a {@link Supervisor}
+   *     has started the process, which ends with its first replica or its first failure, or when it
+   *     has nothing to do.
+   */
+  public MachineController(
+      Context context, String name, MachineFiles files, Runner runner, boolean invited) {
+    this.context = context;
+    this.loop = context.loop();
+    this.name = name;
+    this.files = files;
+    this.runner = runner;
+    this.invited = invited;
+    this.observer = new Observer(context, name, true);
+    this.notes = context.notes();
+  }
+
+  /** Runs until the process has nothing more to do. The caller then calls {@link #unlock}. */
+  public Promise<Exit> run() {
+    return Promise.repeat(
+        () -> shuttingDown ? Promise.of(IDLE) : lock == null ? takeLock() : takeStep());
+  }
+
+  /** Ends the run, once a replica here has handed its machine over or saved it. */
+  public void shutDown() {
+    shuttingDown = true;
+    running.ifPresent(ReplicaLifecycle::onChange);
+    pause.complete(null);
+  }
+
+  /** For any thread, after the loop has stopped. */
+  public void unlock() throws IOException {
+    if (lock != null) {
+      lock.close();
+    }
+  }
+
+  private Promise<Optional<Exit>> takeLock() {
+    return loop.run(() -> lock = files.lock().orElse(null))
+        .handle(
+            done -> {
+              if (lock != null) {
+                return loop.run(runner::preload).map(started -> AGAIN);
+              }
+              if (!invited) {
+                return Promise.of(IDLE);
+              }
+              notes.onceItLasts(
+                  "WAITING: ./vmft host or another ./vmft up runs %s on this host. This command follows if that ends; Ctrl-C leaves the machine alone"
+                      .formatted(name));
+              return pause(POLL);
+            },
+            e -> {
+              String why = e instanceof IOException io ? TraceException.reason(io) : e.toString();
+              throw new VmftException(
+                  Failure.FAILED, "cannot use %s: %s".formatted(files.location(), why), e);
+            });
+  }
+
+  private Promise<Optional<Exit>> takeStep() {
+    // Right after a failure, the address may be that of the dead host, so this waits less.
+    Duration patience = poll.multipliedBy(ClusterClient.PATIENCE.toSeconds());
+    return observer
+        .observe(false, patience)
+        .then(seen -> loop.call(() -> inventory(seen)).then(local -> decide(seen, local)))
+        .recover(this::onFailure);
+  }
+
+  private Inventory inventory(Observation seen) throws IOException {
+    return seen.machine().description().isEmpty()
+        ? Inventory.empty(files.host())
+        : files.inventory(seen, runner.ownDisk(seen.blueprint()), true);
+  }
+
+  private Promise<Optional<Exit>> decide(Observation seen, Inventory local) {
+    Holder holder = seen.machine().holder();
+    if (replaced && holder.booted()) {
+      context.note(
+          "WARNING: %s was booted anew on %s. What the copy here had in memory is lost.",
+          name, holder.host());
+    }
+    replaced = false;
+    // Without the guest, a supervisor starts a process only in its host's turn. That process takes
+    // memory, which may have changed the order of the hosts since.
+    Observation judged = invited || local.hasGuest() ? seen : seen.afterAllTurns();
+    NextStep step = context.decisions().nextStep(judged, local, invited, shuttingDown);
+    boolean mayRecover =
+        step instanceof NextStep.Recover
+            || step instanceof NextStep.Report
+            || (seen.holder().isEmpty() && step.isPending());
+    return (mayRecover ? Promise.done() : loop.run(runner::dropPreloaded))
+        .then(done -> step.runsReplica() ? runReplica(seen, step) : idle(seen, local, step));
+  }
+
+  private Promise<Optional<Exit>> runReplica(Observation seen, NextStep step) {
+    Invariants.check(lock != null, "a replica needs its folder's lock: machine=%s", name);
+    poll = POLL;
+    ReplicaLifecycle replica = new ReplicaLifecycle(context, files, seen, step, () -> shuttingDown);
+    running = Optional.of(replica);
+    return replica
+        .runWith(runner)
+        .map(
+            end -> {
+              running = Optional.empty();
+              notes.clear();
+              replaced = end.status().haltCause() == HaltCause.REPLACED;
+              return end.endsMachine() || !invited
+                  ? Optional.of(new Exit(Optional.of(end)))
+                  : AGAIN;
+            });
+  }
+
+  private Promise<Optional<Exit>> idle(Observation seen, Inventory local, NextStep step) {
+    return takeIdleStep(context, files, seen, step)
+        .then(
+            done -> {
+              if (step instanceof NextStep.CleanUp) {
+                context.note("%s was removed.", name);
+                return Promise.of(IDLE);
+              }
+              if (!(step instanceof Wait wait)) {
+                poll = FIRST_POLL; // the other copy's host is about to report, too
+                return Promise.of(AGAIN);
+              }
+              return wait.reason() == Reason.NO_GUEST
+                  ? loop.call(() -> runner.findGuest(seen.blueprint()))
+                      .then(found -> found ? Promise.of(AGAIN) : waitFor(wait, seen, local))
+                  : waitFor(wait, seen, local);
+            });
+  }
+
+  /** Takes a step that needs no replica. The caller holds the lock of the folder. */
+  static Promise<Void> takeIdleStep(
+      Context context, MachineFiles files, Observation seen, NextStep step) {
+    MachineRecord machine = seen.machine();
+    if (machine.description().isEmpty()) {
+      return Promise.done();
+    }
+    Promise<Void> tidy =
+        context.loop().run(() -> Disposal.deleteRemoved(files, machine.description().get()));
+    ClusterClient cluster = context.cluster();
+    if (step instanceof NextStep.Report report) {
+      Write progress = cluster.records().progress(machine.name(), report.record());
+      return tidy.then(done -> cluster.write(progress)).map(won -> null);
+    }
+    if (step instanceof NextStep.Fetch fetch) {
+      return tidy.then(done -> new SecondCopy(context, files, seen, fetch).fetch());
+    }
+    if (step instanceof NextStep.UndoReplacement) {
+      return tidy.then(done -> undoReplacement(context, machine));
+    }
+    if (!(step instanceof NextStep.RecordSaved)) {
+      return tidy;
+    }
+    Write saved =
+        cluster.records().claim(machine, machine.holder().saved().text(), Reliance.NOTHING);
+    return tidy.then(done -> cluster.write(saved)).map(won -> null);
+  }
+
+  /** The same two claims as those of {@code vmft start}. */
+  private static Promise<Void> undoReplacement(Context context, MachineRecord machine) {
+    ClusterClient cluster = context.cluster();
+    Description next = machine.description().orElseThrow().changed(Description.Wanted.RUNNING);
+    Holder boot = Holder.booting(cluster.newId(), next.version(), machine.currentCopies());
+    Write describe =
+        cluster
+            .records()
+            .describe(machine.claimed(machine.term() + 1, boot), next, Reliance.DESCRIPTION);
+    return cluster
+        .write(cluster.records().claim(machine, boot.text(), Reliance.DESCRIPTION))
+        .then(won -> won ? cluster.write(describe) : Promise.of(false))
+        .map(
+            won -> {
+              if (won) {
+                context.note(
+                    "An up has not finished replacing %s, so it boots as it was.", machine.name());
+              }
+              return null;
+            });
+  }
+
+  private Promise<Optional<Exit>> waitFor(Wait wait, Observation seen, Inventory local) {
+    if (!invited && !wait.isPending()) {
+      return Promise.of(IDLE);
+    }
+    String why = Advice.of(wait, seen.machine(), local);
+    if (wait.reason() == Reason.OFF && seen.machine().holder().phase() == Phase.OFF) {
+      context.log().accept(why);
+      return Promise.of(IDLE);
+    }
+    if (poll.equals(POLL) && wait.reason() == Reason.SPARE) {
+      notes.onceItLasts(why, runner::onSpare);
+    } else if (poll.equals(POLL)) {
+      notes.onceItLasts("WAITING: " + why);
+    }
+    if (wait.reason() == Reason.NOT_DESCRIBED
+        || seen.holder().filter(it -> it.status().isProtected()).isEmpty()) {
+      poll = Collections.min(List.of(poll.multipliedBy(2), POLL));
+      return pause(poll);
+    }
+    HostAndPort live = seen.machine().holder().address().orElseThrow();
+    return runner
+        .standBy(live, seen.blueprint(), local.hasGuest())
+        .then(
+            stillProtected -> {
+              poll = stillProtected ? POLL : FIRST_POLL;
+              return stillProtected ? Promise.of(AGAIN) : pause(poll);
+            });
+  }
+
+  /** A supervisor tries again by itself, and lets other hosts have their turn meanwhile. */
+  private Promise<Optional<Exit>> onFailure(Exception cause) {
+    boolean mayPass =
+        cause instanceof VmftException known
+            ? known.failure() != Failure.BAD_INPUT && known.failure() != Failure.MISSING
+            // the operator may be copying the certificate
+            : cause instanceof IOException || cause instanceof TlsException;
+    if (!mayPass) {
+      return Promise.failed(cause);
+    }
+    if (!invited) {
+      return Promise.failed(new VmftException(Failure.UNREACHABLE, cause.getMessage(), cause));
+    }
+    notes.onceItLasts("WAITING: " + cause.getMessage());
+    return pause(POLL);
+  }
+
+  private Promise<Optional<Exit>> pause(Duration time) {
+    pause = shuttingDown ? Promise.done() : loop.delay(time);
+    return pause.map(over -> AGAIN);
+  }
+}

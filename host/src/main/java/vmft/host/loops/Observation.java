@@ -1,0 +1,41 @@
+package vmft.host.loops;
+
+import java.time.Duration;
+import java.util.Optional;
+import vmft.control.ReplicaReport;
+import vmft.host.decisions.NextStep;
+import vmft.host.records.Blueprint;
+import vmft.host.records.Description;
+import vmft.host.records.Fleet;
+import vmft.host.records.MachineRecord;
+import vmft.host.records.Watch;
+
+/**
+ * What a process has seen of a machine at one moment.
+ *
+ * @param machine silent for at most as long as it has been {@code watched}
+ * @param holder what the replica at the holder's address says, if it runs this machine
+ * @param vacant see {@link Watch#vacant}
+ */
+public record Observation(
+    Fleet fleet,
+    MachineRecord machine,
+    Optional<ReplicaReport> holder,
+    Duration watched,
+    Duration vacant) {
+
+  /** Only for a machine that has one. */
+  public Description description() {
+    return machine.description().orElseThrow();
+  }
+
+  public Blueprint blueprint() {
+    return description().blueprint();
+  }
+
+  /** The same once every host has had its turn to become the backup. */
+  Observation afterAllTurns() {
+    return new Observation(
+        fleet, machine, holder, watched, NextStep.JOIN.multipliedBy(fleet.hosts().size()));
+  }
+}

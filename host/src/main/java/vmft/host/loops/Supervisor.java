@@ -1,0 +1,297 @@
+package vmft.host.loops;
+
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.TimeUnit;
+import vmft.channel.HostAndPort;
+import vmft.control.ControlSocket.Request.Kind;
+import vmft.host.decisions.Advice;
+import vmft.host.decisions.NextStep;
+import vmft.host.records.BackupRecord;
+import vmft.host.records.Copy;
+import vmft.host.records.Description;
+import vmft.host.records.Fleet;
+import vmft.host.records.Holder;
+import vmft.host.records.HostFacts;
+import vmft.host.records.HostRecord;
+import vmft.host.records.Inventory;
+import vmft.host.records.MachineRecord;
+import vmft.log.Invariants;
+
+/**
+ * Takes this host's {@link NextStep} for all machines. A replica is a process of its own, which
+ * runs a {@link MachineController} and outlives the supervisor.
+ */
+public final class Supervisor {
+  private static final long FIRST_BACKOFF = TimeUnit.SECONDS.toNanos(1);
+
+  /** A machine that cannot start must not keep the host busy. */
+  private static final long MAX_BACKOFF = TimeUnit.SECONDS.toNanos(32);
+
+  /** The same for a copy that cannot be fetched. */
+  private static final long FETCH_PAUSE = TimeUnit.SECONDS.toNanos(5);
+
+  /** The files of a stopped machine are measured this often, because a restore may replace them. */
+  private static final long CHECK = TimeUnit.MINUTES.toNanos(1);
+
+  /** Java adds this to the number of a signal that has ended a process. */
+  private static final int SIGNALS = 128;
+
+  /** The folders and processes of this host. */
+  public interface Host {
+    int processors();
+
+    MachineFiles files(String machine);
+
+    /** The machines that have a store here, and whose replicas the supervisor starts. */
+    List<String> storedMachines() throws IOException;
+
+    Child launch(String machine) throws IOException;
+  }
+
+  /** The process of a replica. */
+  public interface Child {
+    /** Empty while it runs. */
+    OptionalInt exitCode();
+
+    /** Where its log is and how that ends, for the operator. It may block. */
+    String lastOutput();
+  }
+
+  /** What a replica has to know at once. */
+  private record News(long version, Map<String, HostAndPort> gateways, List<String> departing) {}
+
+  private final Context context;
+  private final EventLoop loop;
+  private final Host host;
+  private final JoinLimit joins;
+  private final Map<String, Supervised> machines = new HashMap<>();
+
+  public Supervisor(Context context, Host host) {
+    this.context = context;
+    this.loop = context.loop();
+    this.host = host;
+    this.joins = new JoinLimit(host.processors());
+  }
+
+  /**
+   * Starts the processes of stored machines before the arbiter has answered, because they need as
+   * long to start as it does. Each decides for itself, and ends if it has nothing to do. Blocks.
+   */
+  public static void prepareRecoveries(Host host) {
+    try {
+      List<String> stored = host.storedMachines();
+      for (String name : stored.subList(0, Math.min(stored.size(), host.processors()))) {
+        if (!host.files(name).isLocked()) {
+          var unused = host.launch(name);
+        }
+      }
+    } catch (IOException e) {
+      // the first step for that machine fails in the same way, and says so
+    }
+  }
+
+  /** Acts on a read that was made between two monotonic times. */
+  void onRead(Fleet fleet, long began, long ended) {
+    Map<String, HostAndPort> gateways = fleet.gateways();
+    List<String> departing =
+        fleet.hosts().stream()
+            .filter(it -> it.isDraining() || it.hasSickDisk())
+            .map(HostRecord::name)
+            .toList();
+    for (MachineRecord machine : fleet.machines().values()) {
+      if (machine.description().isPresent()) {
+        machines
+            .computeIfAbsent(machine.name(), Supervised::new)
+            .reconcile(fleet, new News(machine.version(), gateways, departing), began, ended);
+      }
+    }
+  }
+
+  /** One machine. A slow disk or a silent holder delays no other one. */
+  private final class Supervised {
+    private final String name;
+    private final MachineFiles files;
+    private final Observer observer;
+    private final Notes faults = context.notes();
+    private Promise<Void> turn = Promise.done();
+
+    /** The last one that this supervisor has started; null once its exit has been noted. */
+    private Child child;
+
+    /** When that process has started or exited. */
+    private long changedAt = loop.now();
+
+    private long backoff;
+    private long fetchedAt = loop.now() - FETCH_PAUSE;
+    private long checkedAt = loop.now() - CHECK;
+    private News delivered;
+
+    private record Folder(boolean exists, boolean locked) {}
+
+    Supervised(String name) {
+      this.name = name;
+      this.files = host.files(name);
+      this.observer = new Observer(context, name, true);
+    }
+
+    void reconcile(Fleet fleet, News news, long began, long ended) {
+      if (turn.isPending()) {
+        return;
+      }
+      MachineRecord machine = fleet.machine(name);
+      turn =
+          reap()
+              // A look at the lock takes it for a moment, which would turn a new child away.
+              .then(
+                  done ->
+                      loop.call(
+                          () -> new Folder(files.exists(), child != null || files.isLocked())))
+              .then(
+                  folder -> {
+                    if (!folder.locked || machine.backup().isPresent()) {
+                      joins.ended(name);
+                    }
+                    if (folder.locked) {
+                      return deliver(news, machine);
+                    }
+                    return needsAttention(machine, folder.exists)
+                        ? observer
+                            .observe(fleet, began, ended, ClusterClient.PATIENCE)
+                            .then(this::decide)
+                        : Promise.done();
+                  });
+      turn.listen(
+          done -> {},
+          e ->
+              faults.onceItLasts(
+                  "WARNING: this host cannot take care of %s: %s".formatted(name, e.getMessage())));
+    }
+
+    private Promise<Void> reap() {
+      OptionalInt code = child == null ? OptionalInt.empty() : child.exitCode();
+      if (code.isEmpty()) {
+        return Promise.done();
+      }
+      Child exited = child;
+      child = null;
+      boolean failed = code.getAsInt() != 0;
+      String how =
+          code.getAsInt() > SIGNALS
+              ? "signal " + (code.getAsInt() - SIGNALS)
+              : "exit code " + code.getAsInt();
+      boolean lasted = loop.now() - changedAt > MAX_BACKOFF;
+      backoff = failed && !lasted ? Math.min(Math.max(FIRST_BACKOFF, 2 * backoff), MAX_BACKOFF) : 0;
+      changedAt = loop.now();
+      return failed
+          ? loop.run(
+              () ->
+                  context.note(
+                      "The replica of %s has ended with %s; see %s",
+                      name, how, exited.lastOutput()))
+          : Promise.done();
+    }
+
+    /** Tells this host's replica to read the arbiter. One that does not answer is told again. */
+    private Promise<Void> deliver(News news, MachineRecord machine) {
+      Optional<HostAndPort> replica =
+          machine.holder().host().equals(files.host())
+              ? machine.holder().address()
+              : machine
+                  .backup()
+                  .filter(it -> it.host().equals(files.host()))
+                  .flatMap(BackupRecord::address);
+      if (news.equals(delivered) || replica.isEmpty()) {
+        return Promise.done();
+      }
+      return context
+          .cluster()
+          .order(replica.get(), name, Kind.LOOK, ClusterClient.PATIENCE)
+          .handle(
+              report -> {
+                delivered = news;
+                return Promise.done();
+              },
+              silence -> Promise.done());
+    }
+
+    /** Spares the holders the questions of every host about machines that need nothing. */
+    private boolean needsAttention(MachineRecord machine, boolean hasFolder) {
+      Description description = machine.description().orElseThrow();
+      boolean hasBackup =
+          machine.phase() == Holder.Phase.RUNNING
+              && machine.backup().isPresent()
+              && machine.silence().compareTo(HostFacts.DEAD) < 0;
+      boolean hasStore = Copy.on(files.host(), machine.stores()).isPresent();
+      return description.wanted() == Description.Wanted.REMOVED
+          ? hasFolder
+          : (hasStore || !hasBackup)
+              && (description.detached()
+                  || hasFolder
+                  || machine.copies().on(files.host()).isPresent());
+    }
+
+    private Promise<Void> decide(Observation seen) {
+      boolean checks = loop.now() - checkedAt >= CHECK;
+      checkedAt = checks ? loop.now() : checkedAt;
+      // In a job, so that a strange record of one machine cannot end the loop for all.
+      return loop.call(
+              () -> {
+                Inventory local = files.inventory(seen, Optional.empty(), !checks);
+                return Map.entry(context.decisions().nextStep(seen, local, false, false), local);
+              })
+          .then(decided -> act(decided.getKey(), seen, decided.getValue()));
+    }
+
+    private Promise<Void> act(NextStep step, Observation seen, Inventory local) {
+      if (step.needsProcess(local)) {
+        boolean due = loop.now() - changedAt >= backoff;
+        return due && (seen.holder().isEmpty() || joins.admits(name, loop.now()))
+            ? launch()
+            : Promise.done();
+      }
+      if (step instanceof NextStep.Wait wait && wait.lacksFiles(seen.machine(), local)) {
+        faults.onceItLasts(
+            "WARNING: this host should start %s, but its files are missing in %s: %s"
+                .formatted(name, files.location(), Advice.of(wait, seen.machine(), local)));
+        return Promise.done();
+      }
+      if (step instanceof NextStep.Fetch) {
+        if (loop.now() - fetchedAt < FETCH_PAUSE) {
+          return Promise.done();
+        }
+        fetchedAt = loop.now();
+      }
+      return loop.<Optional<? extends MachineFiles.Lock>>call(
+              () ->
+                  files.exists()
+                          || step instanceof NextStep.Report
+                          || step instanceof NextStep.Fetch
+                      ? files.lock()
+                      : Optional.empty())
+          .then(lock -> lock.isEmpty() ? Promise.done() : takeIdleStep(lock.get(), seen, step));
+    }
+
+    private Promise<Void> launch() {
+      Invariants.check(child == null, "one process for each machine: machine=%s", name);
+      changedAt = loop.now();
+      return loop.call(() -> host.launch(name))
+          .map(
+              started -> {
+                child = started;
+                return null;
+              });
+    }
+
+    private Promise<Void> takeIdleStep(MachineFiles.Lock lock, Observation seen, NextStep step) {
+      return MachineController.takeIdleStep(context, files, seen, step)
+          .handle(
+              done -> loop.run(lock::close),
+              failure -> loop.run(lock::close).then(done -> Promise.failed(failure)));
+    }
+  }
+}

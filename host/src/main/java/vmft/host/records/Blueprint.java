@@ -1,0 +1,170 @@
+package vmft.host.records;
+
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import vmft.json.Json;
+import vmft.nbd.NbdUri;
+import vmft.net.Publication;
+import vmft.net.address.IpAddress;
+import vmft.net.address.Lan;
+
+/**
+ * What a machine is made of.
+ *
+ * @param life distinguishes the machine from removed ones of the same name, and from its copies
+ *     that are set aside
+ * @param formerLives of the last removed ones, whose files a host may still have
+ * @param files names of the guest's files; see {@link vmft.image.GuestFiles#text}
+ * @param settings each in the syntax of its option; a missing one has no value
+ * @param chosen the settings that an operator has given; the others came with the guest
+ */
+public record Blueprint(
+    String life,
+    List<String> formerLives,
+    String files,
+    Map<Setting, String> settings,
+    Set<Setting> chosen) {
+  /** Bounds the size of a blueprint. */
+  public static final int MAX_PORTS = 100;
+
+  public static final String DEFAULT_KEEP = "10m";
+
+  /** Where a machine keeps what it writes to its disk. */
+  public enum Storage {
+    /** Only in the replicas' memory, so it cannot boot again by itself. */
+    MEMORY,
+    /** On a server that fences old replicas, so any host can start it again. */
+    SHARED,
+    /** On each replica's host, so only a current {@link Copy} can start it again. */
+    COPIES
+  }
+
+  /** Sorts, so that equal blueprints have equal texts. */
+  public Blueprint {
+    formerLives = List.copyOf(formerLives);
+    settings = Collections.unmodifiableMap(new TreeMap<>(settings));
+    chosen = Collections.unmodifiableSet(new TreeSet<>(chosen));
+  }
+
+  /** Empty unless the text is a blueprint whose settings this release can use. */
+  public static Optional<Blueprint> parse(String json) {
+    return Json.read(json, Blueprint.class).filter(Blueprint::isValid);
+  }
+
+  /** Lives become names of folders, and settings appear in terminals. */
+  private boolean isValid() {
+    try {
+      return life != null
+          && files != null
+          && Stream.concat(Stream.of(life), formerLives.stream())
+              .allMatch(it -> it.matches("[0-9a-z]{1,32}"))
+          && settings.values().stream().allMatch(it -> it != null && it.matches("[ -~]*"))
+          && memoryMiB() >= 0
+          && !keep().isNegative()
+          && lan().map(Lan::mtu).orElse(1) > 0
+          && ports().size() <= MAX_PORTS
+          && volume().map(VolumeSetting::bytes).orElse(1L) > 0;
+    } catch (IllegalArgumentException e) {
+      return false;
+    }
+  }
+
+  public Optional<String> get(Setting setting) {
+    return Optional.ofNullable(settings.get(setting));
+  }
+
+  /**
+   * @param value null for none
+   */
+  public Blueprint with(Setting setting, String value) {
+    Map<Setting, String> changed = new TreeMap<>(settings);
+    changed.compute(setting, (key, old) -> value);
+    return new Blueprint(life, formerLives, files, changed, chosen);
+  }
+
+  public Blueprint withLife(String other) {
+    return new Blueprint(other, formerLives, files, settings, chosen);
+  }
+
+  public Storage storage() {
+    if (settings.containsKey(Setting.VOLUME) || hasSeparateDisks()) {
+      return Storage.COPIES;
+    }
+    return sharedDisk().filter(disk -> !disk.endsWith(",mode=ro")).isPresent()
+        ? Storage.SHARED
+        : Storage.MEMORY;
+  }
+
+  /** Whether each replica keeps a store, from which the machine can be recovered. */
+  public boolean isDurable() {
+    return Setting.YES.equals(settings.get(Setting.DURABLE));
+  }
+
+  /** Whether its replicas write to their hosts' disks while it runs. */
+  public boolean needsHostDisk() {
+    return isDurable() || settings.containsKey(Setting.VOLUME);
+  }
+
+  /** How far back its stores reach. */
+  public Duration keep() {
+    return TimeSpan.parse(get(Setting.KEEP).orElse(DEFAULT_KEEP)).duration();
+  }
+
+  public Optional<VolumeSetting> volume() {
+    return get(Setting.VOLUME).map(VolumeSetting::parse);
+  }
+
+  /** Such a machine can be told to power off, and {@code vmft up} may replace its guest. */
+  public boolean hasServices() {
+    return settings.containsKey(Setting.SERVICES);
+  }
+
+  public boolean hasSeparateDisks() {
+    return Setting.SEPARATE_DISKS.equals(settings.get(Setting.DISK));
+  }
+
+  /** Its address, as in {@code --disk}. */
+  public Optional<String> sharedDisk() {
+    return get(Setting.DISK).filter(NbdUri::looksLikeOne);
+  }
+
+  public List<Publication> ports() {
+    return get(Setting.PUBLISH).stream()
+        .flatMap(ports -> Stream.of(ports.split(" ")))
+        .map(Publication::parse)
+        .toList();
+  }
+
+  /** A machine that an older release has started keeps its switch until it is stopped. */
+  public boolean usesGateways() {
+    return settings.containsKey(Setting.PUBLISH) && !settings.containsKey(Setting.SWITCH);
+  }
+
+  /** Whether the machine has its address at the network card of its host, without a bridge. */
+  public boolean sharesCard() {
+    return settings.containsKey(Setting.LAN);
+  }
+
+  /** Empty unless the guest has fixed addresses. */
+  public Optional<Lan> lan() {
+    return get(Setting.LAN)
+        .map(Lan::parse)
+        .or(() -> get(Setting.ADDRESS).filter(it -> !it.equals(Setting.DHCP)).map(Lan::of))
+        .map(it -> it.preferring(get(Setting.GATEWAY).orElse(""), get(Setting.DNS).orElse("")));
+  }
+
+  public List<IpAddress> addresses() {
+    return lan().map(Lan::addresses).orElse(List.of());
+  }
+
+  public int memoryMiB() {
+    return get(Setting.MEMORY).map(Integer::parseInt).orElse(0);
+  }
+}

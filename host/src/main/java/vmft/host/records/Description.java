@@ -1,0 +1,31 @@
+package vmft.host.records;
+
+/**
+ * What operators want of a machine. Only their commands change that.
+ *
+ * @param version counts changes from 1
+ * @param detached whether {@code vmft host} runs the replicas; otherwise {@code vmft up} does
+ * @param replacing whether an {@code up} is powering the machine off in order to boot it again
+ */
+public record Description(
+    long version, Wanted wanted, boolean detached, Blueprint blueprint, boolean replacing) {
+  public Description(long version, Wanted wanted, boolean detached, Blueprint blueprint) {
+    this(version, wanted, detached, blueprint, false);
+  }
+
+  /** The state that hosts bring the machine into. */
+  public enum Wanted {
+    RUNNING,
+    STOPPED,
+    REMOVED
+  }
+
+  /** The next version. */
+  public Description changed(Wanted state, boolean detach, Blueprint parts) {
+    return new Description(version + 1, state, detach, parts);
+  }
+
+  public Description changed(Wanted state) {
+    return changed(state, detached, blueprint);
+  }
+}

@@ -1,0 +1,148 @@
+package vmft.host.records;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
+import vmft.channel.HostAndPort;
+import vmft.core.Checksum;
+import vmft.net.Publication;
+
+/**
+ * What the arbiter knew at one moment.
+ *
+ * @param hosts the members of the list
+ * @param machines by name; perhaps only those that were asked for
+ */
+public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines) {
+  public MachineRecord machine(String name) {
+    MachineRecord known = machines.get(name);
+    return known != null ? known : MachineRecord.unknown(name);
+  }
+
+  /**
+   * The machines that operators care about: not those that are removed, or off since an older
+   * release.
+   */
+  public List<String> names() {
+    return machines.values().stream()
+        .filter(
+            it ->
+                it.description().isPresent()
+                    ? it.described().isPresent()
+                    : it.phase() == Holder.Phase.RUNNING)
+        .map(MachineRecord::name)
+        .toList();
+  }
+
+  public Optional<HostRecord> host(String name) {
+    for (HostRecord host : hosts) {
+      if (host.name().equals(name)) {
+        return Optional.of(host);
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Whether several hosts share one address. Then only the loss of a process is survivable. */
+  public boolean isOneComputer() {
+    return hosts.size() > 1 && hosts.stream().map(HostRecord::address).distinct().count() == 1;
+  }
+
+  /** The machines that have a replica on a host, as far as the arbiter knows. */
+  public List<String> machinesOn(String host) {
+    return machines.values().stream()
+        .filter(it -> it.hasReplicaOn(host) && !it.isLost(Duration.ZERO))
+        .map(MachineRecord::name)
+        .toList();
+  }
+
+  /** The gateways of all hosts that have ever had one; a dead host's may return. */
+  public Map<String, HostAndPort> gateways() {
+    Map<String, HostAndPort> gateways = new TreeMap<>();
+    for (HostRecord host : hosts) {
+      host.facts().flatMap(HostFacts::gateway).ifPresent(it -> gateways.put(host.name(), it));
+    }
+    return gateways;
+  }
+
+  /** The hosts that could get a machine's next backup, the best one first. */
+  public List<String> candidates(MachineRecord machine) {
+    Optional<Blueprint> blueprint = machine.description().map(Description::blueprint);
+    int needed = blueprint.map(Blueprint::memoryMiB).orElse(0);
+    Function<HostRecord, Boolean> lacksRoom =
+        host -> host.disk().flatMap(disk -> blueprint.filter(disk::isAlmostFullFor)).isPresent();
+    ToLongFunction<HostRecord> free = host -> host.facts().orElseThrow().freeMiB();
+    return hosts.stream()
+        .filter(host -> host.takesReplicas() && !host.name().equals(machine.holder().host()))
+        .filter(host -> free.applyAsLong(host) >= needed)
+        .sorted(
+            Comparator.comparing(lacksRoom)
+                .thenComparing(Comparator.comparingLong(free).reversed())
+                .thenComparingInt(host -> spread(machine.name(), host.name())))
+        .map(HostRecord::name)
+        .toList();
+  }
+
+  /** What keeps the host of a running machine from saving it, in a few words. */
+  public Optional<String> obstacleToSaving(MachineRecord machine) {
+    // The last checkpoint of a durable machine has only the latest changes.
+    int needed =
+        machine
+            .described()
+            .map(Description::blueprint)
+            .filter(it -> !it.isDurable())
+            .map(Blueprint::memoryMiB)
+            .orElse(0);
+    return host(machine.holder().host())
+        .flatMap(HostRecord::disk)
+        .filter(it -> machine.phase() == Holder.Phase.RUNNING)
+        .filter(it -> it.isSick() || it.roomMiB() < needed)
+        .map(it -> it.describe(machine.holder().host()));
+  }
+
+  /** Orders equal hosts differently for each machine. */
+  public static int spread(String machine, String host) {
+    return Checksum.of((machine + "/" + host).getBytes(UTF_8));
+  }
+
+  /** Another machine that publishes one of these ports, and that port. */
+  public Optional<Conflict> conflict(String name, Blueprint blueprint) {
+    List<Publication> wanted = blueprint.ports();
+    for (MachineRecord other : wanted.isEmpty() ? List.<MachineRecord>of() : machines.values()) {
+      if (!other.name().equals(name) && other.described().isPresent()) {
+        for (Publication port : other.described().get().blueprint().ports()) {
+          if (wanted.stream().anyMatch(port::overlaps)) {
+            return Optional.of(new Conflict(other.name(), port.port()));
+          }
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** A port that two machines want. */
+  public record Conflict(String machine, int port) {}
+
+  /**
+   * The ports that every host publishes, by machine. If two commands have given one port to two
+   * machines at the same moment, neither gets any: a client must never reach the wrong one.
+   */
+  public Map<String, List<Publication>> published() {
+    Map<String, List<Publication>> ports = new TreeMap<>();
+    for (MachineRecord machine : machines.values()) {
+      machine
+          .described()
+          .map(Description::blueprint)
+          .filter(it -> it.usesGateways() && conflict(machine.name(), it).isEmpty())
+          .ifPresent(it -> ports.put(machine.name(), it.ports()));
+    }
+    return ports;
+  }
+}

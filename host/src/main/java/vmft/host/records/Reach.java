@@ -1,0 +1,48 @@
+package vmft.host.records;
+
+import java.util.List;
+import vmft.replica.Durability;
+
+/**
+ * What a replica reaches outside its machine.
+ *
+ * @param connected whether its network card has a working cable
+ * @param gateways the hosts that should publish the machine's ports
+ * @param diskFault why its disk does not serve the guest; null if it does
+ * @param store null unless the machine is durable
+ * @param addressWarning what may keep clients from the machine's own address; null if nothing does
+ */
+public record Reach(
+    boolean connected,
+    List<Gateway> gateways,
+    String diskFault,
+    Durability.Report store,
+    String addressWarning) {
+  /**
+   * @param fault why the host does not publish the ports for this replica; null if it does
+   */
+  public record Gateway(String host, String fault) {}
+
+  public Reach {
+    gateways = gateways == null ? List.of() : List.copyOf(gateways);
+  }
+
+  public Reach(
+      boolean connected, List<Gateway> gateways, String diskFault, Durability.Report store) {
+    this(connected, gateways, diskFault, store, null);
+  }
+
+  /** Without a store. */
+  public Reach(boolean connected, List<Gateway> gateways, String diskFault) {
+    this(connected, gateways, diskFault, null);
+  }
+
+  public Reach with(Durability.Report report) {
+    return new Reach(connected, gateways, diskFault, report, addressWarning);
+  }
+
+  /** The hosts through which clients reach this replica. */
+  public List<String> serving() {
+    return gateways.stream().filter(it -> it.fault() == null).map(Gateway::host).toList();
+  }
+}

@@ -1,0 +1,339 @@
+package vmft.host.records;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BiFunction;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import vmft.core.Checksum;
+import vmft.core.MachineId;
+import vmft.core.Term;
+import vmft.json.Json;
+import vmft.tas.Condition;
+import vmft.tas.TestAndSet.Winner;
+import vmft.tas.Texts;
+import vmft.tls.Hosts;
+import vmft.tls.Hosts.Host;
+
+/**
+ * How a {@link Fleet} is stored. The arbiter keeps one short text for each key, and gives each next
+ * number of a key to one writer. So servers of every release can keep all of it.
+ *
+ * <pre>
+ * key                 number    text
+ * NAME                term      {@link Holder}
+ * NAME+backup         term      {@link BackupRecord}
+ * NAME+copy/CHECKSUM  term      {@link KnownCopy} of the host with that checksum
+ * NAME+store/CHECKSUM version   {@link StoreRecord} of the host with that checksum
+ * NAME+has/CHECKSUM   version   {@link ProgressRecord} of the host with that checksum
+ * NAME+fork/CHECKSUM  term      {@link Fork} that has left that host's copy behind
+ * NAME+want           version   {@link Description}, with the digest of its blueprint
+ * ~host/HOST          version   {@link HostFacts}
+ * ~~text/DIGEST/PART  1         a part of a {@link Blueprint}: JSON in Base64
+ * </pre>
+ *
+ * <p>Each key ends with a hash, as the name of every machine does, so only the hosts can write it.
+ */
+public final class Records {
+  /** Every key of a machine or a host. */
+  public static final Range EVERYTHING = new Range("", "~~");
+
+  public static final Range HOSTS = new Range("~host/", "~host0");
+
+  private static final String BACKUP = "+backup";
+  private static final String COPY = "+copy/";
+  private static final String STORE = "+store/";
+  private static final String HAS = "+has/";
+  private static final String FORK = "+fork/";
+  private static final String WANT = "+want";
+  private static final int PART_CHARACTERS = 250;
+
+  /** Leaves room for a host's name and address in a claim. */
+  public static final Pattern MACHINE_NAME = Pattern.compile("[\\w.-]{1,100}");
+
+  /** Keys from the first one up to, but without, the second. */
+  public record Range(String from, String end) {}
+
+  /** One claim at the arbiter. */
+  public record Write(Term term, String text, List<Condition> conditions) {}
+
+  private final Hosts hosts;
+  private final Map<String, MachineId> keys = new HashMap<>();
+
+  public Records(Hosts hosts) {
+    this.hosts = hosts;
+  }
+
+  /** The arbiter's key for a name. */
+  public synchronized MachineId key(String name) {
+    return keys.computeIfAbsent(name, hosts::machine);
+  }
+
+  /** Contains the keys of one machine, and of machines whose names continue with a hyphen. */
+  public static Range of(String machine) {
+    return new Range(machine + "+", machine + ".");
+  }
+
+  // ---- writes ----------------------------------------------------------------------------------
+
+  /** What a claim relies on, besides the term before it. */
+  public enum Reliance {
+    NOTHING,
+    /** No operator has changed the description. */
+    DESCRIPTION,
+    /** That, and both replicas are still silent. */
+    DESCRIPTION_AND_SILENCE
+  }
+
+  /** Claims the term after the one that a host has seen. */
+  public Write claim(MachineRecord seen, String holder, Reliance reliance) {
+    return claim(seen, seen.term() + 1, holder, reliance);
+  }
+
+  /** Claims any later term. */
+  public Write claim(MachineRecord seen, long term, String holder, Reliance reliance) {
+    return new Write(new Term(key(seen.name()), term), holder, conditions(seen, reliance));
+  }
+
+  /**
+   * Writes the next version of a description; {@link #parts} come first.
+   *
+   * @param seen whose term must still be the newest one, unless it relies on nothing
+   */
+  public Write describe(MachineRecord seen, Description next, Reliance reliance) {
+    Fields text =
+        Fields.of(next.wanted().name().toLowerCase(Locale.ROOT))
+            .put("detached", next.detached())
+            .put("replacing", next.replacing() ? true : "")
+            .put("blueprint", Texts.digest(encode(next.blueprint())));
+    return new Write(
+        new Term(key(seen.name() + WANT), next.version()),
+        text.toString(),
+        conditions(seen, reliance));
+  }
+
+  private List<Condition> conditions(MachineRecord seen, Reliance reliance) {
+    if (reliance == Reliance.NOTHING) {
+      return List.of();
+    }
+    Condition described = Condition.unchanged(key(seen.name() + WANT).name(), seen.version());
+    if (reliance == Reliance.DESCRIPTION) {
+      // A backup may have told a new arbiter of a later term than any holder has.
+      return List.of(described, Condition.unchanged(key(seen.name()).name(), seen.term()));
+    }
+    return List.of(
+        described,
+        new Condition(key(seen.name()).name(), seen.term(), MachineRecord.LOST),
+        new Condition(key(seen.name() + BACKUP).name(), seen.term(), MachineRecord.LOST));
+  }
+
+  /** Stores a blueprint. Equal blueprints share their parts. */
+  public List<Write> parts(Blueprint blueprint) {
+    String text = encode(blueprint);
+    List<Write> parts = new ArrayList<>();
+    for (int at = 0; at < text.length(); at += PART_CHARACTERS) {
+      String name = "%s%03d".formatted(Texts.from(Texts.digest(text)), parts.size());
+      String part = text.substring(at, Math.min(at + PART_CHARACTERS, text.length()));
+      parts.add(new Write(new Term(key(name), 1), part, List.of()));
+    }
+    return parts;
+  }
+
+  /** Records the backup of a term, or repeats that. */
+  public Write backup(String machine, long term, BackupRecord backup) {
+    return new Write(new Term(key(machine + BACKUP), term), backup.text(), List.of());
+  }
+
+  /** Records the second copy of a machine that does not run, unless that has changed. */
+  public Write keeper(MachineRecord seen, BackupRecord backup) {
+    Term term = new Term(key(seen.name() + BACKUP), seen.term());
+    return new Write(term, backup.text(), conditions(seen, Reliance.DESCRIPTION));
+  }
+
+  /** Records that a copy is current in a term. */
+  public Write copy(String machine, KnownCopy known) {
+    Term term = new Term(key(machine + COPY + hostOf(known.copy())), known.term());
+    return new Write(term, known.text(), List.of());
+  }
+
+  /** Records what has become of a store. */
+  public Write store(String machine, StoreRecord next) {
+    Term version = new Term(key(machine + STORE + hostOf(next.store())), next.version());
+    return new Write(version, next.text(), List.of());
+  }
+
+  public Write progress(String machine, ProgressRecord next) {
+    Term version = new Term(key(machine + HAS + hostOf(next.copy())), next.version());
+    return new Write(version, next.text(), List.of());
+  }
+
+  public Write fork(String machine, Fork fork) {
+    Term term = new Term(key(machine + FORK + hostOf(fork.left())), fork.term());
+    return new Write(term, fork.text(), List.of());
+  }
+
+  private static String hostOf(Copy copy) {
+    return Integer.toHexString(Checksum.of(copy.host().getBytes(UTF_8)));
+  }
+
+  /** Records the facts of a host, or repeats them. */
+  public Write host(HostRecord seen, HostFacts facts) {
+    long version = seen.version() + (seen.facts().equals(Optional.of(facts)) ? 0 : 1);
+    return new Write(new Term(key(HOSTS.from + seen.name()), version), facts.text(), List.of());
+  }
+
+  private static String encode(Blueprint blueprint) {
+    return Base64.getEncoder().encodeToString(Json.line(blueprint).getBytes(UTF_8));
+  }
+
+  // ---- reads -----------------------------------------------------------------------------------
+
+  /** The digests of the blueprints that these records name. */
+  public static Set<String> digests(List<Winner> records) {
+    return records.stream()
+        .filter(record -> keyOf(record).endsWith(WANT))
+        .flatMap(record -> Texts.namedBy(record.claim().claimant()).stream())
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  /** Where the parts of a blueprint are. */
+  public static Range partsOf(String digest) {
+    return new Range(Texts.from(digest), Texts.end(digest));
+  }
+
+  /** Empty if the parts are damaged, or a newer release has written settings that are unknown. */
+  public static Optional<Blueprint> blueprint(String digest, List<Winner> parts) {
+    String text = parts.stream().map(it -> it.claim().claimant()).collect(Collectors.joining());
+    try {
+      return Optional.of(text)
+          .filter(it -> Texts.digest(it).equals(digest))
+          .flatMap(it -> Blueprint.parse(new String(Base64.getDecoder().decode(it), UTF_8)));
+    } catch (IllegalArgumentException e) {
+      return Optional.empty();
+    }
+  }
+
+  /**
+   * Interprets records. Those of other hosts' machines and of older releases' networks are left
+   * out.
+   *
+   * @param members the present list of hosts
+   * @param blueprints by digest. A machine whose blueprint is missing has no description.
+   */
+  public Fleet fleet(List<Winner> records, List<Host> members, Map<String, Blueprint> blueprints) {
+    NavigableMap<String, Winner> byKey = new TreeMap<>();
+    for (Winner record : records) {
+      String name = keyOf(record);
+      if (key(name).equals(record.claim().term().machine())) {
+        byKey.put(name, record);
+      }
+    }
+    Map<String, MachineRecord> machines = new TreeMap<>();
+    for (String key : byKey.keySet()) {
+      String name = key.endsWith(WANT) ? key.substring(0, key.length() - WANT.length()) : key;
+      if (MACHINE_NAME.matcher(name).matches()) {
+        machines.computeIfAbsent(name, it -> machine(name, byKey, members, blueprints));
+      }
+    }
+    return new Fleet(
+        members.stream().map(it -> host(it, byKey.get(HOSTS.from + it.name()))).toList(), machines);
+  }
+
+  private static HostRecord host(Host member, Winner record) {
+    return record == null
+        ? new HostRecord(member.name(), member.host(), 0, Optional.empty(), Duration.ZERO)
+        : new HostRecord(
+            member.name(),
+            member.host(),
+            numberOf(record),
+            Optional.of(HostFacts.parse(record.claim().claimant())),
+            record.silence());
+  }
+
+  private static MachineRecord machine(
+      String name,
+      NavigableMap<String, Winner> byKey,
+      List<Host> members,
+      Map<String, Blueprint> blueprints) {
+    Optional<Description> description =
+        Optional.ofNullable(byKey.get(name + WANT)).flatMap(it -> description(it, blueprints));
+    Winner held = byKey.get(name);
+    if (held == null) {
+      return MachineRecord.unclaimed(name, description);
+    }
+    Optional<Winner> last = Optional.ofNullable(byKey.get(name + BACKUP));
+    Optional<Winner> backup = last.filter(it -> numberOf(it) == numberOf(held));
+    return new MachineRecord(
+        name,
+        description,
+        numberOf(held),
+        Holder.parse(held.claim().claimant(), address -> nameOf(address, members)),
+        backup.map(it -> BackupRecord.parse(it.claim().claimant())),
+        last.map(it -> BackupRecord.parse(it.claim().claimant()).host()).orElse(""),
+        Collections.min(List.of(held.silence(), backup.orElse(held).silence())),
+        parseAll(byKey, name + COPY, KnownCopy::parse).stream()
+            .filter(it -> members.stream().anyMatch(host -> host.name().equals(it.copy().host())))
+            .sorted(Comparator.comparingLong(KnownCopy::term).reversed())
+            .toList(),
+        parseAll(byKey, name + STORE, StoreRecord::parse),
+        parseAll(byKey, name + HAS, ProgressRecord::parse),
+        parseAll(byKey, name + FORK, Fork::parse));
+  }
+
+  private static <T> List<T> parseAll(
+      NavigableMap<String, Winner> byKey,
+      String prefix,
+      BiFunction<String, Long, Optional<T>> parser) {
+    return byKey.subMap(prefix, prefix + "~").values().stream()
+        .flatMap(it -> parser.apply(it.claim().claimant(), numberOf(it)).stream())
+        .toList();
+  }
+
+  private static Optional<Description> description(
+      Winner record, Map<String, Blueprint> blueprints) {
+    Fields fields = Fields.parse(record.claim().claimant());
+    Blueprint blueprint = blueprints.get(fields.get("blueprint"));
+    return Stream.of(Description.Wanted.values())
+        .filter(wanted -> blueprint != null && wanted.name().equalsIgnoreCase(fields.word()))
+        .map(
+            it ->
+                new Description(
+                    numberOf(record),
+                    it,
+                    fields.flag("detached"),
+                    blueprint,
+                    fields.flag("replacing")))
+        .findFirst();
+  }
+
+  private static String nameOf(String address, List<Host> members) {
+    return members.stream()
+        .filter(member -> member.host().equals(address))
+        .map(Host::name)
+        .findFirst()
+        .orElse(address);
+  }
+
+  private static String keyOf(Winner record) {
+    return MachineId.displayName(record.claim().term().machine().name());
+  }
+
+  private static long numberOf(Winner record) {
+    return record.claim().term().number();
+  }
+}

@@ -1,0 +1,72 @@
+package vmft.host.records;
+
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+import vmft.protocol.ReplicaState;
+import vmft.replica.ReplicaStatus;
+
+/**
+ * For how long one process has watched one machine without a gap. Replicas cannot repeat their
+ * claims while the arbiter has no majority, so silence during such a time means nothing. Times are
+ * monotonic nanoseconds. Not thread-safe.
+ */
+public final class Watch {
+  /** A slower read may have waited for a majority. */
+  private static final long MAX_READ = TimeUnit.SECONDS.toNanos(3);
+
+  /** A longer pause between two reads may hide an outage. */
+  private static final long MAX_PAUSE = TimeUnit.SECONDS.toNanos(7);
+
+  private static final long NO_TERM = -1;
+
+  private long term = NO_TERM;
+  private long version;
+  private long since;
+  private long readAt;
+  private OptionalLong vacantSince = OptionalLong.empty();
+
+  /**
+   * Takes note of a read.
+   *
+   * @param began when it was sent
+   * @param now when its answer came
+   * @return the machine, silent for at most as long as it has been watched
+   */
+  public MachineRecord onRead(MachineRecord machine, long began, long now) {
+    // The lead of a host that has saved the machine begins with the command that starts it.
+    boolean changed = machine.phase() == Holder.Phase.SAVED && machine.version() != version;
+    version = machine.version();
+    if (changed || machine.term() != term || now - began > MAX_READ || began - readAt > MAX_PAUSE) {
+      term = machine.term();
+      since = now;
+      vacantSince = OptionalLong.empty();
+    }
+    readAt = now;
+    return machine.watchedFor(watched());
+  }
+
+  /** A read has failed. */
+  public void onGap() {
+    term = NO_TERM;
+  }
+
+  /** Up to the last read. */
+  public Duration watched() {
+    return Duration.ofNanos(readAt - since);
+  }
+
+  /**
+   * For how long the machine has waited for a backup.
+   *
+   * @param holder what it says after the last read; empty if it does not answer
+   */
+  public Duration vacant(Optional<ReplicaStatus> holder) {
+    if (holder.filter(it -> it.state() == ReplicaState.UNPROTECTED).isPresent()
+        && vacantSince.isEmpty()) {
+      vacantSince = OptionalLong.of(readAt);
+    }
+    return Duration.ofNanos(readAt - vacantSince.orElse(readAt));
+  }
+}

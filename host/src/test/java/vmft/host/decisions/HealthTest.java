@@ -1,0 +1,162 @@
+package vmft.host.decisions;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import vmft.host.records.BackupRecord;
+import vmft.host.records.Fleet;
+import vmft.host.records.Reach;
+import vmft.host.records.Setting;
+import vmft.host.records.Situation;
+import vmft.protocol.ReplicaState;
+
+class HealthTest {
+  private static final Set<String> ALL = Set.of("a", "b", "c", "w");
+
+  private static Health of(Situation at, boolean fresh, Set<String> voting, String... gateways) {
+    Reach reach =
+        new Reach(true, Stream.of(gateways).map(it -> new Reach.Gateway(it, null)).toList(), null);
+    Function<ReplicaState, Optional<Health.Sighting>> seen =
+        state -> Optional.of(new Health.Sighting(at.status(state), Optional.of(reach)));
+    return Health.of(
+        at.machine(),
+        new Health.Evidence(
+            at.fleet(),
+            fresh,
+            voting,
+            seen.apply(ReplicaState.PRIMARY),
+            seen.apply(ReplicaState.BACKUP)));
+  }
+
+  private static void assertGap(Health health, Health.Level level, String text) {
+    assertThat(health.level()).isEqualTo(level);
+    assertThat(health.sentence(Situation.NAME, "noon")).contains(text);
+  }
+
+  @Test
+  void pairWithSpareVotesAndTwoGatewaysIsProtected() {
+    assertThat(of(Situation.protectedWith(Situation.PORT), true, ALL, "a", "b").level())
+        .isEqualTo(Health.Level.PROTECTED);
+  }
+
+  @Test
+  void threeOfFourVotesAreNoProtection() {
+    Health health = of(Situation.protectedWith(Map.of()), true, Set.of("a", "b", "w"));
+
+    assertGap(health, Health.Level.NOT_PROTECTED, "c does not vote");
+  }
+
+  @Test
+  void slowHostsAreNotAdvisedAway() {
+    Health health = of(Situation.protectedWith(Map.of()), true, Set.of());
+
+    assertGap(health, Health.Level.NOT_PROTECTED, "it is unknown whether a takeover");
+    assertThat(health.sentence("m", "")).doesNotContain("host remove");
+  }
+
+  @Test
+  void notKnowingIsNotHealthy() {
+    assertGap(
+        of(Situation.protectedWith(Map.of()), false, ALL),
+        Health.Level.NOT_PROTECTED,
+        "no majority");
+  }
+
+  @Test
+  void backupOnTheSameHostIsNoProtection() {
+    Situation same = Situation.protectedWith(Map.of()).runsOn("a").followedBy("a");
+
+    assertGap(of(same, true, ALL), Health.Level.NOT_PROTECTED, "same host");
+  }
+
+  @Test
+  void networkOrDiskOnOneHostIsNoProtection() {
+    Situation ports = Situation.protectedWith(Situation.PORT);
+    Situation disk = Situation.protectedWith(Map.of(Setting.DISK, "nbd://w.example/data"));
+
+    assertGap(of(ports, true, ALL), Health.Level.PAUSED, "no host publishes");
+    assertGap(of(ports, true, ALL, "c"), Health.Level.NOT_PROTECTED, "only c publishes");
+    assertGap(of(disk, true, ALL), Health.Level.NOT_PROTECTED, "its disk is only on w");
+  }
+
+  @Test
+  void machineThatIsOffDoesNotLookHealthy() {
+    assertGap(
+        of(Situation.protectedWith(Map.of()).claimed("off"), true, ALL), Health.Level.OFF, "--new");
+  }
+
+  private static String silent(Situation at, Fleet fleet) {
+    Health.Evidence nobody =
+        new Health.Evidence(fleet, true, ALL, Optional.empty(), Optional.empty());
+    return Health.of(at.machine(), nobody).sentence(Situation.NAME, "noon");
+  }
+
+  @Test
+  void lossOfDataIsAdvisedOnlyWhileItsHostIsDown() {
+    Situation saved = Situation.protectedWith(Situation.VOLUME);
+    saved.claimed(saved.machine().holder().saved().text());
+    Situation lost = Situation.protectedWith(Situation.VOLUME).runsOn("a").passes(600);
+    Fleet down = new Fleet(List.of(), Map.of());
+
+    for (Situation at : List.of(saved, lost)) {
+      assertThat(silent(at, down)).contains("--discard");
+      assertThat(silent(at, at.fleet())).contains("waits for a").doesNotContain("--discard");
+      assertThat(silent(at, at.drains("a").fleet()))
+          .contains("drain --cancel")
+          .doesNotContain("--discard");
+    }
+  }
+
+  private static Health ofOnly(Situation at, ReplicaState state, Reach reach) {
+    Optional<Health.Sighting> seen =
+        Optional.of(new Health.Sighting(at.status(state), Optional.of(reach)));
+    return Health.of(
+        at.machine(), new Health.Evidence(at.fleet(), true, ALL, seen, Optional.empty()));
+  }
+
+  @Test
+  void clientsWaitForAClaimForTheDiskAndForTheNetwork() {
+    Situation pair = Situation.protectedWith(Map.of(Setting.BRIDGE, "br0"));
+    ReplicaState primary = ReplicaState.PRIMARY;
+
+    assertGap(
+        ofOnly(pair, ReplicaState.CLAIMING_TO_TAKE_OVER, new Reach(true, List.of(), null)),
+        Health.Level.PAUSED,
+        "asks the arbiter");
+    assertGap(
+        ofOnly(pair, primary, new Reach(true, List.of(), "stalled")),
+        Health.Level.PAUSED,
+        "its disk does not answer: stalled");
+    assertGap(
+        ofOnly(pair, primary, new Reach(false, List.of(), null)),
+        Health.Level.PAUSED,
+        "does not reach the network behind br0");
+  }
+
+  @Test
+  void backupThatDoesNotAnswerAtItsRecordedAddressIsNoProtection() {
+    Situation pair = Situation.protectedWith(Map.of());
+
+    assertThat(pair.machine().backup().flatMap(BackupRecord::address)).contains(Situation.at("b"));
+    assertGap(
+        ofOnly(pair, ReplicaState.PRIMARY, new Reach(true, List.of(), null)),
+        Health.Level.NOT_PROTECTED,
+        "its backup has not confirmed");
+  }
+
+  @Test
+  void hostThatCannotOpenAPortSaysWhy() {
+    Reach taken = new Reach(false, List.of(new Reach.Gateway("c", "port 80 is in use")), null);
+
+    assertGap(
+        ofOnly(Situation.protectedWith(Situation.PORT), ReplicaState.PRIMARY, taken),
+        Health.Level.PAUSED,
+        "c: port 80 is in use");
+  }
+}

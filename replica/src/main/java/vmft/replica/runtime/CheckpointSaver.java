@@ -1,0 +1,128 @@
+package vmft.replica.runtime;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import vmft.core.Daemon;
+import vmft.log.LogEntry;
+import vmft.log.LogPosition;
+import vmft.protocol.Objection;
+import vmft.replay.MachineSnapshot;
+import vmft.snapshot.Checkpoint;
+import vmft.store.TraceCheckpoints;
+import vmft.trace.TraceException;
+import vmft.trace.TraceHeader;
+
+/**
+ * Saves the state of a traced machine periodically, less often in long runs. It receives each log
+ * entry that the trace gets, to know where a checkpoint belongs.
+ */
+public final class CheckpointSaver implements Consumer<LogEntry> {
+  /** Shorter recordings replay quickly and need no checkpoint. */
+  public static final Duration FIRST = Duration.ofSeconds(2);
+
+  /**
+   * The interval between checkpoints is this fraction of the run, so an hour gets about a hundred.
+   */
+  private static final int GROWTH = 16;
+
+  private static final long POLL_MILLIS = 50;
+
+  private record Taken(LogPosition next, Checkpoint at, MachineSnapshot state) {}
+
+  private final Path trace;
+  private final TraceHeader header;
+  private final Consumer<String> onFailure;
+  private long entries;
+
+  /**
+   * @param onFailure receives one line, at most once, if no more checkpoints can be written
+   */
+  public CheckpointSaver(Path trace, TraceHeader header, Consumer<String> onFailure) {
+    this.trace = trace;
+    this.header = header;
+    this.onFailure = onFailure;
+  }
+
+  /** On the replica's thread. */
+  @Override
+  public void accept(LogEntry entry) {
+    entries++;
+  }
+
+  /**
+   * Starts a thread that ends with the replica.
+   *
+   * @param first the shortest time between two checkpoints
+   */
+  public void start(RunningReplica replica, Duration first) {
+    Daemon.start("trace-checkpoints", () -> run(replica, first));
+  }
+
+  private void run(RunningReplica replica, Duration first) {
+    long start = System.nanoTime();
+    int last = 0;
+    TraceCheckpoints.Writer file = null;
+    try {
+      Duration pause = first;
+      while (!replica.awaitEnd(pause)) {
+        Taken taken = take(replica, last);
+        if (taken != null) {
+          try (MachineSnapshot state = taken.state) {
+            file = file == null ? new TraceCheckpoints.Writer(trace, header) : file;
+            file.write(taken.next, taken.at, state);
+            last = state.number();
+          }
+        }
+        Duration grown = Duration.ofNanos((System.nanoTime() - start) / GROWTH);
+        pause = grown.compareTo(first) > 0 ? grown : first;
+      }
+    } catch (IOException e) {
+      onFailure.accept("the trace gets no more checkpoints: " + TraceException.reason(e));
+    } catch (IllegalStateException e) {
+      // The machine has ended before its state was read.
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } finally {
+      close(file);
+    }
+  }
+
+  private static void close(TraceCheckpoints.Writer file) {
+    try {
+      if (file != null) {
+        file.close();
+      }
+    } catch (IOException e) {
+      // Only complete checkpoints count.
+    }
+  }
+
+  /** Returns null if the machine has a backup by now, or has ended. */
+  private Taken take(RunningReplica replica, int last) throws InterruptedException {
+    if (!replica.status().state().isUnprotected()) {
+      return null;
+    }
+    CompletableFuture<Taken> taken = new CompletableFuture<>();
+    CompletableFuture<Optional<Objection>> answer =
+        replica.observe(
+            last, (at, state) -> taken.complete(new Taken(new LogPosition(entries), at, state)));
+    boolean ended = false;
+    while (!ended && !answer.isDone()) {
+      try {
+        var unused = answer.get(POLL_MILLIS, TimeUnit.MILLISECONDS);
+      } catch (TimeoutException e) {
+        ended = replica.awaitEnd(Duration.ZERO); // an ended replica never answers
+      } catch (ExecutionException e) {
+        throw new IllegalStateException(e.getCause());
+      }
+    }
+    return taken.getNow(null);
+  }
+}
