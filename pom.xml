@@ -61,7 +61,6 @@
     <junit.version>5.14.4</junit.version>
     <assertj.version>3.27.7</assertj.version>
     <archunit.version>1.5.0</archunit.version>
-    <japicmp.version>0.27.0</japicmp.version>
     <jmh.version>1.37</jmh.version>
 
     <!-- Tools of the build. Error Prone 2.42.0 is the last that runs on a Java 17 compiler. -->
@@ -92,7 +91,7 @@
     <!-- How many classes of a module are tested at once. Most tests compute on one core, or wait. -->
     <test.processes>2</test.processes>
     <!-- Tags of the tests that ./vmft test leaves out; see "Tests" in CONTRIBUTING.md. -->
-    <test.without>end-to-end,campaign</test.without>
+    <test.without>slow,end-to-end,campaign</test.without>
     <!-- JVM options of the tests. Few of them run for long enough to repay what C2 costs. -->
     <test.jvm.options>-Xshare:auto -XX:+UseSerialGC -XX:TieredStopAtLevel=1</test.jvm.options>
     <!-- What the JDK in use asks for besides: see the profiles. -->

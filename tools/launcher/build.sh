@@ -1,16 +1,17 @@
 # shellcheck shell=bash
-# Builds what changed, runs the tests, formats the sources.
+# Builds what changed, and formats the sources.
 #
 # The build has three parts: guests (make, about a second), Java (Maven), and the shim, which connects the Unicorn engine and is
 # built only for commands that use it (make, a few seconds). Each part has a stamp, which lists the sources of its last good
 # build with their times and sizes. Every command checks the stamps, so that costs only two processes.
+# 'vmft test' builds a fourth part, the tests.
 
 BUILD_LOG=$VMFT_HOME/target/build.log
 STAMPS=$VMFT_HOME/target/stamps
 # What error lines of compilers, Maven and make look like.
 BUILD_ERRORS='^\[ERROR\] +[^- ]|error:|\*\*\*'
 
-# Tests are not sources: they are built only by 'vmft test'. A subshell, because the command later runs in the user's folder.
+# A subshell, because the command later runs in the user's folder.
 sources_of() (
   local shim=./hypervisor/src/main/native line='%p %T@ %s\n'
   cd "$VMFT_HOME" && case $1 in
@@ -21,6 +22,7 @@ sources_of() (
       find . \( -name target -o -name .git -o -path './*/src/test' -o -path ./guest-images -o -path "$shim" \) -prune \
         -o -type f \( -name pom.xml -o -path './*/src/*' \) -printf "$line"
       ;;
+    tests) sources_of java && find ./*/src -path './*/src/test/*' -type f -printf "$line" ;;
   esac
 )
 
@@ -29,7 +31,7 @@ output_of() {
   case $1 in
     guests) OUTPUT=$VMFT_HOME/guest-images/build/SHA256SUMS ;;
     shim) OUTPUT=$VMFT_HOME/hypervisor/target/native/libvmft.so ;;
-    java) OUTPUT=${CLASS_ARCHIVE-} ;;
+    java | tests) OUTPUT=${CLASS_ARCHIVE-} ;;
   esac
 }
 
@@ -51,14 +53,17 @@ stale_parts() {
 }
 
 build_parts() {
-  local part
   lock_build
-  for part in "$@"; do
-    # Another process may have built it meanwhile.
-    is_fresh "$part" || build "$part"
-  done
+  build_stale "$@" # another process may have built them meanwhile
   say "built"
   unlock_build
+}
+
+build_stale() {
+  local part
+  for part in "$@"; do
+    is_fresh "$part" || build "$part"
+  done
 }
 
 # One build at a time in a clone. The lock is on the folder itself, so it cannot be deleted.
@@ -81,7 +86,7 @@ build() {
   case $1 in
     guests) say "building guests" ;;
     shim) say "building the connection to the Unicorn engine" ;;
-    java)
+    java | tests)
       [[ -e $STAMPS/java ]] || duration=" (the first build downloads libraries and takes one to three minutes)"
       say "building Java code$duration"
       ;;
@@ -102,7 +107,21 @@ build_shim() {
 # Without tests, format check and Error Prone, and without the other two parts.
 build_java() {
   remove_outdated_jars
-  package_java && archive_classes
+  package_java -Dvmft.quick -Dmaven.test.skip=true && archive_classes
+}
+
+build_tests() {
+  package_with_tests -Dvmft.quick
+}
+
+# package_with_tests [MAVEN-OPTION]...: also builds the part java.
+package_with_tests() {
+  remove_outdated_jars
+  begin_stamp java
+  # Two modules at a time leave no core to C2. Without C2, the JVM would shrink its room for code. A small heap would be
+  # collected all the time.
+  MAVEN_OPTS="-XX:ReservedCodeCacheSize=256m -XX:+UseTransparentHugePages -XX:InitialRAMPercentage=12 -XX:NewRatio=1 ${MAVEN_OPTS-}" \
+    package_java -DskipTests "$@" && archive_classes && finish_stamp java
 }
 
 # Libraries, generated code and the names of jars may change with a pom. The libraries' archive is useless in another folder.
@@ -115,7 +134,7 @@ remove_outdated_jars() {
 
 package_java() {
   PROGRESS='\[[0-9]+/[0-9]+\]$|^Download' \
-    run_logged "$BUILD_LOG" maven -T 2 -Dvmft.quick -Dmaven.test.skip=true -Dexec.skip=true package
+    run_logged "$BUILD_LOG" maven -T 2 -Dexec.skip=true "$@" package
 }
 
 format_sources() {
@@ -149,175 +168,4 @@ begin_stamp() {
 
 finish_stamp() {
   mv "$STAMPS/$1.new" "$STAMPS/$1"
-}
-
-# --- vmft test ---
-
-# Reports that are newer than this file belong to the present run.
-TEST_START=$VMFT_HOME/target/test-start
-
-test_command() {
-  case ${1-} in
-    --end-to-end) test_end_to_end "${@:2}" ;;
-    '' | -* | *:* | clean | compile | test | package | verify | install) test_all "$@" ;; # Maven's arguments
-    *) test_one "$@" ;;
-  esac
-}
-
-prepare_tests() {
-  # shellcheck disable=SC2046  # split into words
-  ensure $(needs_of guests shim java) $(extra_needs test)
-  lock_build
-  mkdir -p "${TEST_START%/*}"
-  : >"$TEST_START"
-}
-
-# Tests start hundreds of vmft processes, most of them for seconds: too short to repay what C2 costs.
-prefer_short_runs() {
-  export VMFT_EXTRA_JAVA_OPTS="-XX:TieredStopAtLevel=1 ${VMFT_EXTRA_JAVA_OPTS-}"
-}
-
-# export_test_command MODULES: processes of a test get the classes that Maven compiles now. They start much faster with the
-# libraries of the last build and their archive; without those, they use the test's class path.
-export_test_command() {
-  local module
-  prefer_short_runs
-  java_options "$LIBRARY_ARCHIVE"
-  export VMFT_JAVA_OPTS=$JAVA_OPTIONS
-  [[ -s $LIBRARY_ARCHIVE && -z $(find "$VMFT_HOME" -maxdepth 2 -name pom.xml -newer "$LIBRARY_ARCHIVE") ]] || return 0
-  class_path
-  export VMFT_CLASSPATH=$LIBRARIES
-  for module in "$VMFT_HOME"/*/pom.xml; do
-    [[ $module == */lab/pom.xml && $1 != *lab* || $module == */demo/pom.xml && ! $1 =~ demo|lab ]] ||
-      VMFT_CLASSPATH+=:${module%/*}/target/classes
-  done
-  VMFT_CLASSPATH+=$(printf ':%s' "$JARS"/lib/{HdrHistogram,postgresql}-*.jar)
-}
-
-# test_one CLASS[#METHOD] [MAVEN-OPTION]...: without format check, Error Prone and jars.
-test_one() {
-  local class=${1%%#*} files modules
-  files=$(cd "$VMFT_HOME" && find ./*/src -path "*/src/test/*/${class//.//}.java")
-  [[ -n $files ]] || fail 2 "there is no test class '$class'; expected a name such as FailoverTest or FailoverTest#METHOD"
-  modules=$(cut -d/ -f2 <<<"$files" | sort -u | paste -sd,)
-  # Tests that need a Linux guest say so when they are skipped.
-  if (cd "$VMFT_HOME" && xargs grep -q 'see ./vmft image linux' <<<"$files"); then ensure_test_guest; fi
-  prepare_tests
-  export_test_command "$modules"
-  maven --no-transfer-progress -Dvmft.quick -pl "$modules" -am -Dsurefire.failIfNoSpecifiedTests=false -Dtest.without=none \
-    test -Dtest="$1" "${@:2}" \
-    9<&- || return
-  require_some_test "no test matches '$1'; check the name of the method"
-  report_skipped_tests
-}
-
-# test_all [MAVEN-OPTION]...
-test_all() {
-  local part
-  ensure_test_guest
-  prepare_tests
-  check_scripts
-  remove_outdated_jars
-  for part in guests shim java; do begin_stamp "$part"; done
-  # Error Prone looks only at what is compiled, so nothing may remain from a quick build.
-  (($# > 0)) || rm -rf "$VMFT_HOME"/*/target/classes
-  # Two modules at a time leave no core to C2. Without C2, the JVM would shrink its room for code. A small heap would be
-  # collected all the time.
-  MAVEN_OPTS="-XX:ReservedCodeCacheSize=256m -XX:+UseTransparentHugePages -XX:InitialRAMPercentage=12 -XX:NewRatio=1 ${MAVEN_OPTS-}" \
-    maven --no-transfer-progress -T 2 -DskipTests package "$@" 9<&- || return
-  # With arguments Maven may have built only some modules.
-  if (($# == 0)); then
-    archive_classes
-    for part in guests shim java; do finish_stamp "$part"; done
-  fi
-  # Modules that do not depend on each other are tested at the same time: their tests mostly wait.
-  test_jars -T 2 -Dspotless.check.skip=true verify "$@"
-}
-
-# test_end_to_end [MAVEN-OPTION]...: one test at a time, because each starts enough processes to fill two cores.
-test_end_to_end() {
-  local part
-  ensure_test_guest
-  prepare_tests
-  for part in guests shim java; do
-    is_fresh "$part" || build "$part"
-  done
-  # Maven starts no JVM for a module without one of the included classes. -Dtest overrides them.
-  test_jars -Dvmft.quick -Dgroups=end-to-end -Dtest.without=campaign -Dtest.processes=1 \
-    -Dsurefire.includes="$(end_to_end_classes)" -Dsurefire.failIfNoSpecifiedTests=false verify "$@" || return
-  require_some_test "no end-to-end test matches '${*}'; check the name, and that the test has that tag"
-}
-
-# The classes with end-to-end tests, separated by commas.
-end_to_end_classes() {
-  grep -rlF --include='*Test.java' '@Tag("end-to-end")' "$VMFT_HOME"/*/src | sed 's|.*/src/test/java/||' | paste -sd,
-}
-
-# require_some_test MESSAGE: Maven cannot insist on a match, because some modules have none.
-require_some_test() {
-  [[ -n $(test_reports | xargs -0r grep -l '<testcase ') ]] || fail 2 "$1"
-}
-
-# test_jars MAVEN-ARGUMENT...: the processes of these tests use the jars of the last build, and their archive of classes.
-test_jars() {
-  local status=0
-  prefer_short_runs
-  export_java_command
-  # The compiler plugin would compile each module again, because the jars of the others are new. The resources plugin would make
-  # a jar newer than the archive of its classes, and every process would start without the archive.
-  maven --no-transfer-progress -Dmaven.compiler.useIncrementalCompilation=false -Dmaven.resources.skip=true "$@" 9<&- ||
-    status=$?
-  report_skipped_tests || ((status != 0)) || status=1
-  return "$status"
-}
-
-check_scripts() (
-  ensure shellcheck
-  cd "$VMFT_HOME" && shell_scripts | xargs -d '\n' -n 16 -P 2 shellcheck --format=gcc >&2 9<&- ||
-    fail 1 "shellcheck found faults in the scripts above; https://www.shellcheck.net/wiki/ explains each code"
-)
-
-# The shell scripts in the current folder and below it, by their name or their first line.
-shell_scripts() {
-  # shellcheck disable=SC2016  # a program for awk
-  find . \( -name .git -o -name target -o -path ./guest-images/build -o -path ./runs \) -prune -o -type f -size -1000k -print0 |
-    LC_ALL=C xargs -0 awk 'FILENAME ~ /\.(ba)?sh$/ || /^#!.*[\/ ](ba|da|a)?sh( |$)/ || /^# shellcheck shell=/ { print FILENAME } { nextfile }'
-}
-
-in_ci() {
-  [[ -n ${CI-} && ${CI-} != false ]]
-}
-
-# Lists the tests that this run skipped. In CI only classes in .ci/may-skip may skip tests:
-# otherwise a missing tool or guest would turn a test off unnoticed.
-report_skipped_tests() {
-  local skipped forbidden
-  skipped=$(skipped_tests)
-  [[ -n $skipped ]] || return 0
-  say "$(wc -l <<<"$skipped") tests were skipped:"
-  echo "  ${skipped//$'\n'/$'\n'  }" >&2
-  in_ci || return 0
-  forbidden=$(grep -vFf <(sed '/^#/d; /^$/d; s/ .*/#/' "$VMFT_HOME/.ci/may-skip") <<<"$skipped") || return 0
-  printf 'vmft: these tests must run in CI; install what they need, or add their class to .ci/may-skip:\n%s\n' "$forbidden" >&2
-  return 1
-}
-
-test_reports() {
-  find "$VMFT_HOME" -path '*/target/surefire-reports/TEST-*.xml' -newer "$TEST_START" -print0
-}
-
-# "CLASS#METHOD REASON" for each test that this run skipped.
-skipped_tests() {
-  # shellcheck disable=SC2016  # a program for awk
-  test_reports | xargs -0r awk '
-    /<testcase / {
-      class = $0; sub(/.* classname="/, "", class); sub(/".*/, "", class); sub(/.*\./, "", class)
-      name = $0; sub(/.*<testcase name="/, "", name); sub(/".*/, "", name)
-    }
-    /<skipped/ {
-      reason = ""
-      if (match($0, /message="[^"]*"/)) reason = substr($0, RSTART + 9, RLENGTH - 10)
-      gsub(/&#10;.*/, "", reason); gsub(/&quot;/, "\"", reason)
-      print class "#" name " " reason
-    }' | LC_ALL=C sort
 }

@@ -31,6 +31,7 @@ why() {
     qemu-io) echo "QEMU disk tools: exercise served disks" ;;
     fio) echo "fio: disk load with verification, and disk benchmarks" ;;
     wirefilter) echo "VDE wirefilter: delays the links between the hosts of tools/lab" ;;
+    ip) echo "iproute2: connects the hosts of tools/lab" ;;
     chromedriver) echo "Chromium with its driver: shows the page that vmft draws" ;;
     gdb-multiarch) echo "gdb for other processors: looks into recorded guests" ;;
     postgresql) echo "PostgreSQL: pgbench, and a server for the tests of database clients" ;;
@@ -62,7 +63,9 @@ packages_of() {
     wirefilter) echo vde-wirefilter ;;
     ssh) echo openssh-client ;;
     dtc) echo device-tree-compiler ;;
-    chromedriver) echo chromium-driver ;;
+    ip) echo iproute2 ;;
+    # Chromium depends on some session bus. apt's own choice would bring the system bus, which is a service.
+    chromedriver) echo chromium-driver && { command -v dbus-daemon >/dev/null || echo dbus-x11; } ;;
     sqfstar) echo squashfs-tools ;;
     amqp-consume) echo amqp-tools ;;
     mosquitto_sub) echo mosquitto-clients ;;
@@ -82,7 +85,7 @@ has() {
     keyring) [[ -e $DEBIAN_KEYRING ]] ;;
     # Often not on the PATH of ordinary users.
     e2fsprogs) command -v mke2fs >/dev/null || [[ -x /usr/sbin/mke2fs || -x /sbin/mke2fs ]] ;;
-    postgresql) compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null ;;
+    postgresql) command -v initdb >/dev/null || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null ;;
     *) command -v "$1" >/dev/null ;;
   esac
 }
@@ -122,8 +125,6 @@ extra_needs() {
     "soak hosts "* | "soak upgrade "* | "soak blackout "*) echo e2fsprogs postgresql ;;
     "demo linux-disk "*) echo e2fsprogs cpio ;;
     "demo debian "* | "soak compilers "*) echo e2fsprogs ssh ;;
-    # Without apt-get the tests that want these tools are skipped.
-    "test "*) on_debian && echo passt e2fsprogs nbdinfo nbdkit qemu-io fio wirefilter dtc chromedriver gdb-multiarch postgresql sqfstar skopeo umoci docker-registry ssh python3 pyflakes3 ;;
     "demo shop "*) echo e2fsprogs sqfstar skopeo umoci ;;
     "bench "*[nN][bB][dD]*) echo nbdkit fio ;;
   esac
@@ -146,18 +147,23 @@ on_debian() {
 
 # --- Installing ---
 
-# ensure NEED...: installs what is missing through apt, or says exactly what to install.
+# ensure NEED...: installs what is missing through apt or unpacks it, or says exactly what to install.
 ensure() {
-  local need missing=()
+  local need missing=() from_apt=()
   for need in "$@"; do
+    has "$need" || use_unpacked "$need"
     has "$need" || missing+=("$need")
   done
   ((${#missing[@]} > 0)) || return 0
   on_debian || ask_to_install "${missing[@]}"
   check_cache
-  install_packages_for "${missing[@]}"
+  for need in "${missing[@]}"; do
+    brings_service "$need" || from_apt+=("$need")
+  done
+  install_packages_for "${from_apt[@]}"
   [[ " ${missing[*]} " != *" unicorn "* ]] || install_unicorn
   for need in "${missing[@]}"; do
+    if brings_service "$need" && ! has "$need"; then unpack_tool "$need"; fi
     has "$need" || fail 3 "still missing after installation: $(why "$need"); run ./vmft doctor to see what vmft finds"
   done
 }

@@ -18,7 +18,7 @@ fail() {
 }
 
 # run_logged LOG COMMAND...: sends all output to LOG and shows its last line as progress. A step sets PROGRESS to an extended
-# regular expression if only some lines tell the user anything.
+# regular expression if only some lines tell the user anything, or DESCRIBE_PROGRESS to a function that reads the log.
 run_logged() {
   local log=$1 ticker status=0
   shift
@@ -39,13 +39,17 @@ show_progress_of() {
   local pause=20 line
   [[ ! -t 2 ]] || pause=1
   while sleep "$pause" >/dev/null 2>&1 && kill -0 $$ 2>/dev/null; do
-    line=$(plain_text <"$1" | grep -E "${PROGRESS-.}" | tail -n 1 | sed -E 's/^\[INFO\] //; s/  +/ /g' | cut -c 1-80)
+    line=$("${DESCRIBE_PROGRESS-last_progress_line}" <"$1" | cut -c 1-80)
     if [[ -t 2 ]]; then
       printf '\r\e[Kvmft: [%s]   %s' "$(elapsed)" "${line:-still working}" >&2
     elif [[ -n $line ]]; then
       say "  $line"
     fi
   done
+}
+
+last_progress_line() {
+  plain_text | grep -E "${PROGRESS-.}" | tail -n 1 | sed -E 's/^\[INFO\] //; s/  +/ /g'
 }
 
 # remove_at_exit FOLDER: removes the folder when this shell ends. Child shells inherit the trap, so it checks whose it is.

@@ -9,12 +9,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 import vmft.tls.Hosts;
 import vmft.tls.Hosts.Host;
 
+@Tag("slow")
 final class CertsCommandTest {
   @TempDir private Path folder;
 

@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.zip.GZIPOutputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,6 +24,7 @@ import vmft.setup.Guests;
 
 /** A guest never sees the bytes of a container such as qcow2 as its disk. */
 @Timeout(60)
+@Tag("slow")
 final class ContainerImageTest {
   private static final Path QEMU_IMG = Path.of("/usr/bin/qemu-img");
   private static final byte[] QCOW2 = "QFI\373\0\0\0\3".getBytes(StandardCharsets.ISO_8859_1);

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
@@ -51,6 +52,7 @@ final class DiskCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void reportsMissingSourceAndServer() {
     assertThat(run(ExitStatus.USAGE, "disk", "level", copy.toString(), image.toString()))
         .hasLineCount(1)

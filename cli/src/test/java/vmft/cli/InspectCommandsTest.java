@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.core.Term;
@@ -134,6 +135,7 @@ class InspectCommandsTest {
   }
 
   @Test
+  @Tag("slow")
   void bisectLetsTheTestAskGdb() throws Exception {
     Path trace = folder.resolve("hello.trace");
     Recordings.record(TestGuests.path("hello"), DigestSchedule.OFF, trace);

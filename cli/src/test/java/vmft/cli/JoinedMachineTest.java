@@ -25,6 +25,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.channel.Heartbeat;
@@ -65,6 +66,7 @@ import vmft.tls.Newcomers;
 import vmft.tls.TlsSettings;
 
 /** A machine that was started without a backup gets one, over real sockets. */
+@Tag("slow")
 class JoinedMachineTest {
   private static final MachineConfig CONFIG = MachineConfig.DEFAULT.withMemoryMiB(8);
   private static final HostAndPort ANY_PORT = HostAndPort.parse("127.0.0.1:0");

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Scanner;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,6 +27,7 @@ import vmft.debug.Gdb;
 import vmft.setup.TestGuests;
 
 /** A real gdb debugs a running machine, as in a student's first exercise. */
+@Tag("slow")
 class MachineDebuggerTest {
   private final StringWriter err = new StringWriter();
 

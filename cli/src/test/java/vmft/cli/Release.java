@@ -16,9 +16,9 @@ import vmft.trace.TraceReader;
 
 /**
  * A release of vmft, and files that it has written: {@code NAME.trace} of {@code NAME.elf}, and the
- * snapshot {@code torture.vm}. The repository has no binaries, so they lie beside the clone, in
- * {@code ../shared/compat/COMMIT}. Otherwise, or with {@code -Dvmft.writeReleasedData=true}, the
- * release writes each file when a test first needs it.
+ * snapshot {@code torture.vm}. The repository has no binaries, so the release writes each file when
+ * a test first needs it. With {@code -Dvmft.releasedData=FOLDER}, tests read the files in {@code
+ * FOLDER/COMMIT} instead, if that exists. The path is relative to the clone.
  */
 enum Release {
   A8F80D7("a8f80d7", "torture: round 4400 steady c1d1172c07213f05"),
@@ -46,9 +46,9 @@ enum Release {
   }
 
   private Optional<Path> kept() {
-    return Optional.of(CLONE.resolveSibling("shared/compat/" + commit))
-        .filter(
-            folder -> Files.isDirectory(folder) && !Boolean.getBoolean("vmft.writeReleasedData"));
+    return Optional.ofNullable(System.getProperty("vmft.releasedData"))
+        .map(folder -> CLONE.resolve(folder).resolve(commit))
+        .filter(Files::isDirectory);
   }
 
   /**

@@ -141,10 +141,18 @@ class ReleasedFoldersTest {
     assertVolume(c, "saved", image);
   }
 
-  @ParameterizedTest
-  @EnumSource(names = {"V8AE2B1E2", "D59513D0"})
+  @Test
+  void hostsOfTheLastReleaseAreUpgradedWhileMachinesRun() throws Exception {
+    upgradeRunningHosts(Release.D59513D0);
+  }
+
+  @Test
   @Tag("campaign")
-  void hostsAreUpgradedOneByOneWhileMachinesRun(Release release) throws Exception {
+  void hostsOfAnEarlierReleaseAreUpgradedWhileMachinesRun() throws Exception {
+    upgradeRunningHosts(Release.V8AE2B1E2);
+  }
+
+  private void upgradeRunningHosts(Release release) throws Exception {
     createHosts(release);
     computers.forEach(host -> host.install(release));
     startHosts();

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -28,6 +29,7 @@ import vmft.setup.TestGuests;
  * Changes a running machine at random points of its present and past, but only memory that its
  * guest does not use. Each change must leave all else as gdb saw it, and the trace must replay.
  */
+@Tag("slow")
 class RandomChangesTest {
   private static final int ROUNDS = Integer.getInteger("vmft.rounds", 25);
   private static final long SEED = Long.getLong("vmft.seed", 1);

@@ -120,13 +120,32 @@ final class FakeMachine {
     return this;
   }
 
+  /** Maven reports two tests: one that has passed, and {@code boots} with this XML element. */
+  FakeMachine withTestReport(String testClass, String outcome) throws IOException {
+    return tool(
+        "mvn",
+        MAVEN_THAT_BUILDS
+            + """
+            echo noise
+            mkdir -p demo/target/surefire-reports
+            cat >demo/target/surefire-reports/TEST-a.xml <<'XML'
+              <testcase name="boots" classname="vmft.%1$s" time="0.1">
+                %2$s
+              </testcase>
+              <testcase name="halts" classname="vmft.%1$s" time="0.1"/>
+            XML
+            touch -d '1 minute' demo/target/surefire-reports/TEST-a.xml
+            """
+                .formatted(testClass, outcome));
+  }
+
   FakeMachine withUser(int uid) throws IOException {
     return tool("id", "echo " + uid);
   }
 
   /** Everything that a build needs. */
   FakeMachine withAllTools(String jdkVersion) throws IOException {
-    for (String name : List.of("cc", "riscv64-unknown-elf-gcc", "shellcheck")) {
+    for (String name : List.of("cc", "riscv64-unknown-elf-gcc", "shellcheck", "pyflakes3")) {
       tool(name, "");
     }
     tool("make", MAKE_THAT_BUILDS);

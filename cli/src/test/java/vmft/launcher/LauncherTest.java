@@ -11,11 +11,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.launcher.FakeMachine.Launch;
 import vmft.launcher.FakeMachine.Result;
 
+@Tag("slow")
 class LauncherTest {
   /** Installs the build tools, and downloads Unicorn. */
   private static final String APT_THAT_INSTALLS =
@@ -327,103 +329,29 @@ class LauncherTest {
   }
 
   @Test
-  void testPassesArgumentsAndExitCodeOn() throws Exception {
-    machine
-        .withAllTools("17.0.1")
-        .tool("mvn", "case $* in *verify*) echo 'Tests run: 1'; exit 4 ;; esac");
-    Result result = machine.vmft("test", "-Dtest=Some");
-    assertThat(result.exit()).isEqualTo(4);
-    assertThat(result.out()).contains("Tests run: 1");
-    assertThat(machine.callsOf("mvn")).last().asString().endsWith("verify -Dtest=Some");
-  }
-
-  @Test
-  void endToEndTestsRunOneAtATimeOnTheLastBuild() throws Exception {
-    machine.withAllTools("17.0.1");
-    Path tests = Files.createDirectories(machine.clone.resolve("demo/src/test/java/vmft"));
-    Files.writeString(tests.resolve("PairTest.java"), "@Tag(\"end-to-end\") class PairTest {}");
-    Files.writeString(tests.resolve("UnitTest.java"), "class UnitTest {}");
-    assertThat(machine.vmft("test").exit()).isZero();
-    int earlierCalls = machine.callsOf("mvn").size();
-
-    Result result = machine.tool("mvn", "exit 4").vmft("test", "--end-to-end", "-Dvmft.seed=2");
-
-    assertThat(result.exit()).isEqualTo(4);
-    assertThat(machine.callsOf("mvn"))
-        .hasSize(earlierCalls + 1)
-        .last()
-        .asString()
-        .contains(" -Dgroups=end-to-end ", " -Dtest.processes=1 ")
-        .contains(" -Dsurefire.includes=vmft/PairTest.java ")
-        .doesNotContain(" -T ")
-        .endsWith(" verify -Dvmft.seed=2");
-
-    Result none = machine.tool("mvn", "").vmft("test", "--end-to-end", "-Dtest=UnitTest");
-    assertThat(none.exit()).isEqualTo(2);
-    assertThat(none.err()).contains("no end-to-end test matches '-Dtest=UnitTest'");
-  }
-
-  @Test
-  void testChecksEveryShellScriptAndFailsWithShellcheck() throws Exception {
-    machine.withAllTools("17.0.1").tool("shellcheck", "[[ $* != *by-line* ]]");
-    machine.bash(
-        """
-        mkdir new target
-        echo '#!/bin/busybox sh' >new/by-line
-        echo '#!/bin/sh' >target/built
-        echo 'true' >new/by-name.sh
-        echo '# shellcheck shell=dash' >new/by-directive
-        printf '#!/usr/bin/python3\\n#!/bin/sh\\n' >new/python
-        """);
-
-    Result result = machine.vmft("test");
-
-    assertThat(result.exit()).isEqualTo(1);
-    assertThat(result.err()).contains("shellcheck found faults");
-    assertThat(String.join(" ", machine.callsOf("shellcheck")))
-        .contains("./vmft", "./new/by-line", "./new/by-name.sh", "./new/by-directive")
-        .doesNotContain("python", "built", "pom.xml");
-    assertThat(machine.callsOf("mvn")).isEmpty();
-  }
-
-  @Test
-  void namedTestRunsInItsModuleWithOneMavenRun() throws Exception {
-    addTestClass();
+  void programWithASystemServiceIsUnpackedWithoutRoot() throws Exception {
+    machine.withAllTools("17.0.1").withUser(1000).tool("apt-get", "");
     machine.tool(
-        "mvn",
+        "dpkg",
         """
-        mkdir -p "$VMFT_HOME/tls/target/surefire-reports" && cd "$_"
-        echo '<testcase name="works"/>' >TEST-SomeTest.xml
-        touch -d '1 minute' TEST-SomeTest.xml
+        mkdir -p "$3"/usr/{bin,lib/x86_64-linux-gnu}
+        echo 'echo "$1 with $LD_LIBRARY_PATH"' >"$3/usr/bin/docker-registry"
+        chmod +x "$3/usr/bin/docker-registry"
         """);
+    String script =
+        """
+        for part in say needs unicorn unpack; do source tools/launcher/$part.sh; done
+        ensure docker-registry && docker-registry serve
+        """;
 
-    assertThat(machine.vmft("test", "SomeTest#works", "-Dvmft.rounds=2").exit()).isZero();
-
-    assertThat(machine.callsOf("mvn"))
+    assertThat(machine.bash(script).out())
+        .matches("serve with .*/.cache/vmft/tools/docker-registry/.*/x86_64-linux-gnu\n");
+    assertThat(machine.bash(script).err()).isEmpty();
+    assertThat(machine.callsOf("apt-get"))
+        .filteredOn(call -> call.contains(" install "))
         .singleElement()
         .asString()
-        .contains(" -pl tls -am ")
-        .endsWith(" test -Dtest=SomeTest#works -Dvmft.rounds=2");
-    assertThat(machine.vmft("test", "vmft.SomeTest").exit()).isZero();
-    assertThat(machine.tool("mvn", "exit 1").vmft("test", "SomeTest").exit()).isEqualTo(1);
-  }
-
-  @Test
-  void unknownTestGetsOneLine() throws Exception {
-    addTestClass();
-    Result noClass = machine.vmft("test", "OtherTest");
-    assertThat(noClass.exit()).isEqualTo(2);
-    assertThat(noClass.err()).contains("no test class 'OtherTest'").hasLineCount(1);
-    assertThat(machine.callsOf("mvn")).isEmpty();
-
-    Result noMethod = machine.vmft("test", "SomeTest#other");
-    assertThat(noMethod.exit()).isEqualTo(2);
-    assertThat(noMethod.err()).contains("no test matches 'SomeTest#other'").hasLineCount(1);
-  }
-
-  private void addTestClass() throws IOException {
-    Path tests = machine.withAllTools("17.0.1").clone.resolve("tls/src/test/java/vmft");
-    Files.createFile(Files.createDirectories(tests).resolve("SomeTest.java"));
+        .contains("--download-only");
   }
 
   @Test

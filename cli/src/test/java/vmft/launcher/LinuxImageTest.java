@@ -14,6 +14,7 @@ import java.util.Properties;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,6 +24,7 @@ import vmft.launcher.FakeMachine.Launch;
 import vmft.launcher.FakeMachine.Result;
 
 /** {@code vmft image} with a fake apt that knows a few packages. */
+@Tag("slow")
 class LinuxImageTest {
   /** Fails with the messages of the real apt-get. */
   private static final String APT =
@@ -370,7 +372,7 @@ class LinuxImageTest {
   @Test
   void offlineTestsRunWithoutLinuxGuest() throws Exception {
     withToolsOfTests();
-    Result result = machine.vmftWith(offline(), "test");
+    Result result = machine.vmftWith(offline(), "test", "--slow");
     assertThat(result.exit()).isZero();
     assertThat(result.err()).contains("online?", "the tests that need one will be skipped");
     assertThat(machine.callsOf("mvn")).last().asString().endsWith("verify");
@@ -381,44 +383,14 @@ class LinuxImageTest {
     withToolsOfTests();
     Map<String, String> environment = new HashMap<>(offline());
     environment.put("CI", "true");
-    Result result = machine.vmftWith(environment, "test");
+    Result result = machine.vmftWith(environment, "test", "--slow");
     assertThat(result.exit()).isEqualTo(3);
     assertThat(lastLine(result)).contains("CI cannot run the Linux tests");
     assertThat(machine.callsOf("mvn")).isEmpty();
   }
 
-  @Test
-  void ciFailsWhenTestIsSkippedUnlessAllowed() throws Exception {
-    withToolsOfTests();
-    machine.copyIntoClone(".ci");
-    Map<String, String> environment = new HashMap<>(environment());
-    environment.put("CI", "true");
-    machine.tool("mvn", reportSkipped("vmft.net.tap.TapUplinkTest"));
-    assertThat(machine.vmftWith(environment, "test").exit()).isZero();
-
-    machine.tool("mvn", reportSkipped("vmft.demo.LinuxGuestTest"));
-    Result result = machine.vmftWith(environment, "test");
-
-    assertThat(result.exit()).isEqualTo(1);
-    assertThat(result.err())
-        .contains("must run in CI", "LinuxGuestTest#boots Assumption failed: no guest");
-    assertThat(machine.vmftWith(environment(), "test").exit()).isZero();
-  }
-
-  private static String reportSkipped(String testClass) {
-    return """
-    mkdir -p demo/target/surefire-reports
-    cat >demo/target/surefire-reports/TEST-a.xml <<'XML'
-      <testcase name="boots" classname="%s" time="0.1">
-        <skipped message="Assumption failed: no guest" type="org.opentest4j.TestAbortedException"/>
-      </testcase>
-    XML
-    """
-        .formatted(testClass);
-  }
-
   private void withToolsOfTests() throws IOException {
-    machine.withAllTools("17.0.1").tool("make", MAKE);
+    machine.withAllTools("17.0.1").tool("make", MAKE).withTestReport("PairTest", "");
     for (String tool :
         List.of(
             "passt",
@@ -437,7 +409,8 @@ class LinuxImageTest {
             "docker-registry",
             "ssh",
             "python3",
-            "pyflakes3")) {
+            "ip",
+            "initdb")) {
       machine.tool(tool, "");
     }
   }

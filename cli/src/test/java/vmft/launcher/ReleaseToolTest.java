@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.launcher.FakeMachine.Result;
 
 /** {@code tools/release}, which runs a command on an older release. */
+@Tag("slow")
 class ReleaseToolTest {
   private static final String COMMIT =
       "git add . && git -c user.name=x -c user.email=x@example.com commit -q --allow-empty -m ";

@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.inspect.Recordings;
@@ -15,6 +16,7 @@ import vmft.log.LogEntry.Command;
 import vmft.setup.TestGuests;
 
 /** Types the gdb commands of docs/FIND_A_BUG.md, on a run that has hung. */
+@Tag("slow")
 class DebuggingGuideTest {
   private static final Path GUIDE = Path.of("../docs/FIND_A_BUG.md");
   private static final String PROMPT = "    (gdb) ";

@@ -10,6 +10,7 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.inspect.Recordings;
@@ -19,6 +20,7 @@ import vmft.testing.HostileInput;
 import vmft.trace.TraceReader;
 
 /** A real gdb looks at a recording. */
+@Tag("slow")
 class GdbServerTest {
   @TempDir private Path folder;
 

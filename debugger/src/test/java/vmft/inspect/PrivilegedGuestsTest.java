@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,6 +32,7 @@ import vmft.setup.TestGuests;
 import vmft.trace.TraceReader;
 
 /** The guests that check hart and firmware from within, on a machine of their own. */
+@Tag("slow")
 class PrivilegedGuestsTest {
   private static final DigestSchedule DIGESTS = DigestSchedule.every(10_000).withFullEach(4);
 

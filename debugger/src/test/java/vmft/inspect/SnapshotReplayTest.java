@@ -10,6 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiPredicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -35,6 +36,7 @@ import vmft.trace.TraceReader;
  * Snapshots of a guest that runs at full speed. A machine restored from one replays the rest of the
  * log to the same digests.
  */
+@Tag("slow")
 class SnapshotReplayTest {
   private static final int SNAPSHOTS = 3;
   private static final Duration TIMEOUT = Duration.ofMinutes(1);

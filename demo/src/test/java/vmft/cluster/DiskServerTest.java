@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLongArray;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,6 +35,7 @@ import vmft.nbd.wire.NbdError;
 
 /** The disk server as a process: what it has confirmed is true, whatever happens to it. */
 @Timeout(300)
+@Tag("slow")
 final class DiskServerTest {
   private static final int BLOCK = 4096;
   private static final int BLOCKS = 256;

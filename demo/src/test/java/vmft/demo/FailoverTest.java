@@ -26,7 +26,6 @@ import vmft.replica.Milestone;
  * Faults at random moments in the traffic of real processes. A failing run prints its seed; {@code
  * ./vmft test FailoverTest -Dvmft.kills=100} kills a hundred times.
  */
-@Tag("end-to-end")
 class FailoverTest {
   private static final int KILLS = Integer.getInteger("vmft.kills", 2);
   private static final long SEED = Long.getLong("vmft.seed", 20_100);
@@ -45,6 +44,7 @@ class FailoverTest {
     cluster.close();
   }
 
+  /** Has no tag, so that the quick tests include a takeover between real processes. */
   @Test
   void nothingIsLostWheneverAReplicaIsKilled() throws Exception {
     Random random = new Random(SEED);
@@ -57,6 +57,7 @@ class FailoverTest {
   }
 
   @Test
+  @Tag("end-to-end")
   void newBackupJoinsAfterEachFailure() throws Exception {
     try (Pair pair = cluster.startPair("kv");
         KvWorkload clients = cluster.attachClients(4, SEED)) {
@@ -67,11 +68,13 @@ class FailoverTest {
   }
 
   @Test
+  @Tag("end-to-end")
   void oneReplicaWinsAPartitionAndTheOtherHalts() throws Exception {
     assertProved(cluster.run(Fault.PARTITION, timing(new Random(SEED)), SEED), "partition");
   }
 
   @Test
+  @Tag("end-to-end")
   void frozenPrimaryHaltsUnheardAfterThawing() throws Exception {
     Scenario.Result result = cluster.run(Fault.FREEZE, timing(new Random(SEED)), SEED);
     assertProved(result, "freeze");
@@ -79,6 +82,7 @@ class FailoverTest {
   }
 
   @Test
+  @Tag("end-to-end")
   void machineMovesWhenItsPrimaryLosesTheClients() throws Exception {
     try (Pair pair = cluster.startFirst(new Pair.Settings("kv", true, false, List.of()))) {
       pair.protect();
@@ -94,6 +98,7 @@ class FailoverTest {
 
   /** The pause is reported by ./vmft demo --hand-over; here the computer may be busy. */
   @Test
+  @Tag("end-to-end")
   void plannedFailoverLosesNothing() throws Exception {
     Scenario.Result result = cluster.run(Fault.HAND_OVER, timing(new Random(SEED)), SEED);
     assertProved(result, "hand-over");
@@ -101,6 +106,7 @@ class FailoverTest {
   }
 
   @Test
+  @Tag("end-to-end")
   void backupOnAnotherEngineTakesOver() throws Exception {
     for (List<String> engines : List.of(List.of("jit", "unicorn"), List.of("unicorn", "jit"))) {
       try (Pair pair = cluster.startMixedPair("kv", engines.get(0), engines.get(1));
@@ -114,6 +120,7 @@ class FailoverTest {
 
   /** The guest reports a failure if one of its harts has lost its place. */
   @Test
+  @Tag("end-to-end")
   void severalHartsContinueOnTheBackup() throws Exception {
     try (Pair pair = cluster.startPair("harts", "--smp", "4", "--digest-every", "100000")) {
       TestCluster.await("the machine is protected", pair::isProtected);

@@ -45,10 +45,7 @@ class FailureModesDocumentTest {
   @BeforeAll
   static void readSources() throws IOException {
     document = Files.readString(ROOT.resolve("docs/FAILURE_MODES.md"));
-    campaigns =
-        Files.readString(ROOT.resolve("CONTRIBUTING.md"))
-            .split("\n## Campaigns\n", -1)[1]
-            .split("\n## ", -1)[0];
+    campaigns = Files.readString(ROOT.resolve("tools/campaigns.txt"));
     try (DirectoryStream<Path> modules = Files.newDirectoryStream(ROOT)) {
       for (Path module : modules) {
         Path sources = module.resolve("src/test/java");
@@ -98,7 +95,7 @@ class FailureModesDocumentTest {
     assertThat(rows)
         .isNotEmpty()
         .filteredOn(row -> !isProof(row.substring(row.lastIndexOf(" | "))))
-        .as("rows without a test that CI runs, and without a campaign of CONTRIBUTING.md")
+        .as("rows without a test that CI runs, and without a campaign of tools/campaigns.txt")
         .isEmpty();
   }
 
@@ -110,12 +107,12 @@ class FailureModesDocumentTest {
   }
 
   @Test
-  void everyTestRunsInCiOrHasARowAmongTheCampaigns() {
+  void everyTestRunsInCiOrInACampaign() {
     assertThat(TESTS.stream().flatMap(test -> test.tags().stream()).distinct())
-        .isSubsetOf("end-to-end", "campaign");
+        .isSubsetOf("slow", "end-to-end", "campaign");
     assertThat(TESTS)
         .filteredOn(test -> test.isCampaign() && !campaigns.contains(test.className()))
-        .as("campaigns that CONTRIBUTING.md does not list")
+        .as("campaigns that tools/campaigns.txt does not list")
         .isEmpty();
   }
 

@@ -5,10 +5,12 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The campaigns of {@code vmft soak hosts} prove nothing unless a power cut loses data. */
+@Tag("slow")
 class LabPowerTest {
   @TempDir private Path folder;
 

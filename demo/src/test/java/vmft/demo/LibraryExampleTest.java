@@ -13,6 +13,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.spi.ToolProvider;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.api.VirtualMachine;
@@ -20,6 +21,7 @@ import vmft.core.Version;
 import vmft.setup.GuestFolder;
 
 /** Builds {@code examples/library} as a user would, and compares it with docs/LIBRARY.md. */
+@Tag("slow")
 class LibraryExampleTest {
   private static final Path CLONE = Path.of("..").toAbsolutePath().normalize();
   private static final Path EXAMPLE = CLONE.resolve("examples/library");

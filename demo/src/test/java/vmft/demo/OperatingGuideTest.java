@@ -53,7 +53,6 @@ class OperatingGuideTest {
   }
 
   @Test
-  @Tag("campaign")
   void serviceIsReplacedAndRolledBackOnThreeHosts() throws Exception {
     buildImage("--parts", "--package", "busybox");
     followOnHosts("services.md");

@@ -16,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,6 +25,7 @@ import vmft.engine.jit.WindowRules;
 import vmft.setup.TestGuests;
 
 /** A machine with windows shares its JVM with other native code. Each test has a JVM of its own. */
+@Tag("slow")
 class EmbeddingTest {
   private static final Duration MINUTE = Duration.ofMinutes(1);
 

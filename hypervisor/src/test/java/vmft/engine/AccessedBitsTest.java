@@ -17,12 +17,14 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * The engine's TLB determines when an accessed bit is set again. The guest can observe that, so it
  * must not depend on the host.
  */
+@Tag("slow")
 class AccessedBitsTest extends EveryEngineTest {
   private static final long ROOT = Guest.RAM + 0x10_0000;
   private static final long LEVEL1 = Guest.RAM + 0x10_1000;

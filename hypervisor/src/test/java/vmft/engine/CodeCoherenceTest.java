@@ -13,6 +13,7 @@ import static vmft.engine.Assembler.T1;
 import static vmft.engine.Assembler.ZERO;
 
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -148,6 +149,7 @@ class CodeCoherenceTest extends EveryEngineTest {
 
   /** Writes long enough for the engine to notice that the page is no longer code. */
   @Test
+  @Tag("slow")
   void reusedPageIsNeverStale() {
     Assembler program =
         new Assembler()

@@ -5,6 +5,7 @@ import static vmft.engine.Assembler.*;
 
 import java.util.Arrays;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import vmft.engine.jit.JitEngine;
 
@@ -53,6 +54,7 @@ class HotLoopTest {
 
   /** Branches in both directions, calls, and accesses whose base registers cross pages. */
   @Test
+  @Tag("slow")
   void tangledLoopsComputeWhatInterpreterComputes() {
     for (int seed = 0; seed < Integer.getInteger("vmft.rounds", 300); seed++) {
       Assembler program = tangle(new Random(seed));

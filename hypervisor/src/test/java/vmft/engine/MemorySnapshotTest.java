@@ -10,10 +10,12 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import vmft.engine.AccessedBitsTest.Pages;
 
 /** A snapshot shows memory as it was, while the guest and its devices keep changing it. */
+@Tag("slow")
 class MemorySnapshotTest extends EveryEngineTest {
   private static final int PAGE = MemorySnapshot.PAGE_BYTES;
   private static final long DMA = Guest.RAM + 0x30_0000;

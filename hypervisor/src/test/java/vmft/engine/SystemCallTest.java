@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -26,6 +27,7 @@ import vmft.engine.jit.JitEngine;
 /** Generated code changes between user and supervisor by itself, and replays the interpreter. */
 @ParameterizedClass(name = "with windows: {0}")
 @ValueSource(booleans = {false, true})
+@Tag("slow")
 class SystemCallTest {
   private static final long RAM = Guest.RAM;
   private static final int PAGE = 4096;

@@ -10,6 +10,7 @@ import static vmft.engine.Assembler.ZERO;
 
 import java.util.Arrays;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import vmft.engine.unicorn.UnicornEngine.Hooks;
 
@@ -17,6 +18,7 @@ import vmft.engine.unicorn.UnicornEngine.Hooks;
  * Two engines that receive equal events at equal counts stay equal, however often one of them
  * stops. Their counts also match those of a hook on every instruction.
  */
+@Tag("slow")
 class TwinTest extends EveryEngineTest {
   private static final int DATA = 0x2000;
 

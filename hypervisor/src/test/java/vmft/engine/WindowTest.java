@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -40,6 +41,7 @@ import vmft.engine.jit.WindowRules;
  */
 @ParameterizedClass(name = "{0}")
 @EnumSource
+@Tag("slow")
 class WindowTest {
   enum Mode {
     USER(Csr.USER, 0, 0x10),

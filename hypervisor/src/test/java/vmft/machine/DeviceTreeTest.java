@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.engine.CpuEngine;
@@ -131,6 +132,7 @@ class DeviceTreeTest {
   }
 
   @Test
+  @Tag("slow")
   void deviceTreeCompilerAcceptsIt(@TempDir Path folder) throws Exception {
     assumeTrue(
         Stream.of(System.getenv("PATH").split(":", -1))

@@ -11,6 +11,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Queue;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import vmft.device.disk.DiskConfig;
 import vmft.device.disk.DiskImage;
@@ -39,6 +40,7 @@ import vmft.testing.Steps;
  * A guest that uses all devices and the firmware, the events that a host would apply, and forged
  * states of that machine.
  */
+@Tag("slow")
 final class DevicesFuzzTest implements FuzzTarget {
   private static final MemoryDisk IMAGE = new MemoryDisk(1 << 20);
   private static final int DISK = 0;

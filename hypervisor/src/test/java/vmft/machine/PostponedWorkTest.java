@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -25,6 +26,7 @@ import vmft.replay.MachineSnapshot;
  * Work that devices postpone takes effect at a count that depends on the guest alone: after all
  * events of that count, and before the next instruction.
  */
+@Tag("slow")
 class PostponedWorkTest {
   private static final long DISK = 0x1000_1000;
   private static final long TABLE = MemoryMap.RAM_BASE + 0x10_0000;

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import vmft.device.disk.DiskSnapshot;
 import vmft.engine.GuestMemory;
@@ -129,6 +130,7 @@ class SnapshotFormatTest {
   }
 
   @Test
+  @Tag("slow")
   void refusesEveryDamagedByte() {
     List<byte[]> parts = parts();
     for (int i = 0; i < 300; i++) {

@@ -11,6 +11,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import vmft.core.Checksum;
 import vmft.core.VmftException;
@@ -41,6 +42,7 @@ import vmft.testing.Steps;
 /**
  * Traces, their checkpoints and saved machines, with valid checksums; and replays of forged logs.
  */
+@Tag("slow")
 final class RecordingsFuzzTest implements FuzzTarget {
   private static final MachineConfig CONFIG = MachineConfig.DEFAULT.withMemoryMiB(4);
 

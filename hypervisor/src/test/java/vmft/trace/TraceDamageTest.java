@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.log.EntryCodec;
@@ -75,6 +76,7 @@ class TraceDamageTest {
   }
 
   @Test
+  @Tag("slow")
   void detectsFlippedBitInAnyByte() throws IOException {
     Random random = new Random(3);
     for (int at = 0; at < sound.length; at++) {

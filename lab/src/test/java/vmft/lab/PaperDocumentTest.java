@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
@@ -25,6 +26,7 @@ import vmft.sim.Rule;
  * lines below them. There, … stands for any text, and on a line of its own for any lines. What
  * {@code simulate} prints is always the same; in other outputs, numbers vary.
  */
+@Tag("slow")
 class PaperDocumentTest {
   private static final String INDENT = "    ";
   private static final String PROMPT = INDENT + "$ ./vmft ";

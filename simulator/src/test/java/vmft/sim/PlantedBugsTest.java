@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import vmft.sim.PlantedBug.DiskGuarantee;
 
 /** Proves the checkers: each planted bug is found by the checker responsible for it. */
+@Tag("slow")
 class PlantedBugsTest {
   private static final long SEEDS = 2_000;
 

@@ -8,6 +8,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import vmft.sim.Report.Figure;
 
@@ -30,6 +31,7 @@ class SimulationTest {
    * same ones, so a failure can be reproduced by running the test again.
    */
   @Test
+  @Tag("slow")
   void seedsOfTodayPass() {
     String date = LocalDate.now(ZoneOffset.UTC).format(DateTimeFormatter.BASIC_ISO_DATE);
     long first = Long.parseLong(date) * 1_000_000;
@@ -39,6 +41,7 @@ class SimulationTest {
 
   /** In these seeds, the backup's separate disk is too slow for the guest, permanently. */
   @Test
+  @Tag("slow")
   void clientsAreServedDespiteASlowDiskOfTheBackup() {
     assertThat(LongStream.of(685, 1290).mapToObj(Simulation::run)).allMatch(Report::passed);
   }

@@ -20,12 +20,14 @@ import java.util.function.Consumer;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The JDK's own socket reads, and rejects a record that is torn or out of order. */
 @Timeout(120)
+@Tag("slow")
 class DirectTlsTest {
   private static final int MESSAGE_BYTES = 5000;
 

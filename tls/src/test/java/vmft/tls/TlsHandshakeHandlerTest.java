@@ -19,10 +19,12 @@ import java.security.cert.Certificate;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** On a busy host, either end may lose its patience in the middle of a handshake. */
+@Tag("slow")
 final class TlsHandshakeHandlerTest {
   @TempDir private static Path authority;
   private static TlsSettings tls;

@@ -13,7 +13,7 @@ import vmft.setup.GuestFolder;
 import vmft.setup.Guests;
 
 /** A short {@code vmft demo linux}. */
-@Tag("campaign")
+@Tag("end-to-end")
 class DemoLinuxTest {
   private static final String SEED = System.getProperty("vmft.seed", "30300");
 

@@ -17,15 +17,19 @@ import java.util.List;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.channel.HostAndPort;
 import vmft.cluster.Cluster;
+import vmft.cluster.Programs;
+import vmft.core.UserFolders;
 import vmft.demo.scenario.Proof;
 
 /** Runs against Debian's PostgreSQL, with a server of its own on this computer. */
 @Timeout(300)
+@Tag("slow")
 class PostgresClientTest {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final HostAndPort ADDRESS = Cluster.freePort();
@@ -35,10 +39,7 @@ class PostgresClientTest {
 
   @BeforeAll
   static void startServer() throws Exception {
-    File[] versions =
-        new File("/usr/lib/postgresql").listFiles(it -> new File(it, "bin/initdb").exists());
-    assumeTrue(versions != null && versions.length > 0, "needs Debian's package postgresql");
-    String programs = versions[0] + "/bin/";
+    String programs = programs() + "/";
     Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxrwxrwx"));
     Process initdb =
         start(programs + "initdb", "-D data -U postgres -A trust --no-sync --no-locale");
@@ -48,6 +49,20 @@ class PostgresClientTest {
             programs + "postgres",
             "-D data -F -h 127.0.0.1 -c unix_socket_directories= -p " + ADDRESS.port());
     GuestClient.connect(PATIENCE, () -> connect(PATIENCE)).close();
+  }
+
+  /** The folder of the server's programs: the system's, or the one that the launcher unpacked. */
+  private static Path programs() throws Exception {
+    File[] versions =
+        new File("/usr/lib/postgresql").listFiles(it -> new File(it, "bin/initdb").exists());
+    if (versions != null && versions.length > 0) {
+      return versions[0].toPath().resolve("bin");
+    }
+    Path unpacked = UserFolders.cache(System.getenv()).resolve("tools/postgresql");
+    assumeTrue(Files.exists(unpacked), "needs PostgreSQL, which ./vmft test --slow unpacks");
+    // The server may run as nobody, who cannot enter root's cache.
+    Programs.run("cp", "-a", unpacked.toString(), folder.toString());
+    return folder.resolve("postgresql/bin");
   }
 
   private static Process start(String program, String arguments) throws IOException {

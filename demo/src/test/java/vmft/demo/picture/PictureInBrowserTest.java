@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.json.Json;
@@ -29,6 +30,7 @@ import vmft.picture.PictureData.Step;
 import vmft.picture.PictureData.Takeover;
 
 /** The page as a reader sees it. */
+@Tag("slow")
 class PictureInBrowserTest {
   private static final String HOSTILE = "<b id='evil'>bold</b><script>evil()</script>";
 

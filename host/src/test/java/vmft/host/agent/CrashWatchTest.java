@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -17,6 +18,7 @@ import vmft.engine.jit.WindowRules;
 
 /** Real JVMs lock a machine's folder one after the other, and end by signals. */
 @Timeout(300)
+@Tag("slow")
 class CrashWatchTest {
   private static final String WITH_WINDOWS = "windows";
 

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.core.DurableFile;
@@ -50,10 +51,12 @@ class SeedingTest {
   }
 
   @Test
+  @Tag("slow")
   void backupThatIsCutShortIsRefusedAndLeavesNoCopy() throws Exception {
     Path backup = path.resolve("backup.img");
     assertThat(
-            new ProcessBuilder("/sbin/mke2fs", "-qt", "ext4", backup.toString(), "8M")
+            new ProcessBuilder(
+                    "sh", "-c", "PATH=$PATH:/sbin mke2fs -qt ext4 \"$0\" 8M", "" + backup)
                 .start()
                 .waitFor())
         .isZero();

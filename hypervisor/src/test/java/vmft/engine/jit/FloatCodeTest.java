@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.SortedMap;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import vmft.engine.AddressRange;
 import vmft.engine.AnswerQueue;
@@ -14,6 +15,7 @@ import vmft.engine.HartState;
 import vmft.engine.StopReason;
 
 /** Generated code computes what {@link FloatingPoint} computes, flags and NaN boxes included. */
+@Tag("slow")
 class FloatCodeTest {
   private static final long RAM = 0x8000_0000L;
   private static final int WFI = 0x1050_0073;

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,6 +27,7 @@ import vmft.machine.MachineConfig;
 import vmft.setup.TestGuests;
 
 /** Windows stay within their budget, as Linux counts it, whatever the guest does. */
+@Tag("slow")
 class HostMmuTest {
   private static final Duration MINUTE = Duration.ofMinutes(1);
 

@@ -27,6 +27,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,6 +41,7 @@ import vmft.tls.TlsSettings;
 
 /** Who may open a logging channel to a host with certificates. */
 @Timeout(300)
+@Tag("slow")
 final class EncryptedChannelTest {
   private static final Hello HELLO =
       new Hello(

@@ -29,6 +29,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -42,6 +43,7 @@ import vmft.packet.TcpSegment;
 /** Ordinary sockets on both sides of real gateways. */
 @SuppressWarnings("AddressSelection") // all addresses are literal
 @Timeout(300)
+@Tag("slow")
 class GatewayTest {
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private Path resolvConf;

@@ -11,6 +11,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import vmft.core.MachineId;
@@ -20,6 +21,7 @@ import vmft.packet.MacAddress;
 import vmft.tls.TlsSettings;
 
 @Timeout(120)
+@Tag("slow")
 class GatewayServerTest {
   private static final byte[] FRAME =
       new EthernetFrame(

@@ -21,6 +21,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -31,6 +32,7 @@ import vmft.net.address.Lan;
 import vmft.packet.MacAddress;
 
 /** Hosts, client and guests are network stacks of this kernel. */
+@Tag("slow")
 class AddressPortTest {
   private static final String IPV4 = "192.0.2.";
   private static final String IPV6 = "2001:db8::";

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import vmft.net.host.HostStack;
@@ -21,6 +22,7 @@ import vmft.packet.MacAddress;
  * the bridge lan, which is also the gateway. Skipped without root.
  */
 @Timeout(300)
+@Tag("slow")
 class BridgePortTest {
   private static final Duration DEADLINE = Duration.ofSeconds(10);
   private static final Ipv4Address GATEWAY = Ipv4Address.parse("10.0.2.1");

@@ -17,6 +17,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import vmft.net.host.HostStack;
@@ -29,6 +30,7 @@ import vmft.tls.TlsSettings;
 
 /** Uses a real TAP interface in its own network namespace. Skipped without root. */
 @Timeout(300)
+@Tag("slow")
 class TapUplinkTest {
   private static final Duration DEADLINE = Duration.ofSeconds(10);
   private static final String NAME = "vmft-test";

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
  * overlay, and a file with the text {@code deleted} for its mark. {@code ServicesTest} has real
  * ones.
  */
+@Tag("slow")
 final class DataScriptTest {
   private static final String PRELUDE =
       """

@@ -17,10 +17,12 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.apache.commons.compress.archivers.tar.TarConstants;
 import org.assertj.core.api.AbstractStringAssert;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Packs with the real sqfstar, and looks at the result with unsquashfs. */
+@Tag("slow")
 final class ContainerDiskTest {
   @TempDir Path folder;
 

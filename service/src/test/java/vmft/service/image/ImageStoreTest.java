@@ -17,6 +17,7 @@ import java.util.Optional;
 import org.assertj.core.api.AbstractStringAssert;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.core.Failure;
@@ -25,6 +26,7 @@ import vmft.service.HealthCheck;
 import vmft.service.Service;
 
 /** Fetches with the real skopeo, only from files and from a registry on 127.0.0.1. */
+@Tag("slow")
 final class ImageStoreTest {
   private static final String RISCV = "riscv64";
 

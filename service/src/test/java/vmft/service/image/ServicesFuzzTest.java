@@ -21,6 +21,7 @@ import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
 import org.apache.commons.compress.archivers.tar.TarConstants;
 import org.apache.commons.compress.archivers.tar.TarUtils;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import vmft.core.VmftException;
 import vmft.json.Json;
@@ -32,6 +33,7 @@ import vmft.testing.Seed;
 import vmft.testing.Steps;
 
 /** Compose files, env files, and the layers and settings of images. Nothing is fetched. */
+@Tag("slow")
 final class ServicesFuzzTest implements FuzzTarget {
   /** Keeps a sparse or compressed layer small. */
   private static final int MAX_DISK_BYTES = 1 << 20;

@@ -12,6 +12,7 @@ import java.util.TreeMap;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import vmft.host.decisions.Change;
 import vmft.host.decisions.Duty;
@@ -123,6 +124,7 @@ class FleetSimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void findsLastReplicaThatEndsWithoutSaving() {
     assertFinds(
         Truth.ORDERLY,
@@ -196,6 +198,7 @@ class FleetSimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void findsSpareThatNeverJoins() {
     assertFinds(
         Inspector.RECOVERY,

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.function.LongPredicate;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -25,6 +26,7 @@ class StoreSimulationTest {
   private static final int SEARCH = 1_000;
 
   @Test
+  @Tag("slow")
   void durableMachineKeepsItsPromiseUnderEveryKindOfFault() {
     List<Report> reports =
         LongStream.range(0, SEEDS)
@@ -54,6 +56,7 @@ class StoreSimulationTest {
 
   @ParameterizedTest
   @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
+  @Tag("slow")
   void plantedBugIsCaught(StoreBug bug) {
     Bugs planted =
         new Bugs() {

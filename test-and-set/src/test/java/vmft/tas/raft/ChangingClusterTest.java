@@ -23,6 +23,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,6 +37,7 @@ import vmft.tls.TlsSettings;
 
 /** Hosts join, leave and lose their data, and no winner is forgotten. */
 @Timeout(300)
+@Tag("slow")
 class ChangingClusterTest {
   private static final Duration LONG = Duration.ofSeconds(60);
 

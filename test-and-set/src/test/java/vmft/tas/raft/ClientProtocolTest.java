@@ -20,6 +20,7 @@ import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.io.netty.buffer.Unpooled;
 import org.apache.ratis.thirdparty.io.netty.channel.embedded.EmbeddedChannel;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,6 +34,7 @@ import vmft.tls.TlsSettings;
 
 /** Clients speak frames to new servers and gRPC to old ones. */
 @Timeout(300)
+@Tag("slow")
 class ClientProtocolTest {
   private static final Duration LONG = Duration.ofSeconds(60);
   private static final Term TERM = new Term("m", 1);

@@ -11,12 +11,14 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.core.Term;
 import vmft.tas.TestAndSet.Verdict;
 
 /** Several clients race for the same terms while replicas are killed. */
+@Tag("slow")
 class ConcurrentClaimsTest {
   private static final long SEED = 99;
   private static final int CLAIMANTS = 4;

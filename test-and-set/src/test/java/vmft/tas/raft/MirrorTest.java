@@ -7,12 +7,14 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import vmft.core.Term;
 import vmft.tas.Texts;
 import vmft.tas.raft.Command.MalformedCommandException;
 
 /** A reader that gets only changes sees what a reader of the whole table sees. */
+@Tag("slow")
 class MirrorTest {
   private final AtomicLong clock = new AtomicLong();
   private final TermTable table = new TermTable(clock::get);

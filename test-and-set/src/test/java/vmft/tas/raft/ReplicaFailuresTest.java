@@ -18,12 +18,14 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.core.Term;
 import vmft.tas.TestAndSet.Verdict;
 
 /** Three replica processes that are killed, frozen, restarted and sent garbage. */
+@Tag("slow")
 class ReplicaFailuresTest {
   private static final Duration HALF_A_SECOND = Duration.ofMillis(500);
   private static final AtomicLong TERMS = new AtomicLong();

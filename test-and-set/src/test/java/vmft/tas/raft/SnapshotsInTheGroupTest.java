@@ -21,6 +21,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.core.Term;
@@ -29,6 +30,7 @@ import vmft.tas.TestAndSet.Winner;
 import vmft.tls.TlsSettings;
 
 /** Snapshots replace the log, and no claim is lost. */
+@Tag("slow")
 class SnapshotsInTheGroupTest {
   /** Small enough that a hundred claims with long names cause several snapshots and log files. */
   private static final RaftSettings.LogLimits SMALL =

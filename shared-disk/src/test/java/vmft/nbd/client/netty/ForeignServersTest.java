@@ -16,6 +16,7 @@ import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.core.Term;
@@ -28,6 +29,7 @@ import vmft.nbd.client.ClientState;
 import vmft.nbd.wire.NbdError;
 
 /** Our client against standard NBD servers. Tests are skipped if a server is not installed. */
+@Tag("slow")
 final class ForeignServersTest {
   private static final int BYTES = 24 << 20;
   private static final ClientSettings SETTINGS =

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -29,6 +30,7 @@ import vmft.tls.TlsSettings;
  * Standard NBD clients against our server. {@code -Dvmft.fio.seconds=N} sets the duration of each
  * fio run.
  */
+@Tag("slow")
 final class ForeignClientsTest {
   private static final int SIZE = 48 << 20;
   private static final int ODD_SIZE = 1_000_003;

@@ -16,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.nbd.NbdException;
@@ -32,6 +33,7 @@ import vmft.tls.CertificateAuthority;
 import vmft.tls.TlsSettings;
 
 /** A server with certificates, our client, and libnbd's. */
+@Tag("slow")
 final class TlsTest {
   @TempDir private static Path certificates;
   private static Path own;

@@ -1,0 +1,94 @@
+# shellcheck shell=bash
+# vmft test --campaigns: runs the checks in tools/campaigns.txt one after the other.
+#
+# A campaign that ends leaves NAME.result beside its NAME.log. The next run begins with the campaigns that have no result, and
+# then repeats those that have failed.
+
+CAMPAIGN_RESULTS=$VMFT_HOME/target/campaigns
+INTERRUPTED=''
+
+# campaigns_command [--list|--restart] [NAME]...: names may have wildcards.
+campaigns_command() {
+  local option='' names name
+  if [[ ${1-} == --list || ${1-} == --restart ]]; then option=$1 && shift; fi
+  for name in "$@"; do
+    [[ -n $(campaigns_named "$name") ]] || fail 2 "there is no campaign '$name'; ./vmft test --campaigns --list shows them"
+  done
+  mapfile -t names < <(campaigns_named "${@:-*}")
+  if [[ $option == --list ]]; then
+    list_campaigns "${names[@]}"
+    return
+  fi
+  mkdir -p "$CAMPAIGN_RESULTS"
+  exec 8<"$CAMPAIGN_RESULTS"
+  flock -n 8 || fail 3 "campaigns are running in this clone already; ./vmft test --campaigns --list shows their results"
+  [[ $option != --restart ]] || (cd "$CAMPAIGN_RESULTS" && rm -f "${names[@]/%/.result}")
+  run_campaigns "${names[@]}"
+}
+
+run_campaigns() {
+  local name due number=0
+  mapfile -t due < <(campaigns_that pending "$@" && campaigns_that FAILED "$@")
+  # Java turns a signal into an exit code, which would count as a failure and start the next campaign.
+  trap 'INTERRUPTED=yes' INT TERM HUP
+  for name in "${due[@]}"; do
+    end_if_interrupted
+    say "campaign $((++number)) of ${#due[@]}: $name"
+    run_campaign "$name"
+  done
+  list_campaigns "$@"
+  [[ -z $(campaigns_that FAILED "$@") ]] || fail 1 "some campaigns have failed; their logs are in $CAMPAIGN_RESULTS"
+  echo "PASSED; --restart runs these campaigns again"
+}
+
+run_campaign() {
+  local start=$SECONDS result=passed version
+  version=$(built_version)
+  run_logged "$CAMPAIGN_RESULTS/$1.log" execute_campaign "$(campaign_lines | sed -n "s/^$1  *//p")" 8<&- || result=FAILED
+  end_if_interrupted
+  printf '%s %(%F)T %5d s  %s\n' "$result" -1 $((SECONDS - start)) "$version" >"$CAMPAIGN_RESULTS/$1.result"
+  say "$1: $result"
+}
+
+end_if_interrupted() {
+  [[ -z $INTERRUPTED ]] || fail 130 "interrupted; ./vmft test --campaigns continues"
+}
+
+# execute_campaign COMMAND-LINE: as in CI, a skipped test is a failure.
+execute_campaign() (
+  cd "$VMFT_HOME" || exit
+  # The lab cannot reach Debian's mirrors, so its command must find tools and guests ready.
+  if [[ $1 =~ tools/lab\ .*\./vmft\ ([^\;]*) ]]; then
+    # shellcheck disable=SC2086  # split into words
+    prepare_command ${BASH_REMATCH[1]} && ensure wirefilter ip || exit
+  fi
+  CI=true bash -c "$1"
+)
+
+# "NAME COMMAND-LINE" of each campaign.
+campaign_lines() {
+  grep '^[a-z]' "$VMFT_HOME/tools/campaigns.txt"
+}
+
+# campaigns_named PATTERN...
+campaigns_named() {
+  local name pattern
+  campaign_lines | while read -r name _; do
+    for pattern in "$@"; do
+      # shellcheck disable=SC2053  # a pattern
+      if [[ $name == $pattern ]]; then echo "$name" && break; fi
+    done
+  done
+}
+
+# campaigns_that pending|passed|FAILED NAME...
+campaigns_that() {
+  list_campaigns "${@:2}" | awk -v result="$1" '$2 == result { print $1 }'
+}
+
+list_campaigns() {
+  local name
+  for name in "$@"; do
+    printf '%-26s %s\n' "$name" "$(grep -s . "$CAMPAIGN_RESULTS/$name.result" || echo pending)"
+  done
+}

@@ -1,0 +1,168 @@
+# shellcheck shell=bash
+# vmft test: chooses the tests, builds them and runs them. test-report.sh sums up a run, and campaigns.sh runs the long checks.
+
+test_usage() {
+  cat <<'TEXT'
+Usage: ./vmft test [MAVEN-OPTION]...               The quick tests of every module, with a real takeover. A few minutes.
+       ./vmft test --lint                          Format, Error Prone, Javadoc, ShellCheck and Pyflakes.
+       ./vmft test --slow [MAVEN-OPTION]...        Tests that take long, or need root or programs such as gdb.
+       ./vmft test --end-to-end [MAVEN-OPTION]...  Tests with whole clusters, Linux guests and earlier releases.
+       ./vmft test CLASS[#METHOD] [MAVEN-OPTION]...
+                                                   One test of any kind, with all its output.
+       ./vmft test --campaigns [--list|--restart] [NAME]...
+                                                   The checks that are too long for CI. Continues after an interruption.
+
+CI runs the first four. Their full output goes to files in target/.
+
+Examples:
+  ./vmft test -pl hypervisor -am
+  ./vmft test OutputRuleTest
+  ./vmft test --campaigns 'test-*'
+TEXT
+}
+
+test_command() {
+  case ${1-} in
+    -h | --help) test_usage ;;
+    --lint) lint "${@:2}" ;;
+    --slow) test_slow "${@:2}" ;;
+    --end-to-end) test_end_to_end "${@:2}" ;;
+    --campaigns) campaigns_command "${@:2}" ;;
+    '' | -* | *:* | clean | compile | test | package | verify | install) test_quick "$@" ;; # Maven's arguments
+    *) test_one "$@" ;;
+  esac
+}
+
+# Modules that do not depend on each other are tested at the same time: their tests mostly wait.
+test_quick() {
+  run_suite quick -T 2 verify "$@"
+  require_some_test "no quick test matches '$*'; ./vmft test CLASS runs a test of any kind"
+  echo "CI also runs ./vmft test --lint, --slow and --end-to-end."
+}
+
+test_slow() {
+  ensure_test_guest
+  ensure_test_tools
+  run_suite slow -T 2 -Dgroups=slow -Dtest.without=end-to-end,campaign -Dsurefire.includes="$(classes_tagged slow)" verify "$@"
+  require_some_test "no slow test matches '$*'; check the name, and that the test has that tag"
+}
+
+# One test at a time, because each starts enough processes to fill two cores.
+test_end_to_end() {
+  ensure_test_guest
+  ensure_test_tools
+  run_suite end-to-end -Dgroups=end-to-end -Dtest.without=campaign -Dtest.processes=1 \
+    -Dsurefire.includes="$(classes_tagged end-to-end)" verify "$@"
+  require_some_test "no end-to-end test matches '$*'; check the name, and that the test has that tag"
+}
+
+# classes_tagged TAG: separated by commas. Maven starts no JVM for a module without an included class; -Dtest overrides them.
+classes_tagged() {
+  grep -rlF --include='*Test.java' "@Tag(\"$1\")" "$VMFT_HOME"/*/src | sed 's|.*/src/test/java/||' | paste -sd,
+}
+
+# run_suite NAME MAVEN-ARGUMENT...: the processes of these tests use the jars of the build, and their archive of classes.
+run_suite() {
+  local suite=$1 log=$VMFT_HOME/target/test-$1.log status=0
+  shift
+  prepare_tests
+  build_stale guests shim
+  { is_fresh java && is_fresh tests; } || build tests
+  prefer_short_runs
+  export_java_command
+  say "running the $suite tests; their output goes to $log"
+  # The compiler plugin would compile each module again, because the jars of the others are new. The resources plugin would make
+  # a jar newer than the archive of its classes, and every process would start without the archive. Maven continues after a
+  # failed test, so that the summary covers all modules.
+  DESCRIBE_PROGRESS=describe_test_progress run_logged "$log" maven --no-transfer-progress -Dvmft.quick \
+    -Dmaven.compiler.useIncrementalCompilation=false -Dmaven.resources.skip=true \
+    -Dmaven.test.failure.ignore=true -Dsurefire.failIfNoSpecifiedTests=false "$@" || status=$?
+  summarize_tests "$log" "$status"
+}
+
+# test_one CLASS[#METHOD] [MAVEN-OPTION]...: without jars.
+test_one() {
+  local class=${1%%#*} files modules
+  files=$(cd "$VMFT_HOME" && find ./*/src -path "*/src/test/*/${class//.//}.java")
+  [[ -n $files ]] || fail 2 "there is no test class '$class'; expected a name such as FailoverTest or FailoverTest#METHOD"
+  modules=$(cut -d/ -f2 <<<"$files" | sort -u | paste -sd,)
+  # Tests that need a Linux guest say so when they are skipped.
+  if (cd "$VMFT_HOME" && xargs grep -q 'see ./vmft image linux' <<<"$files"); then ensure_test_guest; fi
+  if (cd "$VMFT_HOME" && xargs grep -qF '@Tag(' <<<"$files"); then ensure_test_tools; fi
+  prepare_tests
+  export_test_command "$modules"
+  maven --no-transfer-progress -Dvmft.quick -pl "$modules" -am -Dsurefire.failIfNoSpecifiedTests=false -Dtest.without=none \
+    test -Dtest="$1" "${@:2}" 9<&-
+  require_some_test "no test matches '$1'; check the name of the method"
+  tests_that skipped | sed 's/^/skipped: /' >&2
+  refuse_skips_in_ci
+}
+
+# Only tagged tests need these programs. Without apt-get, the user installs them.
+ensure_test_tools() {
+  on_debian || return 0
+  ensure passt e2fsprogs nbdinfo nbdkit qemu-io fio wirefilter ip dtc chromedriver gdb-multiarch postgresql sqfstar skopeo umoci \
+    docker-registry ssh python3
+}
+
+prepare_tests() {
+  # shellcheck disable=SC2046  # split into words
+  ensure $(needs_of guests shim java)
+  lock_build
+  mkdir -p "${TEST_START%/*}"
+  : >"$TEST_START"
+}
+
+# Tests start hundreds of vmft processes, most of them for seconds: too short to repay what C2 costs.
+prefer_short_runs() {
+  export VMFT_EXTRA_JAVA_OPTS="-XX:TieredStopAtLevel=1 ${VMFT_EXTRA_JAVA_OPTS-}"
+}
+
+# export_test_command MODULES: processes of a test get the classes that Maven compiles now. They start much faster with the
+# libraries of the last build and their archive; without those, they use the test's class path.
+export_test_command() {
+  local module
+  prefer_short_runs
+  java_options "$LIBRARY_ARCHIVE"
+  export VMFT_JAVA_OPTS=$JAVA_OPTIONS
+  [[ -s $LIBRARY_ARCHIVE && -z $(find "$VMFT_HOME" -maxdepth 2 -name pom.xml -newer "$LIBRARY_ARCHIVE") ]] || return 0
+  class_path
+  export VMFT_CLASSPATH=$LIBRARIES
+  for module in "$VMFT_HOME"/*/pom.xml; do
+    [[ $module == */lab/pom.xml && $1 != *lab* || $module == */demo/pom.xml && ! $1 =~ demo|lab ]] ||
+      VMFT_CLASSPATH+=:${module%/*}/target/classes
+  done
+  VMFT_CLASSPATH+=$(printf ':%s' "$JARS"/lib/{HdrHistogram,postgresql}-*.jar)
+}
+
+# --- vmft test --lint ---
+
+lint() {
+  (($# == 0)) || fail 2 "--lint takes no further arguments, found '$1'"
+  ensure shellcheck pyflakes3
+  prepare_tests
+  say "checking the scripts"
+  check_scripts
+  build_stale guests shim
+  say "checking the Java code (a few minutes)"
+  # Error Prone looks only at what is compiled, so nothing may remain from a quick build.
+  rm -rf "$VMFT_HOME"/*/target/{classes,test-classes} "$STAMPS/tests"
+  begin_stamp tests
+  package_with_tests ||
+    fail_with_log 1 "the Java code has faults; ./vmft format mends those of format" "$BUILD_LOG" "$BUILD_ERRORS|^\[WARNING\] .*\.java"
+  finish_stamp tests
+  echo "PASSED: format, Error Prone, Javadoc, ShellCheck and Pyflakes, in $(elapsed)"
+}
+
+check_scripts() (
+  cd "$VMFT_HOME" && shell_scripts | xargs -d '\n' -n 16 -P 2 shellcheck --format=gcc >&2 9<&- ||
+    fail 1 "shellcheck found faults in the scripts above; https://www.shellcheck.net/wiki/ explains each code"
+  pyflakes3 lab/src >&2 || fail 1 "pyflakes found faults in the scripts above"
+)
+
+# The shell scripts in the current folder and below it, by their name or their first line.
+shell_scripts() {
+  # shellcheck disable=SC2016  # a program for awk
+  find . \( -name .git -o -name target -o -path ./guest-images/build -o -path ./runs \) -prune -o -type f -size -1000k -print0 |
+    LC_ALL=C xargs -0 awk 'FILENAME ~ /\.(ba)?sh$/ || /^#!.*[\/ ](ba|da|a)?sh( |$)/ || /^# shellcheck shell=/ { print FILENAME } { nextfile }'
+}
