@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import vmft.device.Words;
 import vmft.device.disk.DiskConfig;
@@ -161,149 +162,84 @@ public record MachineConfig(
   }
 
   public MachineConfig withMemoryMiB(int value) {
-    return new MachineConfig(
-        value,
-        mac,
-        bootArguments,
-        console,
-        disk,
-        cpu,
-        slots,
-        harts,
-        restarts,
-        devices,
-        semihosting);
+    return with(copy -> copy.memoryMiB = value);
   }
 
   public MachineConfig withMac(MacAddress value) {
-    return new MachineConfig(
-        memoryMiB,
-        value,
-        bootArguments,
-        console,
-        disk,
-        cpu,
-        slots,
-        harts,
-        restarts,
-        devices,
-        semihosting);
+    return with(copy -> copy.mac = value);
   }
 
   public MachineConfig withBootArguments(String value) {
-    return new MachineConfig(
-        memoryMiB, mac, value, console, disk, cpu, slots, harts, restarts, devices, semihosting);
+    return with(copy -> copy.bootArguments = value);
   }
 
   public MachineConfig withConsole(Console value) {
-    return new MachineConfig(
-        memoryMiB,
-        mac,
-        bootArguments,
-        value,
-        disk,
-        cpu,
-        slots,
-        harts,
-        restarts,
-        devices,
-        semihosting);
+    return with(copy -> copy.console = value);
   }
 
   public MachineConfig withDisk(DiskConfig value) {
-    return new MachineConfig(
-        memoryMiB,
-        mac,
-        bootArguments,
-        console,
-        Optional.of(value),
-        cpu,
-        slots,
-        harts,
-        restarts,
-        devices,
-        semihosting);
+    return with(copy -> copy.disk = Optional.of(value));
   }
 
   public MachineConfig withCpu(Cpu value) {
-    return new MachineConfig(
-        memoryMiB,
-        mac,
-        bootArguments,
-        console,
-        disk,
-        value,
-        slots,
-        harts,
-        restarts,
-        devices,
-        semihosting);
+    return with(copy -> copy.cpu = value);
   }
 
   public MachineConfig withSlots(VirtioSlots value) {
-    return new MachineConfig(
-        memoryMiB,
-        mac,
-        bootArguments,
-        console,
-        disk,
-        cpu,
-        value,
-        harts,
-        restarts,
-        devices,
-        semihosting);
+    return with(copy -> copy.slots = value);
   }
 
   public MachineConfig withHarts(int value) {
-    return new MachineConfig(
-        memoryMiB,
-        mac,
-        bootArguments,
-        console,
-        disk,
-        cpu,
-        slots,
-        value,
-        restarts,
-        devices,
-        semihosting);
+    return with(copy -> copy.harts = value);
   }
 
   public MachineConfig withDevices(List<String> value) {
-    return new MachineConfig(
-        memoryMiB,
-        mac,
-        bootArguments,
-        console,
-        disk,
-        cpu,
-        slots,
-        harts,
-        restarts,
-        value,
-        semihosting);
+    return with(copy -> copy.devices = value);
   }
 
   /** A reset switches the machine off. */
   public MachineConfig withoutRestart() {
-    return new MachineConfig(
-        memoryMiB,
-        mac,
-        bootArguments,
-        console,
-        disk,
-        cpu,
-        slots,
-        harts,
-        false,
-        devices,
-        semihosting);
+    return with(copy -> copy.restarts = false);
   }
 
   public MachineConfig withSemihosting(boolean value) {
-    return new MachineConfig(
-        memoryMiB, mac, bootArguments, console, disk, cpu, slots, harts, restarts, devices, value);
+    return with(copy -> copy.semihosting = value);
+  }
+
+  private MachineConfig with(Consumer<Copy> change) {
+    Copy copy = new Copy();
+    change.accept(copy);
+    return copy.toConfig();
+  }
+
+  /** The same settings as variables. */
+  private final class Copy {
+    int memoryMiB = memoryMiB();
+    MacAddress mac = mac();
+    String bootArguments = bootArguments();
+    Console console = console();
+    Optional<DiskConfig> disk = disk();
+    Cpu cpu = cpu();
+    VirtioSlots slots = slots();
+    int harts = harts();
+    boolean restarts = restarts();
+    List<String> devices = devices();
+    boolean semihosting = semihosting();
+
+    MachineConfig toConfig() {
+      return new MachineConfig(
+          memoryMiB,
+          mac,
+          bootArguments,
+          console,
+          disk,
+          cpu,
+          slots,
+          harts,
+          restarts,
+          devices,
+          semihosting);
+    }
   }
 
   public long memoryBytes() {
