@@ -28,16 +28,17 @@ import vmft.local.LocalVolume;
 import vmft.log.LogEntry;
 import vmft.log.MachineIdentity;
 import vmft.machine.Machine;
+import vmft.nbd.store.DiskCopy;
 import vmft.playback.Moment;
 import vmft.playback.TracedMachine;
 import vmft.protocol.ProtocolSettings;
 import vmft.replay.DigestSchedule;
+import vmft.replica.LiveStart;
 import vmft.replica.runtime.NetworkInput;
 import vmft.replica.runtime.RunningReplica;
 import vmft.replica.runtime.World;
 import vmft.run.ArbiterWatch;
 import vmft.run.DiskAttachment;
-import vmft.run.ImageCopy;
 import vmft.run.MachineOffer.Services;
 import vmft.run.Network;
 import vmft.run.PreparedMachine;
@@ -276,17 +277,9 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
   private static RunningReplica start(
       Surroundings with, World world, Consumer<LogEntry> log, DigestSchedule digests) {
     PreparedMachine machine = with.prepared();
-    return machine.at() == null
-        ? RunningReplica.unprotected(
-            machine.machine(),
-            machine.self().powerOnEpochNanos(),
-            world,
-            with.input(),
-            log,
-            digests,
-            with.watch())
-        : RunningReplica.restored(
-            machine.machine(), machine.at(), world, with.input(), log, digests, with.watch());
+    LiveStart start = new LiveStart(machine.machine(), machine.at(), log);
+    return RunningReplica.unprotected(
+        start, machine.self().powerOnEpochNanos(), digests, world, with.input(), with.watch());
   }
 
   private boolean needsThisProcess(Surroundings with) {
@@ -410,7 +403,7 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
     Path volume = SnapshotFile.volumeOf(snapshot);
     try (TraceFolder temporary = TraceFolder.of(null)) {
       return new DiskAttachment.ChangingFile(
-          new FileDiskLink(ImageCopy.of(volume, temporary.file("volume"))));
+          new FileDiskLink(DiskCopy.copyImage(volume, temporary.file("volume"))));
     } catch (IOException e) {
       machine.close();
       throw VmftException.badInput(

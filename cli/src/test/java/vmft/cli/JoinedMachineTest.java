@@ -51,6 +51,7 @@ import vmft.protocol.ReplicaState;
 import vmft.replay.DigestSchedule;
 import vmft.replica.Input;
 import vmft.replica.LiveReplica;
+import vmft.replica.LiveStart;
 import vmft.replica.ReplicaStatus;
 import vmft.replica.Tether;
 import vmft.replica.runtime.NetworkInput;
@@ -402,12 +403,11 @@ class JoinedMachineTest {
 
   private RunningReplica start(Machine machine, Consumer<LogEntry> log, Tether tether) {
     return RunningReplica.unprotected(
-        machine,
+        LiveStart.powerOn(machine, log),
         0,
+        DigestSchedule.OFF,
         World.withoutNetwork(liveConsole).tiedTo(tether),
         new NetworkInput(),
-        log,
-        DigestSchedule.OFF,
         milestone -> {});
   }
 

@@ -23,6 +23,7 @@ import vmft.log.MachineIdentity;
 import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
 import vmft.replay.DigestSchedule;
+import vmft.replica.LiveStart;
 import vmft.replica.runtime.NetworkInput;
 import vmft.replica.runtime.RunningReplica;
 import vmft.replica.runtime.World;
@@ -47,12 +48,11 @@ class SavedMachineTest {
     try (Machine machine = new Machine(CONFIG, loaded, TestGuests.ENGINE);
         RunningReplica replica =
             RunningReplica.unprotected(
-                machine,
+                LiveStart.powerOn(machine, entry -> {}),
                 0,
+                DigestSchedule.OFF,
                 World.withoutNetwork(bytes -> printed.complete(null)),
                 new NetworkInput(),
-                entry -> {},
-                DigestSchedule.OFF,
                 milestone -> {})) {
       MachineIdentity identity =
           new MachineIdentity(

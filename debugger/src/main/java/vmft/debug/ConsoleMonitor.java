@@ -34,7 +34,9 @@ public final class ConsoleMonitor implements UnaryOperator<String> {
 
   private String answer(String command, LiveReplica live) {
     Optional<String> ofCopy =
-        live.tether() instanceof MachineDebugger gdb ? gdb.monitor(command) : Optional.empty();
+        live.debugging().tether() instanceof MachineDebugger gdb
+            ? gdb.monitor(command)
+            : Optional.empty();
     return ofCopy.orElseGet(() -> monitor.answer(command, (Machine) live.machine(), 0));
   }
 }

@@ -14,6 +14,7 @@ import vmft.machine.OutputTotals;
 import vmft.protocol.ReplicaState;
 import vmft.replay.DigestSchedule;
 import vmft.replay.Output;
+import vmft.replica.DebugControl;
 import vmft.replica.LiveReplica;
 import vmft.replica.Tether;
 import vmft.setup.Engine;
@@ -34,7 +35,7 @@ final class Leash implements Tether {
   final LiveCheckpoints checkpoints;
 
   private final Machine machine;
-  private final LiveReplica replica;
+  private final DebugControl replica;
   private final IntConsumer dropFromTrace;
   private final OutputGate gate;
   private final long logLimit;
@@ -57,7 +58,7 @@ final class Leash implements Tether {
    * @param dropFromTrace takes so many entries from the end of the machine's trace
    * @param memoryLimit for log and checkpoints, in bytes
    */
-  Leash(LiveReplica replica, Machine machine, IntConsumer dropFromTrace, long memoryLimit) {
+  Leash(DebugControl replica, Machine machine, IntConsumer dropFromTrace, long memoryLimit) {
     this.replica = replica;
     this.machine = machine;
     this.dropFromTrace = dropFromTrace;

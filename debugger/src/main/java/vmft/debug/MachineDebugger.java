@@ -169,7 +169,8 @@ public final class MachineDebugger implements Tether {
   /** Returns null if the machine has ended. */
   private Leash attach(LiveReplica live, Machine machine, IntConsumer dropFromTrace) {
     if (!machine.poweredOff()) {
-      leash = new Leash(live, machine, dropFromTrace, Runtime.getRuntime().maxMemory() / 3);
+      leash =
+          new Leash(live.debugging(), machine, dropFromTrace, Runtime.getRuntime().maxMemory() / 3);
       present = leash;
     }
     return leash;

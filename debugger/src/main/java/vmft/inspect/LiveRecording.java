@@ -17,6 +17,7 @@ import vmft.packet.MacAddress;
 import vmft.packet.UdpDatagram;
 import vmft.replay.DigestSchedule;
 import vmft.replica.Input;
+import vmft.replica.LiveStart;
 import vmft.replica.runtime.NetworkInput;
 import vmft.replica.runtime.RunningReplica;
 import vmft.replica.runtime.World;
@@ -59,12 +60,11 @@ public final class LiveRecording {
       throws InterruptedException {
     try (RunningReplica replica =
         RunningReplica.unprotected(
-            machine,
+            LiveStart.powerOn(machine, trace),
             epochNanos,
+            digests,
             World.withoutNetwork(bytes -> {}),
             new NetworkInput(),
-            trace,
-            digests,
             milestone -> {})) {
       long end = System.nanoTime() + timeout.toNanos();
       while (!replica.status().state().isFinal() && System.nanoTime() < end) {

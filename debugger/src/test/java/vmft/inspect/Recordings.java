@@ -16,6 +16,7 @@ import vmft.log.LogEntry.SeedRead;
 import vmft.machine.Machine;
 import vmft.replay.DigestSchedule;
 import vmft.replica.Input;
+import vmft.replica.LiveStart;
 import vmft.replica.runtime.CheckpointSaver;
 import vmft.replica.runtime.NetworkInput;
 import vmft.replica.runtime.RunningReplica;
@@ -76,12 +77,11 @@ public final class Recordings {
       try (TraceWriter writer = TraceWriter.create(trace, header, Recordings::fail);
           RunningReplica replica =
               RunningReplica.unprotected(
-                  machine,
+                  LiveStart.powerOn(machine, saver.andThen(writer::append)),
                   epochNanos,
+                  DigestSchedule.every(1_000_000),
                   World.withoutNetwork(bytes -> {}),
                   new NetworkInput(),
-                  saver.andThen(writer::append),
-                  DigestSchedule.every(1_000_000),
                   milestone -> {})) {
         if (checkpoints > 0) {
           saver.start(replica, Duration.ofMillis(20));

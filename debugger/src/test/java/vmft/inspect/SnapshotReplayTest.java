@@ -25,6 +25,7 @@ import vmft.playback.ReplayResult;
 import vmft.replay.DigestSchedule;
 import vmft.replay.MachineSnapshot;
 import vmft.replica.Input;
+import vmft.replica.LiveStart;
 import vmft.replica.runtime.NetworkInput;
 import vmft.replica.runtime.RunningReplica;
 import vmft.replica.runtime.World;
@@ -91,12 +92,11 @@ class SnapshotReplayTest {
     try (Machine machine = TestGuests.machine(image);
         RunningReplica replica =
             RunningReplica.unprotected(
-                machine,
+                LiveStart.powerOn(machine, log::add),
                 1_700_000_000_000_000_000L,
+                digests,
                 World.withoutNetwork(bytes -> {}),
                 new NetworkInput(),
-                log::add,
-                digests,
                 milestone -> {})) {
       for (int i = 1; i <= SNAPSHOTS; i++) {
         runTo(i * distance, replica, inputs);

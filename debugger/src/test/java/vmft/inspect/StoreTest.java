@@ -37,6 +37,7 @@ import vmft.playback.StoredPast;
 import vmft.replay.DigestSchedule;
 import vmft.replica.Durability;
 import vmft.replica.Durability.Timing;
+import vmft.replica.LiveStart;
 import vmft.replica.runtime.NetworkInput;
 import vmft.replica.runtime.RunningReplica;
 import vmft.replica.runtime.VolumeOfStore;
@@ -135,8 +136,13 @@ class StoreTest {
       durability.continueWith(store, false);
       World world = World.withoutNetwork(bytes -> {}).storedBy(durability);
       try (RunningReplica replica =
-          RunningReplica.restored(
-              machine, START, world, new NetworkInput(), entry -> {}, digests, it -> {})) {
+          RunningReplica.unprotected(
+              new LiveStart(machine, START, entry -> {}),
+              0,
+              digests,
+              world,
+              new NetworkInput(),
+              it -> {})) {
         store.listen(replica::onStore);
         await(
             () -> {

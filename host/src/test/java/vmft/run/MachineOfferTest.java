@@ -21,6 +21,7 @@ import vmft.machine.MachineConfig;
 import vmft.mail.Mailbox;
 import vmft.protocol.ReplicaState;
 import vmft.replay.DigestSchedule;
+import vmft.replica.LiveStart;
 import vmft.replica.runtime.NetworkInput;
 import vmft.replica.runtime.RunningReplica;
 import vmft.replica.runtime.World;
@@ -64,12 +65,11 @@ class MachineOfferTest {
                 new Mailbox(frame -> {}));
         RunningReplica replica =
             RunningReplica.unprotected(
-                machine,
+                LiveStart.powerOn(machine, entry -> {}),
                 0,
+                DigestSchedule.OFF,
                 World.withoutNetwork(bytes -> {}).answering(control),
                 new NetworkInput(),
-                entry -> {},
-                DigestSchedule.OFF,
                 milestone -> {});
         var socket = control.serve(replica)) {
       replica.acceptBackup(

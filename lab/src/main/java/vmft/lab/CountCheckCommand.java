@@ -13,6 +13,7 @@ import vmft.event.EventSink;
 import vmft.log.MachineIdentity;
 import vmft.machine.Machine;
 import vmft.replay.DigestSchedule;
+import vmft.replica.LiveStart;
 import vmft.replica.runtime.NetworkInput;
 import vmft.replica.runtime.RunningReplica;
 import vmft.replica.runtime.World;
@@ -52,12 +53,11 @@ final class CountCheckCommand implements Callable<Integer> {
       throws InterruptedException {
     try (RunningReplica replica =
         RunningReplica.unprotected(
-            machine,
+            LiveStart.powerOn(machine, entry -> comparison.compare()),
             own.powerOnEpochNanos(),
+            DigestSchedule.OFF,
             world,
             new NetworkInput(),
-            entry -> comparison.compare(),
-            DigestSchedule.OFF,
             milestone -> {})) {
       replica.awaitEnd();
     }

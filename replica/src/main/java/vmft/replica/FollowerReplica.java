@@ -368,18 +368,11 @@ public final class FollowerReplica extends Replica {
       passOrigin();
     }
     GuestClock clock = protocol.continuingClock(turnAt, machine.count());
-    successor =
-        LiveReplica.takeOver(
-            this,
-            protocol.takeOver(clock, trace),
-            disk,
-            log.unloggedOutputs(),
-            loggedFrames,
-            address,
-            clock,
-            settings.digests(),
-            loop.consoleTaken(),
-            turnAt);
+    LiveProtocol live = protocol.takeOver(clock, trace);
+    Iterable<Output> unlogged = log.unloggedOutputs();
+    var past = new LiveReplica.Past(disk.toLive(), loggedFrames, address, loop.consoleTaken());
+    successor = new LiveReplica(machine, ports, milestones, live, clock, settings.digests(), past);
+    successor.takeOver(unlogged, disk, turnAt);
   }
 
   @Override

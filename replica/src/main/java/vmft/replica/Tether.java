@@ -20,7 +20,7 @@ public interface Tether {
     return false;
   }
 
-  /** Whether it takes this output, to {@linkplain LiveReplica#release release} it later. */
+  /** Whether it takes this output, to {@linkplain DebugControl#release release} it later. */
   default boolean takes(Output output) {
     return false;
   }

@@ -45,7 +45,7 @@ class LiveReplicaTest {
             .block(1, guest -> submitted.addAll(ports.takeRequests()))
             .waits(1);
     LiveReplica replica =
-        LiveReplica.unprotected(machine, 0, ports, entry -> {}, DigestSchedule.OFF, 0);
+        LiveStart.powerOn(machine, entry -> {}).unprotected(0, DigestSchedule.OFF, ports, 0);
     replica.turn(1);
     assertThat(ports.takeRequests()).hasSize(1);
     machine.afterEvent = guest -> guest.ask(Operation.FLUSH, 0, 0);
@@ -116,15 +116,11 @@ class LiveReplicaTest {
     long guestTicks = 7 * SECOND / GuestClock.NANOS_PER_TICK;
     ports.wallClock = 60 * SECOND;
     LiveReplica replica =
-        LiveReplica.electedFrom(
-            new Checkpoint(0, guestTicks, 0),
-            new ScriptedMachine().withDisk(Use.SEPARATE).waits(1),
-            IDENTITY,
-            "",
-            ProtocolSettings.defaults(),
-            ports,
-            log::add,
-            0);
+        new LiveStart(
+                new ScriptedMachine().withDisk(Use.SEPARATE).waits(1),
+                new Checkpoint(0, guestTicks, 0),
+                log::add)
+            .elected(false, IDENTITY, "", ProtocolSettings.defaults(), ports, 0);
     replica.turn(100);
     replica.turn(SECOND);
     assertThat(log).containsExactly(new WallClockSet(0, 53 * SECOND));
@@ -134,7 +130,7 @@ class LiveReplicaTest {
   void realTimeClockFollowsTheHostOnceTheyDifferNoticeably() {
     ScriptedMachine machine = new ScriptedMachine().withDisk(Use.SEPARATE).waits(1);
     LiveReplica replica =
-        LiveReplica.unprotected(machine, 60 * SECOND, ports, log::add, DigestSchedule.OFF, 0);
+        LiveStart.powerOn(machine, log::add).unprotected(60 * SECOND, DigestSchedule.OFF, ports, 0);
     for (long millis : new long[] {60_010, 60_030, 60_040, 59_100, 50_000}) {
       ports.wallClock = millis * 1_000_000;
       replica.turn(100);
@@ -162,8 +158,8 @@ class LiveReplicaTest {
   private LiveReplica primary(Welcome welcome) {
     ScriptedMachine machine = new ScriptedMachine().withDisk(Use.SHARED).waits(1);
     LiveReplica replica =
-        LiveReplica.elected(
-            true, machine, IDENTITY, "", ProtocolSettings.defaults(), ports, log::add, 0);
+        LiveStart.powerOn(machine, log::add)
+            .elected(true, IDENTITY, "", ProtocolSettings.defaults(), ports, 0);
     replica.turn(1);
     replica.onMessage(welcome, 2);
     replica.onMessage(new Acknowledgement(LogPosition.START, 0, true), 3);
@@ -176,7 +172,7 @@ class LiveReplicaTest {
     ScriptedMachine machine = new ScriptedMachine().withDisk(Use.SHARED);
     machine.block(1, guest -> guest.note("virtio disk stopped")).waits(1);
     LiveReplica replica =
-        LiveReplica.unprotected(machine, 0, ports, entry -> {}, DigestSchedule.OFF, 0);
+        LiveStart.powerOn(machine, entry -> {}).unprotected(0, DigestSchedule.OFF, ports, 0);
     replica.turn(1);
     assertThat(ports.milestones)
         .containsExactly(new Milestone(Milestone.Kind.DEVICE_STOPPED, 1, "virtio disk stopped"));

@@ -17,7 +17,7 @@ class SlowHostTest {
   @Test
   void guestWithoutBackupStandsStillUntilHostKeepsUp() {
     LiveReplica replica =
-        LiveReplica.unprotected(machine, 0, ports, entry -> {}, DigestSchedule.OFF, 0);
+        LiveStart.powerOn(machine, entry -> {}).unprotected(0, DigestSchedule.OFF, ports, 0);
     ports.keepsUp = false;
     assertThat(replica.turn(SECOND)).isBetween(SECOND + 1, SECOND + SECOND / 10);
     assertThat(machine.count()).isZero();

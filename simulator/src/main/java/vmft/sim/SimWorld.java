@@ -22,7 +22,7 @@ import vmft.protocol.ProtocolSettings.Questions;
 import vmft.protocol.ProtocolSettings.Silence;
 import vmft.replay.DigestSchedule;
 import vmft.replica.FollowerReplica;
-import vmft.replica.LiveReplica;
+import vmft.replica.LiveStart;
 import vmft.replica.Replica;
 
 /**
@@ -277,15 +277,14 @@ final class SimWorld {
       backup.useArbiter(SimArbiter.SERVERS, host.localNow());
       return backup;
     }
-    return LiveReplica.elected(
-        true,
-        machine,
-        identity(),
-        SimArbiter.SERVERS,
-        settings,
-        bug.ports(host, random.fork()),
-        host.log()::add,
-        host.localNow());
+    return LiveStart.powerOn(machine, host.log()::add)
+        .elected(
+            true,
+            identity(),
+            SimArbiter.SERVERS,
+            settings,
+            bug.ports(host, random.fork()),
+            host.localNow());
   }
 
   private FollowerReplica follower(SimHost host, SimMachine machine, SimRandom draws) {

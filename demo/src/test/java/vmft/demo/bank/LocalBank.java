@@ -150,7 +150,7 @@ final class LocalBank implements AutoCloseable {
 
     Replica boot() throws Exception {
       attachment.begin(parts.own());
-      running = RunningReplica.elected(parts, entry -> {}).orElseThrow();
+      running = RunningReplica.elected(parts, /* from= */ null, entry -> {}).orElseThrow();
       return this;
     }
 

@@ -302,6 +302,7 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
     if (resumed.isEmpty()) {
       return RunningReplica.elected(
           waitsForBackup() ? parts.waitingForBackup() : parts,
+          /* from= */ null,
           with.tracing().begin(parts.own(), TraceHeader.Role.UNPROTECTED, files));
     }
     Path saved = folder.saved(blueprint, lifecycle.seen().machine().holder().replica());

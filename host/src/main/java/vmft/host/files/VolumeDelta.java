@@ -11,6 +11,8 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import vmft.core.Sha256;
 import vmft.nbd.store.BlockStore;
+import vmft.nbd.store.DiskCopy;
+import vmft.nbd.store.FileStore;
 
 /**
  * Makes an image equal to one on another host, one range at a time. The request has the digests of
@@ -30,7 +32,6 @@ final class VolumeDelta {
   private static final byte SAME = 0;
   private static final byte ZEROS = 1;
   private static final byte DATA = 2;
-  private static final byte[] BLANK = new byte[CHUNK];
 
   /** Asks the other host for the {@link #differences} of a range. */
   @FunctionalInterface
@@ -41,12 +42,8 @@ final class VolumeDelta {
   private VolumeDelta() {}
 
   /** Hashing the holes of a large image would take minutes. */
-  private static byte[] digest(byte[] chunk) {
-    return isBlank(chunk, 0, chunk.length) ? new byte[DIGEST] : Sha256.create().digest(chunk);
-  }
-
-  private static boolean isBlank(byte[] data, int from, int to) {
-    return Arrays.equals(data, from, to, BLANK, 0, to - from);
+  private static byte[] digest(ByteBuffer chunk) {
+    return FileStore.isZero(chunk) ? new byte[DIGEST] : Sha256.create().digest(chunk.array());
   }
 
   static InputStream differences(Path image, long offset, byte[] digests) throws IOException {
@@ -65,9 +62,9 @@ final class VolumeDelta {
           }
         }
         if (Arrays.equals(
-            digest(chunk.array()), 0, DIGEST, digests, i * DIGEST, (i + 1) * DIGEST)) {
+            digest(chunk.clear()), 0, DIGEST, digests, i * DIGEST, (i + 1) * DIGEST)) {
           answer.write(SAME);
-        } else if (isBlank(chunk.array(), 0, chunk.limit())) {
+        } else if (FileStore.isZero(chunk)) {
           answer.write(ZEROS);
         } else {
           answer.write(DATA);
@@ -94,7 +91,7 @@ final class VolumeDelta {
       for (long at = offset; digests.hasRemaining(); at += CHUNK) {
         ByteBuffer chunk = ByteBuffer.allocate(length(bytes, at));
         own.read(at, chunk);
-        digests.put(digest(chunk.array()));
+        digests.put(digest(chunk.clear()));
       }
       InputStream answer = new ByteArrayInputStream(source.differences(offset, digests.array()));
       for (int i = 0; i < chunks(bytes, offset); i++) {
@@ -111,23 +108,9 @@ final class VolumeDelta {
     if (kind == ZEROS) {
       own.writeZeroes(at, length, true);
     } else if (data.length == length) {
-      writeSparsely(own, at, data);
+      DiskCopy.writeSparsely(own, at, ByteBuffer.wrap(data), BLOCK);
     } else if (kind != SAME) {
       throw new IOException("expected a chunk of the volume at offset " + at);
-    }
-  }
-
-  private static void writeSparsely(BlockStore own, long at, byte[] data) throws IOException {
-    for (int from = 0, to = 0; from < data.length; from = to) {
-      boolean blank = isBlank(data, from, Math.min(from + BLOCK, data.length));
-      while (to < data.length && isBlank(data, to, Math.min(to + BLOCK, data.length)) == blank) {
-        to = Math.min(to + BLOCK, data.length);
-      }
-      if (blank) {
-        own.writeZeroes(at + from, to - from, true);
-      } else {
-        own.write(at + from, ByteBuffer.wrap(data, from, to - from).slice());
-      }
     }
   }
 }

@@ -11,7 +11,6 @@ import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import vmft.channel.HostAndPort;
 import vmft.console.ConsoleState;
 import vmft.console.GuestConsole.Keyboard;
@@ -31,6 +30,7 @@ import vmft.replica.Durability;
 import vmft.replica.FollowerReplica;
 import vmft.replica.Input;
 import vmft.replica.LiveReplica;
+import vmft.replica.LiveStart;
 import vmft.replica.Milestone;
 import vmft.replica.Replica;
 import vmft.replica.ReplicaStatus;
@@ -51,6 +51,9 @@ public final class RunningReplica implements AutoCloseable {
 
   /** What the arbiter's log can hold, in bytes; host names have no others than ASCII. */
   private static final int MAX_CLAIMANT = 255;
+
+  private static final Optional<Objection> ENDED =
+      Optional.of(new Objection(Objection.Cause.MACHINE_OFF, "the machine has ended"));
 
   private final ReplicaAgent agent;
   private final PartnerConnection partner;
@@ -141,13 +144,7 @@ public final class RunningReplica implements AutoCloseable {
     partner = new PartnerConnection(agent, join -> useArbiter(join.arbiter()));
     ports =
         new HostPorts(
-            partner,
-            world,
-            agent.alarm(),
-            this::claim,
-            this::ask,
-            milestones,
-            () -> agent.deposit(ReplicaAgent.NOTHING));
+            partner, world, agent.alarm(), this::claim, this::ask, milestones, this::wake);
     network.connect(agent::deposit);
     world.disk().ifPresent(disk -> disk.listen(new DiskInput(agent)));
   }
@@ -178,45 +175,16 @@ public final class RunningReplica implements AutoCloseable {
     }
   }
 
-  /**
-   * Starts a machine without a backup.
-   *
-   * @param epochNanos wall clock now, in nanoseconds since 1970 UTC
-   * @param trace receives every log entry, on the replica's thread
-   */
+  /** Starts a machine without a backup; see {@link LiveStart#unprotected}. */
   public static RunningReplica unprotected(
-      ReplayableMachine machine,
+      LiveStart start,
       long epochNanos,
+      DigestSchedule digests,
       World world,
       NetworkInput network,
-      Consumer<LogEntry> trace,
-      DigestSchedule digests,
       Consumer<Milestone> milestones) {
-    RunningReplica running = new RunningReplica(machine, world, network, milestones);
-    running.agent.drive(
-        LiveReplica.unprotected(
-            machine, epochNanos, running.ports, trace, digests, System.nanoTime()));
-    running.agent.start("replica");
-    return running;
-  }
-
-  /**
-   * Continues a machine without a backup that has been restored from a snapshot.
-   *
-   * @param from where the machine stands
-   * @param trace receives every log entry, on the replica's thread
-   */
-  public static RunningReplica restored(
-      ReplayableMachine machine,
-      Checkpoint from,
-      World world,
-      NetworkInput network,
-      Consumer<LogEntry> trace,
-      DigestSchedule digests,
-      Consumer<Milestone> milestones) {
-    RunningReplica running = new RunningReplica(machine, world, network, milestones);
-    running.agent.drive(
-        LiveReplica.restored(machine, from, running.ports, trace, digests, System.nanoTime()));
+    RunningReplica running = new RunningReplica(start.machine(), world, network, milestones);
+    running.agent.drive(start.unprotected(epochNanos, digests, running.ports, System.nanoTime()));
     running.agent.start("replica");
     return running;
   }
@@ -225,51 +193,23 @@ public final class RunningReplica implements AutoCloseable {
    * Starts a machine if this replica wins the right to run it, in the term of {@code parts.own()}.
    * Backups can join it at once.
    *
+   * @param from where a restored machine stands; null to power the machine on. The remote disk must
+   *     be as it was left after {@link #shutDown}; requests that were outstanding then are
+   *     repeated.
    * @param trace receives every log entry, on the replica's thread
    * @return empty if another replica has won. Blocks while the arbiter does not answer, because the
    *     claim could still win.
    * @throws IOException with one line if the address to listen on cannot be used
    */
-  public static Optional<RunningReplica> elected(Parts parts, Consumer<LogEntry> trace)
-      throws IOException {
-    RunningReplica running = new RunningReplica(parts);
-    running.open(() -> running.listen(parts));
-    return running.startElected(parts, false, trace);
-  }
-
-  /**
-   * The same for a machine that has been restored from a snapshot. Its remote disk must be as it
-   * was left after {@link #shutDown}; requests that were outstanding then are repeated.
-   *
-   * @param from where {@code parts.machine()} stands
-   */
   public static Optional<RunningReplica> elected(
       Parts parts, Checkpoint from, Consumer<LogEntry> trace) throws IOException {
     RunningReplica running = new RunningReplica(parts);
-    running.open(() -> running.listen(parts));
-    return running.startIfElected(
-        parts,
-        () ->
-            LiveReplica.electedFrom(
-                from,
-                parts.machine(),
-                parts.own(),
-                parts.arbiter(),
-                parts.settings(),
-                running.ports,
-                trace,
-                System.nanoTime()));
-  }
-
-  /** Waits for other replicas, and tells the arbiter from now on where that is. */
-  private void listen(Parts parts) throws IOException {
-    partner.listen(parts.listen(), parts.tls());
-    String withAddress = claimant + " " + partner.address();
-    claimant = withAddress.length() <= MAX_CLAIMANT ? withAddress : claimant;
+    running.open(parts, () -> {});
+    return running.startIfElected(parts, new LiveStart(parts.machine(), from, trace), false);
   }
 
   /**
-   * The same with a backup that waits for a machine. The guest starts once it is protected.
+   * The same with a backup that waits for a new machine. The guest starts once it is protected.
    *
    * @param patience how long to retry the connection
    * @throws IOException also if the arbiter or the backup does not answer
@@ -279,8 +219,8 @@ public final class RunningReplica implements AutoCloseable {
       throws IOException {
     RunningReplica running = new RunningReplica(parts);
     running.open(
+        parts,
         () -> {
-          running.listen(parts);
           if (!running.claimer.awaitAnswer(ARBITER_START)) {
             throw new IOException(
                 "the arbiter does not answer at %s; start its servers with exactly this list"
@@ -288,31 +228,18 @@ public final class RunningReplica implements AutoCloseable {
           }
           running.partner.connect(backup, parts.tls(), parts.own().term().number(), patience);
         });
-    return running.startElected(parts, true, trace);
+    return running.startIfElected(parts, LiveStart.powerOn(parts.machine(), trace), true);
   }
 
-  private Optional<RunningReplica> startElected(
-      Parts parts, boolean protectedFirst, Consumer<LogEntry> trace) {
-    return startIfElected(
-        parts,
-        () ->
-            LiveReplica.elected(
-                protectedFirst,
-                parts.machine(),
-                parts.own(),
-                parts.arbiter(),
-                parts.settings(),
-                ports,
-                trace,
-                System.nanoTime()));
-  }
-
-  private Optional<RunningReplica> startIfElected(Parts parts, Supplier<LiveReplica> replica) {
+  private Optional<RunningReplica> startIfElected(
+      Parts parts, LiveStart start, boolean protectedFirst) {
     if (!claimer.awaitVerdict(parts.own().term(), claimant)) {
       close();
       return Optional.empty();
     }
-    agent.drive(replica.get());
+    long now = System.nanoTime();
+    agent.drive(
+        start.elected(protectedFirst, parts.own(), parts.arbiter(), parts.settings(), ports, now));
     agent.start("primary");
     return Optional.of(this);
   }
@@ -327,7 +254,7 @@ public final class RunningReplica implements AutoCloseable {
       Parts parts, Function<MachineIdentity, Consumer<LogEntry>> trace) throws IOException {
     RunningReplica running = new RunningReplica(parts);
     running.agent.drive(running.follower(parts, trace).replica);
-    running.open(() -> running.listen(parts));
+    running.open(parts, () -> {});
     running.agent.start("backup");
     return running;
   }
@@ -361,11 +288,7 @@ public final class RunningReplica implements AutoCloseable {
           });
     }
     running.agent.drive(replica);
-    running.open(
-        () -> {
-          running.listen(parts);
-          running.partner.connect(live, parts.tls(), 0, patience);
-        });
+    running.open(parts, () -> running.partner.connect(live, parts.tls(), 0, patience));
     replica.join(System.nanoTime());
     running.agent.start("backup");
     return running;
@@ -469,10 +392,16 @@ public final class RunningReplica implements AutoCloseable {
     }
   }
 
-  /** Opens sockets; closes everything if that fails. */
-  private void open(Opening sockets) throws IOException {
+  /**
+   * Listens for other replicas, tells the arbiter from now on where that is, and opens further
+   * connections. Closes everything if that fails.
+   */
+  private void open(Parts parts, Opening connections) throws IOException {
     try {
-      sockets.run();
+      partner.listen(parts.listen(), parts.tls());
+      String withAddress = claimant + " " + partner.address();
+      claimant = withAddress.length() <= MAX_CLAIMANT ? withAddress : claimant;
+      connections.run();
     } catch (IOException | TlsException e) {
       close();
       throw e;
@@ -558,12 +487,15 @@ public final class RunningReplica implements AutoCloseable {
    */
   public CompletableFuture<Optional<Objection>> save(
       BiConsumer<Checkpoint, MachineSnapshot> receiver) {
-    return save(
-        (at, snapshot) -> {
-          receiver.accept(at, snapshot);
-          return false;
-        },
-        ReplicaState::isLive);
+    return save(runningOn(receiver), ReplicaState::isLive);
+  }
+
+  private static BiPredicate<Checkpoint, MachineSnapshot> runningOn(
+      BiConsumer<Checkpoint, MachineSnapshot> receiver) {
+    return (at, snapshot) -> {
+      receiver.accept(at, snapshot);
+      return false;
+    };
   }
 
   /**
@@ -576,18 +508,9 @@ public final class RunningReplica implements AutoCloseable {
     return change(
         (live, answer) -> {
           if (live.state().isLive()) {
-            live.save(
-                since,
-                (at, snapshot) -> {
-                  receiver.accept(at, snapshot);
-                  return false;
-                });
+            live.save(since, runningOn(receiver));
           }
-          answer.accept(
-              live.state().isLive()
-                  ? Optional.empty()
-                  : Optional.of(
-                      new Objection(Objection.Cause.MACHINE_OFF, "the machine has ended")));
+          answer.accept(live.state().isLive() ? Optional.empty() : ENDED);
         });
   }
 
@@ -605,8 +528,8 @@ public final class RunningReplica implements AutoCloseable {
   /**
    * Like {@link #suspend}, but also with a remote disk, and while the replica waits for the arbiter
    * after the loss of its backup. The caller closes the disk, which makes completed writes durable.
-   * It may {@linkplain #elected(Parts, Checkpoint, Consumer) continue} the machine only if the disk
-   * has not changed since, and no other replica has won a later term.
+   * It may {@linkplain #elected continue} the machine only if the disk has not changed since, and
+   * no other replica has won a later term.
    *
    * @param receiver as in {@link #suspend}; not called on a backup, on a primary whose backup could
    *     take over, during a hand-over, or once the machine is off
@@ -646,9 +569,9 @@ public final class RunningReplica implements AutoCloseable {
 
   private static Optional<Objection> objectionToSaving(LiveReplica live) {
     if (live.machine().poweredOff()) {
-      return Optional.of(new Objection(Objection.Cause.MACHINE_OFF, "the machine has ended"));
+      return ENDED;
     }
-    return live.hasRemoteDisk()
+    return live.machine().hasRemoteDisk()
         ? Optional.of(
             new Objection(
                 Objection.Cause.DISK_OUTSIDE,

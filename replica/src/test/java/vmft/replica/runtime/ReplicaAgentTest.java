@@ -18,7 +18,7 @@ import vmft.device.disk.RemoteDisk.Use;
 import vmft.protocol.ReplicaState;
 import vmft.replay.DigestSchedule;
 import vmft.replay.ScriptedMachine;
-import vmft.replica.LiveReplica;
+import vmft.replica.LiveStart;
 import vmft.replica.RecordedPorts;
 
 /** The guest waits for an interrupt, so its replica sleeps whenever nothing arrives. */
@@ -31,8 +31,8 @@ class ReplicaAgentTest {
   @BeforeEach
   void start() {
     agent.drive(
-        LiveReplica.unprotected(
-            machine, 0, new RecordedPorts(), entry -> {}, DigestSchedule.OFF, System.nanoTime()));
+        LiveStart.powerOn(machine, entry -> {})
+            .unprotected(0, DigestSchedule.OFF, new RecordedPorts(), System.nanoTime()));
     agent.start("replica");
   }
 

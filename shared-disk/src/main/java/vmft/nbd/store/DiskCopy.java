@@ -1,8 +1,11 @@
 package vmft.nbd.store;
 
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CompletionService;
@@ -14,8 +17,10 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntPredicate;
 import java.util.stream.Stream;
 import vmft.core.Daemon;
+import vmft.core.DurableFile;
 import vmft.core.Sha256;
 import vmft.nbd.BlockDigest;
 
@@ -64,6 +69,35 @@ public final class DiskCopy {
         };
     forEachStep(COPY_STEP, COPY_THREADS, step, progress, from, to);
     to.flush();
+  }
+
+  /**
+   * Copies an image without taking its lock, and leaves holes where it has zeros.
+   *
+   * @param to is replaced; only this user can read it
+   * @return the copy, open
+   */
+  public static BlockStore copyImage(Path from, Path to) throws IOException {
+    try (FileChannel source = FileChannel.open(from)) {
+      DurableFile.replace(to, new byte[0], DurableFile.PRIVATE);
+      DurableFile.resize(to, source.size());
+      BlockStore copy = FileStore.open(to, false);
+      try {
+        ByteBuffer block = ByteBuffer.allocateDirect(BLOCK);
+        for (long offset = 0; offset < copy.bytes(); offset += block.limit()) {
+          if (source.read(block.clear(), offset) < 0) {
+            throw new EOFException("the image has shrunk");
+          }
+          if (!FileStore.isZero(block.flip())) {
+            copy.write(offset, block.slice());
+          }
+        }
+        return copy;
+      } catch (IOException e) {
+        copy.close();
+        throw e;
+      }
+    }
   }
 
   /**
@@ -154,28 +188,30 @@ public final class DiskCopy {
     }
   }
 
-  /** Copies a range; blocks of zeros become holes. */
   private static void copyRange(BlockStore from, BlockStore to, long offset, int length)
       throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(length);
     from.read(offset, bytes);
-    for (int start = 0; start < length; ) {
-      boolean zero = isZeroBlock(bytes, start);
-      int end = start;
-      while (end < length && isZeroBlock(bytes, end) == zero) {
-        end = Math.min(end + BLOCK, length);
+    writeSparsely(to, offset, bytes.clear(), BLOCK);
+  }
+
+  /** Writes a buffer from its start to its limit; blocks of zeros of this size become holes. */
+  public static void writeSparsely(BlockStore to, long offset, ByteBuffer bytes, int blockBytes)
+      throws IOException {
+    int length = bytes.limit();
+    IntPredicate isZero =
+        at -> FileStore.isZero(bytes.slice(at, Math.min(blockBytes, length - at)));
+    for (int start = 0, end = 0; start < length; start = end) {
+      boolean zero = isZero.test(start);
+      while (end < length && isZero.test(end) == zero) {
+        end = Math.min(end + blockBytes, length);
       }
       if (zero) {
         to.writeZeroes(offset + start, end - start, true);
       } else {
         to.write(offset + start, bytes.slice(start, end - start));
       }
-      start = end;
     }
-  }
-
-  private static boolean isZeroBlock(ByteBuffer bytes, int at) {
-    return FileStore.isZero(bytes.slice(at, Math.min(BLOCK, bytes.capacity() - at)));
   }
 
   @FunctionalInterface

@@ -256,7 +256,7 @@ public final class FileStore implements BlockStore {
   }
 
   /** Whether all remaining bytes of a buffer are zero. */
-  static boolean isZero(ByteBuffer bytes) {
+  public static boolean isZero(ByteBuffer bytes) {
     int last = bytes.remaining() - 1;
     int at = bytes.position();
     return last < 0

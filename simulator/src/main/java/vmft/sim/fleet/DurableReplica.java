@@ -33,6 +33,7 @@ import vmft.replica.Durability.Stage;
 import vmft.replica.FollowerReplica;
 import vmft.replica.Input;
 import vmft.replica.LiveReplica;
+import vmft.replica.LiveStart;
 import vmft.replica.Replica;
 import vmft.replica.ReplicaStatus;
 import vmft.sim.GuestRun;
@@ -253,15 +254,8 @@ final class DurableReplica extends SimReplica {
     turnCount = machine.count();
     copied = true;
     begin(
-        LiveReplica.electedFrom(
-            origin,
-            machine,
-            identity,
-            ARBITER,
-            world.durables.settings(),
-            ports,
-            entry -> {},
-            now()));
+        new LiveStart(machine, origin, entry -> {})
+            .elected(false, identity, ARBITER, world.durables.settings(), ports, now()));
   }
 
   @Override
