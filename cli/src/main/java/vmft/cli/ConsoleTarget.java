@@ -112,8 +112,9 @@ final class ConsoleTarget implements AutoCloseable {
         try {
           Checkup now = Checkup.of(registry, registry.read(first.name()), first.name());
           Holder holder = now.machine().holder();
-          if (now.machine().phase() != Holder.Phase.RUNNING
-              || (holder.booted() && !holder.replica().equals(first.holder().replica()))) {
+          if (!now.machine().hasReplica()
+              || (now.machine().wasBooted()
+                  && !holder.replica().equals(first.holder().replica()))) {
             screen.note(first.name() + " has stopped, or has been booted again");
             screen.quit();
             return;

@@ -11,7 +11,6 @@ import vmft.host.files.MachineFolder;
 import vmft.host.loops.ClusterClient;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Description;
-import vmft.host.records.Holder;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.Records;
 import vmft.local.LocalMachine;
@@ -81,7 +80,7 @@ final class DiskClientOptions {
       listed.refuseUnknown(word);
     }
     MachineRecord machine = listed.one(word).machine();
-    if (machine.phase() != Holder.Phase.RUNNING
+    if (!machine.hasReplica()
         && machine.described().flatMap(it -> it.blueprint().volume()).isPresent()) {
       return restingVolume(machine, listed.hosts().orElseThrow()).toString();
     }
@@ -98,8 +97,7 @@ final class DiskClientOptions {
   /** A machine that does not run has no server, so its volume is only a file on its host. */
   private static Path restingVolume(MachineRecord machine, Hosts hosts) {
     boolean rests =
-        machine.phase() == Holder.Phase.OFF
-            || machine.described().orElseThrow().wanted() == Description.Wanted.STOPPED;
+        machine.isOff() || machine.described().orElseThrow().wanted() == Description.Wanted.STOPPED;
     if (!rests) {
       throw VmftException.badInput(
           "%s is about to start; try again once it runs, or after ./vmft stop %1$s",

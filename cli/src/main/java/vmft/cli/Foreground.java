@@ -16,11 +16,11 @@ import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.host.commands.Checkup;
 import vmft.host.decisions.Health;
-import vmft.host.decisions.NextStep;
+import vmft.host.decisions.Placement;
 import vmft.host.loops.Notes;
 import vmft.host.records.Description.Wanted;
-import vmft.host.records.Holder.Phase;
 import vmft.host.records.MachineRecord;
+import vmft.host.records.MachineState;
 import vmft.local.EmbeddedHosts;
 import vmft.local.LocalMachine;
 import vmft.mail.ServicesReport;
@@ -87,9 +87,9 @@ final class Foreground {
     boolean hasServices = first.described().orElseThrow().blueprint().hasServices();
     boolean temporary = machine.state().orElseThrow().isTemporary();
     CleanStop.onSignals(signal -> requestEnd(hasServices ? 0 : SIGNALLED + signal));
-    boolean bootsServices = hasServices && first.phase() == Phase.NEW;
+    boolean bootsServices = hasServices && first.state() == MachineState.BOOTING;
     headStartEnd = System.nanoTime() + (bootsServices ? HEAD_START.toNanos() : 0);
-    firstJoinEnd = headStartEnd + (bootsServices ? NextStep.JOIN.toNanos() * 2 : 0);
+    firstJoinEnd = headStartEnd + (bootsServices ? Placement.JOIN.toNanos() * 2 : 0);
     // A small guest ends within moments once it has its backup, so the console comes first.
     hosts.admit(temporary || bootsServices ? 1 : Integer.MAX_VALUE);
     hosts.wakeOnChanges();
@@ -137,7 +137,8 @@ final class Foreground {
     }
     MachineRecord record = now.machine();
     awaitsRecord =
-        record.phase() == Phase.NEW || (now.holder().isPresent() && record.backup().isEmpty());
+        record.state() == MachineState.BOOTING
+            || (now.holder().isPresent() && record.backup().isEmpty());
     if (now.holder().isPresent()) {
       showConsole(now, hasServices);
     }
@@ -145,9 +146,9 @@ final class Foreground {
       hosts.admit(System.nanoTime() - firstJoinEnd < 0 ? 2 : Integer.MAX_VALUE);
     }
     boolean wanted = record.described().filter(it -> it.wanted() == Wanted.RUNNING).isPresent();
-    if (record.phase() == Phase.OFF || (!wanted && record.phase() != Phase.RUNNING)) {
+    if (record.isOff() || (!wanted && !record.hasReplica())) {
       pair = List.of();
-      if (console != null && record.phase() == Phase.OFF) {
+      if (console != null && record.isOff()) {
         screen.awaitEnd(LAST_OUTPUT);
       }
       return false;
@@ -183,7 +184,7 @@ final class Foreground {
       awaitHosts();
       throw LocalHostsCommand.failure(failed.get().process().exitValue(), failed.get().log());
     }
-    if (!temporary || record.phase() != Phase.RUNNING) {
+    if (!temporary || !record.hasReplica()) {
       return false;
     }
     boolean suspended = hosts.replicas().stream().anyMatch(it -> it.process().exitValue() == 0);
@@ -207,8 +208,7 @@ final class Foreground {
   /** A guest that boots again numbers its output anew, so it needs a new session. */
   private void showConsole(Checkup now, boolean hasServices) {
     boolean first = console == null;
-    boolean rebooted =
-        now.machine().holder().booted() && !now.machine().holder().replica().equals(boot);
+    boolean rebooted = now.machine().wasBooted() && !now.machine().holder().replica().equals(boot);
     if (!first && !rebooted) {
       console.follow(ConsoleTarget.sockets(ConsoleTarget.consoles(now)));
       return;

@@ -27,8 +27,8 @@ import vmft.host.decisions.Adoption;
 import vmft.host.decisions.Change;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Description;
-import vmft.host.records.Holder;
 import vmft.host.records.MachineRecord;
+import vmft.host.records.MachineState;
 import vmft.local.LocalMachine;
 import vmft.local.LocalMachine.Owner;
 import vmft.local.LocalMachine.State;
@@ -134,7 +134,7 @@ abstract class LifecycleCommand implements Callable<Integer> {
             "--power-off needs a machine with services; power %s off in its console, or leave the option out",
             machine.name());
       }
-      if (machine.phase() == Holder.Phase.SAVED) {
+      if (machine.state() == MachineState.SAVED) {
         throw isSaved(machine.name());
       }
     }

@@ -17,7 +17,6 @@ import vmft.host.commands.ServiceOperator;
 import vmft.host.decisions.UpRequest;
 import vmft.host.files.FolderLock;
 import vmft.host.records.Blueprint;
-import vmft.host.records.Holder;
 import vmft.local.EmbeddedHosts;
 import vmft.local.LocalMachine;
 import vmft.local.LocalMachine.Owner;
@@ -187,7 +186,7 @@ record LocalUp(UpCommand command, UpOptions upOptions, Optional<Path> logs) {
   /** A machine that is off boots without {@code --new}: no other host can be about to do that. */
   private boolean describe(Registry registry, LocalMachine machine, UpOptions.Order order)
       throws IOException, InterruptedException {
-    boolean off = registry.read(machine.name()).machine(machine.name()).phase() == Holder.Phase.OFF;
+    boolean off = registry.read(machine.name()).machine(machine.name()).isOff();
     UpRequest request = off ? order.request().booting(Set.of()) : order.request();
     return command.describe(
         registry, machine.name(), new UpOptions.Order(request, order.sources()));

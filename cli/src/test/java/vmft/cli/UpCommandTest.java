@@ -93,7 +93,7 @@ final class UpCommandTest {
       assertThat(TestHosts.run(List.of("start", "traced", certs))).isZero();
       awaitProtection("traced");
       try (Registry registry = hosts.records()) {
-        assertThat(registry.read("traced").machine("traced").holder().booted()).isFalse();
+        assertThat(registry.read("traced").machine("traced").wasBooted()).isFalse();
       }
       assertThat(replicasOf("traced")).allMatch(it -> it.status().count() >= count);
 

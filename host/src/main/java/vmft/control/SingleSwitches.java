@@ -17,7 +17,6 @@ import vmft.core.MachineId;
 import vmft.core.Term;
 import vmft.core.VmftException;
 import vmft.host.records.Fleet;
-import vmft.host.records.Holder;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.Records;
 import vmft.host.records.Setting;
@@ -107,10 +106,7 @@ public final class SingleSwitches implements AutoCloseable {
                 .described()
                 .flatMap(it -> it.blueprint().get(Setting.SWITCH))
                 .equals(Optional.of(answer.message))
-            : !answered
-                || machine.term() == 0
-                || machine.phase() != Holder.Phase.OFF
-                || open.containsKey(name);
+            : !answered || machine.term() == 0 || !machine.isOff() || open.containsKey(name);
     Open present = open.get(name);
     if (present != null && !(wanted && present.ports.equals(request.message))) {
       close(name);

@@ -3,7 +3,6 @@ package vmft.host;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -18,8 +17,8 @@ import vmft.host.files.FolderLock;
 import vmft.host.files.MachineFolder;
 import vmft.host.loops.Notes;
 import vmft.host.records.Fleet;
-import vmft.host.records.Holder;
 import vmft.host.records.MachineRecord;
+import vmft.host.records.MachineState;
 import vmft.tls.Hosts;
 
 /**
@@ -138,12 +137,11 @@ public final class Drain {
   }
 
   private static boolean hasReplica(MachineRecord machine, Hosts hosts) throws IOException {
-    boolean holds =
-        machine.phase() == Holder.Phase.RUNNING && machine.holder().host().equals(hosts.self());
+    boolean holds = machine.hasReplica() && machine.holder().host().equals(hosts.self());
     boolean follows =
-        machine.phase() == Holder.Phase.RUNNING
+        machine.hasReplica()
             && machine.backup().filter(it -> it.host().equals(hosts.self())).isPresent();
-    if (machine.description().isEmpty() && holds && !machine.isLost(Duration.ZERO)) {
+    if (machine.description().isEmpty() && holds && !machine.isLost()) {
       throw VmftException.badInput(
           "an older release runs %s here, which cannot drain; type ./vmft failover %1$s, and stop its ./vmft up",
           machine.name());
@@ -153,21 +151,19 @@ public final class Drain {
 
   /** The replica has ended, and the arbiter has not said yet what has become of its machine. */
   private static boolean isUndecided(MachineRecord machine, String self) {
-    return machine.phase() == Holder.Phase.RUNNING
-        && machine.holder().host().equals(self)
-        && !machine.isLost(Duration.ZERO);
+    return machine.hasReplica() && machine.holder().host().equals(self) && !machine.isLost();
   }
 
   private static String whereabouts(MachineRecord machine, String self) {
     String name = machine.name();
     String host = machine.holder().host();
-    if (machine.phase() == Holder.Phase.RUNNING) {
+    if (machine.hasReplica()) {
       return host.equals(self)
           ? "The replica of %s has ended here, and no other host runs it; see ./vmft status"
               .formatted(name)
           : "%s runs on %s.".formatted(name, host);
     }
-    if (machine.phase() != Holder.Phase.SAVED || !host.equals(self)) {
+    if (machine.state() != MachineState.SAVED || !host.equals(self)) {
       return "%s does not run any more; see ./vmft status".formatted(name);
     }
     return "%s is SAVED here, because no other host could take it. It continues when this host does."

@@ -33,8 +33,8 @@ import vmft.host.files.FolderLock;
 import vmft.host.files.MachineFolder;
 import vmft.host.records.Description.Wanted;
 import vmft.host.records.Holder;
-import vmft.host.records.Holder.Phase;
 import vmft.host.records.MachineRecord;
+import vmft.host.records.MachineState;
 import vmft.host.records.Records.Reliance;
 import vmft.local.LocalMachine.State;
 import vmft.tls.TlsSettings;
@@ -276,9 +276,7 @@ public final class EmbeddedHosts implements AutoCloseable {
    */
   private MachineRecord powerOffIfLost() throws IOException {
     MachineRecord record = read();
-    if (record.phase() != Phase.RUNNING
-        || record.described().isEmpty()
-        || !record.currentStores().isEmpty()) {
+    if (!record.hasReplica() || record.described().isEmpty() || !record.currentStores().isEmpty()) {
       return record;
     }
     for (MachineFolder folder : machine.replicaFolders()) {
@@ -288,7 +286,7 @@ public final class EmbeddedHosts implements AutoCloseable {
         return record;
       }
     }
-    String off = Holder.off(record.holder().copies()).text();
+    String off = new Holder.Off(record.holder().copies()).text();
     var unused = registry.write(registry.records().claim(record, off, Reliance.NOTHING));
     return read();
   }
@@ -311,7 +309,7 @@ public final class EmbeddedHosts implements AutoCloseable {
       }
       MachineRecord record = powerOffIfLost();
       stopHosts();
-      boolean hasMemory = record.phase() == Phase.SAVED || record.phase() == Phase.RUNNING;
+      boolean hasMemory = record.state() == MachineState.SAVED || record.hasReplica();
       if (record.described().isEmpty()
           || (!hasMemory && machine.state().orElseThrow().isTemporary())) {
         machine.deleteHosts();
@@ -326,7 +324,7 @@ public final class EmbeddedHosts implements AutoCloseable {
 
   private synchronized boolean stopLaunchingIfIdle(MachineRecord record) throws IOException {
     boolean wanted =
-        record.phase() != Phase.OFF
+        !record.isOff()
             && record.described().filter(it -> it.wanted() == Wanted.RUNNING).isPresent();
     if ((wanted && admitted > 0) || hasReplicas()) {
       return false;

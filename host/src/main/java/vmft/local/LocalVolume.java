@@ -10,8 +10,8 @@ import vmft.core.VmftException;
 import vmft.host.files.MachineFolder;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Copy;
-import vmft.host.records.Holder.Phase;
 import vmft.host.records.MachineRecord;
+import vmft.host.records.MachineState;
 import vmft.host.records.VolumeSetting;
 import vmft.nbd.store.FileStore;
 
@@ -136,7 +136,7 @@ public record LocalVolume(LocalMachine machine) {
   /** Empty unless the machine has a volume and no memory. It then has one current copy. */
   private Optional<Path> onlyCopy(MachineRecord record) {
     List<Copy> copies = record.currentCopies();
-    if ((record.phase() != Phase.OFF && record.phase() != Phase.NEW)
+    if ((!record.isOff() && record.state() != MachineState.BOOTING)
         || copies.size() != 1
         || record.described().flatMap(it -> it.blueprint().volume()).isEmpty()) {
       return Optional.empty();

@@ -140,11 +140,11 @@ public final class MachineHistory {
 
   private void follow(MachineRecord machine, BiConsumer<Kind, String> add) {
     Holder now = machine.holder();
-    if (machine.phase() != Holder.Phase.RUNNING) {
+    if (!machine.hasReplica()) {
       return;
     }
     if (holder != null && !holder.replica().equals(now.replica())) {
-      if (now.booted()) {
+      if (machine.wasBooted()) {
         add.accept(
             Kind.RESTARTED, "%s was booted again on %s.".formatted(machine.name(), now.host()));
       } else if (!holder.host().equals(now.host())) {

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,9 +27,9 @@ import vmft.setup.Engine;
 class LocalVolumeTest {
   private static final Copy ON_A = new Copy("a", "1");
   private static final Copy ON_B = new Copy("b", "2");
-  private static final Holder OFF_ON_B = Holder.off(List.of(ON_B));
-  private static final Holder BOOTING_ON_B = Holder.booting("command", 1, List.of(ON_B));
-  private static final Holder RUNNING_ON_A =
+  private static final Holder OFF_ON_B = new Holder.Off(List.of(ON_B));
+  private static final Holder BOOTING_ON_B = new Holder.Boot("command", 1, List.of(ON_B));
+  private static final Holder.Running RUNNING_ON_A =
       Holder.running("replica", "a", Optional.of(ON_A), true);
 
   private LocalMachine machine;
@@ -124,18 +123,7 @@ class LocalVolumeTest {
 
   private MachineRecord record(Holder holder) {
     Description description = new Description(1, Description.Wanted.RUNNING, true, blueprint);
-    return new MachineRecord(
-        "shop",
-        Optional.of(description),
-        1,
-        holder,
-        Optional.empty(),
-        "",
-        Duration.ZERO,
-        List.of(),
-        List.of(),
-        List.of(),
-        List.of());
+    return MachineRecord.unclaimed("shop", Optional.of(description)).claimed(1, holder);
   }
 
   private Path fileOf(Copy copy) {

@@ -2,7 +2,6 @@ package vmft.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -19,7 +18,7 @@ import vmft.watch.WatchPages.Page;
 class ListedMachineTest {
   private static final Votes ALL = new Votes(true, 3, 3);
   private static final Votes NO_MAJORITY = new Votes(false, 0, 3);
-  private static final Holder ON_A = Holder.running("one", "a", Optional.empty(), true);
+  private static final Holder.Running ON_A = Holder.running("one", "a", Optional.empty(), true);
 
   private final MachineHistory history = new MachineHistory("kv-1");
 
@@ -66,21 +65,10 @@ class ListedMachineTest {
   private List<Kind> update(Level level, Holder holder) {
     Checkup checkup =
         new Checkup(
-            new MachineRecord(
-                "kv",
-                Optional.empty(),
-                1,
-                holder,
-                Optional.empty(),
-                "",
-                Duration.ZERO,
-                List.of(),
-                List.of(),
-                List.of(),
-                List.of()),
+            MachineRecord.unclaimed("kv", Optional.empty()).claimed(1, holder),
             new Health(level, List.of()),
             Optional.of(Reports.replica("a:7200", ReplicaState.PRIMARY, 1))
-                .filter(it -> holder.phase() == Holder.Phase.RUNNING),
+                .filter(it -> holder instanceof Holder.Running),
             Optional.empty());
     return history.update(checkup, true, 0).stream().map(MachineEvent::kind).toList();
   }

@@ -20,8 +20,8 @@ import vmft.host.files.MachineFolder;
 import vmft.host.loops.Notes;
 import vmft.host.records.Description;
 import vmft.host.records.Fleet;
-import vmft.host.records.Holder;
 import vmft.host.records.MachineRecord;
+import vmft.host.records.MachineState;
 import vmft.protocol.ReplicaState;
 
 /** Waits until the hosts have done what a command has asked for, and says how that went. */
@@ -85,7 +85,7 @@ public record Outcome(Registry registry, String name, Consumer<String> progress)
       // The advice for a boot that cannot happen would alarm during one that is only slow.
       boolean boots =
           cause.kind() == Health.Kind.REPLICA
-              && now.machine().phase() == Holder.Phase.NEW
+              && now.machine().state() == MachineState.BOOTING
               && System.nanoTime() - since < SERVICES.toNanos();
       notes.onceItLasts(
           "WAITING for %s: %s"
@@ -110,7 +110,7 @@ public record Outcome(Registry registry, String name, Consumer<String> progress)
   /** What the hosts have done for a machine so far. */
   private static List<String> steps(MachineRecord machine) {
     List<String> steps = new ArrayList<>();
-    if (machine.phase() == Holder.Phase.RUNNING) {
+    if (machine.hasReplica()) {
       steps.add("has started on " + machine.holder().host());
       machine.backup().ifPresent(it -> steps.add("has a backup on " + it.host()));
     }
@@ -198,22 +198,22 @@ public record Outcome(Registry registry, String name, Consumer<String> progress)
     while (true) {
       Fleet fleet = read(notes);
       MachineRecord machine = fleet.machine(name);
-      if (machine.phase() == Holder.Phase.SAVED) {
+      if (machine.state() == MachineState.SAVED) {
         return "%s is stopped, and saved on %s. To continue it: ./vmft start %1$s"
             .formatted(name, String.join(" and ", awaitSecondCopy(machine)));
       }
-      if (machine.phase() != Holder.Phase.RUNNING) {
+      if (!machine.hasReplica()) {
         var unused = awaitSecondCopy(machine);
         return "%s is stopped. To boot it: ./vmft start %1$s".formatted(name);
       }
       if (machine.described().filter(it -> it.wanted() == Description.Wanted.STOPPED).isEmpty()) {
         throw new VmftException(Failure.FAILED, "another command has started " + name + " again");
       }
-      if (machine.isLost(Duration.ZERO) && !machine.currentStores().isEmpty()) {
+      if (machine.isLost() && !machine.currentStores().isEmpty()) {
         return "%s is stopped. It ran on %s, which is silent. To continue it from its store: ./vmft start %1$s"
             .formatted(name, machine.holder().host());
       }
-      if (machine.isLost(Duration.ZERO)) {
+      if (machine.isLost()) {
         return "%s is stopped, but not saved: it ran on %s, which is silent."
             .formatted(name, machine.holder().host());
       }

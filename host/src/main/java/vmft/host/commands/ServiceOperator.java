@@ -33,7 +33,6 @@ import vmft.host.records.Blueprint;
 import vmft.host.records.Description;
 import vmft.host.records.Fleet;
 import vmft.host.records.Holder;
-import vmft.host.records.Holder.Phase;
 import vmft.host.records.Inventory;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.Setting;
@@ -100,7 +99,7 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
                   it.requireSameFolder(
                       VolumeSetting.parse(request.given().get(Setting.VOLUME)), name));
     }
-    if (machine.phase() == Phase.OFF) {
+    if (machine.isOff()) {
       return request.booting(Set.of());
     }
     if (seen.holder().isEmpty() || request.differences(old.get()).isEmpty()) {
@@ -132,7 +131,7 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
               .isPresent();
       if (!replaces
           || request.anew()
-          || machine.phase() != Phase.RUNNING
+          || !machine.hasReplica()
           || seen.holder().isPresent()
           || System.nanoTime() > deadline) {
         return seen;
@@ -154,7 +153,8 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
           "%s runs on %s, and this command would change it; type it there, or add --detach",
           name, machine.holder().host());
     }
-    MachineRecord off = machine.claimed(machine.term() + 1, Holder.off(machine.holder().copies()));
+    MachineRecord off =
+        machine.claimed(machine.term() + 1, new Holder.Off(machine.holder().copies()));
     UpRequest booting = request.booting(Set.of(machine.holder().host()));
     Change change =
         new Up(
@@ -256,11 +256,11 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
     boolean obeys = false;
     while (true) {
       MachineRecord machine = registry.read(name).machine(name);
-      if (machine.phase() != Phase.RUNNING
+      if (!machine.hasReplica()
           || machine.described().filter(it -> it.blueprint().hasServices()).isEmpty()) {
         return true;
       }
-      if (System.nanoTime() > deadline || machine.isLost(Duration.ZERO)) {
+      if (System.nanoTime() > deadline || machine.isLost()) {
         return false;
       }
       if (!obeys) {
@@ -310,7 +310,7 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
       if (pending.isPresent()) {
         pendingAt = System.nanoTime();
         if (pendingAt - began > (report.isEmpty() ? BOOT : SERVICES).toNanos()
-            || seen.machine().phase() != Phase.RUNNING) {
+            || !seen.machine().hasReplica()) {
           throw failure(
               report.isEmpty() ? "its guest reports no services" : pending.get(), seen, isUpdate);
         }

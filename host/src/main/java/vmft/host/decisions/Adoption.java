@@ -13,12 +13,9 @@ import vmft.host.records.Copy;
 import vmft.host.records.Description;
 import vmft.host.records.Description.Wanted;
 import vmft.host.records.Fleet;
-import vmft.host.records.Holder.Phase;
-import vmft.host.records.HostRecord;
 import vmft.host.records.KeptCopy;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.Records.Reliance;
-import vmft.host.records.StoreRecord;
 
 /**
  * Decides the {@link Change} of {@code vmft recover}, which continues a machine from files that the
@@ -50,9 +47,9 @@ public record Adoption(
    */
   public Change change(Request request, String life) {
     String name = machine.name();
-    boolean running = machine.phase() == Phase.RUNNING;
+    boolean running = machine.hasReplica();
     if (running && answers) {
-      return new Refuse("%s is running; stop it first: ./vmft stop %1$s".formatted(name));
+      return new Refuse(Advice.stopFirst(name));
     }
     List<KeptCopy> fitting = select(request.copy());
     if (fitting.size() != 1) {
@@ -63,7 +60,7 @@ public record Adoption(
                   .formatted(
                       name, here.stream().map(KeptCopy::id).collect(Collectors.joining(", "))));
     }
-    if (running && !machine.isLost(Duration.ZERO)) {
+    if (running && !machine.isLost()) {
       return new Wait(Advice.noAnswer(machine));
     }
     if (machine.term() == 0 && watched.compareTo(MachineRecord.LOST) < 0) {
@@ -74,8 +71,7 @@ public record Adoption(
         found.savedBy().isEmpty()
             && found
                 .store()
-                .flatMap(it -> machine.faultOf(new Copy(host, it)))
-                .filter(it -> it.state() == StoreRecord.State.LAPSED)
+                .filter(it -> machine.reports().hasLapsed(new Copy(host, it)))
                 .isPresent();
     if (lapsed && !request.discardsMemory()) {
       return new Refuse(
@@ -100,7 +96,7 @@ public record Adoption(
           "this host was still copying the disk of %s, or has lost it; type this on another host"
               .formatted(machine.name()));
     }
-    if (fleet.host(host).filter(HostRecord::isDraining).isPresent()) {
+    if (fleet.isDraining(host)) {
       return new Refuse("%s is drained; first type: ./vmft host drain --cancel".formatted(host));
     }
     Optional<Fleet.Conflict> conflict = fleet.conflict(machine.name(), old);
@@ -118,6 +114,6 @@ public record Adoption(
         new Description(
             machine.version() + 1, Wanted.RUNNING, detached && !old.hasSeparateDisks(), next),
         copy,
-        machine.phase() == Phase.RUNNING ? Reliance.DESCRIPTION_AND_SILENCE : Reliance.DESCRIPTION);
+        machine.hasReplica() ? Reliance.DESCRIPTION_AND_SILENCE : Reliance.DESCRIPTION);
   }
 }

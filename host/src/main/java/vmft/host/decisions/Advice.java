@@ -1,18 +1,20 @@
 package vmft.host.decisions;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Copies;
 import vmft.host.records.Copy;
-import vmft.host.records.Description;
+import vmft.host.records.Fleet;
 import vmft.host.records.Holder;
 import vmft.host.records.HostDisk;
-import vmft.host.records.HostRecord;
 import vmft.host.records.Inventory;
 import vmft.host.records.MachineRecord;
+import vmft.host.records.MachineState;
 import vmft.host.records.Setting;
 import vmft.host.records.StoreRecord;
 import vmft.host.records.TimeSpan;
@@ -73,24 +75,23 @@ public final class Advice {
 
   static String off(MachineRecord machine) {
     String name = machine.name();
-    if (machine.isHalfRecovered()) {
-      boolean hasDisk =
-          machine.described().orElseThrow().blueprint().storage() == Blueprint.Storage.COPIES;
-      return ("the arbiter does not know which host has %s. Type this on the host that ran it last, or"
-              + " where the command was cut short: ./vmft recover %1$s. If no host has its files:"
-              + " ./vmft up %1$s --new --discard-memory%2$s")
-          .formatted(name, hasDisk ? " --discard-disk none" : "");
-    }
-    if (machine.isHalfReplaced()) {
-      return "an up is replacing %s. If that was interrupted, the hosts boot the machine as it was after a minute. To do that now: ./vmft start %1$s"
-          .formatted(name);
-    }
-    if (machine.described().filter(it -> it.blueprint().hasServices()).isPresent()) {
-      return "%s has powered off, as it may during ./vmft stop and during an up that changes it. Repeat that command, or boot it as it was: ./vmft start %1$s"
-          .formatted(name);
-    }
-    return "%s was switched off by its guest. To start it again: ./vmft up %1$s --new"
-        .formatted(name);
+    boolean hasDisk = machine.has(it -> it.storage() == Blueprint.Storage.COPIES);
+    return switch (machine.state()) {
+      case UNCLAIMED ->
+          ("the arbiter does not know which host has %s. Type this on the host that ran it last, or"
+                  + " where the command was cut short: ./vmft recover %1$s. If no host has its files:"
+                  + " ./vmft up %1$s --new --discard-memory%2$s")
+              .formatted(name, hasDisk ? " --discard-disk none" : "");
+      case REPLACING ->
+          "an up is replacing %s. If that was interrupted, the hosts boot the machine as it was after a minute. To do that now: ./vmft start %1$s"
+              .formatted(name);
+      default ->
+          machine.has(Blueprint::hasServices)
+              ? "%s has powered off, as it may during ./vmft stop and during an up that changes it. Repeat that command, or boot it as it was: ./vmft start %1$s"
+                  .formatted(name)
+              : "%s was switched off by its guest. To start it again: ./vmft up %1$s --new"
+                  .formatted(name);
+    };
   }
 
   static String withoutGuest(String name) {
@@ -134,17 +135,23 @@ public final class Advice {
         .formatted(left, machine.name());
   }
 
-  /** For a machine that only these hosts can start, and they are up. */
-  static String waitsFor(List<HostRecord> hosts, MachineRecord machine) {
-    String names = hosts.stream().map(HostRecord::name).collect(Collectors.joining(" or "));
-    if (hosts.stream().allMatch(HostRecord::isDraining)) {
-      return "it continues only on %s, after this there: ./vmft host drain --cancel"
-          .formatted(names);
+  /**
+   * For a machine that only these hosts can start. Empty if all of them are down: only then may an
+   * advice give their data up.
+   */
+  static Optional<String> waitsFor(Stream<String> hosts, Fleet fleet, MachineRecord machine) {
+    List<String> up = hosts.filter(fleet::isUp).toList();
+    String text;
+    if (up.isEmpty()) {
+      return Optional.empty();
+    } else if (up.stream().allMatch(fleet::isDraining)) {
+      text = "it continues only on %s, after this there: ./vmft host drain --cancel";
+    } else if (machine.isDetached()) {
+      text = "it waits for %s to start it. If that lasts, the log of that host says why";
+    } else {
+      text = "to start it, type on %s: ./vmft up %s";
     }
-    return machine.described().filter(Description::detached).isPresent()
-        ? "it waits for %s to start it. If that lasts, the log of that host says why"
-            .formatted(names)
-        : "to start it, type on %s: ./vmft up %s".formatted(names, machine.name());
+    return Optional.of(text.formatted(String.join(" or ", up), machine.name()));
   }
 
   static String lost(MachineRecord machine) {
@@ -166,7 +173,7 @@ public final class Advice {
 
   /** The command that boots a machine without its memory, and without the disks on these hosts. */
   private static String giveUp(MachineRecord machine, String hosts) {
-    boolean hasMemory = machine.copies().areStores() || machine.phase() == Holder.Phase.SAVED;
+    boolean hasMemory = machine.copies().areStores() || machine.holder() instanceof Holder.Saved;
     return "./vmft up %s --new%s%s"
         .formatted(
             machine.name(),
@@ -269,7 +276,7 @@ public final class Advice {
         .formatted(
             machine.name(),
             machine.currentStores().isEmpty()
-                ? machine.phase() == Holder.Phase.SAVED
+                ? machine.holder() instanceof Holder.Saved
                     ? String.join(" and ", machine.keepers())
                     : machine.holder().host()
                 : hosts(machine.currentStores(), " and "));
@@ -289,10 +296,9 @@ public final class Advice {
             .map(setting -> difference(setting, blueprint, request))
             .collect(Collectors.joining("; "));
     boolean keepsMemory = differences.stream().allMatch(it -> request.keepsMemory(it, blueprint));
-    String stop =
-        machine.phase() == Holder.Phase.RUNNING ? "type ./vmft stop " + name + ", then " : "";
+    String stop = machine.hasReplica() ? "type ./vmft stop " + name + ", then " : "";
     String boot =
-        machine.phase() == Holder.Phase.RUNNING || machine.phase() == Holder.Phase.SAVED
+        machine.hasReplica() || machine.state() == MachineState.SAVED
             ? "--new --discard-memory. For the guest, that is like a power cut"
             : "--new";
     String change =
@@ -338,5 +344,9 @@ public final class Advice {
                         + (it.getKey() == Setting.DURABLE ? "" : " " + it.getValue()))
             .collect(Collectors.joining(" "));
     return options.isEmpty() ? "those of its guest, without a network" : options;
+  }
+
+  static String stopFirst(String name) {
+    return "%s is running; stop it first: ./vmft stop %1$s".formatted(name);
   }
 }

@@ -1,6 +1,5 @@
 package vmft.host.decisions;
 
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -10,11 +9,10 @@ import vmft.host.records.Copy;
 import vmft.host.records.Description;
 import vmft.host.records.Description.Wanted;
 import vmft.host.records.Fleet;
-import vmft.host.records.Holder.Phase;
 import vmft.host.records.KeptCopy;
 import vmft.host.records.MachineRecord;
+import vmft.host.records.MachineState;
 import vmft.host.records.Records.Reliance;
-import vmft.host.records.Setting;
 
 /** What an operator's command does at the arbiter. A command that loses a race decides again. */
 public sealed interface Change {
@@ -58,32 +56,24 @@ public sealed interface Change {
   /** {@code vmft start}: continues a stopped machine, and boots one that is off. */
   static Change start(MachineRecord machine, boolean answers) {
     Description now = machine.described().orElseThrow();
-    Blueprint blueprint = now.blueprint();
-    if (machine.phase() != Phase.RUNNING && blueprint.get(Setting.PUBLISH).isPresent()) {
-      blueprint =
-          blueprint.with(Setting.SWITCH, null); // every host publishes the ports from now on
-    }
-    if (machine.isHalfRecovered()) {
-      return new Refuse(Advice.off(machine));
-    }
+    Blueprint blueprint = machine.hasReplica() ? now.blueprint() : now.blueprint().withGateways();
     Description next = now.changed(Wanted.RUNNING, now.detached(), blueprint);
-    if (machine.phase() == Phase.OFF) {
-      return new Boot(next, machine.currentCopies(), Seed.NONE, Reliance.DESCRIPTION);
-    }
-    if (!answers
-        && machine.isLost(Duration.ZERO)
-        && blueprint.storage() == Storage.MEMORY
-        && machine.currentStores().isEmpty()
-        && now.wanted() == Wanted.RUNNING) {
-      return new Refuse(Advice.lost(machine));
-    }
-    return now.wanted() == Wanted.RUNNING ? new None() : new Describe(next, Reliance.DESCRIPTION);
+    boolean stopped = now.wanted() == Wanted.STOPPED;
+    Change run = stopped ? new Describe(next, Reliance.DESCRIPTION) : new None();
+    boolean hasFiles = blueprint.storage() != Storage.MEMORY || machine.copies().areStores();
+    return switch (machine.state()) {
+      case BOOTING, RUNNING, SAVED -> run;
+      case LOST -> answers || hasFiles || stopped ? run : new Refuse(Advice.lost(machine));
+      case OFF, REPLACING ->
+          new Boot(next, machine.currentCopies(), Seed.NONE, Reliance.DESCRIPTION);
+      case UNCLAIMED, UNKNOWN, UNDESCRIBED, REMOVED -> new Refuse(Advice.off(machine));
+    };
   }
 
   /** Precedes the power-off of a replacing {@code vmft up}, so that hosts can undo it. */
   static Change beginReplacement(MachineRecord machine) {
     Description now = machine.described().orElseThrow();
-    return now.detached() && now.wanted() == Wanted.RUNNING && machine.phase() == Phase.RUNNING
+    return now.detached() && now.wanted() == Wanted.RUNNING && machine.hasReplica()
         ? new Describe(
             new Description(now.version() + 1, Wanted.RUNNING, true, now.blueprint(), true),
             Reliance.DESCRIPTION)
@@ -114,18 +104,18 @@ public sealed interface Change {
   static Change remove(MachineRecord machine, boolean answers, boolean discards) {
     Description now = machine.described().orElseThrow();
     String name = machine.name();
-    boolean running = machine.phase() == Phase.RUNNING;
+    boolean running = machine.hasReplica();
     if (running && answers) {
-      return new Refuse("%s is running; stop it first: ./vmft stop %1$s".formatted(name));
+      return new Refuse(Advice.stopFirst(name));
     }
-    if (running && !machine.isLost(Duration.ZERO)) {
+    if (machine.state() == MachineState.RUNNING) {
       return new Wait(Advice.noAnswer(machine));
     }
     List<String> data = new ArrayList<>();
     if (now.blueprint().volume().isPresent()) {
       data.add("its volume on " + machine.hostsOfCopies(" and "));
     }
-    if (machine.phase() == Phase.SAVED) {
+    if (machine.state() == MachineState.SAVED) {
       data.add("its saved memory on " + String.join(" and ", machine.keepers()));
     } else if (!machine.currentStores().isEmpty()) {
       data.add("its memory, which is stored on " + Advice.hosts(machine.currentStores(), " and "));

@@ -9,8 +9,6 @@ import vmft.host.records.Blueprint;
 import vmft.host.records.Description;
 import vmft.host.records.Description.Wanted;
 import vmft.host.records.Fleet;
-import vmft.host.records.Holder;
-import vmft.host.records.HostRecord;
 import vmft.host.records.MachineRecord;
 import vmft.protocol.ReplicaState;
 
@@ -74,7 +72,7 @@ public enum Duty {
     if (description.filter(it -> isRemoved(it, replica.life())).isPresent()) {
       return END;
     }
-    if (description.filter(it -> it.wanted() == Wanted.STOPPED).isPresent()) {
+    if (machine.isWanted(Wanted.STOPPED)) {
       switch (replica.state()) {
         case PRIMARY -> {
           return DROP_BACKUP;
@@ -108,10 +106,7 @@ public enum Duty {
     return machine
         .described()
         .filter(it -> !it.blueprint().equals(own.blueprint()) && !isRemoved(it, life))
-        .filter(
-            it ->
-                machine.phase() == Holder.Phase.RUNNING
-                    && machine.holder().replica().equals(replica))
+        .filter(it -> machine.hasReplica() && machine.holder().replica().equals(replica))
         .map(it -> it.changed(it.wanted(), own.detached(), own.blueprint()));
   }
 
@@ -153,12 +148,7 @@ public enum Duty {
           // can, the primary refuses to save, and the backup takes over as after a failure.
           yield after.test(PRIMARY_PATIENCE.plus(BACKUP_PATIENCE)) ? END : SAVE;
         }
-        boolean backupStays =
-            machine
-                .backup()
-                .flatMap(it -> fleet.host(it.host()))
-                .filter(HostRecord::isDraining)
-                .isEmpty();
+        boolean backupStays = machine.backup().filter(it -> fleet.isDraining(it.host())).isEmpty();
         yield backupStays ? HAND_OVER : DROP_BACKUP;
       }
       case UNPROTECTED -> {

@@ -1,6 +1,5 @@
 package vmft.host.decisions;
 
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -13,10 +12,8 @@ import vmft.host.records.Blueprint;
 import vmft.host.records.Blueprint.Storage;
 import vmft.host.records.Copies;
 import vmft.host.records.Copy;
-import vmft.host.records.Description;
 import vmft.host.records.Description.Wanted;
 import vmft.host.records.Fleet;
-import vmft.host.records.Holder.Phase;
 import vmft.host.records.HostDisk;
 import vmft.host.records.HostFacts;
 import vmft.host.records.HostRecord;
@@ -120,8 +117,8 @@ public record Health(Level level, List<Gap> gaps) {
   }
 
   public static Health of(MachineRecord machine, Evidence seen) {
-    boolean stopped = machine.described().filter(it -> it.wanted() == Wanted.STOPPED).isPresent();
-    if (stopped && seen.fresh() && machine.phase() != Phase.RUNNING) {
+    boolean stopped = machine.isWanted(Wanted.STOPPED);
+    if (stopped && seen.fresh() && !machine.hasReplica()) {
       return new Health(Level.STOPPED, List.of());
     }
     List<Gap> gaps = new ArrayList<>();
@@ -130,7 +127,7 @@ public record Health(Level level, List<Gap> gaps) {
     }
     Optional<Sighting> live =
         Stream.concat(seen.holder().stream(), seen.backup().stream())
-            .filter(it -> machine.phase() == Phase.RUNNING && it.status().term() >= machine.term())
+            .filter(it -> machine.hasReplica() && it.status().term() >= machine.term())
             .filter(it -> it.status().state().isLive() || it.status().state().isClaiming())
             .max(
                 Comparator.<Sighting>comparingLong(it -> it.status().term())
@@ -154,10 +151,7 @@ public record Health(Level level, List<Gap> gaps) {
     for (HostRecord host : fleet.hosts()) {
       HostDisk disk = host.disk().orElse(null);
       Optional<Blueprint> user =
-          machine
-              .described()
-              .map(Description::blueprint)
-              .filter(it -> it.needsHostDisk() && machine.hasReplicaOn(host.name()));
+          machine.blueprint().filter(it -> it.needsHostDisk() && machine.hasReplicaOn(host.name()));
       if (disk != null && disk.isSick() && (lacksMore || user.isPresent())) {
         gaps.add(new Gap(Kind.HOST_DISK, Advice.sickDisk(host.name(), disk)));
       } else if (disk != null && user.filter(disk::isAlmostFullFor).isPresent()) {
@@ -165,12 +159,8 @@ public record Health(Level level, List<Gap> gaps) {
       } else if (lacksMore && host.present().isEmpty()) {
         host.facts()
             .flatMap(it -> sickness(host.name(), it))
-            .ifPresent(
-                it ->
-                    gaps.add(
-                        new Gap(
-                            Kind.HOST_DISK,
-                            "the last report of %s said that %s".formatted(host.name(), it))));
+            .map(it -> "the last report of %s said that %s".formatted(host.name(), it))
+            .ifPresent(it -> gaps.add(new Gap(Kind.HOST_DISK, it)));
       }
     }
     return fleet.isOneComputer() && !gaps.isEmpty() ? gaps.subList(0, 1) : gaps;
@@ -186,58 +176,63 @@ public record Health(Level level, List<Gap> gaps) {
                 Optional.of("the disk of its arbiter fails").filter(it -> last.arbiterDiskSick()));
   }
 
+  /** Why no replica serves the machine. */
   private static Gap absence(MachineRecord machine, Evidence seen) {
-    if (machine.phase() == Phase.OFF) {
-      return new Gap(Kind.POWER, Advice.off(machine));
-    }
-    Optional<String> choice = choice(machine, seen.fleet());
-    if (choice.isPresent()) {
-      return new Gap(Kind.REPLICA, choice.get());
-    }
-    Optional<Storage> storage = machine.described().map(it -> it.blueprint().storage());
-    if (!machine.currentStores().isEmpty() && machine.described().isPresent()) {
-      return new Gap(Kind.REPLICA, recovery(machine, seen.fleet()));
-    }
-    boolean saved = machine.phase() == Phase.SAVED;
-    boolean waits = machine.phase() == Phase.NEW || (seen.fresh() && machine.isLost(Duration.ZERO));
-    boolean copies = storage.equals(Optional.of(Storage.COPIES));
-    // What loses data is advised only while no host is up that has it.
-    List<HostRecord> able =
-        (saved
-                ? new Keepers(seen.fleet(), machine).hosts().stream()
-                : machine.currentCopies().stream().map(Copy::host))
-            .flatMap(it -> seen.fleet().host(it).stream())
-            .filter(it -> it.present().isPresent())
-            .toList();
-    if (saved || (copies && waits)) {
-      String lost = saved ? Advice.savedOn(machine) : Advice.noCurrentCopy(machine);
-      return new Gap(Kind.REPLICA, able.isEmpty() ? lost : Advice.waitsFor(able, machine));
-    }
-    if (machine.phase() == Phase.NEW) {
-      return new Gap(
-          Kind.REPLICA, "it waits for a host to boot it. " + Advice.withoutGuest(machine.name()));
-    }
-    if (waits && storage.equals(Optional.of(Storage.MEMORY))) {
-      return new Gap(Kind.REPLICA, Advice.lost(machine));
-    }
-    if (waits && storage.isPresent()) {
-      return new Gap(
-          Kind.REPLICA,
+    Fleet fleet = seen.fleet();
+    return switch (machine.state()) {
+      case UNKNOWN, UNCLAIMED, OFF, REPLACING, REMOVED -> new Gap(Kind.POWER, Advice.off(machine));
+      case BOOTING -> noReplica(machine, fleet, booting(machine, fleet));
+      case SAVED -> noReplica(machine, fleet, saved(machine, fleet));
+      case RUNNING, UNDESCRIBED -> noReplica(machine, fleet, silent(machine));
+      case LOST -> noReplica(machine, fleet, seen.fresh() ? lost(machine, fleet) : silent(machine));
+    };
+  }
+
+  /** The ranks of the copies, and then the stores, explain more than the state does. */
+  private static Gap noReplica(MachineRecord machine, Fleet fleet, String ofState) {
+    boolean recovers = machine.copies().areStores() && machine.described().isPresent();
+    return new Gap(
+        Kind.REPLICA, choice(machine, fleet).orElse(recovers ? recovery(machine, fleet) : ofState));
+  }
+
+  private static String booting(MachineRecord machine, Fleet fleet) {
+    return machine.has(it -> it.storage() == Storage.COPIES)
+        ? needsVolume(machine, fleet)
+        : "it waits for a host to boot it. " + Advice.withoutGuest(machine.name());
+  }
+
+  private static String saved(MachineRecord machine, Fleet fleet) {
+    return Advice.waitsFor(new Keepers(fleet, machine).hosts().stream(), fleet, machine)
+        .orElse(Advice.savedOn(machine));
+  }
+
+  private static String silent(MachineRecord machine) {
+    String ran = "it ran on " + machine.holder().host();
+    return machine.has(it -> it.storage() == Storage.COPIES)
+        ? "%s. After %d s of silence it boots on %s"
+            .formatted(ran, MachineRecord.LOST.toSeconds(), machine.hostsOfCopies(" or "))
+        : ran;
+  }
+
+  private static String lost(MachineRecord machine, Fleet fleet) {
+    return switch (machine.blueprint().orElseThrow().storage()) {
+      case MEMORY -> Advice.lost(machine);
+      case COPIES -> needsVolume(machine, fleet);
+      case SHARED ->
           "it ran on %s, and boots on a host that has run it. %s"
-              .formatted(machine.holder().host(), Advice.withoutGuest(machine.name())));
-    }
-    String next =
-        copies
-            ? ". After %d s of silence it boots on %s"
-                .formatted(MachineRecord.LOST.toSeconds(), machine.hostsOfCopies(" or "))
-            : "";
-    return new Gap(Kind.REPLICA, "it ran on " + machine.holder().host() + next);
+              .formatted(machine.holder().host(), Advice.withoutGuest(machine.name()));
+    };
+  }
+
+  private static String needsVolume(MachineRecord machine, Fleet fleet) {
+    return Advice.waitsFor(machine.currentCopies().stream().map(Copy::host), fleet, machine)
+        .orElse(Advice.noCurrentCopy(machine));
   }
 
   /** Why the hosts that are up do not start a machine, although they have a current copy. */
   private static Optional<String> choice(MachineRecord machine, Fleet fleet) {
     Copies copies = machine.copies();
-    Predicate<Copy> isUp = it -> fleet.host(it.host()).flatMap(HostRecord::present).isPresent();
+    Predicate<Copy> isUp = it -> fleet.isUp(it.host());
     if (copies.current().stream().noneMatch(isUp)) {
       return Optional.empty();
     }
@@ -246,7 +241,7 @@ public record Health(Level level, List<Gap> gaps) {
       return Optional.of(Advice.olderCopy(machine));
     }
     List<Copy> silent = copies.unreported().stream().filter(isUp.negate()).toList();
-    return silent.isEmpty() || machine.silence().compareTo(Copies.PATIENCE) >= 0
+    return silent.isEmpty() || machine.isSilentFor(Copies.PATIENCE)
         ? Optional.empty()
         : Optional.of(Advice.unreported(machine, silent));
   }
@@ -255,27 +250,17 @@ public record Health(Level level, List<Gap> gaps) {
   private static String recovery(MachineRecord machine, Fleet fleet) {
     List<Copy> usable =
         machine.stores().stream().filter(it -> machine.faultOf(it).isEmpty()).toList();
-    List<HostRecord> able =
-        usable.stream()
-            .flatMap(it -> fleet.host(it.host()).stream())
-            .filter(it -> it.present().isPresent())
-            .toList();
-    String next;
-    if (usable.isEmpty()) {
-      next = Advice.withoutStore(machine, machine.described().orElseThrow().blueprint());
-    } else if (able.isEmpty()) {
-      next = Advice.storedOn(machine.name(), usable);
-    } else {
-      next = "It continues from its store: " + Advice.waitsFor(able, machine);
-    }
-    Stream<String> faults =
+    String next =
+        usable.isEmpty()
+            ? Advice.withoutStore(machine, machine.blueprint().orElseThrow())
+            : Advice.waitsFor(usable.stream().map(Copy::host), fleet, machine)
+                .map(it -> "It continues from its store: " + it)
+                .orElse(Advice.storedOn(machine.name(), usable));
+    String faults =
         machine.stores().stream()
             .flatMap(it -> machine.faultOf(it).stream())
-            .map(Advice::storeFault);
-    return Stream.of(Stream.of("it ran on " + machine.holder().host()), faults)
-            .flatMap(it -> it)
-            .collect(Collectors.joining("; "))
-        + ". "
-        + next;
+            .map(it -> "; " + Advice.storeFault(it))
+            .collect(Collectors.joining());
+    return "it ran on %s%s. %s".formatted(machine.holder().host(), faults, next);
   }
 }

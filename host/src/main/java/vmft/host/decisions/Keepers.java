@@ -8,15 +8,16 @@ import java.util.stream.Stream;
 import vmft.channel.HostAndPort;
 import vmft.host.decisions.NextStep.Fetch;
 import vmft.host.records.Blueprint;
+import vmft.host.records.Copies.Rank;
 import vmft.host.records.Copy;
 import vmft.host.records.Description;
 import vmft.host.records.Description.Wanted;
 import vmft.host.records.Fleet;
-import vmft.host.records.Holder.Phase;
 import vmft.host.records.HostRecord;
 import vmft.host.records.Inventory;
 import vmft.host.records.KeptCopy;
 import vmft.host.records.MachineRecord;
+import vmft.host.records.MachineState;
 
 /**
  * Decides which hosts keep a machine that does not run. Its last replica leaves one copy. Another
@@ -47,16 +48,16 @@ public record Keepers(Fleet fleet, MachineRecord machine) {
   /** The members whose copy is not known to be missing or old; the holder's host comes first. */
   public List<String> hosts() {
     return machine.keepers().stream()
-        .filter(it -> fleet.host(it).isPresent() && machine.copies().isUsableOn(it))
+        .filter(it -> fleet.host(it).isPresent())
+        .filter(
+            it -> machine.copies().rankedOn(it).filter(own -> own.rank() != Rank.NEWEST).isEmpty())
         .toList();
   }
 
   /** Whether a host has a copy, and no other one that is up. */
   public boolean dependOn(String host) {
     return hosts().contains(host)
-        && hosts().stream()
-            .noneMatch(
-                it -> !it.equals(host) && fleet.host(it).flatMap(HostRecord::present).isPresent());
+        && hosts().stream().noneMatch(it -> !it.equals(host) && fleet.isUp(it));
   }
 
   /** Those of them that need not be replaced. */
@@ -69,16 +70,17 @@ public record Keepers(Fleet fleet, MachineRecord machine) {
   }
 
   /** Whether it has data that no replica is about to use. A separate disk is no file of a host. */
-  private boolean rests() {
-    Optional<Description> description =
-        machine.described().filter(it -> !it.blueprint().hasSeparateDisks());
-    boolean stopped = description.filter(it -> it.wanted() == Wanted.STOPPED).isPresent();
-    // A guest that up replaces is off only for a moment.
-    boolean off =
-        machine.holder().phase() == Phase.OFF
-            && (stopped || machine.silence().compareTo(MachineRecord.LOST) >= 0);
-    return description.isPresent()
-        && (off || (machine.phase() == Phase.SAVED && (stopped || staying().isEmpty())));
+  private boolean isAtRest() {
+    boolean stopped = machine.isWanted(Wanted.STOPPED);
+    boolean unused =
+        switch (machine.state()) {
+          case SAVED -> stopped || staying().isEmpty();
+          // A guest that up replaces is off only for a moment.
+          case OFF, REPLACING ->
+              !machine.hasUnfinishedBoot() && (stopped || machine.isSilentFor(MachineRecord.LOST));
+          case UNKNOWN, UNDESCRIBED, UNCLAIMED, BOOTING, RUNNING, LOST, REMOVED -> false;
+        };
+    return unused && !machine.has(Blueprint::hasSeparateDisks);
   }
 
   /**
@@ -90,18 +92,18 @@ public record Keepers(Fleet fleet, MachineRecord machine) {
     if (host.isDraining()) {
       return followed && !host.hasSickDisk() && staying().isEmpty() && hosts().size() == 1;
     }
-    boolean waitsForHost = machine.phase() == Phase.SAVED && description.wanted() == Wanted.RUNNING;
+    boolean waitsForHost =
+        machine.state() == MachineState.SAVED && description.wanted() == Wanted.RUNNING;
     return host.takesReplicas() && !waitsForHost && (followed || description.detached());
   }
 
   /** Whether the backup has left this host, and the last replica is about to be saved. */
   public boolean isAboutToNeed(String host) {
-    return machine.phase() == Phase.RUNNING
-        && machine.described().filter(it -> !it.blueprint().hasSeparateDisks()).isPresent()
+    return machine.state() == MachineState.RUNNING
+        && !machine.has(Blueprint::hasSeparateDisks)
         && machine.backup().isEmpty()
         && machine.lastBackup().equals(host)
         && !machine.holder().host().equals(host)
-        && !machine.isLost(Duration.ZERO)
         && fleet
             .host(machine.holder().host())
             .filter(it -> it.isDraining() && it.filesAt().isPresent())
@@ -122,7 +124,7 @@ public record Keepers(Fleet fleet, MachineRecord machine) {
    * machine that is not detached stay on the hosts that an operator has chosen for it.
    */
   public List<String> candidates() {
-    if (!rests() || staying().size() > 1 || source().isEmpty()) {
+    if (!isAtRest() || staying().size() > 1 || source().isEmpty()) {
       return List.of();
     }
     Description description = machine.description().orElseThrow();
@@ -140,12 +142,12 @@ public record Keepers(Fleet fleet, MachineRecord machine) {
   }
 
   /** What a host has to fetch now. */
-  Optional<Fetch> stepOf(Inventory here) {
-    if (!rests()) {
+  Optional<NextStep> stepOf(Inventory here) {
+    if (!isAtRest()) {
       return Optional.empty();
     }
     int place = candidates().indexOf(here.host());
-    boolean inTurn = place >= 0 && machine.silence().compareTo(TURN.multipliedBy(place)) >= 0;
+    boolean inTurn = place >= 0 && machine.isSilentFor(TURN.multipliedBy(place));
     boolean hasLost = machine.keepers().contains(here.host()) && !hasAll(here);
     if (!inTurn && !hasLost) {
       return Optional.empty();
@@ -154,13 +156,13 @@ public record Keepers(Fleet fleet, MachineRecord machine) {
         hasLost ? hosts().stream().flatMap(it -> fleet.host(it).stream()) : source().stream();
     return sources
         .filter(it -> !it.name().equals(here.host()) && isReported(it.name()))
-        .flatMap(it -> it.filesAt().map(at -> fetchFrom(it.name(), at)).stream())
+        .<NextStep>flatMap(it -> it.filesAt().map(at -> fetchFrom(it.name(), at)).stream())
         .findFirst();
   }
 
   private boolean hasAll(Inventory here) {
     boolean hasMemory =
-        machine.phase() != Phase.SAVED
+        machine.state() != MachineState.SAVED
             || here.hasMemoryOf(machine)
             || here.currentStore(machine).isPresent();
     boolean hasDisk =
@@ -177,7 +179,7 @@ public record Keepers(Fleet fleet, MachineRecord machine) {
   private Fetch fetchFrom(String host, HostAndPort at) {
     Blueprint blueprint = machine.description().orElseThrow().blueprint();
     Optional<String> savedBy =
-        Optional.of(machine.holder().replica()).filter(it -> machine.phase() == Phase.SAVED);
+        Optional.of(machine.holder().replica()).filter(it -> machine.state() == MachineState.SAVED);
     return new Fetch(
         host,
         at,

@@ -17,12 +17,13 @@ import vmft.host.records.Copy;
 import vmft.host.records.Description;
 import vmft.host.records.Description.Wanted;
 import vmft.host.records.Fleet;
-import vmft.host.records.Holder.Phase;
+import vmft.host.records.Holder;
 import vmft.host.records.HostFacts;
 import vmft.host.records.HostRecord;
 import vmft.host.records.Inventory;
 import vmft.host.records.KnownCopy;
 import vmft.host.records.MachineRecord;
+import vmft.host.records.MachineState;
 import vmft.host.records.Records.Reliance;
 import vmft.host.records.Setting;
 import vmft.host.records.VolumeSetting;
@@ -50,16 +51,22 @@ public record Up(
   private static final int MAX_FORMER_LIVES = 8;
 
   public Change change() {
-    if (machine.described().isPresent()) {
-      return checked(ofDescribed(machine.described().get()));
+    return checked(
+        switch (machine.state()) {
+          case UNKNOWN, REMOVED -> ofAbsent();
+          case UNDESCRIBED -> ofUndescribed();
+          case UNCLAIMED, BOOTING, RUNNING, LOST, SAVED, OFF, REPLACING ->
+              ofDescribed(machine.description().orElseThrow());
+        });
+  }
+
+  private Change ofAbsent() {
+    if (machine.hasUnfinishedBoot()) {
+      boolean abandoned = machine.isSilentFor(MachineRecord.LOST);
+      return abandoned ? create() : new Wait("another host is creating " + name());
     }
-    if (machine.holder().phase() == Phase.NEW && machine.holder().version() > machine.version()) {
-      boolean abandoned = machine.silence().compareTo(MachineRecord.LOST) >= 0;
-      return abandoned ? checked(create()) : new Wait("another host is creating " + name());
-    }
-    boolean isNew =
-        machine.description().isPresent() || (machine.term() == 0 && inherited.isEmpty());
-    return checked(isNew ? create() : ofUndescribed());
+    boolean hasRun = machine.term() > 0 || inherited.isPresent();
+    return machine.state() == MachineState.UNKNOWN && hasRun ? ofForgotten() : create();
   }
 
   private String name() {
@@ -97,19 +104,20 @@ public record Up(
     return new Description(machine.version() + 1, Wanted.RUNNING, request.detach(), blueprint);
   }
 
-  /** An older release has started the machine, or the arbiter has lost its folders. */
   private Change ofUndescribed() {
-    boolean running = machine.phase() == Phase.RUNNING;
-    if (running
-        && inherited.isPresent()
-        && (answers || machine.holder().host().equals(here.host()))) {
-      // Only the holder's host is sure to know the machine's last settings.
+    // Only the holder's host is sure to know the machine's last settings.
+    if (inherited.isPresent() && (answers || machine.holder().host().equals(here.host()))) {
       Description adopted = new Description(1, Wanted.RUNNING, false, inherited.get());
       return new Describe(adopted, Reliance.DESCRIPTION);
     }
-    if (running && (answers || !machine.isLost(Duration.ZERO))) {
+    if (answers || !machine.isLost()) {
       return new Wait(Advice.noAnswer(machine));
     }
+    return request.anew() ? ofForgotten() : new Wait(Advice.undescribed(machine));
+  }
+
+  /** The machine has run before, but neither the arbiter nor a replica can describe it. */
+  private Change ofForgotten() {
     if (request.anew() && hasMemory && !request.discardsMemory()) {
       return new Refuse(Advice.forgottenMemory(name()));
     }
@@ -117,48 +125,38 @@ public record Up(
       return new Wait(Advice.forgotten(name()));
     }
     if (!request.anew()) {
-      return running ? new Wait(Advice.undescribed(machine)) : new None();
+      return new None();
     }
     Optional<Blueprint> old = inherited.or(request::guest);
     if (machine.currentCopies().stream()
-        .anyMatch(it -> isForeign(it) && !request.discardedDisks().contains(it.host()))) {
+        .filter(it -> !machine.isFoundWith(inherited, it))
+        .anyMatch(it -> !request.discardedDisks().contains(it.host()))) {
       return new Refuse(Advice.undescribedDisk(machine));
     }
     return old.isPresent() ? boot(old.get(), request.detach()) : create();
-  }
-
-  /**
-   * Whether this host lacks the settings that belong to a copy, so that a boot would not find it.
-   */
-  private boolean isForeign(Copy copy) {
-    return !copy.id().equals(Copy.UNNAMED)
-        && (inherited.isEmpty()
-            || machine.knownCopies().stream()
-                .anyMatch(
-                    it -> it.copy().equals(copy) && !it.life().equals(inherited.get().life())));
   }
 
   private Change ofDescribed(Description now) {
     List<Setting> differences = request.differences(now.blueprint());
     boolean discards =
         request.discardsMemory() || !request.discardedDisks().isEmpty() || request.restores();
-    boolean running = machine.phase() == Phase.RUNNING;
+    boolean running = machine.hasReplica();
     if (differences.isEmpty() && !discards && !(request.anew() && needsBoot(now))) {
       return keep(now, now.blueprint());
     }
     if (!differences.isEmpty()
         && differences.stream().allMatch(it -> request.keepsMemory(it, now.blueprint()))
-        && machine.phase() == Phase.SAVED
+        && machine.state() == MachineState.SAVED
         && !request.anew()) {
       return keep(now, request.applyTo(now.blueprint(), false));
     }
     if (!request.anew() || (running && answers)) {
       return new Refuse(Advice.differences(machine, now.blueprint(), request, differences));
     }
-    if (running && !machine.isLost(Duration.ZERO)) {
+    if (machine.state() == MachineState.RUNNING) {
       return new Wait(Advice.noAnswer(machine));
     }
-    if (machine.isHalfRecovered() && !request.discardsMemory()) {
+    if (machine.state() == MachineState.UNCLAIMED && !request.discardsMemory()) {
       return new Refuse(Advice.off(machine));
     }
     return boot(now.blueprint(), request.detach() || now.detached());
@@ -166,11 +164,11 @@ public record Up(
 
   /** Whether {@code --new} has anything to replace, or the machine continues by itself. */
   private boolean needsBoot(Description now) {
-    return switch (machine.phase()) {
-      case OFF -> true;
-      case NEW -> false;
+    return switch (machine.state()) {
+      case UNKNOWN, UNDESCRIBED, UNCLAIMED, OFF, REPLACING, REMOVED -> true;
+      case BOOTING -> false;
       case SAVED -> now.wanted() == Wanted.STOPPED;
-      case RUNNING ->
+      case RUNNING, LOST ->
           !answers
               && !here.hasMemoryOf(machine)
               && machine.currentStores().isEmpty()
@@ -189,7 +187,7 @@ public record Up(
 
   private Change boot(Blueprint old, boolean detached) {
     boolean saved =
-        machine.phase() == Phase.SAVED
+        machine.holder() instanceof Holder.Saved
             || here.hasMemoryOf(machine)
             || !machine.currentStores().isEmpty();
     if (saved && !request.discardsMemory()) {
@@ -205,7 +203,7 @@ public record Up(
         current.stream()
             .filter(it -> !replacesAll && !request.discardedDisks().contains(it.host()))
             .toList();
-    boolean hasRun = machine.term() > 0 || machine.isHalfRecovered();
+    boolean hasRun = machine.term() > 0 || machine.state() == MachineState.UNCLAIMED;
     boolean unknown = old.storage() == Storage.COPIES && current.isEmpty() && hasRun;
     if (unknown && request.discardedDisks().isEmpty()) {
       return new Refuse(Advice.noCurrentCopy(machine));
@@ -228,8 +226,7 @@ public record Up(
         && !able.isEmpty()
         && able.stream().map(Copy::host).noneMatch(request.stocked()::contains)
         && here.currentCopy(machine).filter(able::contains).isEmpty()) {
-      if (kept.stream()
-          .allMatch(it -> fleet.host(it.host()).flatMap(HostRecord::present).isEmpty())) {
+      if (kept.stream().allMatch(it -> !fleet.isUp(it.host()))) {
         return new Refuse(Advice.noCurrentCopy(machine));
       }
       return new Refuse(
@@ -271,7 +268,7 @@ public record Up(
         new Description(machine.version() + 1, Wanted.RUNNING, detached, next),
         kept,
         seed,
-        machine.phase() == Phase.RUNNING ? Reliance.DESCRIPTION_AND_SILENCE : Reliance.DESCRIPTION);
+        machine.hasReplica() ? Reliance.DESCRIPTION_AND_SILENCE : Reliance.DESCRIPTION);
   }
 
   /**
@@ -333,8 +330,7 @@ public record Up(
           "%s is a witness, which runs no machine; type this command on another host"
               .formatted(here.host()));
     }
-    if (change instanceof Boot
-        && fleet.host(here.host()).filter(HostRecord::isDraining).isPresent()) {
+    if (change instanceof Boot && fleet.isDraining(here.host())) {
       return new Refuse(
           "%s is drained; type this command on another host, or first: ./vmft host drain --cancel"
               .formatted(here.host()));

@@ -5,32 +5,39 @@ import vmft.control.ReplicaReport;
 import vmft.host.decisions.Change;
 import vmft.host.decisions.Duty;
 import vmft.host.decisions.NextStep;
+import vmft.host.decisions.Placement;
+import vmft.host.decisions.Retention;
+import vmft.host.decisions.Transition;
 import vmft.host.decisions.Up;
-import vmft.host.records.Copies;
 import vmft.host.records.Fleet;
+import vmft.host.records.Holder;
 import vmft.host.records.Inventory;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.Progress;
+import vmft.host.records.Records.Reliance;
+import vmft.replica.ReplicaStatus;
 
 /** The decisions that controllers carry out. The simulator's tests override one to plant a bug. */
 public interface Decisions {
   Decisions REAL = new Decisions() {};
 
-  /** See {@link NextStep.Part} for the two flags. */
+  /** See {@link Placement} for the two flags. */
   default NextStep nextStep(Observation seen, Inventory local, boolean invited, boolean leaving) {
-    NextStep.Part part = new NextStep.Part(invited, leaving, seen.vacant());
-    return NextStep.of(
-        seen.fleet(), seen.machine(), local, part, seen.holder().map(ReplicaReport::status));
+    Optional<ReplicaStatus> live = seen.holder().map(ReplicaReport::status);
+    return new Placement(seen.fleet(), seen.machine(), local, live, seen.vacant(), invited, leaving)
+        .nextStep();
+  }
+
+  default void check(Transition transition, MachineRecord from, Holder to, Reliance reliance) {
+    transition.check(from, to, reliance);
   }
 
   default Change up(Up up) {
     return up.change();
   }
 
-  /** See {@link Copies#reasonToKeep}. */
-  default Optional<String> reasonToKeep(
-      Copies copies, String host, long recordedTerm, Progress left) {
-    return copies.reasonToKeep(host, recordedTerm, left);
+  default Optional<String> reasonToKeep(Retention retention, long recordedTerm, Progress left) {
+    return retention.reasonToKeep(recordedTerm, left);
   }
 
   default Duty duty(Fleet fleet, MachineRecord machine, Duty.Replica replica) {

@@ -7,23 +7,31 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import vmft.host.decisions.Retention;
 import vmft.host.loops.MachineFiles.Item;
 import vmft.host.records.Blueprint;
-import vmft.host.records.Copies;
 import vmft.host.records.Copy;
+import vmft.host.records.CopyReports;
 import vmft.host.records.Description;
 import vmft.host.records.Fork;
 import vmft.host.records.KeptCopy;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.Progress;
-import vmft.host.records.StoreRecord;
 import vmft.log.Invariants;
 import vmft.run.Clearance;
 
 /**
- * The only class that deletes or overwrites a host's volumes, stores and saved memories. Each
- * method demands its proof. An instance stands for the proof that some files are older than the
- * machine's; {@link #setAsideUnlessOlder} has moved all others out of reach. Every method blocks.
+ * The only class that deletes or overwrites a host's volumes, stores and saved memories. A copy may
+ * go for three reasons:
+ *
+ * <ol>
+ *   <li>The machine has a newer copy; {@link Retention} decides that.
+ *   <li>An operator has removed the machine, or has named the copy.
+ *   <li>No guest has written to the copy.
+ * </ol>
+ *
+ * <p>An instance knows which files are older than the machine's; {@link #setAsideUnlessOlder} has
+ * moved all others out of reach. Every method blocks.
  */
 public final class Disposal {
   private static final Progress UNKNOWN = new Progress(Long.MAX_VALUE, 0);
@@ -89,8 +97,9 @@ public final class Disposal {
       Optional<String> doubt)
       throws IOException {
     Blueprint blueprint = seen.blueprint();
-    Copies copies = seen.machine().copies();
-    Optional<Copy> forked = copies.forkOn(files.host()).map(Fork::left);
+    Retention retention = new Retention(seen.machine(), files.host());
+    CopyReports reports = seen.machine().reports();
+    Optional<Copy> forked = retention.fork().map(Fork::left);
     Progress left = Progress.NONE;
     Map<Item, List<String>> older = new EnumMap<>(Item.class);
     Map<Item, List<String>> doubtful = new EnumMap<>(Item.class);
@@ -99,7 +108,7 @@ public final class Disposal {
           item, files.list(blueprint, item).stream().filter(id -> !used.contains(id)).toList());
       List<String> ids =
           older.get(item).stream()
-              .filter(id -> !hasLapsed(seen, item, new Copy(files.host(), id)))
+              .filter(id -> item != Item.STORE || !reports.hasLapsed(new Copy(files.host(), id)))
               .toList();
       doubtful.put(item, ids);
       if (item != Item.SAVED && forked.filter(it -> ids.contains(it.id())).isPresent()) {
@@ -111,7 +120,7 @@ public final class Disposal {
     Optional<String> reason =
         context
             .decisions()
-            .reasonToKeep(copies, files.host(), files.recordedTerm(blueprint), left)
+            .reasonToKeep(retention, files.recordedTerm(blueprint), left)
             .or(() -> doubt);
     if (reason.isPresent()) {
       setAside(context, files, seen, doubtful, reason.get());
@@ -119,15 +128,6 @@ public final class Disposal {
           (item, ids) -> ids.stream().filter(id -> !doubtful.get(item).contains(id)).toList());
     }
     return new Disposal(files, blueprint, older, used);
-  }
-
-  /** Such a store no longer fits its volume. */
-  private static boolean hasLapsed(Observation seen, Item item, Copy store) {
-    return item == Item.STORE
-        && seen.machine()
-            .faultOf(store)
-            .filter(it -> it.state() == StoreRecord.State.LAPSED)
-            .isPresent();
   }
 
   private static void setAside(

@@ -11,6 +11,7 @@ import vmft.core.Spelling;
 import vmft.core.VmftException;
 import vmft.host.decisions.Adoption;
 import vmft.host.decisions.Change;
+import vmft.host.decisions.Transition;
 import vmft.host.decisions.Up;
 import vmft.host.decisions.UpRequest;
 import vmft.host.loops.MachineFiles.Item;
@@ -19,10 +20,10 @@ import vmft.host.records.Copy;
 import vmft.host.records.Description;
 import vmft.host.records.Fleet;
 import vmft.host.records.Holder;
-import vmft.host.records.Holder.Phase;
 import vmft.host.records.Inventory;
 import vmft.host.records.KeptCopy;
 import vmft.host.records.MachineRecord;
+import vmft.host.records.MachineState;
 import vmft.host.records.Records.Reliance;
 import vmft.host.records.Records.Write;
 import vmft.host.records.Setting;
@@ -115,15 +116,12 @@ public final class MachineCommand {
     answeredAt = loop.now();
     MachineRecord machine = seen.machine();
     firstTerm = firstTerm < 0 ? machine.term() : firstTerm;
-    runWasReplaced |= machine.term() != firstTerm && machine.phase() != Phase.OFF;
+    runWasReplaced |= machine.term() != firstTerm && !machine.isOff();
     return loop.call(() -> gather(seen, runWasReplaced ? typed.lapsed() : typed))
         .then(
             up -> {
               Optional<Blueprint> known = known(machine, up.inherited());
-              if (!waitsForGuest
-                  && known.isEmpty()
-                  && typed.guest().isEmpty()
-                  && machine.phase() == Phase.OFF) {
+              if (!waitsForGuest && known.isEmpty() && typed.guest().isEmpty() && machine.isOff()) {
                 throw unknown(seen.fleet());
               }
               Change change = context.decisions().up(up);
@@ -164,7 +162,7 @@ public final class MachineCommand {
   }
 
   private static Optional<Blueprint> known(MachineRecord machine, Optional<Blueprint> inherited) {
-    return machine.described().map(Description::blueprint).or(() -> inherited);
+    return machine.blueprint().or(() -> inherited);
   }
 
   private Optional<Blueprint> inherited(Observation seen) throws IOException {
@@ -261,7 +259,9 @@ public final class MachineCommand {
             Item.SAVED, copy.savedBy().stream().toList());
     // Disks remember the terms that the arbiter has forgotten, and no machine has had this many.
     long term = machine.term() == 0 ? inputs.epochSeconds() : machine.term() + 1;
-    String holder = copy.holder(files.host(), cluster.newId(), next.version()).text();
+    Holder holder = copy.holder(files.host(), cluster.newId(), next.version());
+    context.decisions().check(Transition.COMMAND, machine, holder, adopt.reliance());
+    Write claim = cluster.records().claim(machine, term, holder.text(), Reliance.NOTHING);
     adopted = Optional.of(next.blueprint().life());
     return loop.run(
             () -> {
@@ -272,16 +272,11 @@ public final class MachineCommand {
             })
         .then(done -> cluster.store(next.blueprint()))
         .then(done -> persist(describe(machine, next, adopt.reliance())))
-        .then(
-            won ->
-                won
-                    ? persist(cluster.records().claim(machine, term, holder, Reliance.NOTHING))
-                    : Promise.of(false));
+        .then(won -> won ? persist(claim) : Promise.of(false));
   }
 
   private VmftException unknown(Fleet fleet) {
-    MachineRecord machine = fleet.machine(name);
-    if (machine.description().isEmpty() && machine.phase() == Phase.RUNNING) {
+    if (fleet.machine(name).state() == MachineState.UNDESCRIBED) {
       return VmftException.badInput(
           "an older release has started %s; type ./vmft up %1$s with this one first", name);
     }
@@ -338,7 +333,8 @@ public final class MachineCommand {
 
   private Promise<Boolean> boot(Change.Boot boot, MachineRecord machine, Prepared prepared) {
     List<Copy> copies = prepared.seed.map(List::of).orElse(boot.copies());
-    Holder holder = Holder.booting(cluster.newId(), boot.next().version(), copies);
+    Holder holder = new Holder.Boot(cluster.newId(), boot.next().version(), copies);
+    context.decisions().check(Transition.COMMAND, machine, holder, boot.reliance());
     Write claim = cluster.records().claim(machine, prepared.term, holder.text(), boot.reliance());
     return cluster
         .store(boot.next().blueprint())
@@ -348,7 +344,7 @@ public final class MachineCommand {
               if (!won) {
                 return undo(boot, machine, prepared.seed).map(done -> false);
               }
-              if (machine.phase() == Phase.RUNNING) {
+              if (machine.hasReplica()) {
                 context.note(
                     "%s boots anew. What it had in memory on %s is given up.",
                     name, machine.holder().host());

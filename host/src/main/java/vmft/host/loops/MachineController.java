@@ -12,10 +12,10 @@ import vmft.host.decisions.Advice;
 import vmft.host.decisions.NextStep;
 import vmft.host.decisions.NextStep.Reason;
 import vmft.host.decisions.NextStep.Wait;
+import vmft.host.decisions.Transition;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Description;
 import vmft.host.records.Holder;
-import vmft.host.records.Holder.Phase;
 import vmft.host.records.Inventory;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.Records.Reliance;
@@ -171,11 +171,10 @@ public final class MachineController {
   }
 
   private Promise<Optional<Exit>> decide(Observation seen, Inventory local) {
-    Holder holder = seen.machine().holder();
-    if (replaced && holder.booted()) {
+    if (replaced && seen.machine().wasBooted()) {
       context.note(
           "WARNING: %s was booted anew on %s. What the copy here had in memory is lost.",
-          name, holder.host());
+          name, seen.machine().holder().host());
     }
     replaced = false;
     // Without the guest, a supervisor starts a process only in its host's turn. That process takes
@@ -247,25 +246,24 @@ public final class MachineController {
     if (step instanceof NextStep.UndoReplacement) {
       return tidy.then(done -> undoReplacement(context, machine));
     }
-    if (!(step instanceof NextStep.RecordSaved)) {
-      return tidy;
+    if (step instanceof NextStep.RecordSaved && machine.holder() instanceof Holder.Running last) {
+      Write saved = context.claim(Transition.END, machine, last.saved(), Reliance.NOTHING);
+      return tidy.then(done -> cluster.write(saved)).map(won -> null);
     }
-    Write saved =
-        cluster.records().claim(machine, machine.holder().saved().text(), Reliance.NOTHING);
-    return tidy.then(done -> cluster.write(saved)).map(won -> null);
+    return tidy;
   }
 
   /** The same two claims as those of {@code vmft start}. */
   private static Promise<Void> undoReplacement(Context context, MachineRecord machine) {
     ClusterClient cluster = context.cluster();
     Description next = machine.description().orElseThrow().changed(Description.Wanted.RUNNING);
-    Holder boot = Holder.booting(cluster.newId(), next.version(), machine.currentCopies());
+    Holder boot = new Holder.Boot(cluster.newId(), next.version(), machine.currentCopies());
     Write describe =
         cluster
             .records()
             .describe(machine.claimed(machine.term() + 1, boot), next, Reliance.DESCRIPTION);
     return cluster
-        .write(cluster.records().claim(machine, boot.text(), Reliance.DESCRIPTION))
+        .write(context.claim(Transition.UNDO_REPLACEMENT, machine, boot, Reliance.DESCRIPTION))
         .then(won -> won ? cluster.write(describe) : Promise.of(false))
         .map(
             won -> {
@@ -282,7 +280,7 @@ public final class MachineController {
       return Promise.of(IDLE);
     }
     String why = Advice.of(wait, seen.machine(), local);
-    if (wait.reason() == Reason.OFF && seen.machine().holder().phase() == Phase.OFF) {
+    if (wait.reason() == Reason.OFF && !seen.machine().hasUnfinishedBoot()) {
       context.log().accept(why);
       return Promise.of(IDLE);
     }

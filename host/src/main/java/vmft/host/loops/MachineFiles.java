@@ -14,7 +14,6 @@ import vmft.host.records.Blueprint;
 import vmft.host.records.Copies;
 import vmft.host.records.Copy;
 import vmft.host.records.Description;
-import vmft.host.records.Holder;
 import vmft.host.records.Inventory;
 import vmft.host.records.KeptCopy;
 import vmft.host.records.Progress;
@@ -132,8 +131,7 @@ public interface MachineFiles {
       local = new Inventory(host(), Set.of(), local.savedBy(), local.hasGuest());
     }
     boolean rests =
-        seen.description().wanted() != Description.Wanted.RUNNING
-            || seen.machine().phase() == Holder.Phase.OFF;
+        seen.description().wanted() != Description.Wanted.RUNNING || seen.machine().isOff();
     if (own.isEmpty() || seen.holder().isPresent()) {
       return local;
     }
@@ -146,7 +144,7 @@ public interface MachineFiles {
     if (rests
         && trustsReport
         && !torn
-        && copies.report(own.get()).isPresent()
+        && copies.reportedBy(host()).isPresent()
         && list(seen.blueprint(), item).contains(own.get().id())) {
       return local;
     }

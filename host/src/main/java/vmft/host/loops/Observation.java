@@ -3,7 +3,7 @@ package vmft.host.loops;
 import java.time.Duration;
 import java.util.Optional;
 import vmft.control.ReplicaReport;
-import vmft.host.decisions.NextStep;
+import vmft.host.decisions.Placement;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Description;
 import vmft.host.records.Fleet;
@@ -36,6 +36,6 @@ public record Observation(
   /** The same once every host has had its turn to become the backup. */
   Observation afterAllTurns() {
     return new Observation(
-        fleet, machine, holder, watched, NextStep.JOIN.multipliedBy(fleet.hosts().size()));
+        fleet, machine, holder, watched, Placement.JOIN.multipliedBy(fleet.hosts().size()));
   }
 }

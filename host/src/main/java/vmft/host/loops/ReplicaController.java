@@ -11,6 +11,7 @@ import vmft.channel.HostAndPort;
 import vmft.control.ControlSocket.Request.Kind;
 import vmft.host.decisions.Duty;
 import vmft.host.decisions.Duty.Departure;
+import vmft.host.decisions.Retention;
 import vmft.host.loops.MachineFiles.Item;
 import vmft.host.records.BackupRecord;
 import vmft.host.records.Blueprint;
@@ -258,7 +259,7 @@ final class ReplicaController {
     files.markComplete(blueprint, copy.orElseThrow());
     try {
       if (files.recordedTerm(blueprint) == 0) {
-        files.setRecordedTerm(blueprint, Copies.UNREPORTED);
+        files.setRecordedTerm(blueprint, Retention.UNREPORTED);
       }
     } catch (IOException e) {
       // The machine runs on with a sick disk, and the first report tries again.
@@ -291,7 +292,10 @@ final class ReplicaController {
               }
               Item item = copies.areStores() ? Item.STORE : Item.COPY;
               return loop.call(() -> files.progress(blueprint, item, own.get().id()))
-                  .then(has -> when(true, () -> report(copies.next(own.get(), has, false), term)));
+                  .then(
+                      has ->
+                          when(
+                              true, () -> report(machine.nextReport(own.get(), has, false), term)));
             });
   }
 

@@ -14,6 +14,8 @@ import vmft.host.decisions.NextStep;
 import vmft.host.decisions.NextStep.Join;
 import vmft.host.decisions.NextStep.Recover;
 import vmft.host.decisions.NextStep.Start;
+import vmft.host.decisions.Retention;
+import vmft.host.decisions.Transition;
 import vmft.host.loops.MachineFiles.Item;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Blueprint.Storage;
@@ -127,7 +129,7 @@ public final class ReplicaLifecycle {
   }
 
   /** What the replica says in its claims, once it is loaded. */
-  public Holder holder() {
+  public Holder.Running holder() {
     return Holder.running(id, files.host(), copy, step instanceof Start start && !start.resumes())
         .storedIn(store.map(Copy::id).orElse(""));
   }
@@ -225,16 +227,19 @@ public final class ReplicaLifecycle {
    * @param claimant the text of {@link #holder} with the replica's address
    */
   public Promise<Boolean> claimStart(String claimant) {
-    Invariants.check(
-        !(step instanceof Join) && copy.stream().allMatch(it -> it.host().equals(files.host())),
-        "a replica starts from its own host's copy: step=%s",
-        step);
-    Reliance reliance = step instanceof Start start ? start.reliance() : Reliance.DESCRIPTION;
+    Invariants.check(!(step instanceof Join), "a new backup claims no term: id=%s", id);
+    Transition transition = Transition.RECOVER;
+    Reliance reliance = Reliance.DESCRIPTION;
+    if (step instanceof Start start) {
+      transition = start.resumes() ? Transition.RESUME : Transition.BOOT;
+      reliance = start.reliance();
+    }
+    context.decisions().check(transition, seen.machine(), holder(), reliance);
     Write claim = cluster.records().claim(seen.machine(), claimant, reliance);
     String memory = store.filter(it -> storeFault.isEmpty()).map(Copy::id).orElse("");
     // A fork that loses has been recorded by an earlier attempt.
     Promise<Boolean> forked = Promise.of(true);
-    for (Fork fork : seen.machine().copies().forks(files.host())) {
+    for (Fork fork : new Retention(seen.machine(), files.host()).forksOfStart()) {
       forked = forked.then(won -> cluster.write(cluster.records().fork(name(), fork)));
     }
     // The machine starts without a store that has failed, and no recovery may wait for that one.
@@ -306,14 +311,15 @@ public final class ReplicaLifecycle {
     }
     if (end.status().state() == ReplicaState.POWERED_OFF
         && (copy.isEmpty() || controller.wasLive())) {
-      return claimLast(end, Holder.off(copy.stream().toList()), Registry.TIMEOUT).map(it -> end);
+      return claimLast(end, new Holder.Off(copy.stream().toList()), Registry.TIMEOUT)
+          .map(it -> end);
     }
     return Promise.of(controller.hasEndedReplica() ? end.asPause() : end);
   }
 
   private Promise<Verdict> claimLast(ReplicaEnd end, Holder next, Duration timeout) {
     MachineRecord last = seen.machine().claimed(end.status().term(), holder());
-    return cluster.attempt(cluster.records().claim(last, next.text(), Reliance.NOTHING), timeout);
+    return cluster.attempt(context.claim(Transition.END, last, next, Reliance.NOTHING), timeout);
   }
 
   private String name() {

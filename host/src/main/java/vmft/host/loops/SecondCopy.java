@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import vmft.host.decisions.NextStep.Fetch;
+import vmft.host.decisions.Transition;
 import vmft.host.loops.MachineFiles.Item;
 import vmft.host.records.BackupRecord;
 import vmft.host.records.Copies;
@@ -11,7 +12,6 @@ import vmft.host.records.Copy;
 import vmft.host.records.Holder;
 import vmft.host.records.KeptCopy;
 import vmft.host.records.MachineRecord;
-import vmft.host.records.ProgressRecord;
 import vmft.host.records.Records.Reliance;
 
 /**
@@ -47,8 +47,7 @@ record SecondCopy(Context context, MachineFiles files, Observation seen, Fetch s
   private boolean isAsReported(Original original) {
     Copies copies = seen.machine().copies();
     Item item = copies.areStores() ? Item.STORE : Item.COPY;
-    return copies.on(step.host()).flatMap(copies::report).map(ProgressRecord::has).stream()
-        .allMatch(original.progress(item)::equals);
+    return copies.reportedBy(step.host()).stream().allMatch(original.progress(item)::equals);
   }
 
   private BackupRecord copy(Original original) throws IOException {
@@ -109,8 +108,8 @@ record SecondCopy(Context context, MachineFiles files, Observation seen, Fetch s
     Copy own =
         copies.on(files.host()).orElse(new Copy(files.host(), ReplicaController.ONLY_MEMORY));
     ClusterClient cluster = context.cluster();
-    return copies
-        .next(own, original.progress(copies.areStores() ? Item.STORE : Item.COPY), true)
+    return machine
+        .nextReport(own, original.progress(copies.areStores() ? Item.STORE : Item.COPY), true)
         .map(it -> cluster.write(cluster.records().progress(machine.name(), it)))
         .orElseGet(() -> Promise.of(true))
         .then(
@@ -126,16 +125,14 @@ record SecondCopy(Context context, MachineFiles files, Observation seen, Fetch s
   private Promise<Optional<MachineRecord>> keepOnlySource() {
     MachineRecord machine = seen.machine();
     KeptCopy kept = step.files();
-    Optional<Copy> volume = kept.disk().map(it -> new Copy(step.host(), it));
+    List<Copy> volume = kept.disk().map(it -> new Copy(step.host(), it)).stream().toList();
     Holder next =
         kept.savedBy().isEmpty()
-            ? Holder.off(List.of(volume.orElseThrow()))
-            : Holder.running(kept.savedBy().get(), step.host(), volume, false)
-                .storedIn(kept.store().orElse(""))
-                .saved();
-    ClusterClient cluster = context.cluster();
-    return cluster
-        .write(cluster.records().claim(machine, next.text(), Reliance.DESCRIPTION))
+            ? new Holder.Off(List.of(volume.get(0)))
+            : new Holder.Saved(kept.savedBy().get(), step.host(), volume, kept.store().orElse(""));
+    return context
+        .cluster()
+        .write(context.claim(Transition.DROP_KEEPER, machine, next, Reliance.DESCRIPTION))
         .map(won -> Optional.of(machine.claimed(machine.term() + 1, next)).filter(it -> won));
   }
 }

@@ -15,7 +15,6 @@ import vmft.host.records.BackupRecord;
 import vmft.host.records.Copy;
 import vmft.host.records.Description;
 import vmft.host.records.Fleet;
-import vmft.host.records.Holder;
 import vmft.host.records.HostFacts;
 import vmft.host.records.HostRecord;
 import vmft.host.records.Inventory;
@@ -223,7 +222,7 @@ public final class Supervisor {
     private boolean needsAttention(MachineRecord machine, boolean hasFolder) {
       Description description = machine.description().orElseThrow();
       boolean hasBackup =
-          machine.phase() == Holder.Phase.RUNNING
+          machine.hasReplica()
               && machine.backup().isPresent()
               && machine.silence().compareTo(HostFacts.DEAD) < 0;
       boolean hasStore = Copy.on(files.host(), machine.stores()).isPresent();

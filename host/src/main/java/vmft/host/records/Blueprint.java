@@ -147,6 +147,11 @@ public record Blueprint(
     return settings.containsKey(Setting.PUBLISH) && !settings.containsKey(Setting.SWITCH);
   }
 
+  /** The same machine without such a switch, so that every host publishes its ports. */
+  public Blueprint withGateways() {
+    return settings.containsKey(Setting.PUBLISH) ? with(Setting.SWITCH, null) : this;
+  }
+
   /** Whether the machine has its address at the network card of its host, without a bridge. */
   public boolean sharesCard() {
     return settings.containsKey(Setting.LAN);

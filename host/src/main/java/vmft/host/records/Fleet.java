@@ -2,7 +2,6 @@ package vmft.host.records;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -26,19 +25,20 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
     return known != null ? known : MachineRecord.unknown(name);
   }
 
-  /**
-   * The machines that operators care about: not those that are removed, or off since an older
-   * release.
-   */
+  /** The machines that status lists. */
   public List<String> names() {
     return machines.values().stream()
-        .filter(
-            it ->
-                it.description().isPresent()
-                    ? it.described().isPresent()
-                    : it.phase() == Holder.Phase.RUNNING)
+        .filter(it -> it.state() != MachineState.UNKNOWN && it.state() != MachineState.REMOVED)
         .map(MachineRecord::name)
         .toList();
+  }
+
+  public boolean isUp(String host) {
+    return host(host).flatMap(HostRecord::present).isPresent();
+  }
+
+  public boolean isDraining(String host) {
+    return host(host).filter(HostRecord::isDraining).isPresent();
   }
 
   public Optional<HostRecord> host(String name) {
@@ -58,7 +58,7 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
   /** The machines that have a replica on a host, as far as the arbiter knows. */
   public List<String> machinesOn(String host) {
     return machines.values().stream()
-        .filter(it -> it.hasReplicaOn(host) && !it.isLost(Duration.ZERO))
+        .filter(it -> it.hasReplicaOn(host) && !it.isLost())
         .map(MachineRecord::name)
         .toList();
   }
@@ -94,15 +94,10 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
   public Optional<String> obstacleToSaving(MachineRecord machine) {
     // The last checkpoint of a durable machine has only the latest changes.
     int needed =
-        machine
-            .described()
-            .map(Description::blueprint)
-            .filter(it -> !it.isDurable())
-            .map(Blueprint::memoryMiB)
-            .orElse(0);
+        machine.blueprint().filter(it -> !it.isDurable()).map(Blueprint::memoryMiB).orElse(0);
     return host(machine.holder().host())
         .flatMap(HostRecord::disk)
-        .filter(it -> machine.phase() == Holder.Phase.RUNNING)
+        .filter(it -> machine.hasReplica())
         .filter(it -> it.isSick() || it.roomMiB() < needed)
         .map(it -> it.describe(machine.holder().host()));
   }
@@ -138,8 +133,7 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
     Map<String, List<Publication>> ports = new TreeMap<>();
     for (MachineRecord machine : machines.values()) {
       machine
-          .described()
-          .map(Description::blueprint)
+          .blueprint()
           .filter(it -> it.usesGateways() && conflict(machine.name(), it).isEmpty())
           .ifPresent(it -> ports.put(machine.name(), it.ports()));
     }

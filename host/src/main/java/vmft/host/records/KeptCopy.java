@@ -44,10 +44,9 @@ public record KeptCopy(
   public Holder holder(String host, String command, long version) {
     List<Copy> copies = disk.map(it -> new Copy(host, it)).stream().toList();
     if (!hasMemory()) {
-      return Holder.booting(command, version, copies);
+      return new Holder.Boot(command, version, copies);
     }
-    return Holder.running(savedBy.orElse(command), host, copies.stream().findFirst(), false)
-        .storedIn(store.filter(it -> savedBy.isEmpty()).orElse(""))
-        .saved();
+    String usedStore = store.filter(it -> savedBy.isEmpty()).orElse("");
+    return new Holder.Saved(savedBy.orElse(command), host, copies, usedStore);
   }
 }

@@ -4,39 +4,63 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import vmft.host.records.Blueprint.Storage;
+import vmft.host.records.Description.Wanted;
 import vmft.host.records.StoreRecord.State;
 
 /**
- * A machine, as the arbiter knows it: its description and the facts.
+ * A machine, as the arbiter knows it. Decisions begin with its {@code state} and its ranked {@code
+ * copies}, which {@link #of} derives from the other components.
  *
  * @param name as operators type it
- * @param description empty if an older release has started the machine, or none has
  * @param term the newest one; 0 if there is none
  * @param backup of that term
  * @param lastBackup the host of the last backup of any term; empty if there was none
  * @param silence since the holder or that backup has last repeated its claim
- * @param knownCopies on the present hosts, the newest first
- * @param storeRecords at most one for each host, like the next two
  */
 public record MachineRecord(
     String name,
+    MachineState state,
+    Copies copies,
     Optional<Description> description,
     long term,
     Holder holder,
     Optional<BackupRecord> backup,
     String lastBackup,
     Duration silence,
-    List<KnownCopy> knownCopies,
-    List<StoreRecord> storeRecords,
-    List<ProgressRecord> progress,
-    List<Fork> forks) {
+    CopyReports reports) {
+
   /**
    * Replicas repeat their claims every few seconds. After this time without one, both have lost
    * their hosts or the arbiter.
    */
   public static final Duration LOST = Duration.ofSeconds(15);
+
+  static MachineRecord of(
+      String name,
+      Optional<Description> description,
+      long term,
+      Holder holder,
+      Optional<BackupRecord> backup,
+      String lastBackup,
+      Duration silence,
+      CopyReports reports) {
+    MachineState state = MachineState.of(description, term, holder, silence);
+    List<Copy> current = stores(holder, backup);
+    current.removeIf(reports::hasLapsed);
+    boolean areStores = !current.isEmpty();
+    boolean hasVolumes =
+        description.filter(it -> it.blueprint().storage() == Storage.COPIES).isPresent();
+    if (!areStores && hasVolumes && state != MachineState.REMOVED) {
+      current = volumes(holder, backup);
+    }
+    Copies copies = Copies.rank(current, areStores, reports, lifeOf(description), term);
+    return new MachineRecord(
+        name, state, copies, description, term, holder, backup, lastBackup, silence, reports);
+  }
 
   public static MachineRecord unknown(String name) {
     return unclaimed(name, Optional.empty());
@@ -44,143 +68,13 @@ public record MachineRecord(
 
   /** A machine that has no term yet. */
   public static MachineRecord unclaimed(String name, Optional<Description> description) {
-    return new MachineRecord(
-        name,
-        description,
-        0,
-        Holder.NOBODY,
-        Optional.empty(),
-        "",
-        Duration.ZERO,
-        List.of(),
-        List.of(),
-        List.of(),
-        List.of());
-  }
-
-  /** The description, unless the machine has been removed. */
-  public Optional<Description> described() {
-    return description.filter(it -> it.wanted() != Description.Wanted.REMOVED);
+    return of(
+        name, description, 0, Holder.NOBODY, Optional.empty(), "", Duration.ZERO, CopyReports.NONE);
   }
 
   /** The same machine after a claim of this process has won. */
   public MachineRecord claimed(long won, Holder claim) {
-    return with(won, claim, Optional.empty(), Duration.ZERO);
-  }
-
-  /** 0 without a description. */
-  public long version() {
-    return description.map(Description::version).orElse(0L);
-  }
-
-  /** A boot counts once its description is written; until then the machine is off. */
-  public Holder.Phase phase() {
-    return holder.phase() == Holder.Phase.NEW && holder.version() > version()
-        ? Holder.Phase.OFF
-        : holder.phase();
-  }
-
-  /** Whether a new arbiter has the machine's description, but does not know yet where it is. */
-  public boolean isHalfRecovered() {
-    return term == 0 && described().isPresent();
-  }
-
-  /** Whether a replacing command has powered the machine off, and has not booted it yet. */
-  public boolean isHalfReplaced() {
-    return term > 0
-        && phase() == Holder.Phase.OFF
-        && description.filter(Description::replacing).isPresent();
-  }
-
-  /** Whether the holder or its backup is on a host, if they are alive. */
-  public boolean hasReplicaOn(String host) {
-    return phase() == Holder.Phase.RUNNING
-        && (holder.host().equals(host) || backup.map(BackupRecord::host).equals(Optional.of(host)));
-  }
-
-  /** The copies of the disk that have everything that clients were told. */
-  public List<Copy> currentCopies() {
-    List<Copy> copies = new ArrayList<>(holder.copies());
-    backup.flatMap(BackupRecord::copy).ifPresent(copies::add);
-    return copies;
-  }
-
-  /**
-   * The hosts with the memory and the disk of a machine that does not run; see {@link
-   * vmft.host.decisions.Keepers}.
-   */
-  public List<String> keepers() {
-    return switch (phase()) {
-      case RUNNING -> List.of();
-      case SAVED ->
-          Stream.concat(Stream.of(holder.host()), backup.map(BackupRecord::host).stream()).toList();
-      case NEW, OFF -> copies().current().stream().map(Copy::host).toList();
-    };
-  }
-
-  /** The copies of this machine's disk on the hosts without a current one, the newest first. */
-  public List<KnownCopy> olderCopies() {
-    return knownCopies.stream()
-        .filter(
-            it -> described().filter(now -> now.blueprint().life().equals(it.life())).isPresent())
-        .filter(
-            it -> currentCopies().stream().noneMatch(copy -> copy.host().equals(it.copy().host())))
-        .toList();
-  }
-
-  public Copies copies() {
-    return new Copies(this);
-  }
-
-  /** The stores of the holder and its backup, in this order. */
-  public List<Copy> stores() {
-    List<Copy> stores = new ArrayList<>(0);
-    if (!holder.store().isEmpty()) {
-      stores.add(new Copy(holder.host(), holder.store()));
-    }
-    backup
-        .filter(it -> !it.store().isEmpty())
-        .ifPresent(it -> stores.add(new Copy(it.host(), it.store())));
-    return stores;
-  }
-
-  /** Those of them that have everything that clients were told. */
-  public List<Copy> currentStores() {
-    List<Copy> stores = stores();
-    for (StoreRecord it : storeRecords) {
-      if (it.state() == State.LAPSED) {
-        stores.remove(it.store());
-      }
-    }
-    return stores;
-  }
-
-  /** Empty if the store is kept. */
-  public Optional<StoreRecord> faultOf(Copy store) {
-    return storeRecords.stream()
-        .filter(it -> it.store().equals(store) && it.state() != State.KEPT)
-        .findFirst();
-  }
-
-  /** What a host has to write to change the state of its store. */
-  public StoreRecord nextRecord(Copy store, State state, String why) {
-    long last =
-        storeRecords.stream()
-            .filter(it -> it.store().host().equals(store.host()))
-            .mapToLong(StoreRecord::version)
-            .max()
-            .orElse(0);
-    return new StoreRecord(store, state, why, last + 1);
-  }
-
-  /** For example "a or b". */
-  public String hostsOfCopies(String conjunction) {
-    return currentCopies().stream().map(Copy::host).collect(Collectors.joining(conjunction));
-  }
-
-  /** Whether the replicas have been silent for {@link #LOST} and this much longer. */
-  public boolean isLost(Duration extra) {
-    return holder.phase() == Holder.Phase.RUNNING && silence.compareTo(LOST.plus(extra)) >= 0;
+    return of(name, description, won, claim, Optional.empty(), lastBackup, Duration.ZERO, reports);
   }
 
   /**
@@ -188,22 +82,179 @@ public record MachineRecord(
    * silence, so a host believes only what it has watched without a gap.
    */
   public MachineRecord watchedFor(Duration time) {
-    return time.compareTo(silence) < 0 ? with(term, holder, backup, time) : this;
+    return time.compareTo(silence) < 0
+        ? of(name, description, term, holder, backup, lastBackup, time, reports)
+        : this;
   }
 
-  private MachineRecord with(
-      long term, Holder holder, Optional<BackupRecord> backup, Duration silence) {
-    return new MachineRecord(
-        name,
-        description,
-        term,
-        holder,
-        backup,
-        lastBackup,
-        silence,
-        knownCopies,
-        storeRecords,
-        progress,
-        forks);
+  // ---- what operators want ---------------------------------------------------------------------
+
+  /** The description, unless the machine has been removed. */
+  public Optional<Description> described() {
+    return state == MachineState.REMOVED ? Optional.empty() : description;
+  }
+
+  /** The blueprint of that description. */
+  public Optional<Blueprint> blueprint() {
+    return described().map(Description::blueprint);
+  }
+
+  /** Whether the machine has a blueprint with this property. */
+  public boolean has(Predicate<Blueprint> property) {
+    return blueprint().filter(property).isPresent();
+  }
+
+  public boolean isWanted(Wanted goal) {
+    return description.isPresent() && description.get().wanted() == goal;
+  }
+
+  public boolean isDetached() {
+    return described().filter(Description::detached).isPresent();
+  }
+
+  /** 0 without a description. */
+  public long version() {
+    return description.map(Description::version).orElse(0L);
+  }
+
+  private static String lifeOf(Optional<Description> description) {
+    return description.map(it -> it.blueprint().life()).orElse("");
+  }
+
+  // ---- replicas --------------------------------------------------------------------------------
+
+  /** Whether a replica holds the newest term. That replica may have died since. */
+  public boolean hasReplica() {
+    return holder instanceof Holder.Running;
+  }
+
+  /** Whether that replica or its backup is on a host. */
+  public boolean hasReplicaOn(String host) {
+    return hasReplica()
+        && (holder.host().equals(host) || backup.map(BackupRecord::host).equals(Optional.of(host)));
+  }
+
+  /** Whether that replica has booted the machine, rather than continued it. */
+  public boolean wasBooted() {
+    return holder instanceof Holder.Running running && running.booted();
+  }
+
+  /** Like {@link MachineState#LOST}, but also for a machine without a description. */
+  public boolean isLost() {
+    return hasReplica() && isSilentFor(LOST);
+  }
+
+  public boolean isSilentFor(Duration time) {
+    return silence.compareTo(time) >= 0;
+  }
+
+  /** Whether a command has claimed a boot, and has not written its description yet. */
+  public boolean hasUnfinishedBoot() {
+    return holder instanceof Holder.Boot boot && boot.version() > version();
+  }
+
+  /** Whether the machine has no memory, and no host is to boot it. */
+  public boolean isOff() {
+    return holder instanceof Holder.Off || hasUnfinishedBoot();
+  }
+
+  // ---- copies ----------------------------------------------------------------------------------
+
+  /** The copies of the disk that have everything that clients were told. */
+  public List<Copy> currentCopies() {
+    return volumes(holder, backup);
+  }
+
+  private static List<Copy> volumes(Holder holder, Optional<BackupRecord> backup) {
+    List<Copy> volumes = new ArrayList<>(holder.copies());
+    backup.flatMap(BackupRecord::copy).ifPresent(volumes::add);
+    return volumes;
+  }
+
+  /** The stores that have everything that clients were told. */
+  public List<Copy> currentStores() {
+    return copies.areStores() ? copies.current() : List.of();
+  }
+
+  /** The stores of the holder and its backup, in this order, also if they have lapsed. */
+  public List<Copy> stores() {
+    return stores(holder, backup);
+  }
+
+  private static List<Copy> stores(Holder holder, Optional<BackupRecord> backup) {
+    List<Copy> stores = new ArrayList<>();
+    stores.add(new Copy(holder.host(), holder.store()));
+    backup.ifPresent(it -> stores.add(new Copy(it.host(), it.store())));
+    stores.removeIf(it -> it.id().isEmpty());
+    return stores;
+  }
+
+  /** Empty if the store is kept. */
+  public Optional<StoreRecord> faultOf(Copy store) {
+    return reports.faultOf(store);
+  }
+
+  /** The hosts with the memory and the disk of a machine that does not run. */
+  public List<String> keepers() {
+    if (holder instanceof Holder.Saved) {
+      return Stream.concat(Stream.of(holder.host()), backup.map(BackupRecord::host).stream())
+          .toList();
+    }
+    return hasReplica() ? List.of() : copies.current().stream().map(Copy::host).toList();
+  }
+
+  /**
+   * Whether a boot with this blueprint would find a copy. Copies are kept by life, except the disks
+   * of older releases.
+   */
+  public boolean isFoundWith(Optional<Blueprint> blueprint, Copy copy) {
+    return copy.id().equals(Copy.UNNAMED)
+        || (blueprint.isPresent()
+            && reports.volumes().stream()
+                .filter(it -> it.copy().equals(copy))
+                .allMatch(it -> it.life().equals(blueprint.get().life())));
+  }
+
+  /** The copies of this machine's disk on the hosts without a current one, the newest first. */
+  public List<KnownCopy> olderCopies() {
+    return reports.volumes().stream()
+        .filter(
+            it -> described().filter(now -> now.blueprint().life().equals(it.life())).isPresent())
+        .filter(
+            it -> currentCopies().stream().noneMatch(copy -> copy.host().equals(it.copy().host())))
+        .toList();
+  }
+
+  /** For example "a or b". */
+  public String hostsOfCopies(String conjunction) {
+    return currentCopies().stream().map(Copy::host).collect(Collectors.joining(conjunction));
+  }
+
+  /** What a host has to write to change the state of its store. */
+  public StoreRecord nextRecord(Copy store, State state, String why) {
+    long last =
+        reports.stores().stream()
+            .filter(it -> it.store().host().equals(store.host()))
+            .mapToLong(StoreRecord::version)
+            .max()
+            .orElse(0);
+    return new StoreRecord(store, state, why, last + 1);
+  }
+
+  /**
+   * What a host has to write about the progress of its copy; empty if the arbiter has that already.
+   *
+   * @param ended see {@link ProgressRecord}
+   */
+  public Optional<ProgressRecord> nextReport(Copy copy, Progress has, boolean ended) {
+    String life = lifeOf(description);
+    Optional<ProgressRecord> last = reports.about(copy, life);
+    if (last.filter(it -> it.has().equals(has) && it.term() == term && it.ended() == ended)
+        .isPresent()) {
+      return Optional.empty();
+    }
+    Progress reached = last.map(ProgressRecord::reached).filter(has::isBehind).orElse(has);
+    long version = reports.lastFrom(copy.host()).map(ProgressRecord::version).orElse(0L) + 1;
+    return Optional.of(new ProgressRecord(copy, life, has, reached, term, ended, version));
   }
 }

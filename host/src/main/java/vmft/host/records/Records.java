@@ -20,6 +20,7 @@ import java.util.function.BiFunction;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import vmft.channel.HostAndPort;
 import vmft.core.Checksum;
 import vmft.core.MachineId;
 import vmft.core.Term;
@@ -278,21 +279,48 @@ public final class Records {
     }
     Optional<Winner> last = Optional.ofNullable(byKey.get(name + BACKUP));
     Optional<Winner> backup = last.filter(it -> numberOf(it) == numberOf(held));
-    return new MachineRecord(
+    return MachineRecord.of(
         name,
         description,
         numberOf(held),
-        Holder.parse(held.claim().claimant(), address -> nameOf(address, members)),
+        holder(held.claim().claimant(), members),
         backup.map(it -> BackupRecord.parse(it.claim().claimant())),
         last.map(it -> BackupRecord.parse(it.claim().claimant()).host()).orElse(""),
         Collections.min(List.of(held.silence(), backup.orElse(held).silence())),
-        parseAll(byKey, name + COPY, KnownCopy::parse).stream()
-            .filter(it -> members.stream().anyMatch(host -> host.name().equals(it.copy().host())))
-            .sorted(Comparator.comparingLong(KnownCopy::term).reversed())
-            .toList(),
-        parseAll(byKey, name + STORE, StoreRecord::parse),
-        parseAll(byKey, name + HAS, ProgressRecord::parse),
-        parseAll(byKey, name + FORK, Fork::parse));
+        new CopyReports(
+            parseAll(byKey, name + COPY, KnownCopy::parse).stream()
+                .filter(
+                    it -> members.stream().anyMatch(host -> host.name().equals(it.copy().host())))
+                .sorted(Comparator.comparingLong(KnownCopy::term).reversed())
+                .toList(),
+            parseAll(byKey, name + STORE, StoreRecord::parse),
+            parseAll(byKey, name + HAS, ProgressRecord::parse),
+            parseAll(byKey, name + FORK, Fork::parse)));
+  }
+
+  private static Holder holder(String text, List<Host> members) {
+    String[] words = text.split(" ", 2);
+    Fields fields = Fields.parse(words[0]);
+    List<Copy> copies =
+        Stream.of(fields.get("copies").split(",")).flatMap(it -> Copy.parse(it).stream()).toList();
+    String host = fields.get("host");
+    String store = fields.get("store");
+    return switch (fields.word()) {
+      case "new" -> new Holder.Boot(fields.get("by"), fields.number("version"), copies);
+      case "off" -> new Holder.Off(copies);
+      case "saved" -> new Holder.Saved(fields.get("replica"), host, copies, store);
+      default -> {
+        Optional<HostAndPort> address =
+            Fields.address(words.length == 2 ? words[1] : "")
+                .filter(it -> it.host().chars().noneMatch(Character::isISOControl));
+        if (host.isEmpty()) { // an older release claims with only its id and its address
+          host = address.map(it -> nameOf(it.host(), members)).orElse("an unknown host");
+          copies = List.of(new Copy(host, Copy.UNNAMED));
+        }
+        yield new Holder.Running(
+            fields.word(), host, address, copies, fields.flag("booted"), store);
+      }
+    };
   }
 
   private static <T> List<T> parseAll(

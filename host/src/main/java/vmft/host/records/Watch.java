@@ -36,7 +36,7 @@ public final class Watch {
    */
   public MachineRecord onRead(MachineRecord machine, long began, long now) {
     // The lead of a host that has saved the machine begins with the command that starts it.
-    boolean changed = machine.phase() == Holder.Phase.SAVED && machine.version() != version;
+    boolean changed = machine.holder() instanceof Holder.Saved && machine.version() != version;
     version = machine.version();
     if (changed || machine.term() != term || now - began > MAX_READ || began - readAt > MAX_PAUSE) {
       term = machine.term();

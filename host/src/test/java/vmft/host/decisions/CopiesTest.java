@@ -41,7 +41,7 @@ class CopiesTest {
     Copy own = copies.on(host).orElseThrow();
     hosts.write(
         hosts.records.progress(
-            NAME, copies.next(own, new Progress(1, count), false).orElseThrow()));
+            NAME, hosts.machine().nextReport(own, new Progress(1, count), false).orElseThrow()));
   }
 
   private String status() {
@@ -88,16 +88,18 @@ class CopiesTest {
   void copyThatAStartHasLeftBehindIsKeptOnlyIfItIsFurther() {
     saysWhileItRuns("b", 5);
     reports("a", 10);
-    hosts.machine().copies().forks("a").forEach(it -> hosts.write(hosts.records.fork(NAME, it)));
-    Copies copies = hosts.runsOn("a").machine().copies();
+    new Retention(hosts.machine(), "a")
+        .forksOfStart()
+        .forEach(it -> hosts.write(hosts.records.fork(NAME, it)));
+    Retention onB = new Retention(hosts.runsOn("a").machine(), "b");
 
-    assertThat(copies.reasonToKeep("b", 1, new Progress(1, 11))).isPresent();
-    assertThat(copies.reasonToKeep("b", 1, new Progress(1, 10))).isEmpty();
+    assertThat(onB.reasonToKeep(1, new Progress(1, 11))).isPresent();
+    assertThat(onB.reasonToKeep(1, new Progress(1, 10))).isEmpty();
   }
 
   @Test
   void copyThatTheArbiterHasForgottenIsKept() {
-    assertThat(hosts.machine().copies().reasonToKeep("c", 7, Progress.NONE))
+    assertThat(new Retention(hosts.machine(), "c").reasonToKeep(7, Progress.NONE))
         .contains("the arbiter has forgotten it");
   }
 
@@ -108,11 +110,11 @@ class CopiesTest {
     founded.write(
         founded.records.progress(
             NAME, new ProgressRecord(new Copy("a", "disk"), "life", has, has, 4, true, 4)));
-    String boot = Holder.booting("command", 1, List.of()).text();
+    String boot = new Holder.Boot("command", 1, List.of()).text();
     founded.write(
         founded.records.claim(founded.machine(), 1_800_000_000, boot, Records.Reliance.NOTHING));
 
-    assertThat(founded.machine().copies().reasonToKeep("a", 3, Progress.NONE))
+    assertThat(new Retention(founded.machine(), "a").reasonToKeep(3, Progress.NONE))
         .contains("the arbiter has forgotten it");
   }
 
@@ -120,7 +122,7 @@ class CopiesTest {
   void stoppedMachineKeepsItsHostFromLeaving() {
     assertThat(Keepers.keptOnlyOn(hosts.fleet(), "a")).isEmpty();
 
-    hosts.claimed(hosts.machine().holder().saved().text());
+    hosts.claimed(((Holder.Running) hosts.machine().holder()).saved().text());
 
     assertThat(Keepers.keptOnlyOn(hosts.fleet(), "a")).containsExactly(NAME);
     assertThat(Keepers.keptOnlyOn(hosts.fleet(), "b")).isEmpty();

@@ -35,7 +35,7 @@ class DurableMachineTest {
     Map<Setting, String> settings = new HashMap<>(more);
     settings.put(Setting.DURABLE, Setting.YES);
     Situation at = new Situation().described(Situation.NAME, settings);
-    Holder holder = Holder.running("ra", "a", Optional.of(new Copy("a", "disk")), true);
+    Holder.Running holder = Holder.running("ra", "a", Optional.of(new Copy("a", "disk")), true);
     at.claimed(holder.storedIn(ON_A.id()).text() + " " + Situation.at("a"));
     BackupRecord backup =
         new BackupRecord(
@@ -47,7 +47,7 @@ class DurableMachineTest {
   private static Situation reported(Situation at) {
     for (Copy store : List.of(ON_A, ON_B)) {
       ProgressRecord report =
-          at.machine().copies().next(store, new Progress(0, 9), true).orElseThrow();
+          at.machine().nextReport(store, new Progress(0, 9), true).orElseThrow();
       at.write(at.records.progress(Situation.NAME, report));
     }
     return at;
@@ -157,7 +157,7 @@ class DurableMachineTest {
   @Test
   void stoppedMachineBecomesDurableWithItsMemory() {
     Situation at = Situation.protectedWith(Map.of());
-    at.claimed(at.machine().holder().saved().text());
+    at.claimed(((Holder.Running) at.machine().holder()).saved().text());
 
     assertThat(at.up("a", false, Situation.request(Map.of(Setting.DURABLE, Setting.YES), false)))
         .isInstanceOfSatisfying(
@@ -167,7 +167,7 @@ class DurableMachineTest {
   @Test
   void stoppedMachineIsNotCalledRunning() {
     Situation at = durable(Map.of());
-    at.claimed(at.machine().holder().saved().text());
+    at.claimed(((Holder.Running) at.machine().holder()).saved().text());
     UpRequest discarding =
         new UpRequest(Map.of(), Optional.empty(), false, false, true, Set.of(), false);
 

@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import vmft.host.records.BackupRecord;
 import vmft.host.records.Fleet;
+import vmft.host.records.Holder;
 import vmft.host.records.Reach;
 import vmft.host.records.Setting;
 import vmft.host.records.Situation;
@@ -100,7 +101,7 @@ class HealthTest {
   @Test
   void lossOfDataIsAdvisedOnlyWhileItsHostIsDown() {
     Situation saved = Situation.protectedWith(Situation.VOLUME);
-    saved.claimed(saved.machine().holder().saved().text());
+    saved.claimed(((Holder.Running) saved.machine().holder()).saved().text());
     Situation lost = Situation.protectedWith(Situation.VOLUME).runsOn("a").passes(600);
     Fleet down = new Fleet(List.of(), Map.of());
 

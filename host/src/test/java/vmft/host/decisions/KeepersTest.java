@@ -17,6 +17,7 @@ import vmft.host.records.BackupRecord;
 import vmft.host.records.Copies;
 import vmft.host.records.Copy;
 import vmft.host.records.Description.Wanted;
+import vmft.host.records.Holder;
 import vmft.host.records.Inventory;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.Progress;
@@ -32,13 +33,17 @@ class KeepersTest {
   @BeforeEach
   void stop() {
     hosts.offerFiles.addAll(List.of("a", "b", "c"));
-    hosts.passes(0).wanted(Wanted.STOPPED).claimed(hosts.machine().holder().saved().text());
+    hosts
+        .passes(0)
+        .wanted(Wanted.STOPPED)
+        .claimed(((Holder.Running) hosts.machine().holder()).saved().text());
     reports("a", LAST);
   }
 
   private void reports(String host, Progress has) {
     Copies copies = hosts.machine().copies();
-    ProgressRecord next = copies.next(copies.on(host).orElseThrow(), has, true).orElseThrow();
+    ProgressRecord next =
+        hosts.machine().nextReport(copies.on(host).orElseThrow(), has, true).orElseThrow();
     hosts.write(hosts.records.progress(NAME, next));
   }
 

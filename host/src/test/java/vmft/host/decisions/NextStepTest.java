@@ -14,6 +14,7 @@ import vmft.host.decisions.Duty.Departure;
 import vmft.host.decisions.NextStep.Reason;
 import vmft.host.records.Copy;
 import vmft.host.records.Description.Wanted;
+import vmft.host.records.Holder;
 import vmft.host.records.Inventory;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.Records.Reliance;
@@ -88,9 +89,9 @@ class NextStepTest {
         .forEach(at -> watch.onRead(silent, at, at));
     long later = TimeUnit.SECONDS.toNanos(20);
 
-    assertThat(watch.onRead(silent, later, later).isLost(Duration.ZERO)).isTrue();
+    assertThat(watch.onRead(silent, later, later).isLost()).isTrue();
     watch.onGap();
-    assertThat(watch.onRead(silent, later, later).isLost(Duration.ZERO)).isFalse();
+    assertThat(watch.onRead(silent, later, later).isLost()).isFalse();
   }
 
   @Test
@@ -137,7 +138,7 @@ class NextStepTest {
 
     Inventory saved = new Inventory("a", Set.of(), Optional.of("ra"), true);
     assertThat(pair.step(saved)).isEqualTo(new NextStep.RecordSaved());
-    pair.claimed(pair.machine().holder().saved().text());
+    pair.claimed(((Holder.Running) pair.machine().holder()).saved().text());
     assertThat(pair.step(Situation.here("b"))).isEqualTo(waits(Reason.SAVED_ELSEWHERE));
     assertThat(pair.step(saved))
         .isEqualTo(new NextStep.Start(Optional.empty(), true, Reliance.DESCRIPTION));

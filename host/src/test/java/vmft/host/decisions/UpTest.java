@@ -14,6 +14,7 @@ import vmft.host.records.Blueprint;
 import vmft.host.records.Copy;
 import vmft.host.records.Description;
 import vmft.host.records.Description.Wanted;
+import vmft.host.records.Holder;
 import vmft.host.records.Inventory;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.Setting;
@@ -182,7 +183,7 @@ class UpTest {
   @Test
   void savedMemoryIsGivenUpOnlyByName() {
     Situation stopped = Situation.protectedWith(Map.of()).wanted(Wanted.STOPPED);
-    stopped.claimed(stopped.machine().holder().saved().text());
+    stopped.claimed(((Holder.Running) stopped.machine().holder()).saved().text());
 
     assertThat(refusal(stopped.up("b", false, NEW))).contains("saved on a", "--discard-memory");
   }

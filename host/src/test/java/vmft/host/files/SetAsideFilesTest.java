@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -82,18 +81,9 @@ class SetAsideFilesTest {
     Copy joined = new Copy("a", "joined");
     folder.recycleCopy(BANK, Optional.of(copy), joined.id());
     MachineRecord machine =
-        new MachineRecord(
-            "bank",
-            Optional.of(new Description(1, Description.Wanted.RUNNING, true, complete)),
-            2,
-            Holder.running("replica", "a", Optional.of(joined), false),
-            Optional.empty(),
-            "",
-            Duration.ZERO,
-            List.of(),
-            List.of(),
-            List.of(),
-            List.of());
+        MachineRecord.unclaimed(
+                "bank", Optional.of(new Description(1, Description.Wanted.RUNNING, true, complete)))
+            .claimed(2, Holder.running("replica", "a", Optional.of(joined), false));
     Observation seen = new Observation(null, machine, Optional.empty(), null, null);
     assertThat(folder.inventory(seen, Optional.empty(), true).currentCopy(machine)).isEmpty();
 

@@ -9,7 +9,6 @@ import org.junit.jupiter.api.Test;
 import vmft.host.decisions.Health;
 import vmft.host.decisions.NextStep;
 import vmft.host.records.Description.Wanted;
-import vmft.host.records.Holder.Phase;
 import vmft.host.records.Records.Reliance;
 import vmft.host.records.Records.Write;
 
@@ -21,36 +20,34 @@ class RecordsTest {
 
     assertThat(holder)
         .isEqualTo(
-            new Holder(
-                Phase.RUNNING,
+            new Holder.Running(
                 id,
                 "b",
                 Optional.of(Situation.at("b")),
                 List.of(new Copy("b", Copy.UNNAMED)),
-                0,
                 false,
                 ""));
   }
 
   @Test
-  void offOfOlderReleaseIsNoMachineThatOperatorsCareAbout() {
+  void machineThatAnOlderReleaseHasPoweredOffIsNotListed() {
     Situation off = new Situation().claimed("off");
 
-    assertThat(off.machine().phase()).isEqualTo(Phase.OFF);
+    assertThat(off.machine().state()).isEqualTo(MachineState.UNKNOWN);
     assertThat(off.fleet().names()).isEmpty();
-    assertThat(Holder.off(List.of()).text()).isEqualTo("off");
+    assertThat(new Holder.Off(List.of()).text()).isEqualTo("off");
   }
 
   @Test
-  void everyPhaseSurvivesItsText() {
+  void everyClaimSurvivesItsText() {
     Copy copy = new Copy("a", "disk");
-    Holder running = Holder.running("r", "a", Optional.of(copy), true);
+    Holder.Running running = Holder.running("r", "a", Optional.of(copy), true);
     for (Holder holder :
         List.of(
             running,
             running.saved(),
-            Holder.off(List.of(copy)),
-            Holder.booting("o", 3, List.of(copy)))) {
+            new Holder.Off(List.of(copy)),
+            new Holder.Boot("o", 3, List.of(copy)))) {
       assertThat(new Situation().claimed(holder.text()).machine().holder()).isEqualTo(holder);
     }
   }

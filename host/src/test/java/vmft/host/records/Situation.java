@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 import vmft.channel.HostAndPort;
 import vmft.host.decisions.Change;
 import vmft.host.decisions.NextStep;
+import vmft.host.decisions.Placement;
 import vmft.host.decisions.Up;
 import vmft.host.decisions.UpRequest;
 import vmft.host.records.Description.Wanted;
@@ -176,8 +177,8 @@ public final class Situation {
   }
 
   public NextStep step(Inventory here, boolean invited, Optional<ReplicaStatus> holder) {
-    return NextStep.of(
-        fleet(), machine(), here, new NextStep.Part(invited, false, Duration.ZERO), holder);
+    return new Placement(fleet(), machine(), here, holder, Duration.ZERO, invited, false)
+        .nextStep();
   }
 
   public ReplicaStatus status(ReplicaState state) {

@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 import vmft.control.Registry;
 import vmft.core.MachineId;
 import vmft.core.Term;
-import vmft.host.decisions.NextStep;
+import vmft.host.decisions.Placement;
 import vmft.host.loops.Promise;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Fleet;
@@ -40,8 +40,8 @@ final class Arbiter {
       List.of(
           HostFacts.DEAD,
           MachineRecord.LOST,
-          MachineRecord.LOST.plus(NextStep.TURN),
-          NextStep.REPLACEMENT);
+          MachineRecord.LOST.plus(Placement.TURN),
+          Placement.REPLACEMENT);
 
   private static final String HOSTS = "~";
 

@@ -18,10 +18,11 @@ import vmft.host.records.Blueprint.Storage;
 import vmft.host.records.Copy;
 import vmft.host.records.Description;
 import vmft.host.records.Fleet;
-import vmft.host.records.Holder.Phase;
+import vmft.host.records.Holder;
 import vmft.host.records.HostFacts;
 import vmft.host.records.Inventory;
 import vmft.host.records.MachineRecord;
+import vmft.host.records.MachineState;
 import vmft.host.records.Reach;
 import vmft.net.Publication;
 import vmft.sim.GuestRun;
@@ -220,11 +221,11 @@ final class Inspector {
   private long keepersOf(Truth truth) {
     MachineRecord machine = world.arbiter.fleet().machine(truth.name);
     Blueprint blueprint = truth.description.blueprint();
-    boolean saved = machine.phase() == Phase.SAVED;
+    boolean saved = machine.state() == MachineState.SAVED;
     if (!truth.description.detached()
         || world.nodes.stream().anyMatch(truth::isDamaged)
         || truth.mishaps > 0
-        || !(saved || machine.holder().phase() == Phase.OFF)
+        || !(saved || machine.holder() instanceof Holder.Off)
         || world.nodes.stream().anyMatch(it -> it.witness && machine.keepers().contains(it.name))
         || machine.stores().stream().anyMatch(it -> machine.faultOf(it).isPresent())) {
       return 0;
@@ -256,7 +257,7 @@ final class Inspector {
   private boolean needsOperator(Truth truth) {
     MachineRecord machine = world.arbiter.fleet().machine(truth.name);
     Blueprint blueprint = truth.description.blueprint();
-    if ((machine.phase() == Phase.OFF && !machine.isHalfReplaced()) || sharesPort(blueprint)) {
+    if ((machine.isOff() && machine.state() != MachineState.REPLACING) || sharesPort(blueprint)) {
       return true;
     }
     if (!truth.survivors().isEmpty()) {
@@ -284,8 +285,8 @@ final class Inspector {
       return false;
     }
     boolean needsMemory =
-        machine.phase() == Phase.SAVED
-            || (machine.phase() == Phase.RUNNING && blueprint.storage() == Storage.MEMORY);
+        machine.state() == MachineState.SAVED
+            || (machine.hasReplica() && blueprint.storage() == Storage.MEMORY);
     return needsMemory
         || (truth.mishaps > 0
             && world.nodes.stream().noneMatch(node -> canBoot(node, machine, blueprint)));

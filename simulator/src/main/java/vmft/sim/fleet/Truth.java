@@ -110,25 +110,24 @@ final class Truth {
 
   /** A claim has won the next term. */
   void onTerm(Task writer, Holder claim) {
-    switch (claim.phase()) {
-      case NEW -> {
-        if (writer instanceof CommandProcess command) {
-          onBootAsked(command, !claim.copies().isEmpty());
-        } else {
-          checkEndOfRun(writer.node, false);
-          hold(null);
-        }
+    if (claim instanceof Holder.Boot) {
+      if (writer instanceof CommandProcess command) {
+        onBootAsked(command, !claim.copies().isEmpty());
+      } else {
+        checkEndOfRun(writer.node, false);
+        hold(null);
       }
-      case SAVED -> saveRecorded = true;
-      case OFF -> hold(null);
-      case RUNNING -> {
-        SimReplica replica = replicas.get(claim.replica());
-        if (replica.term == 0) {
-          onStart(replica, claim.booted());
-        } else {
-          onTakeover(replica);
-        }
+    } else if (claim instanceof Holder.Saved) {
+      saveRecorded = true;
+    } else if (claim instanceof Holder.Running running) {
+      SimReplica replica = replicas.get(claim.replica());
+      if (replica.term == 0) {
+        onStart(replica, running.booted());
+      } else {
+        onTakeover(replica);
       }
+    } else {
+      hold(null);
     }
   }
 

@@ -19,10 +19,12 @@ import vmft.host.decisions.Duty;
 import vmft.host.decisions.Health;
 import vmft.host.decisions.NextStep;
 import vmft.host.decisions.NextStep.Reason;
+import vmft.host.decisions.Transition;
 import vmft.host.decisions.Up;
 import vmft.host.loops.Observation;
 import vmft.host.records.Copy;
 import vmft.host.records.Fleet;
+import vmft.host.records.Holder;
 import vmft.host.records.HostRecord;
 import vmft.host.records.Inventory;
 import vmft.host.records.MachineRecord;
@@ -92,6 +94,10 @@ class FleetSimulationTest {
         NextStep planted = step.equals(new NextStep.Wait(reason)) ? wrong.apply(seen, here) : null;
         return planted == null ? step : planted;
       }
+
+      /** The checkers must find the bug without the help of these assertions. */
+      @Override
+      public void check(Transition transition, MachineRecord from, Holder to, Reliance reliance) {}
     };
   }
 

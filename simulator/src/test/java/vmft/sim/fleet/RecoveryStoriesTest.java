@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static vmft.sim.EventQueue.MILLISECOND;
 import static vmft.sim.EventQueue.SECOND;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -16,13 +15,13 @@ import org.junit.jupiter.api.Test;
 import vmft.host.decisions.Adoption;
 import vmft.host.decisions.Change;
 import vmft.host.decisions.NextStep;
+import vmft.host.decisions.Retention;
 import vmft.host.decisions.UpRequest;
 import vmft.host.records.Blueprint;
-import vmft.host.records.Copies;
-import vmft.host.records.Holder;
 import vmft.host.records.HostDisk;
 import vmft.host.records.KeptCopy;
 import vmft.host.records.MachineRecord;
+import vmft.host.records.MachineState;
 import vmft.host.records.Progress;
 import vmft.host.records.Records.Reliance;
 import vmft.host.records.Setting;
@@ -43,7 +42,7 @@ class RecoveryStoriesTest {
       new Bugs() {
         @Override
         public Optional<String> reasonToKeep(
-            Copies copies, String host, long recordedTerm, Progress left) {
+            Retention retention, long recordedTerm, Progress left) {
           return Optional.empty();
         }
       };
@@ -98,7 +97,7 @@ class RecoveryStoriesTest {
   private void stop() {
     CommandProcess.change(
         world, primary, "stop", NAME, false, it -> Change.stop(it.fleet(), it.machine(), false));
-    await(() -> machine().phase() == Holder.Phase.SAVED);
+    await(() -> machine().state() == MachineState.SAVED);
     world.runFor(10 * SECOND);
   }
 
@@ -108,7 +107,7 @@ class RecoveryStoriesTest {
   }
 
   private boolean hasBooted() {
-    return machine().holder().booted();
+    return machine().wasBooted();
   }
 
   // ---- memory and volume belong together -------------------------------------------------------
@@ -170,7 +169,7 @@ class RecoveryStoriesTest {
     protect(VOLUME, Bugs.NONE);
     backup.cutPower();
     await(() -> machine().backup().filter(it -> it.host().equals(spare.name)).isPresent());
-    assertThat(machine().progress()).noneMatch(it -> it.copy().host().equals(spare.name));
+    assertThat(machine().reports().progress()).noneMatch(it -> it.copy().host().equals(spare.name));
     majority.lose(spare);
     majority.lose(backup);
     majority.foundAnew(false);
@@ -259,7 +258,7 @@ class RecoveryStoriesTest {
         FleetSimulationTest.insteadOf(
             NextStep.Reason.OLDER_COPY,
             (seen, here) ->
-                seen.machine().isLost(Duration.ZERO)
+                seen.machine().isLost()
                     ? new NextStep.Start(
                         here.currentCopy(seen.machine()), false, Reliance.DESCRIPTION_AND_SILENCE)
                     : null);
@@ -303,14 +302,14 @@ class RecoveryStoriesTest {
     protect(VOLUME, Bugs.NONE);
     Blueprint old = truth.description.blueprint();
     CommandProcess.beginReplacement(world, spare, NAME);
-    await(() -> machine().phase() == Holder.Phase.OFF);
+    await(() -> machine().isOff());
 
     awaitProtection();
     assertThat(truth.description.blueprint()).isEqualTo(old);
 
     truth.survivors().forEach(SimReplica::powerOff);
     world.runFor(200 * SECOND);
-    assertThat(machine().phase()).isEqualTo(Holder.Phase.OFF);
+    assertThat(machine().state()).isEqualTo(MachineState.OFF);
   }
 
   // ---- advice ----------------------------------------------------------------------------------
@@ -443,7 +442,7 @@ class RecoveryStoriesTest {
     primary.draining = true;
     backup.draining = true;
     spare.draining = true;
-    await(() -> machine().phase() == Holder.Phase.SAVED);
+    await(() -> machine().state() == MachineState.SAVED);
 
     assertThatThrownBy(this::followAdvice).hasMessageStartingWith(Adviser.LOSS);
   }

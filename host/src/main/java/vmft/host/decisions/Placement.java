@@ -1,0 +1,230 @@
+package vmft.host.decisions;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import vmft.host.decisions.NextStep.Reason;
+import vmft.host.decisions.NextStep.Start;
+import vmft.host.decisions.NextStep.Wait;
+import vmft.host.records.Blueprint.Storage;
+import vmft.host.records.Copies;
+import vmft.host.records.Copy;
+import vmft.host.records.Description.Wanted;
+import vmft.host.records.Fleet;
+import vmft.host.records.HostFacts;
+import vmft.host.records.HostRecord;
+import vmft.host.records.Inventory;
+import vmft.host.records.MachineRecord;
+import vmft.host.records.MachineState;
+import vmft.host.records.Records.Reliance;
+import vmft.protocol.ReplicaState;
+import vmft.replica.ReplicaStatus;
+
+/**
+ * Decides which host starts a machine, and which becomes its backup. Every host without a replica
+ * of the machine asks for its own {@link NextStep}.
+ *
+ * <p>After a power cut, the machine starts on the host with the newest of its {@link Copies}. If
+ * the copies are equal, or the disk is shared, the last primary's host has a head start. See {@link
+ * #restart}, and {@link #recover} for a durable machine. If two hosts still try at once, only one
+ * wins the next term.
+ *
+ * @param machine {@linkplain MachineRecord#watchedFor as long as this host has watched it}
+ * @param live what the replica at the holder's address says, if it runs this machine
+ * @param vacant for how long this host has seen the machine without a backup
+ * @param invited whether an operator has typed {@code vmft up} here, so that it needs no turn
+ * @param leaving whether this host shuts down
+ */
+public record Placement(
+    Fleet fleet,
+    MachineRecord machine,
+    Inventory here,
+    Optional<ReplicaStatus> live,
+    Duration vacant,
+    boolean invited,
+    boolean leaving) {
+
+  /** How long each host is given to act before the next one in turn does. */
+  public static final Duration TURN = Duration.ofSeconds(5);
+
+  /** The same for a host that starts a backup, and first fetches the guest. */
+  public static final Duration JOIN = Duration.ofSeconds(10);
+
+  /** The same for a host that is up, and has a store or saved memory to load. */
+  public static final Duration RECOVERY = Duration.ofSeconds(20);
+
+  /** The same for a replacing command, between the power-off and its boot. */
+  public static final Duration REPLACEMENT = Duration.ofMinutes(1);
+
+  public NextStep nextStep() {
+    return switch (machine.state()) {
+      case UNKNOWN, UNDESCRIBED -> new Wait(Reason.NOT_DESCRIBED);
+      case REMOVED -> new NextStep.CleanUp();
+      case UNCLAIMED -> new Wait(Reason.OFF);
+      case OFF -> report().or(this::fetch).orElse(new Wait(Reason.OFF));
+      case REPLACING -> report().or(this::undo).or(this::fetch).orElse(new Wait(Reason.OFF));
+      case BOOTING -> report().or(this::stayOut).orElseGet(this::boot);
+      case SAVED -> report().or(this::fetch).or(this::stayOut).orElseGet(this::resume);
+      case RUNNING, LOST ->
+          here.hasMemoryOf(machine)
+              ? new NextStep.RecordSaved()
+              : report().or(this::stayOut).or(() -> live.map(this::join)).orElseGet(this::restart);
+    };
+  }
+
+  // ---- steps without a replica; each is empty unless it is due ---------------------------------
+
+  /** The other hosts need the progress of this host's copy to rank their own. */
+  private Optional<NextStep> report() {
+    Optional<Copy> own = machine.copies().on(here.host());
+    return here.progress()
+        .flatMap(has -> own.flatMap(copy -> machine.nextReport(copy, has, true)))
+        .map(NextStep.Report::new);
+  }
+
+  private Optional<NextStep> fetch() {
+    return leaving ? Optional.empty() : new Keepers(fleet, machine).stepOf(here);
+  }
+
+  private Optional<NextStep> undo() {
+    return machine.isSilentFor(REPLACEMENT)
+        ? Optional.of(new NextStep.UndoReplacement())
+        : Optional.empty();
+  }
+
+  /** Empty if the machine should run, and this host may have a replica of it. */
+  private Optional<NextStep> stayOut() {
+    Optional<HostRecord> host = fleet.host(here.host());
+    boolean excluded = host.flatMap(HostRecord::facts).filter(this::isExcluded).isPresent();
+    return waitIf(machine.isWanted(Wanted.STOPPED), Reason.STOPPED)
+        .or(() -> waitIf(leaving || excluded, Reason.NOT_THIS_HOST))
+        .or(() -> waitIf(!invited && !machine.isDetached(), Reason.NOT_THIS_HOST))
+        .or(() -> waitIf(host.filter(HostRecord::hasSickDisk).isPresent(), Reason.SICK_DISK));
+  }
+
+  /** A witness starts a machine whose data it has, because that would be stranded otherwise. */
+  private boolean isExcluded(HostFacts host) {
+    return host.draining() || (host.witness() && !invited && (live.isPresent() || !hasData()));
+  }
+
+  private boolean hasData() {
+    return here.hasMemoryOf(machine)
+        || here.currentCopy(machine).isPresent()
+        || here.currentStore(machine).isPresent();
+  }
+
+  // ---- steps with a replica --------------------------------------------------------------------
+
+  /** The machine runs, and answers. */
+  private NextStep join(ReplicaStatus status) {
+    if (status.protectionOff()) {
+      return new Wait(Reason.PROTECTION_OFF);
+    }
+    // A replica of another term is not the holder, so this host's copy may still be current.
+    if (status.state() != ReplicaState.UNPROTECTED || status.term() != machine.term()) {
+      return new Wait(Reason.SPARE);
+    }
+    if (isHoldersHost()) {
+      return new Wait(Reason.NOT_THIS_HOST);
+    }
+    int place = fleet.candidates(machine).indexOf(here.host());
+    boolean inTurn =
+        place >= 0 && (!here.copies().isEmpty() || vacant.compareTo(JOIN.multipliedBy(place)) >= 0);
+    return invited || inTurn
+        ? new NextStep.Join(machine.holder().address().orElseThrow())
+        : new Wait(Reason.TURN);
+  }
+
+  /** An operator has asked for a boot. */
+  private NextStep boot() {
+    return machine.copies().areStores()
+        ? recover()
+        : startAfter(Duration.ZERO, new Start(volume(), false, Reliance.DESCRIPTION));
+  }
+
+  /** The machine is saved. The first keeper has a head start, so that only one loads the memory. */
+  private NextStep resume() {
+    if (!here.hasMemoryOf(machine)) {
+      return machine.copies().areStores() ? recover() : new Wait(Reason.SAVED_ELSEWHERE);
+    }
+    List<String> keepers = new Keepers(fleet, machine).hosts();
+    boolean follows =
+        keepers.stream()
+            .findFirst()
+            .flatMap(fleet::host)
+            .filter(it -> !it.name().equals(here.host()) && it.takesReplicas())
+            .isPresent();
+    return startAfter(
+        follows ? RECOVERY : Duration.ZERO, new Start(volume(), true, Reliance.DESCRIPTION));
+  }
+
+  /** The holder does not answer. Once the machine is lost, it boots from its disk. */
+  private NextStep restart() {
+    if (machine.copies().areStores()) {
+      return recover();
+    }
+    // NO_ANSWER makes vmft host start a process, which is useless on a host without the disk.
+    boolean hasDisk = storage() == Storage.SHARED || volume().isPresent();
+    if (machine.state() == MachineState.RUNNING && (hasDisk || invited)) {
+      return new Wait(Reason.NO_ANSWER);
+    }
+    if (storage() == Storage.MEMORY) {
+      return new Wait(Reason.LOST);
+    }
+    // The holder's host comes first, because it may have saved the memory.
+    return startAfter(
+        isHoldersHost() ? MachineRecord.LOST : MachineRecord.LOST.plus(TURN),
+        new Start(volume(), false, Reliance.DESCRIPTION_AND_SILENCE));
+  }
+
+  /** No replica answers, and a store has the machine. Of equal stores the holder's comes first. */
+  private NextStep recover() {
+    Optional<Copy> store = here.currentStore(machine);
+    if (store.isEmpty()) {
+      return new Wait(Reason.STORED_ELSEWHERE);
+    }
+    Duration headStart =
+        machine.copies().furthest().stream()
+            .findFirst()
+            .filter(first -> !first.equals(store.get()) && machine.faultOf(first).isEmpty())
+            .map(first -> fleet.isUp(first.host()) ? RECOVERY : TURN)
+            .orElse(Duration.ZERO);
+    return startAfter(headStart, new NextStep.Recover(store.get(), volume()));
+  }
+
+  /** What every start needs: the files, the newest copy, and this host's turn after a silence. */
+  private NextStep startAfter(Duration silence, NextStep start) {
+    return waitIf(storage() == Storage.COPIES && volume().isEmpty(), Reason.NO_CURRENT_COPY)
+        .or(() -> waitIf(!here.hasGuest(), Reason.NO_GUEST))
+        .or(() -> machine.copies().rankedOn(here.host()).flatMap(this::waitForNewerCopy))
+        .or(() -> waitIf(!machine.isSilentFor(silence), Reason.TURN))
+        .orElse(start);
+  }
+
+  private Optional<NextStep> waitForNewerCopy(Copies.Ranked own) {
+    boolean awaitsReport =
+        !machine.isSilentFor(Copies.PATIENCE)
+            && !machine.copies().unreported().stream().allMatch(own.copy()::equals);
+    return switch (own.rank()) {
+      case NEWEST, DAMAGED -> waitIf(awaitsReport, Reason.UNREPORTED_COPY);
+      case BEHIND, ROLLED_BACK -> Optional.of(new Wait(Reason.OLDER_COPY));
+    };
+  }
+
+  private static Optional<NextStep> waitIf(boolean applies, Reason reason) {
+    return applies ? Optional.of(new Wait(reason)) : Optional.empty();
+  }
+
+  private boolean isHoldersHost() {
+    return machine.holder().host().equals(here.host());
+  }
+
+  private Storage storage() {
+    return machine.blueprint().orElseThrow().storage();
+  }
+
+  /** This host's volume, if it is current. */
+  private Optional<Copy> volume() {
+    return here.currentCopy(machine).filter(it -> storage() == Storage.COPIES);
+  }
+}

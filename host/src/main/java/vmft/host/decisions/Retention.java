@@ -1,0 +1,84 @@
+package vmft.host.decisions;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import vmft.host.records.Copies;
+import vmft.host.records.Fork;
+import vmft.host.records.MachineRecord;
+import vmft.host.records.Progress;
+import vmft.host.records.ProgressRecord;
+
+/**
+ * Decides whether a host may delete or overwrite its old copy of a machine. {@link
+ * vmft.host.loops.Disposal} asks before every start, join and fetch.
+ *
+ * <p>A copy may go only if the machine has everything that the copy has. That is normally so: a
+ * copy stops being current when a replica wins a term without it, and that replica has all that
+ * clients were told. The argument fails in two cases, and the host then sets its copy aside:
+ *
+ * <ol>
+ *   <li>The arbiter has lost its data, so the present terms may not descend from the copy's.
+ *   <li>The machine has started from another host's files, which had not come as far. Each such
+ *       start records a {@link Fork}.
+ * </ol>
+ */
+public record Retention(MachineRecord machine, String host) {
+  /** The recorded term of a volume that is current, until its host has reported its progress. */
+  public static final long UNREPORTED = 1;
+
+  /**
+   * A machine that the arbiter has forgotten takes the clock's seconds as its next term. A report
+   * from this many terms ago was therefore meant for the old arbiter, and has arrived late.
+   */
+  private static final long TERMS_OF_OLD_ARBITER = 10_000;
+
+  /**
+   * Why this host's copies may have data that the machine lacks; empty if they may be deleted.
+   *
+   * @param recordedTerm the last term that this host has reported, as its own files say
+   * @param left the progress of the copy that {@link #fork} names
+   */
+  public Optional<String> reasonToKeep(long recordedTerm, Progress left) {
+    if (lastTermAtArbiter() < recordedTerm) {
+      return Optional.of("the arbiter has forgotten it");
+    }
+    return fork()
+        .filter(fork -> fork.from().isBehind(left))
+        .map(fork -> "it may be newer than the copy from which the machine has started");
+  }
+
+  private long lastTermAtArbiter() {
+    boolean knowsVolume =
+        machine.reports().volumes().stream().anyMatch(it -> it.copy().host().equals(host));
+    return lastReportedTerm()
+        .filter(term -> machine.term() - term < TERMS_OF_OLD_ARBITER)
+        .orElse(knowsVolume ? UNREPORTED : 0);
+  }
+
+  private Optional<Long> lastReportedTerm() {
+    return machine.reports().lastFrom(host).map(ProgressRecord::term);
+  }
+
+  /** The fork that has left this host's copy behind, unless the copy has been current since. */
+  public Optional<Fork> fork() {
+    return machine.reports().forks().stream()
+        .filter(fork -> fork.left().host().equals(host))
+        .filter(fork -> lastReportedTerm().orElse(0L) < fork.term())
+        .findFirst();
+  }
+
+  /** What this host records about the other copies before it starts the machine from its own. */
+  public List<Fork> forksOfStart() {
+    Copies copies = machine.copies();
+    Progress from = copies.reportedBy(host).orElse(Progress.NONE);
+    long term = machine.term() + 1;
+    Stream<Fork> compared = copies.current().stream().map(it -> new Fork(it, from, term));
+    // A volume whose store has lapsed is still current, but does not compare with a store.
+    Stream<Fork> lapsed =
+        machine.currentCopies().stream()
+            .filter(it -> copies.areStores() && copies.on(it.host()).isEmpty())
+            .map(it -> new Fork(it, Progress.NONE, term));
+    return Stream.concat(compared, lapsed).filter(it -> !it.left().host().equals(host)).toList();
+  }
+}
