@@ -37,9 +37,9 @@ class ListedMachineTest {
   void machineThatPowersOffRaisesAnAlarmAndOneThatIsStoppedEndsIt() {
     update(Level.PROTECTED, ON_A);
 
-    assertThat(update(Level.OFF, Holder.NOBODY)).containsExactly(Kind.OFF);
+    assertThat(update(Level.OFF, new Holder.Off(List.of()))).containsExactly(Kind.OFF);
     assertThat(page("/health", ALL).status()).startsWith("503 ");
-    assertThat(update(Level.STOPPED, Holder.NOBODY)).containsExactly(Kind.STOPPED);
+    assertThat(update(Level.STOPPED, new Holder.Off(List.of()))).containsExactly(Kind.STOPPED);
     assertThat(page("/health", ALL).status()).startsWith("200 ");
   }
 

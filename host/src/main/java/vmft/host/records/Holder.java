@@ -10,8 +10,6 @@ import vmft.channel.HostAndPort;
  * term, its holder and the current copies together.
  */
 public sealed interface Holder {
-  Holder NOBODY = new Off(List.of());
-
   /**
    * A command asks the hosts to boot the machine.
    *

@@ -69,7 +69,14 @@ public record MachineRecord(
   /** A machine that has no term yet. */
   public static MachineRecord unclaimed(String name, Optional<Description> description) {
     return of(
-        name, description, 0, Holder.NOBODY, Optional.empty(), "", Duration.ZERO, CopyReports.NONE);
+        name,
+        description,
+        0,
+        new Holder.Off(List.of()),
+        Optional.empty(),
+        "",
+        Duration.ZERO,
+        CopyReports.NONE);
   }
 
   /** The same machine after a claim of this process has won. */
