@@ -20,6 +20,11 @@ import java.util.concurrent.TimeUnit;
 import vmft.core.DurableFile;
 import vmft.host.loops.Disposal;
 import vmft.host.loops.MachineFiles;
+import vmft.host.records.Copies;
+import vmft.host.records.Fleet;
+import vmft.host.records.Inventory;
+import vmft.host.records.MachineRecord;
+import vmft.host.records.MachineState;
 
 /**
  * Rules for dependencies. They are tested here because this module depends on all others.
@@ -123,6 +128,23 @@ final class ArchitectureTest {
           .orShould()
           .dependOnClassesThat()
           .belongToAnyOf(Thread.class, System.class, java.util.Random.class);
+
+  /** A checker that asks vmft for its opinion would share its bugs. */
+  @ArchTest
+  static final ArchRule checkersOfTheFleetCallNoDecision =
+      noClasses()
+          .that()
+          .haveNameMatching("vmft.sim.fleet.(Truth|ConfirmedData|Inspector|DiskSurvey)")
+          .should()
+          .dependOnClassesThat(
+              resideInAnyPackage("vmft.host.decisions", "vmft.tas..")
+                  .or(
+                      belongToAnyOf(
+                          Fleet.class,
+                          MachineRecord.class,
+                          MachineState.class,
+                          Copies.class,
+                          Inventory.class)));
 
   @ArchTest
   static final ArchRule onlyDisposalDestroysCopies =

@@ -18,9 +18,9 @@ import picocli.CommandLine.Spec;
 import vmft.channel.HostAndPort;
 import vmft.core.UserFolders;
 import vmft.host.Alarms;
-import vmft.host.Drain;
 import vmft.host.ExportArgument;
 import vmft.host.HostService;
+import vmft.host.commands.HostDrain;
 import vmft.tls.TlsSettings;
 
 /** Runs the {@link HostService} until the process ends. */
@@ -159,12 +159,12 @@ final class HostCommand implements Callable<Integer> {
         ListedHosts.with(
             options.settings(),
             registry -> {
+              HostService.requireRunning(registry.hosts());
               if (cancel) {
-                HostService.requireRunning(registry.hosts());
-                Drain.cancel(registry.hosts());
+                new HostDrain(registry.hosts()).cancel();
                 return registry.hosts().self() + " takes replicas again.";
               }
-              Drain.run(registry, out::println);
+              HostDrain.run(registry, out::println);
               return registry.hosts().self() + " has no replicas.";
             });
     out.println(line);

@@ -11,6 +11,7 @@ import vmft.core.Daemon;
 import vmft.core.DurableFile;
 import vmft.core.VmftException;
 import vmft.host.adapters.RemoteCluster;
+import vmft.host.loops.Observer;
 import vmft.tas.raft.ArbiterGroup;
 import vmft.tas.raft.HostArbiter;
 import vmft.tls.Hosts;
@@ -70,8 +71,12 @@ final class WarmUpHost {
     }
   }
 
-  private static boolean runs(Registry registry, int term) throws IOException {
-    return RemoteCluster.observe(registry, GUEST, false, Duration.ofMillis(100))
+  private static boolean runs(Registry registry, int term)
+      throws IOException, InterruptedException {
+    return RemoteCluster.run(
+            registry,
+            line -> {},
+            it -> new Observer(it, GUEST, false).observe(false, Duration.ofMillis(100)))
         .holder()
         .filter(it -> it.status().term() >= term)
         .isPresent();

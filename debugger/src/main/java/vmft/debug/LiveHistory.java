@@ -19,7 +19,7 @@ import vmft.machine.MachineCheckpoint;
 import vmft.playback.Recording;
 import vmft.replay.DivergenceException;
 
-/** The history of a running machine since gdb has connected: gdb's end of a {@link Leash}. */
+/** The history of a running machine since gdb has connected: gdb's end of a {@link GdbTether}. */
 final class LiveHistory implements History {
   /** How far the machine runs ahead of a copy that follows it at full speed: some 10 ms. */
   private static final long LEAD = 10_000_000;
@@ -30,7 +30,7 @@ final class LiveHistory implements History {
   private static final Duration DISK_PATIENCE = Duration.ofSeconds(10);
 
   private final ReplicaThread replica;
-  private final Leash leash;
+  private final GdbTether tether;
   private final Consumer<String> notes;
 
   /** The highest count that the copy has reached. */
@@ -38,40 +38,40 @@ final class LiveHistory implements History {
 
   private long lead;
 
-  LiveHistory(ReplicaThread replica, Leash leash, Consumer<String> notes) {
+  LiveHistory(ReplicaThread replica, GdbTether tether, Consumer<String> notes) {
     this.replica = replica;
-    this.leash = leash;
+    this.tether = tether;
     this.notes = notes;
   }
 
   @Override
   public Recording log() {
-    return leash.log;
+    return tether.log;
   }
 
   @Override
   public long start() {
-    return leash.checkpoints.first().count();
+    return tether.checkpoints.first().count();
   }
 
   @Override
   public MachineCheckpoint before(long count) {
-    return leash.checkpoints.before(count);
+    return tether.checkpoints.before(count);
   }
 
   @Override
   public MachineCheckpoint after(long count) {
-    return leash.checkpoints.after(count);
+    return tether.checkpoints.after(count);
   }
 
   @Override
   public boolean isLive() {
-    return !leash.hasOverflowed();
+    return !tether.hasOverflowed();
   }
 
   @Override
   public boolean hasEnded() {
-    return leash.log.hasEnded();
+    return tether.log.hasEnded();
   }
 
   @Override
@@ -82,7 +82,7 @@ final class LiveHistory implements History {
 
   @Override
   public void awaitMore(Machine copy) throws IOException {
-    boolean waits = leash.log.want(true);
+    boolean waits = tether.log.want(true);
     tell(copy);
     if (waits) {
       await();
@@ -92,43 +92,43 @@ final class LiveHistory implements History {
   @Override
   public void resting(Machine copy) {
     lead = 0;
-    leash.log.want(false);
+    tether.log.want(false);
     tell(copy);
   }
 
   private void tell(Machine copy) {
     seenEnd = Math.max(seenEnd, copy.count());
-    leash.follow(Progress.of(copy), lead);
+    tether.follow(Progress.of(copy), lead);
     replica.wake();
   }
 
   private void await() throws IOException {
     try {
-      leash.log.await(POLL);
+      tether.log.await(POLL);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted while waiting for the machine");
     }
-    if (!leash.log.hasEnded()) {
+    if (!tether.log.hasEnded()) {
       replica.requireRunning();
     }
   }
 
   @Override
   public OptionalLong runFreely(BooleanSupplier interrupted) throws IOException {
-    if (leash.hasOverflowed()) {
+    if (tether.hasOverflowed()) {
       return OptionalLong.empty();
     }
-    leash.runFreely();
+    tether.runFreely();
     replica.wake();
-    while (!leash.log.hasEnded() && !interrupted.getAsBoolean()) {
+    while (!tether.log.hasEnded() && !interrupted.getAsBoolean()) {
       LockSupport.parkNanos(POLL.toNanos());
-      if (!leash.log.hasEnded()) {
+      if (!tether.log.hasEnded()) {
         replica.requireRunning();
       }
     }
     return OptionalLong.of(
-        replica.hasEnded() ? leash.log.horizon() : replica.call(live -> leash.catchUp()));
+        replica.hasEnded() ? tether.log.horizon() : replica.call(live -> tether.catchUp()));
   }
 
   @Override
@@ -148,7 +148,7 @@ final class LiveHistory implements History {
     }
     Progress at = Progress.of(copy);
     Fork fork =
-        whenChangeable(at, live -> leash.standsAt(at.count()) ? null : leash.forkAt(at.count()));
+        whenChangeable(at, live -> tether.standsAt(at.count()) ? null : tether.forkAt(at.count()));
     if (fork != null) {
       rehearse(fork, copy);
     }
@@ -156,9 +156,9 @@ final class LiveHistory implements History {
         at,
         live -> {
           if (fork != null) {
-            leash.setBack(fork, at, seenEnd);
+            tether.setBack(fork, at, seenEnd);
           }
-          leash.apply(all);
+          tether.apply(all);
           return null;
         });
     if (at.count() < seenEnd) {
@@ -185,7 +185,8 @@ final class LiveHistory implements History {
       throws IOException, RefusedChange {
     long end = System.nanoTime() + DISK_PATIENCE.toNanos();
     while (replica.call(
-        live -> leash.refusal(at).isEmpty() && !leash.standsAt(at.count()) && leash.awaitsDisk())) {
+        live ->
+            tether.refusal(at).isEmpty() && !tether.standsAt(at.count()) && tether.awaitsDisk())) {
       if (System.nanoTime() - end > 0) {
         throw new RefusedChange("its disk does not answer");
       }
@@ -195,7 +196,7 @@ final class LiveHistory implements History {
     Optional<RefusedChange> refusal =
         replica.call(
             live -> {
-              Optional<RefusedChange> why = leash.refusal(at);
+              Optional<RefusedChange> why = tether.refusal(at);
               if (why.isEmpty()) {
                 result.set(task.doWith(live));
               }

@@ -29,11 +29,11 @@ public final class MachineDebugger implements Tether {
   private final GdbListener listener;
   private final Consumer<String> notes;
 
-  /** The {@link Leash} of the present gdb. Replaced on the replica's thread. */
+  /** The {@link GdbTether} of the present gdb. Replaced on the replica's thread. */
   private volatile Tether present;
 
   /** Null without gdb. */
-  private volatile Leash leash;
+  private volatile GdbTether tether;
 
   /** Null unless gdb has its copy. */
   private volatile GdbServer server;
@@ -72,12 +72,12 @@ public final class MachineDebugger implements Tether {
 
   /** Whether gdb looks at the machine. */
   public boolean looks() {
-    return leash != null;
+    return tether != null;
   }
 
   /** Receives each log entry, on the replica's thread. */
   public void record(LogEntry entry) {
-    Leash attached = leash;
+    GdbTether attached = tether;
     if (attached != null) {
       attached.log.add(entry);
     }
@@ -115,7 +115,7 @@ public final class MachineDebugger implements Tether {
 
   @Override
   public void onPowerOff() {
-    cutShort |= leash != null && leash.isAheadOfCopy();
+    cutShort |= tether != null && tether.isAheadOfCopy();
     present.onPowerOff();
   }
 
@@ -143,14 +143,14 @@ public final class MachineDebugger implements Tether {
     try (listener) {
       while (!replica.hasEnded()) {
         try (GdbListener.Connection gdb = listener.accept()) {
-          if (standing != null && leash.hasOverflowed()) { // a backup has joined meanwhile
+          if (standing != null && tether.hasOverflowed()) { // a backup has joined meanwhile
             detach(replica);
           }
           if (standing != null) {
             serveOne(gdb, replica, () -> standing);
             continue;
           }
-          Leash attached = replica.call(live -> attach(live, machine, dropFromTrace));
+          GdbTether attached = replica.call(live -> attach(live, machine, dropFromTrace));
           if (attached != null) {
             LiveHistory history = new LiveHistory(replica, attached, notes);
             serveOne(gdb, replica, () -> openCopy(gdb, history, machine, engine));
@@ -167,13 +167,14 @@ public final class MachineDebugger implements Tether {
   }
 
   /** Returns null if the machine has ended. */
-  private Leash attach(LiveReplica live, Machine machine, IntConsumer dropFromTrace) {
+  private GdbTether attach(LiveReplica live, Machine machine, IntConsumer dropFromTrace) {
     if (!machine.poweredOff()) {
-      leash =
-          new Leash(live.debugging(), machine, dropFromTrace, Runtime.getRuntime().maxMemory() / 3);
-      present = leash;
+      tether =
+          new GdbTether(
+              live.debugging(), machine, dropFromTrace, Runtime.getRuntime().maxMemory() / 3);
+      present = tether;
     }
-    return leash;
+    return tether;
   }
 
   /** A grader only continues the guest, and may never need the copy, which would delay the boot. */
@@ -206,10 +207,10 @@ public final class MachineDebugger implements Tether {
     try {
       replica.call(
           live -> {
-            if (leash != null) {
-              leash.letGo();
+            if (tether != null) {
+              tether.letGo();
             }
-            leash = null;
+            tether = null;
             present = Tether.NONE;
             return null;
           }); // also waits for a command of the monitor

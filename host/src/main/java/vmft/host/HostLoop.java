@@ -20,6 +20,7 @@ import vmft.control.ThisHost;
 import vmft.core.Daemon;
 import vmft.host.adapters.RemoteCluster;
 import vmft.host.adapters.ThreadLoop;
+import vmft.host.commands.HostDrain;
 import vmft.host.files.CopyServer;
 import vmft.host.files.MachineFolder;
 import vmft.host.files.SetAsideCopy;
@@ -155,7 +156,7 @@ final class HostLoop implements HostController.Host, AutoCloseable {
     return new HostFacts(
         arbiter.votes(),
         witness,
-        Drain.isOn(registry.hosts()),
+        new HostDrain(registry.hosts()).isDraining(),
         freeMiB(),
         gateways.map(Gateways::address),
         setAside(),

@@ -15,6 +15,7 @@ import vmft.control.ThisHost;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.event.EventSink;
+import vmft.host.commands.HostDrain;
 import vmft.host.decisions.Advice;
 import vmft.host.decisions.Keepers;
 import vmft.host.files.FolderLock;
@@ -83,19 +84,6 @@ public record HostService(
     return !witness && (hosts.localFolder().isEmpty() || hosts.self().equals(FIRST_LOCAL));
   }
 
-  /** Commands look at the lock for a moment, so this tries more than once. */
-  private static FolderLock lock(Hosts hosts) throws IOException, InterruptedException {
-    for (int attempt = 0; attempt < 10; attempt++) {
-      Optional<FolderLock> lock = FolderLock.take(MachineFolder.ofHost(hosts));
-      if (lock.isPresent()) {
-        Drain.cancel(hosts);
-        return lock.get();
-      }
-      TimeUnit.MILLISECONDS.sleep(100);
-    }
-    throw new IOException("./vmft host runs on this host already");
-  }
-
   /** Returns when this host has been removed from the list and has nothing else to serve. */
   public void run(TlsSettings tls, EventSink sink) throws InterruptedException {
     try {
@@ -103,7 +91,10 @@ public record HostService(
         watchThisComputer(tls, sink);
       } else {
         Hosts hosts = ThisHost.hosts(tls);
-        try (FolderLock lock = lock(hosts)) {
+        try (FolderLock lock =
+            FolderLock.take(MachineFolder.ofHost(hosts), Duration.ofSeconds(1))
+                .orElseThrow(() -> new IOException("./vmft host runs on this host already"))) {
+          new HostDrain(hosts).cancel();
           Supervisor.prepareRecoveries(new ReplicaProcesses(hosts, launcher));
           serve(hosts, tls, sink);
         }

@@ -12,7 +12,11 @@
  *   <li>{@link vmft.host.commands}: what runs when an operator types a command.
  * </ol>
  *
- * <p>The simulator runs the first three unchanged. In production, {@link vmft.host.adapters} gives
- * the loops threads and a network, and {@link vmft.host.agent} gives them a replica.
+ * <p>{@link vmft.host.decisions.Placement} says which host starts a machine after a power cut, and
+ * {@link vmft.host.decisions.Retention} why a copy may be deleted.
+ *
+ * <p>The simulator runs the first three packages unchanged. In production, {@link
+ * vmft.host.adapters} gives the loops threads and a network, and {@link vmft.host.agent} gives them
+ * a replica.
  */
 package vmft.host;

@@ -10,11 +10,11 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import vmft.core.DurableFile;
@@ -47,11 +47,6 @@ import vmft.trace.TraceException;
 public record LocalMachine(String name, Path path) {
   static final List<String> HOSTS = List.of(HostService.FIRST_LOCAL, "b", "c");
   private static final String PREFIX = "machine-";
-
-  /** Commands that look at the lock hold it for a moment. */
-  private static final int LOCK_ATTEMPTS = 5;
-
-  private static final long LOCK_RETRY_MILLIS = 20;
 
   /** The process that has the folder. */
   public record Owner(long process, Kind kind) {
@@ -125,18 +120,14 @@ public record LocalMachine(String name, Path path) {
 
   /** Empty if another process is the owner. Deletes what a killed temporary machine has left. */
   public Optional<FolderLock> lock() throws IOException, InterruptedException {
-    for (int attempt = 0; attempt < LOCK_ATTEMPTS; attempt++) {
-      Optional<FolderLock> lock = FolderLock.take(path);
-      if (lock.isPresent()) {
-        Files.deleteIfExists(path.resolve("command"));
-        if (state().filter(State::isTemporary).isPresent()) {
-          deleteHosts();
-        }
-        return lock;
+    Optional<FolderLock> lock = FolderLock.take(path, Duration.ofMillis(100));
+    if (lock.isPresent()) {
+      Files.deleteIfExists(path.resolve("command"));
+      if (state().filter(State::isTemporary).isPresent()) {
+        deleteHosts();
       }
-      TimeUnit.MILLISECONDS.sleep(LOCK_RETRY_MILLIS);
     }
-    return Optional.empty();
+    return lock;
   }
 
   /** Tells other commands that this process has the lock and is ready. */

@@ -104,6 +104,19 @@ public record ServicesReport(
     return volumeBytes > 0 && volumeFreeBytes < FULL_BYTES;
   }
 
+  /** What is wrong with the first service that has a problem. */
+  public Optional<String> problem() {
+    return services.stream()
+        .filter(Service::hasProblem)
+        .findFirst()
+        .map(it -> it.sentence() + (isVolumeFull() ? ", and " + volumeSentence() : ""));
+  }
+
+  /** The state of the first service that is still starting. */
+  public Optional<String> pending() {
+    return services.stream().filter(Service::isPending).findFirst().map(Service::sentence);
+  }
+
   /** For {@code vmft status}. */
   public List<String> lines() {
     if (isStale()) {

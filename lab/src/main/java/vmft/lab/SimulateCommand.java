@@ -1,7 +1,11 @@
 package vmft.lab;
 
+import java.io.PrintWriter;
+import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import picocli.CommandLine.ArgGroup;
@@ -18,6 +22,7 @@ import vmft.sim.Report;
 import vmft.sim.Rule;
 import vmft.sim.Simulation;
 import vmft.sim.Story;
+import vmft.sim.Waiver;
 import vmft.sim.fleet.ArbiterLoad;
 import vmft.sim.fleet.FleetSimulation;
 import vmft.sim.fleet.FleetSimulation.Focus;
@@ -128,11 +133,13 @@ final class SimulateCommand implements Callable<Integer> {
 
   private int runAll(Seeds seeds) {
     Seeds.Progress progress = new Seeds.Progress(seeds);
+    Map<Waiver, Long> waived = new ConcurrentHashMap<>();
     Optional<Report> failure =
         LongStream.rangeClosed(seeds.first(), seeds.last())
             .parallel()
             .mapToObj(seed -> run(seed, false))
             .peek(report -> progress.seedDone())
+            .peek(report -> report.waivers().forEach(it -> waived.merge(it, 1L, Long::sum)))
             .filter(report -> !report.passed())
             .findAny();
     progress.clear();
@@ -142,7 +149,19 @@ final class SimulateCommand implements Callable<Integer> {
     spec.commandLine()
         .getOut()
         .printf("All seeds passed: %d..%d (%s)%n", seeds.first(), seeds.last(), progress);
+    if (fleet || stores) {
+      printWaivers(waived, seeds.last() - seeds.first() + 1);
+    }
     return ExitStatus.OK.code();
+  }
+
+  private void printWaivers(Map<Waiver, Long> waived, long seeds) {
+    PrintWriter out = spec.commandLine().getOut();
+    out.println("Seeds in which a check was waived; docs/PROTOCOL.md explains each waiver:");
+    for (Waiver waiver : Waiver.values()) {
+      long count = waived.getOrDefault(waiver, 0L);
+      out.printf(Locale.ROOT, "  %-17s %,9d %7.3f %%%n", waiver, count, 100.0 * count / seeds);
+    }
   }
 
   private int print(Report report) {

@@ -3,8 +3,10 @@ package vmft.sim;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import vmft.sim.Report.Figure;
@@ -21,6 +23,8 @@ public final class EventLog {
       return String.format("%12.6f s  %s %s", at / 1e9, name, text);
     }
   }
+
+  final Set<Waiver> waivers = EnumSet.noneOf(Waiver.class);
 
   private final EventQueue time;
   private final Consumer<String> listener;
@@ -67,6 +71,12 @@ public final class EventLog {
 
   public void count(Figure figure) {
     statistics.merge(figure, 1L, Long::sum);
+  }
+
+  public void count(Waiver waiver) {
+    if (waivers.add(waiver)) {
+      add("checker applies the waiver", 0, waiver);
+    }
   }
 
   Map<Figure, Long> statistics() {

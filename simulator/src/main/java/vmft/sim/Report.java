@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -13,6 +14,7 @@ import java.util.stream.Collectors;
  * @param violation the invariant and what was found instead; empty if the run passed
  * @param hash equal for runs with the same events
  * @param statistics what the run has exercised; see {@link #count}
+ * @param waivers that have excused a check
  * @param lastEvents before the violation, oldest first
  * @param option of {@code vmft simulate} that chooses this kind of run; may be empty
  */
@@ -21,6 +23,7 @@ public record Report(
     Optional<String> violation,
     long hash,
     Map<Figure, Long> statistics,
+    Set<Waiver> waivers,
     List<String> lastEvents,
     String option) {
 
@@ -64,6 +67,10 @@ public record Report(
     DAMAGE_FOUND,
     /** Arbiters that began anew after the loss of the majority. */
     FOUNDINGS,
+    /** Drains that ended with an empty host. */
+    DRAINS,
+    /** Guests that a command told to power off, for a stop or a replacement. */
+    SERVICE_STOPS,
     /** Commands that an operator typed because vmft advised them. */
     ADVICE;
 
@@ -91,7 +98,7 @@ public record Report(
       violation = Optional.of("the code under test failed: " + e + place);
     }
     List<String> last = violation.isPresent() ? log.lastEvents() : List.of();
-    return new Report(seed, violation, log.hash(), log.statistics(), last, option);
+    return new Report(seed, violation, log.hash(), log.statistics(), log.waivers, last, option);
   }
 
   public long count(Figure figure) {

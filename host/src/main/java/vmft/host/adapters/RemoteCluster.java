@@ -1,9 +1,9 @@
 package vmft.host.adapters;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import vmft.channel.HostAndPort;
 import vmft.control.ControlSocket.Request.Kind;
 import vmft.control.Registry;
@@ -14,8 +14,6 @@ import vmft.host.loops.ClusterClient;
 import vmft.host.loops.Context;
 import vmft.host.loops.Decisions;
 import vmft.host.loops.EventLoop;
-import vmft.host.loops.Observation;
-import vmft.host.loops.Observer;
 import vmft.host.loops.Original;
 import vmft.host.loops.Promise;
 import vmft.host.records.Blueprint;
@@ -35,18 +33,15 @@ public record RemoteCluster(EventLoop loop, Registry registry) implements Cluste
   }
 
   /**
-   * Looks at a machine once, for a caller without a loop; see {@link Observer#observe}.
+   * Runs a command on a loop of its own, and waits for its result.
    *
    * @throws IOException with one line if no majority of the hosts answers
    */
-  public static Observation observe(
-      Registry registry, String name, boolean everything, Duration patience) throws IOException {
-    try (ThreadLoop loop = new ThreadLoop("observer")) {
-      Context context = new RemoteCluster(loop, registry).context(line -> {});
-      return loop.await(() -> new Observer(context, name, false).observe(everything, patience));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while asking the arbiter");
+  public static <T> T run(
+      Registry registry, Consumer<String> log, Function<Context, Promise<T>> command)
+      throws IOException, InterruptedException {
+    try (ThreadLoop loop = new ThreadLoop("command")) {
+      return loop.await(() -> command.apply(new RemoteCluster(loop, registry).context(log)));
     }
   }
 

@@ -14,7 +14,6 @@ import vmft.core.MachineId;
 import vmft.core.UserFolders;
 import vmft.core.VmftException;
 import vmft.host.adapters.RemoteCluster;
-import vmft.host.adapters.ThreadLoop;
 import vmft.host.decisions.Adoption;
 import vmft.host.decisions.Change;
 import vmft.host.decisions.UpRequest;
@@ -47,7 +46,9 @@ public record Operator(Registry registry, String name, Consumer<String> log) {
    * @param ownDisk this host's separate disk
    */
   public record Sources(
-      GuestFiles guest, Path volumeContent, Optional<RemoteDiskArgument> ownDisk) {}
+      GuestFiles guest, Path volumeContent, Optional<RemoteDiskArgument> ownDisk) {
+    static final Sources NONE = new Sources(GuestFiles.NONE, null, Optional.empty());
+  }
 
   /** See {@link MachineCommand#up}. */
   public void up(UpRequest request, Sources sources, boolean waitsForGuest)
@@ -57,25 +58,26 @@ public record Operator(Registry registry, String name, Consumer<String> log) {
 
   /** See {@link MachineCommand#change}. */
   public void change(Function<Observation, Change> decision) throws InterruptedException {
-    run(new Sources(GuestFiles.NONE, null, Optional.empty()), command -> command.change(decision));
+    run(Sources.NONE, command -> command.change(decision));
   }
 
   /** See {@link MachineCommand#recover}. */
   public void recover(Adoption.Request request) throws InterruptedException {
-    run(new Sources(GuestFiles.NONE, null, Optional.empty()), command -> command.recover(request));
+    run(Sources.NONE, command -> command.recover(request));
   }
 
   private void run(Sources sources, Function<MachineCommand, Promise<Change>> verb)
       throws InterruptedException {
-    MachineFolder folder = MachineFolder.of(registry.hosts(), name);
-    try (ThreadLoop loop = new ThreadLoop("command")) {
-      Context context = new RemoteCluster(loop, registry).context(log);
-      MachineCommand command =
-          new MachineCommand(context, name, folder, new LocalInputs(folder, sources));
-      var unused = loop.await(() -> verb.apply(command));
+    try {
+      RemoteCluster.run(registry, log, context -> verb.apply(command(context, sources)));
     } catch (IOException e) {
       throw new VmftException(Failure.UNREACHABLE, e.getMessage(), e);
     }
+  }
+
+  MachineCommand command(Context context, Sources sources) {
+    MachineFolder folder = MachineFolder.of(registry.hosts(), name);
+    return new MachineCommand(context, name, folder, new LocalInputs(folder, sources));
   }
 
   /** The separate disk that an older release has used on this host. */

@@ -14,11 +14,12 @@ import java.util.function.Consumer;
 import vmft.control.Registry;
 import vmft.core.Failure;
 import vmft.core.VmftException;
+import vmft.host.adapters.RemoteCluster;
 import vmft.host.decisions.Health;
-import vmft.host.decisions.Keepers;
 import vmft.host.files.MachineFolder;
 import vmft.host.loops.Notes;
-import vmft.host.records.Description;
+import vmft.host.loops.Poll;
+import vmft.host.loops.StopOutcome;
 import vmft.host.records.Fleet;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.MachineState;
@@ -26,7 +27,6 @@ import vmft.protocol.ReplicaState;
 
 /** Waits until the hosts have done what a command has asked for, and says how that went. */
 public record Outcome(Registry registry, String name, Consumer<String> progress) {
-  private static final long POLL_MILLIS = 500;
 
   /** Between two looks at the replicas, each of which opens connections to them. */
   private static final long LOOK_MILLIS = 200;
@@ -52,7 +52,7 @@ public record Outcome(Registry registry, String name, Consumer<String> progress)
     long since = System.nanoTime();
     Set<String> done = null;
     while (true) {
-      Fleet fleet = read(notes);
+      Fleet fleet = RemoteCluster.run(registry, progress, Poll::readAfterCommand);
       List<String> steps = steps(fleet.machine(name));
       done = done == null ? new HashSet<>(steps) : done;
       for (String step : steps) {
@@ -117,23 +117,6 @@ public record Outcome(Registry registry, String name, Consumer<String> progress)
     return steps;
   }
 
-  /** Busy hosts elect a new leader now and then, which does not undo the command. */
-  private Fleet read(Notes notes) throws IOException, InterruptedException {
-    long since = System.nanoTime();
-    while (true) {
-      try {
-        return registry.read();
-      } catch (IOException e) {
-        if (System.nanoTime() - since >= REPLICA.toNanos()) {
-          throw new IOException(
-              "%s. The hosts have the command, and carry it out then".formatted(e.getMessage()), e);
-        }
-        notes.onceItLasts("WAITING: " + e.getMessage());
-        TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
-      }
-    }
-  }
-
   private static Duration patience(Health.Gap gap, Checkup now, Fleet fleet) {
     return switch (gap.kind()) {
       case POWER -> Duration.ZERO;
@@ -157,74 +140,9 @@ public record Outcome(Registry registry, String name, Consumer<String> progress)
         : Optional.empty();
   }
 
-  /** Waits for a while until no host has a copy to fetch. */
-  private Keepers copies() throws IOException, InterruptedException {
-    Notes notes = new Notes(System::nanoTime, progress);
-    long began = System.nanoTime();
-    while (true) {
-      Fleet fleet = read(notes);
-      Keepers keepers = new Keepers(fleet, fleet.machine(name));
-      if (keepers.candidates().isEmpty()
-          || System.nanoTime() - began >= Keepers.PATIENCE.toNanos()) {
-        return keepers;
-      }
-      notes.onceItLasts(
-          "WAITING: %s fetches a copy of %s".formatted(keepers.candidates().get(0), name));
-      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
-    }
-  }
-
-  /** Returns the hosts that have the machine. */
-  private List<String> awaitSecondCopy(MachineRecord stopped)
-      throws IOException, InterruptedException {
-    if (registry.hosts().localFolder().isPresent()) {
-      return stopped.keepers();
-    }
-    Keepers keepers = copies();
-    if (keepers.hosts().size() < 2) {
-      keepers
-          .sentence()
-          .ifPresent(it -> progress.accept("WARNING: " + name + " does not run. " + it));
-    }
-    return keepers.hosts().isEmpty() ? stopped.keepers() : keepers.hosts();
-  }
-
-  /**
-   * @return one line that says where the machine is saved
-   * @throws VmftException if its replicas are silent, or another command has started it
-   */
+  /** See {@link StopOutcome#await}. */
   public String stop() throws IOException, InterruptedException {
-    Notes notes = new Notes(System::nanoTime, progress);
-    while (true) {
-      Fleet fleet = read(notes);
-      MachineRecord machine = fleet.machine(name);
-      if (machine.state() == MachineState.SAVED) {
-        return "%s is stopped, and saved on %s. To continue it: ./vmft start %1$s"
-            .formatted(name, String.join(" and ", awaitSecondCopy(machine)));
-      }
-      if (!machine.hasReplica()) {
-        var unused = awaitSecondCopy(machine);
-        return "%s is stopped. To boot it: ./vmft start %1$s".formatted(name);
-      }
-      if (machine.described().filter(it -> it.wanted() == Description.Wanted.STOPPED).isEmpty()) {
-        throw new VmftException(Failure.FAILED, "another command has started " + name + " again");
-      }
-      if (machine.isLost() && !machine.currentStores().isEmpty()) {
-        return "%s is stopped. It ran on %s, which is silent. To continue it from its store: ./vmft start %1$s"
-            .formatted(name, machine.holder().host());
-      }
-      if (machine.isLost()) {
-        return "%s is stopped, but not saved: it ran on %s, which is silent."
-            .formatted(name, machine.holder().host());
-      }
-      String obstacle =
-          fleet
-              .obstacleToSaving(machine)
-              .map(it -> ", but %s. To let it run on: ./vmft start %s".formatted(it, name))
-              .orElse("");
-      notes.onceItLasts(
-          "WAITING: %s saves %s%s".formatted(machine.holder().host(), name, obstacle));
-      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
-    }
+    boolean secondCopy = registry.hosts().localFolder().isEmpty();
+    return RemoteCluster.run(registry, progress, it -> new StopOutcome(it, name).await(secondCopy));
   }
 }

@@ -349,4 +349,23 @@ public final class Advice {
   static String stopFirst(String name) {
     return "%s is running; stop it first: ./vmft stop %1$s".formatted(name);
   }
+
+  /**
+   * The last line of {@code vmft stop}.
+   *
+   * @param usable the hosts with a usable copy, if any are known
+   */
+  public static String stopped(MachineRecord machine, List<String> usable) {
+    String text =
+        switch (machine.state()) {
+          case SAVED -> "%s is stopped, and saved on %3$s. To continue it: ./vmft start %1$s";
+          case LOST ->
+              machine.copies().areStores()
+                  ? "%s is stopped. It ran on %s, which is silent. To continue it from its store: ./vmft start %1$s"
+                  : "%s is stopped, but not saved: it ran on %s, which is silent.";
+          default -> "%s is stopped. To boot it: ./vmft start %1$s";
+        };
+    String keepers = String.join(" and ", usable.isEmpty() ? machine.keepers() : usable);
+    return text.formatted(machine.name(), machine.holder().host(), keepers);
+  }
 }

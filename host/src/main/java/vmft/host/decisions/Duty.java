@@ -91,9 +91,14 @@ public enum Duty {
   }
 
   /**
-   * What a live replica tells an arbiter that has lost its data, or that describes another machine
-   * of this name although the replica holds the newest term. That one's files are then set aside. A
-   * replica of an earlier boot may also have told the arbiter its old settings.
+   * The description that a live replica has to write again. There are three causes:
+   *
+   * <ul>
+   *   <li>The arbiter has lost its data, and has no description.
+   *   <li>An operator has created another machine of this name at such an arbiter. This replica
+   *       holds the newest term, so its machine wins, and the other machine's files are set aside.
+   *   <li>A replica of an earlier boot has written its outdated settings.
+   * </ul>
    *
    * @param own the last description that the replica has read of its own machine
    */

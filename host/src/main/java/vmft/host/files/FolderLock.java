@@ -5,9 +5,11 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import vmft.core.DurableFile;
 import vmft.host.loops.MachineFiles;
 
@@ -15,6 +17,8 @@ import vmft.host.loops.MachineFiles;
 public final class FolderLock implements MachineFiles.Lock {
   /** Closing any channel of a file would release this process's lock on it. */
   private static final Set<Path> HELD = ConcurrentHashMap.newKeySet();
+
+  private static final long RETRY_MILLIS = 20;
 
   private final Path file;
   private final FileChannel channel;
@@ -42,6 +46,17 @@ public final class FolderLock implements MachineFiles.Lock {
         new FolderLock(file, channel).close();
       }
     }
+  }
+
+  /** The same with several attempts, because {@link #isTaken} holds the lock for a moment. */
+  public static Optional<FolderLock> take(Path folder, Duration patience)
+      throws IOException, InterruptedException {
+    Optional<FolderLock> lock = take(folder);
+    for (long waited = 0; lock.isEmpty() && waited < patience.toMillis(); waited += RETRY_MILLIS) {
+      TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
+      lock = take(folder);
+    }
+    return lock;
   }
 
   /** Whether any process has the lock now. */

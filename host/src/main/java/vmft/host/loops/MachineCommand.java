@@ -58,11 +58,13 @@ public final class MachineCommand {
     long epochSeconds();
   }
 
-  private final Context context;
+  final Context context;
+  final String name;
+  final MachineFiles files;
+
   private final EventLoop loop;
   private final ClusterClient cluster;
-  private final String name;
-  private final MachineFiles files;
+
   private final Inputs inputs;
   private final Observer observer;
   private final Notes notes;
@@ -99,8 +101,7 @@ public final class MachineCommand {
   public Promise<Change> up(UpRequest typed, boolean waitsForGuest) {
     return Promise.repeat(
         () ->
-            observer
-                .observe(true, ClusterClient.PATIENCE)
+            observe(true)
                 .then(seen -> tryUp(seen, typed, waitsForGuest))
                 .recover(
                     e ->
@@ -109,6 +110,10 @@ public final class MachineCommand {
                                     || loop.since(answeredAt).compareTo(MAJORITY) <= 0)
                             ? pause(e.getMessage())
                             : Promise.failed(e)));
+  }
+
+  Promise<Observation> observe(boolean allMachines) {
+    return observer.observe(allMachines, ClusterClient.PATIENCE);
   }
 
   private Promise<Optional<Change>> tryUp(
@@ -211,7 +216,7 @@ public final class MachineCommand {
 
   /** Repeats an attempt, each time with a new observation. */
   private Promise<Change> untilMade(Function<Observation, Promise<Optional<Change>>> attempt) {
-    return Promise.repeat(() -> observer.observe(true, ClusterClient.PATIENCE).then(attempt));
+    return Promise.repeat(() -> observe(true).then(attempt));
   }
 
   private Promise<Optional<Change>> tryRecover(

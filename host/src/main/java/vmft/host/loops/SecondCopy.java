@@ -105,8 +105,7 @@ record SecondCopy(Context context, MachineFiles files, Observation seen, Fetch s
     }
     context.note("This host keeps a copy of %s.", machine.name());
     Copies copies = machine.copies();
-    Copy own =
-        copies.on(files.host()).orElse(new Copy(files.host(), ReplicaController.ONLY_MEMORY));
+    Copy own = copies.on(files.host()).orElse(new Copy(files.host(), ReplicaRecords.ONLY_MEMORY));
     ClusterClient cluster = context.cluster();
     return machine
         .nextReport(own, original.progress(copies.areStores() ? Item.STORE : Item.COPY), true)

@@ -4,7 +4,7 @@
  * <pre>
  * vmft host       HostController, and its Supervisor, which starts a process for each replica
  * that process    MachineController until the replica runs, then ReplicaController
- * a command       MachineCommand
+ * a command       MachineCommand, ServiceCommand, DrainCommand
  * </pre>
  *
  * <p>Only {@link vmft.host.loops.Disposal} deletes or overwrites a copy of a machine.

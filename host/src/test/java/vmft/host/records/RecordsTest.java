@@ -122,4 +122,27 @@ class RecordsTest {
     assertThat(Blueprint.parse("{}")).isEmpty();
     assertThat(Records.blueprint("00", List.of())).isEmpty();
   }
+
+  @Test
+  void recordsDecodeIntoEachState() {
+    Situation hosts = new Situation();
+    assertState(hosts, MachineState.UNKNOWN);
+    assertState(new Situation().runsOn("a"), MachineState.UNDESCRIBED);
+    assertState(hosts.described(Situation.NAME, Situation.VOLUME), MachineState.UNCLAIMED);
+    assertState(hosts.claimed("new;version=2;by=up"), MachineState.OFF);
+    assertState(hosts.wanted(Description.Wanted.RUNNING), MachineState.BOOTING);
+    assertState(hosts.runsOn("a").passes(14), MachineState.RUNNING);
+    assertState(hosts.passes(1), MachineState.LOST);
+    assertState(hosts.claimed("saved;replica=ra;host=a"), MachineState.SAVED);
+    Description replacing =
+        new Description(
+            3, Description.Wanted.RUNNING, true, Situation.blueprint(Situation.VOLUME), true);
+    hosts.write(hosts.records.describe(hosts.machine(), replacing, Records.Reliance.NOTHING));
+    assertState(hosts.claimed("off"), MachineState.REPLACING);
+    assertState(hosts.wanted(Description.Wanted.REMOVED), MachineState.REMOVED);
+  }
+
+  private static void assertState(Situation hosts, MachineState expected) {
+    assertThat(hosts.machine().state()).isEqualTo(expected);
+  }
 }

@@ -16,14 +16,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import vmft.host.decisions.Adoption;
-import vmft.host.decisions.Advice;
-import vmft.host.decisions.Change;
-import vmft.host.decisions.NextStep;
 import vmft.host.records.Blueprint.Storage;
 import vmft.host.records.Description;
-import vmft.host.records.MachineRecord;
 import vmft.sim.Report;
 import vmft.sim.Violation;
+import vmft.sim.Waiver;
 
 /**
  * An operator who brings one machine back after all faults have ended. It knows only the lines that
@@ -123,7 +120,8 @@ final class Adviser {
         operators.upEverywhere(truth);
         await(this::isDown);
         waited = true;
-      } else if (command.lastWords.matches(".*port \\d+ belongs to.*")) {
+      } else if (world.waives(
+          Waiver.SHARED_PORT, command.lastWords.matches(".*port \\d+ belongs to.*"))) {
         break; // only the operator knows which of the two machines matters
       } else {
         command.kill();
@@ -162,14 +160,10 @@ final class Adviser {
   // ---- reading ---------------------------------------------------------------------------------
 
   private void readStatus() {
-    if (truth.description == null) {
-      read(Advice.of(NextStep.Reason.NOT_DESCRIBED, MachineRecord.unknown(name)));
-      return;
-    }
-    String status = inspector.health(name, world.nodes.get(0)).sentence(name, "now");
+    String status = new Status(world).sentence(name);
     read(status);
     // A waiting vmft up prints to the operator's terminal.
-    if (status.contains("the log of") || !truth.description.detached()) {
+    if (status.contains("the log of") || (truth.exists() && !truth.description.detached())) {
       world.nodes.stream().map(it -> it.lastWords.getOrDefault(name, "")).forEach(this::read);
     }
   }
@@ -215,7 +209,7 @@ final class Adviser {
 
   private CommandProcess type(Command command) {
     Violation.unless(
-        !truth.losesVolumeWithout(command.disks())
+        !truth.data.losesVolumeWithout(command.disks())
             && !(command.discardsMemory() && truth.canResume()),
         LOSS,
         () -> command + " after " + String.join(" | ", lines));
@@ -223,14 +217,7 @@ final class Adviser {
     world.log.count(Report.Figure.ADVICE);
     Node node = command.node;
     return switch (command.verb) {
-      case "start" ->
-          CommandProcess.change(
-              world,
-              node,
-              "start",
-              name,
-              false,
-              it -> Change.start(it.machine(), it.holder().isPresent()));
+      case "start" -> CommandProcess.start(world, node, name);
       case "recover" -> {
         List.copyOf(node.tasks).stream()
             .filter(it -> it instanceof ReplicaProcess process && process.truth == truth)

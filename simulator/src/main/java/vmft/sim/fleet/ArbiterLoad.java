@@ -65,16 +65,17 @@ public record ArbiterLoad(int machines, int hosts, long reads, long claims, long
       nodes.add(new Node("host" + i, false));
     }
     World world = new World(new SimRandom(1), nodes, Bugs.NONE, null);
-    new Faults(world).startAll();
+    new HostFaults(world).startAll();
     world.runFor(3 * SECOND);
     for (int i = 0; i < machines; i++) {
       pair(world, i, nodes.get(i % hosts), nodes.get((i + 1) % hosts));
     }
     world.runFor(5 * SECOND);
 
-    long full = -world.arbiter.fullReads;
-    long own = -world.arbiter.machineReads;
-    long claims = -world.arbiter.claims;
+    ModelArbiter arbiter = world.arbiter;
+    arbiter.fullReads = 0;
+    arbiter.machineReads = 0;
+    arbiter.claims = 0;
     Reader all = new Reader(world, Records.EVERYTHING);
     Reader members = new Reader(world, Records.HOSTS);
     Reader one = new Reader(world, Records.of("machine0"));
@@ -82,13 +83,14 @@ public record ArbiterLoad(int machines, int hosts, long reads, long claims, long
       world.runFor(SECOND);
       all.read();
     }
-    full += world.arbiter.fullReads;
-    own += world.arbiter.machineReads;
-    claims += world.arbiter.claims;
-
-    long bytes = full * all.bytes / SECONDS + own * (members.read() + one.read());
+    // A host reads all records at once. A replica reads two ranges: the hosts and its machine.
+    long reads = arbiter.fullReads + 2 * arbiter.machineReads;
+    // An answer has only the changes since the reader's last one.
+    long bytesOfHosts = arbiter.fullReads * all.bytes / SECONDS;
+    long bytesOfReplicas = arbiter.machineReads * (members.read() + one.read());
+    long bytes = bytesOfHosts + bytesOfReplicas;
     return new ArbiterLoad(
-        machines, hosts, (full + 2 * own) / SECONDS, claims / SECONDS, bytes / SECONDS);
+        machines, hosts, reads / SECONDS, arbiter.claims / SECONDS, bytes / SECONDS);
   }
 
   /** Sets up a machine that is protected already. */

@@ -33,4 +33,8 @@ interface Bugs extends Decisions {
   default boolean locksAreExclusive() {
     return true;
   }
+
+  default boolean drainSeesProcesses() {
+    return true;
+  }
 }

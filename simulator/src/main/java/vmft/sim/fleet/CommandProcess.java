@@ -7,19 +7,23 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import vmft.channel.HostAndPort;
 import vmft.host.decisions.Adoption;
 import vmft.host.decisions.Change;
 import vmft.host.decisions.UpRequest;
 import vmft.host.loops.MachineCommand;
 import vmft.host.loops.Observation;
 import vmft.host.loops.Promise;
+import vmft.host.loops.ServiceCommand;
+import vmft.host.loops.StopOutcome;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Copy;
 import vmft.host.records.Inventory;
+import vmft.sim.Report;
 import vmft.sim.fleet.Folder.Disk;
 
 /** An operator's command about one machine: runs a {@link MachineCommand}. */
-final class CommandProcess extends Task implements MachineCommand.Inputs {
+final class CommandProcess extends Task implements MachineCommand.Inputs, ServiceCommand.Guests {
   /** What the operator has typed, and thus agreed to lose. */
   final UpRequest typed;
 
@@ -34,51 +38,62 @@ final class CommandProcess extends Task implements MachineCommand.Inputs {
 
   private final Folder folder;
   private final MachineCommand command;
+  private final ServiceCommand services;
 
   private CommandProcess(World world, Node node, String machine, UpRequest typed) {
     super(world, node);
     this.typed = typed;
     this.folder = world.folder(node, machine);
     this.command = new MachineCommand(context, machine, folder, this);
+    this.services = new ServiceCommand(command, this);
   }
 
   static CommandProcess up(World world, Node node, String machine, UpRequest request) {
     world.tell(node, "types: up", machine, request);
-    return new CommandProcess(world, node, machine, request)
-        .run(
-            it -> it.up(request, !request.detach()),
-            () -> {
-              if (!request.detach()) {
-                var unused = new ReplicaProcess(world, node, machine, true).start();
+    return new CommandProcess(world, node, machine, request).run(CommandProcess::describe);
+  }
+
+  private Promise<Change> describe() {
+    return services
+        .makeWayFor(typed, true)
+        .then(request -> command.up(request, !typed.detach()))
+        .map(
+            change -> {
+              if (!typed.detach()) {
+                var unused = new ReplicaProcess(world, node, folder.location(), true).start();
               }
+              return change;
             });
+  }
+
+  static CommandProcess stop(World world, Node node, String machine) {
+    world.tell(node, "types: stop", machine);
+    Function<Observation, Change> stop = it -> Change.stop(it.fleet(), it.machine(), false);
+    return new CommandProcess(world, node, machine, consent(false))
+        .run(it -> it.services.powerOff().then(off -> it.command.change(stop)).then(it::awaitStop));
+  }
+
+  private Promise<Change> awaitStop(Change made) {
+    return new StopOutcome(context, folder.location()).await(true).map(line -> made);
+  }
+
+  static CommandProcess start(World world, Node node, String machine) {
+    world.tell(node, "types: start", machine);
+    return new CommandProcess(world, node, machine, consent(false))
+        .change(it -> Change.start(it.machine(), it.holder().isPresent()));
   }
 
   /**
    * @param discards whether the operator agrees to lose the machine's data
    */
-  static CommandProcess change(
-      World world,
-      Node node,
-      String verb,
-      String machine,
-      boolean discards,
-      Function<Observation, Change> decision) {
-    world.tell(node, "types:", verb, machine, discards ? "--discard" : "");
+  static CommandProcess remove(World world, Node node, String machine, boolean discards) {
+    world.tell(node, "types: remove", machine, discards ? "--discard" : "");
     return new CommandProcess(world, node, machine, consent(discards))
-        .run(it -> it.change(decision), () -> {});
+        .change(it -> Change.remove(it.machine(), it.holder().isPresent(), discards));
   }
 
-  /** An {@code up} that ends after it has told the guest to power off. */
-  static CommandProcess beginReplacement(World world, Node node, String machine) {
-    world.tell(node, "types: up", machine, "with new services");
-    return new CommandProcess(world, node, machine, consent(false))
-        .run(
-            it -> it.change(seen -> Change.beginReplacement(seen.machine())),
-            () ->
-                world.replicas(machine).stream()
-                    .filter(it -> it.answers(node))
-                    .forEach(SimReplica::powerOff));
+  private CommandProcess change(Function<Observation, Change> decision) {
+    return run(it -> command.change(decision));
   }
 
   private static UpRequest consent(boolean discards) {
@@ -89,18 +104,17 @@ final class CommandProcess extends Task implements MachineCommand.Inputs {
     world.tell(node, "types: recover", machine, request);
     CommandProcess process = new CommandProcess(world, node, machine, consent(false));
     process.recovers = true;
-    return process.run(it -> it.recover(request), () -> {});
+    return process.run(it -> it.command.recover(request));
   }
 
-  private CommandProcess run(Function<MachineCommand, Promise<Change>> verb, Runnable then) {
+  private CommandProcess run(Function<CommandProcess, Promise<Change>> verb) {
     afterMillis(1, 40)
-        .then(started -> verb.apply(command))
+        .then(started -> verb.apply(this))
         .listen(
             change -> {
               world.tell(this, "is done:", change);
               hasChanged = !(change instanceof Change.None);
               exit(0);
-              then.run();
             },
             this::fail);
     return this;
@@ -115,9 +129,7 @@ final class CommandProcess extends Task implements MachineCommand.Inputs {
   @Override
   public Optional<Copy> seed(Change.Boot boot, Inventory local) throws IOException {
     Blueprint blueprint = boot.next().blueprint();
-    if (typed.guest().isPresent() && !typed.hasOtherGuestThan(blueprint)) {
-      folder.addGuest(blueprint);
-    }
+    install(blueprint);
     Optional<Copy> copy =
         switch (boot.seed()) {
           case NONE -> Optional.empty();
@@ -126,6 +138,36 @@ final class CommandProcess extends Task implements MachineCommand.Inputs {
         };
     seed = copy.map(it -> folder.life(blueprint).copies.get(it.id())).orElse(null);
     return copy;
+  }
+
+  @Override
+  public void install(Blueprint next) throws IOException {
+    if (hasGuestOf(next)) {
+      folder.addGuest(next);
+    }
+  }
+
+  @Override
+  public void send(Blueprint next, HostAndPort address) throws IOException {
+    SimReplica replica =
+        world.replicaAt(node, address, folder.location()).orElseThrow(() -> world.silence);
+    if (hasGuestOf(next)) {
+      replica.process.folder.addGuest(next);
+    }
+  }
+
+  private boolean hasGuestOf(Blueprint blueprint) {
+    return typed.guest().isPresent() && !typed.hasOtherGuestThan(blueprint);
+  }
+
+  @Override
+  public void stopServices() throws IOException {
+    world.replicas(folder.location()).stream()
+        .filter(it -> it.state.isLive() && it.answers(node))
+        .findFirst()
+        .orElseThrow(() -> world.silence)
+        .powerOff();
+    world.log.count(Report.Figure.SERVICE_STOPS);
   }
 
   @Override

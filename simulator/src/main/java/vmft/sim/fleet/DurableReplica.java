@@ -45,6 +45,7 @@ import vmft.sim.StorableMachine;
 import vmft.sim.StoreBug;
 import vmft.sim.Stream;
 import vmft.sim.Violation;
+import vmft.sim.Waiver;
 import vmft.sim.fleet.Folder.Stored;
 import vmft.snapshot.Checkpoint;
 import vmft.store.Recovery;
@@ -145,7 +146,10 @@ final class DurableReplica extends SimReplica {
     if (stored == null) {
       // A recover that is cut short has set it aside.
       Violation.unless(
-          node.wasWiped || truth.chosen, "no host deletes a store that counts", () -> storeId);
+          world.waives(Waiver.FILES_LOST, node.wasWiped)
+              || world.waives(Waiver.CHOSEN_COPY, truth.chosen),
+          "no host deletes a store that counts",
+          () -> storeId);
       throw new StoreException("the store is missing");
     }
     create(stored);
@@ -161,7 +165,9 @@ final class DurableReplica extends SimReplica {
       return files != null && Recovery.fallBack(files);
     }
     Violation.unless(
-        files.damaged || truth.wasChosen || node.wasRestored,
+        world.waives(Waiver.DAMAGED_STORE, files.damaged)
+            || world.waives(Waiver.CHOSEN_COPY, truth.wasChosen)
+            || world.waives(Waiver.RESTORED_COPY, node.wasRestored),
         "a store that is not damaged can be recovered",
         damage::getMessage);
     world.log.count(Figure.DAMAGE_FOUND);
@@ -169,8 +175,7 @@ final class DurableReplica extends SimReplica {
   }
 
   private boolean refusesWrites() {
-    HostDisk.State health = node.disk(world.now());
-    return health == HostDisk.State.FULL || health == HostDisk.State.FAILS;
+    return node.refusesWrites(world.now());
   }
 
   private void openVolume(Optional<Copy> copy) throws IOException {

@@ -21,7 +21,7 @@ public final class FleetSimulation {
   private static final long RECOVERY = 120 * SECOND;
 
   private final World world;
-  private final Faults faults;
+  private final HostFaults faults;
   private final Operators operators;
   private final Inspector inspector;
 
@@ -49,7 +49,7 @@ public final class FleetSimulation {
       nodes.get(random.below(count)).guest = "g2";
     }
     world = new World(random, nodes, bugs, story);
-    faults = new Faults(world);
+    faults = new HostFaults(world);
     int machines = focus == Focus.STORES ? 1 : 1 + random.below(3);
     operators = new Operators(world, List.of("bank", "kv", "shop").subList(0, machines));
     inspector = new Inspector(world);

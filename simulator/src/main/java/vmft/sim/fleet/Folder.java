@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BinaryOperator;
 import java.util.stream.Stream;
 import vmft.host.loops.MachineFiles;
 import vmft.host.loops.MachineFiles.Item;
@@ -244,7 +245,7 @@ final class Folder implements MachineFiles {
                     .anyMatch(id -> life.saved.containsKey(id) || life.stores.containsKey(id)));
   }
 
-  /** For checkers, which read a disk in any state. */
+  /** What {@code vmft copies} shows the operator. */
   List<KeptCopy> kept() {
     try {
       return keptCopies();
@@ -344,9 +345,12 @@ final class Folder implements MachineFiles {
       return Progress.NONE;
     }
     try {
-      return item == Item.COPY
-          ? life.copies.get(id).progress
-          : new Progress(0, StoreEnd.count(life.stores.get(id).files()));
+      Progress has =
+          item == Item.COPY
+              ? life.copies.get(id).progress
+              : new Progress(0, StoreEnd.count(life.stores.get(id).files()));
+      world.highWater.merge(id, has, BinaryOperator.maxBy(Progress::compareTo));
+      return has;
     } catch (StoreException e) {
       return Progress.NONE;
     }
@@ -385,7 +389,7 @@ final class Folder implements MachineFiles {
   public void recycleCopy(Blueprint blueprint, Optional<String> old, String id) throws IOException {
     Map<String, Disk> copies = grow(blueprint.life()).copies;
     Disk disk = old.map(copies::get).orElseGet(Disk::new);
-    truth.destroy(this, () -> old.ifPresent(copies::remove));
+    truth.data.destroy(this, () -> old.ifPresent(copies::remove));
     disk.content = Disk.TORN;
     copies.put(id, disk);
     disk.markedIncomplete = true;
@@ -436,7 +440,7 @@ final class Folder implements MachineFiles {
   public void delete(Blueprint blueprint, Item item, String id) throws IOException {
     if (life(blueprint).of(item).containsKey(id)) {
       requireWritable();
-      truth.destroy(this, () -> change(blueprint.life()).of(item).remove(id));
+      truth.data.destroy(this, () -> change(blueprint.life()).of(item).remove(id));
     }
   }
 
@@ -444,7 +448,7 @@ final class Folder implements MachineFiles {
   public void deleteLife(String life) throws IOException {
     if (lives.containsKey(life)) {
       requireWritable();
-      truth.destroy(this, life, () -> lives.remove(life, change(life)));
+      truth.data.destroy(this, life, () -> lives.remove(life, change(life)));
     }
     remembered = remembered.filter(it -> !it.life().equals(life));
   }

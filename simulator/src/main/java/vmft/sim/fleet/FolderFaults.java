@@ -13,9 +13,9 @@ final class FolderFaults {
       List.of(HostDisk.State.FULL, HostDisk.State.FAILS, HostDisk.State.HANGS);
 
   private final World world;
-  private final Faults faults;
+  private final HostFaults faults;
 
-  FolderFaults(World world, Faults faults) {
+  FolderFaults(World world, HostFaults faults) {
     this.world = world;
     this.faults = faults;
   }

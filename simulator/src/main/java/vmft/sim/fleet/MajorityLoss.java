@@ -13,13 +13,13 @@ import vmft.sim.SimRandom;
  */
 final class MajorityLoss {
   private final World world;
-  private final Faults faults;
+  private final HostFaults faults;
   private final SimRandom random;
 
   /** Of the lost hosts, if they run on. */
   private Optional<World> apart = Optional.empty();
 
-  MajorityLoss(World world, Faults faults) {
+  MajorityLoss(World world, HostFaults faults) {
     this.world = world;
     this.faults = faults;
     this.random = world.random;
@@ -68,7 +68,7 @@ final class MajorityLoss {
     world.arbiter.foundAnew();
     world.machines.values().forEach(Truth::onForgotten);
     world.nodes.stream().filter(it -> it.powered).forEach(faults::start);
-    apart.ifPresent(it -> new Faults(it).startAll());
+    apart.ifPresent(it -> new HostFaults(it).startAll());
   }
 
   void end(Predicate<Node> comesBack) {

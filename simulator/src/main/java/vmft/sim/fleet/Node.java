@@ -92,8 +92,17 @@ final class Node {
     return service != null && service.runs();
   }
 
+  /** Whether clients reach a replica through the ports that this host publishes. */
+  boolean serves(SimReplica replica) {
+    return !witness && votes() && service.publishes && reaches(replica.node);
+  }
+
   HostDisk.State disk(long now) {
     return now < sickUntil ? sickness : HostDisk.State.WORKS;
+  }
+
+  boolean refusesWrites(long now) {
+    return disk(now) == HostDisk.State.FULL || disk(now) == HostDisk.State.FAILS;
   }
 
   /** A volume of a durable machine waits instead of failing, and resumes after the other files. */

@@ -9,11 +9,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import vmft.host.decisions.Adoption;
-import vmft.host.decisions.Change;
 import vmft.host.decisions.UpRequest;
-import vmft.host.loops.Observation;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Description;
 import vmft.host.records.Setting;
@@ -52,6 +49,9 @@ final class Operators {
       if (random.chance(durables)) {
         given.remove(Setting.DISK);
         given.put(Setting.DURABLE, Setting.YES);
+      }
+      if (given.containsKey(Setting.VOLUME) && random.chance(40)) {
+        given.put(Setting.SERVICES, "main=0");
       }
       if (random.chance(60)) {
         given.put(Setting.PUBLISH, port(names.indexOf(name)));
@@ -154,11 +154,10 @@ final class Operators {
       anyUp(name, true, same);
       anyUp(oneOf(List.of("extra", "other")), true, same);
       anyUp("extra", true, same);
-    } else if (kind >= 96) {
-      on(node -> CommandProcess.beginReplacement(world, node, name));
-      if (random.chance(50)) {
-        later(() -> anyUp(name, true, Map.of()));
-      }
+    } else if (kind >= 70
+        && world.truth(name).exists()
+        && world.truth(name).description.blueprint().hasServices()) {
+      on(node -> update(node, name));
     } else {
       any(name);
       if (random.chance(30)) {
@@ -168,24 +167,19 @@ final class Operators {
   }
 
   private void stop(String name) {
-    change("stop", name, false, it -> Change.stop(it.fleet(), it.machine(), false));
-  }
-
-  private void start(String name) {
-    change("start", name, false, it -> Change.start(it.machine(), it.holder().isPresent()));
+    on(node -> CommandProcess.stop(world, node, name));
   }
 
   private void remove(String name, boolean discards) {
-    change(
-        "remove",
-        name,
-        discards,
-        it -> Change.remove(it.machine(), it.holder().isPresent(), discards));
+    on(node -> CommandProcess.remove(world, node, name, discards));
   }
 
-  private void change(
-      String verb, String name, boolean discards, Function<Observation, Change> decision) {
-    on(node -> CommandProcess.change(world, node, verb, name, discards, decision));
+  /** Replaces the services of a machine that has any, by this host's build of them. */
+  CommandProcess update(Node node, String name) {
+    Map<Setting, String> given =
+        new TreeMap<>(
+            Map.of(Setting.GUEST, node.guest, Setting.SERVICES, "main=" + world.nextNumber()));
+    return CommandProcess.up(world, node, name, request(node, given, true, false, false, Set.of()));
   }
 
   private void later(Runnable command) {
@@ -210,7 +204,7 @@ final class Operators {
   private void any(String name) {
     switch (random.below(11)) {
       case 0 -> stop(name);
-      case 1, 2 -> start(name);
+      case 1, 2 -> on(node -> CommandProcess.start(world, node, name));
       case 3 -> remove(name, random.chance(50));
       case 6 ->
           on(

@@ -30,11 +30,7 @@ final class SimOriginal implements Original {
   SimOriginal(Task asker, String host, String machine, KeptCopy wanted) throws IOException {
     this.world = asker.world;
     this.node = asker.node;
-    this.source =
-        world.nodes.stream()
-            .filter(it -> it.name.equals(host))
-            .findFirst()
-            .orElseThrow(() -> world.silence);
+    this.source = world.node(host).orElseThrow(() -> world.silence);
     this.machine = machine;
     this.wanted = wanted;
     this.blueprint = wanted.blueprint();
@@ -80,7 +76,7 @@ final class SimOriginal implements Original {
     folder.addGuest(blueprint);
     Optional<Disk> disk = own.disk().map(folder.life(blueprint).copies::get);
     Life into = folder.change(blueprint.life());
-    if (refusesWrites() || !list().equals(listing)) {
+    if (node.refusesWrites(world.now()) || !list().equals(listing)) {
       throw new IOException("the disk is sick, or the files have changed");
     }
     // The copy has whatever a restore has done to the original.
@@ -90,16 +86,13 @@ final class SimOriginal implements Original {
     own.savedBy().ifPresent(it -> into.saved.put(it, from.saved.get(it)));
     if (own.store().isPresent()) {
       Stored store = from.stores.get(wanted.store().orElseThrow());
-      world.truth(machine).onFetched(wanted.store().get(), own.store().get());
+      world.truth(machine).data.onFetched(wanted.store().get(), own.store().get());
       into.stores.put(
           own.store().get(),
-          new Stored(store.files().copy(node::onDiskAccess, this::refusesWrites), store.run()));
+          new Stored(
+              store.files().copy(node::onDiskAccess, () -> node.refusesWrites(world.now())),
+              store.run()));
     }
-  }
-
-  private boolean refusesWrites() {
-    HostDisk.State health = node.disk(world.now());
-    return health == HostDisk.State.FULL || health == HostDisk.State.FAILS;
   }
 
   private void level(Disk from, Disk to) {
@@ -113,6 +106,6 @@ final class SimOriginal implements Original {
       to.blocks.copy(from.blocks);
       to.blocks.flush();
     }
-    world.truth(machine).onFetched(node, to);
+    world.truth(machine).data.onFetched(node, to);
   }
 }

@@ -296,6 +296,11 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
 
   // ---- as others see it ------------------------------------------------------------------------
 
+  /** What its host could know when it decided to start this replica. */
+  final Claims claimsAtStart() {
+    return new Claims(lifecycle.seen().machine());
+  }
+
   final boolean isAlive() {
     return process.isAlive() && !state.isFinal();
   }

@@ -1,11 +1,10 @@
 package vmft.sim.fleet;
 
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -16,16 +15,16 @@ import vmft.host.records.Blueprint.Storage;
 import vmft.host.records.Copy;
 import vmft.host.records.Description;
 import vmft.host.records.Holder;
-import vmft.host.records.MachineRecord;
 import vmft.protocol.ReplicaState;
 import vmft.sim.Report.Figure;
 import vmft.sim.Violation;
+import vmft.sim.Waiver;
 import vmft.sim.fleet.Folder.Disk;
 import vmft.sim.fleet.Folder.Ledger;
 
 /**
- * What has really happened to one machine, and the checks of its data. It learns of claims at the
- * moment when they win, and looks at processes and files, never at what the records say.
+ * What has really happened to one machine, and the checks of its data. It watches processes and
+ * files, and sees each claim at the moment when it wins. It calls no decision of vmft.
  */
 final class Truth {
   static final String OLD_COPY = "no start from an old copy";
@@ -44,8 +43,7 @@ final class Truth {
   /** The last one that has won; null before the first. */
   Description description;
 
-  /** Events that may have taken the last files: wiped hosts, and boots that were cut short. */
-  int mishaps;
+  final ConfirmedData data;
 
   /** By id, also those that have ended. */
   final Map<String, SimReplica> replicas = new HashMap<>();
@@ -53,25 +51,11 @@ final class Truth {
   private final World world;
   private final Map<String, Disk> sharedDisks = new HashMap<>();
 
-  /** Of the volume; null without one. */
-  private Ledger ledger;
-
-  /** Of volumes that a start has left behind, because their hosts were silent. */
-  private final List<Ledger> abandoned = new ArrayList<>();
-
-  /** The same for memories; each is the ids of the files that have it. */
-  private final List<Set<String>> abandonedMemories = new ArrayList<>();
-
-  /** The store that each fetched one stems from, until a replica continues the machine. */
-  private final Map<String, String> originals = new HashMap<>();
-
-  private final Set<String> removedLives = new HashSet<>();
-
   /** Whether the arbiter has lost its data, and no replica or boot has won a term since. */
   private boolean forgotten;
 
   /** The winner of the newest term; null if that is no replica. */
-  private SimReplica holder;
+  SimReplica holder;
 
   /** The last write that a client was told of in this run of the guest. */
   private long memory;
@@ -80,6 +64,9 @@ final class Truth {
   private Task booter;
 
   private boolean saveRecorded;
+
+  /** The last event that may have taken files since the machine was protected; null for none. */
+  private Waiver setback;
 
   /** Whether an operator has chosen the files that start next. */
   boolean chosen;
@@ -90,6 +77,7 @@ final class Truth {
   Truth(World world, String name) {
     this.world = world;
     this.name = name;
+    this.data = new ConfirmedData(world, this);
   }
 
   Disk sharedDisk(String address) {
@@ -100,7 +88,7 @@ final class Truth {
     return description != null && description.wanted() != Description.Wanted.REMOVED;
   }
 
-  private void require(boolean holds, String invariant, Object... found) {
+  void require(boolean holds, String invariant, Object... found) {
     if (!holds) {
       throw new Violation(
           invariant,
@@ -131,6 +119,16 @@ final class Truth {
     }
   }
 
+  /** Whether a replica has won the newest term at the present arbiter. */
+  boolean holdsTerm(SimReplica replica) {
+    return replica == holder && !forgotten && !saveRecorded;
+  }
+
+  /** Why the hosts may lack files through no fault of vmft. */
+  Optional<Waiver> setback() {
+    return Optional.ofNullable(booter != null ? Waiver.INTERRUPTED_BOOT : setback);
+  }
+
   boolean isHeldBy(SimReplica replica) {
     return replica == holder;
   }
@@ -141,8 +139,9 @@ final class Truth {
     memory = live == holder ? write : memory;
     // A start and a removal can both win. The replica then ends as soon as it reads that.
     boolean removed = !exists() || !live.blueprint.life().equals(life());
-    if (removed && live.ledger == ledger && description != null) {
-      ledger = null;
+    if (removed && data.ledger != null && live.ledger == data.ledger && description != null) {
+      world.log.count(exists() && chosen ? Waiver.CHOSEN_COPY : Waiver.REMOVAL_RACE);
+      data.ledger = null;
     }
     if (live.ledger != null) {
       live.ledger.acknowledged = write;
@@ -158,24 +157,14 @@ final class Truth {
     if (backup.ledger != null) {
       backup.ledger.hosts.add(backup.node.name);
     }
-    mishaps = backup.partner == holder ? 0 : mishaps;
-  }
-
-  void onFetched(String store, String copy) {
-    originals.put(copy, originals.getOrDefault(store, store));
-    abandonedMemories.stream().filter(it -> it.contains(store)).forEach(it -> it.add(copy));
-  }
-
-  void onFetched(Node node, Disk disk) {
-    if (ledger != null && !ledger.hosts.isEmpty() && disk.hasAllOf(ledger)) {
-      ledger.hosts.add(node.name);
-    }
+    setback = backup.partner == holder ? null : setback;
   }
 
   private void onStart(SimReplica replica, boolean boots) {
-    if (replica.decidedAt < world.foundedAt) {
+    if (world.waives(Waiver.NEW_ARBITER, replica.decidedAt < world.foundedAt)) {
       continueOtherHistory(replica);
     } else if (chosen && replica.blueprint.life().equals(life())) {
+      world.log.count(Waiver.CHOSEN_COPY);
       chosen = false;
       continueOtherHistory(replica);
     } else if (boots) {
@@ -185,11 +174,15 @@ final class Truth {
       require(holder != null && sameRun, OLD_COPY, replica.node, "continues an earlier run");
       world.log.count(Figure.RECOVERIES);
       if (!durable.run.isCompleteIn(durable.machine)) {
-        require(replica.node.wasRestored, OLD_COPY, replica.node, "lacks outputs that have left");
+        require(
+            world.waives(Waiver.RESTORED_COPY, replica.node.wasRestored),
+            OLD_COPY,
+            replica.node,
+            "lacks outputs that have left");
         checkNoFurtherCopyAnswers(replica, it -> true);
         durable.run.rewind();
       } else if (replica.node.wasRestored && !durable.run.isRewound()) {
-        onWritesReplayed(replica.disk);
+        data.onWritesReplayed(replica.disk);
       }
     } else {
       require(replica.memory == memory, OLD_COPY, replica.node, "resumes old memory");
@@ -202,51 +195,37 @@ final class Truth {
 
   /** An operator has chosen the replica's files, or a new arbiter cannot know of newer ones. */
   private void continueOtherHistory(SimReplica replica) {
-    abandonMemory();
+    data.abandonMemory();
     Set<String> sources = replica.memoryIds();
-    sources.add(replica.lifecycle.seen().machine().holder().replica());
+    sources.add(replica.claimsAtStart().holder().replica());
     replica.lifecycle.store().ifPresent(it -> sources.add(it.id()));
-    abandonedMemories.removeIf(it -> !Collections.disjoint(it, sources));
-    startLedger(replica);
+    data.abandonedMemories.removeIf(it -> !Collections.disjoint(it, sources));
+    data.startLedger(replica);
     if (replica instanceof DurableReplica durable) {
       durable.run.rewind();
     }
   }
 
-  /**
-   * A store may be backed up with the log of an output that leaves only later. Its replay repeats
-   * the writes, and the guest checks their blocks.
-   */
-  private void onWritesReplayed(Disk disk) {
-    if (disk != null && disk.ledger == ledger && disk.content != Disk.TORN) {
-      disk.content = Math.max(disk.content, ledger.acknowledged);
-    }
-  }
-
-  private void abandonMemory() {
-    abandonedMemories.add(memoryOnDisks());
-  }
-
   private void checkDisk(SimReplica replica) {
     Blueprint wanted = description.blueprint();
     if (wanted.storage() == Storage.COPIES) {
-      if (replica.node.wasRestored && ledger != null && !replica.disk.hasAllOf(ledger)) {
-        // Only copies that count as current are compared; see "Why a restart is safe".
+      if (replica.node.wasRestored && data.ledger != null && !replica.disk.hasAllOf(data.ledger)) {
+        world.log.count(Waiver.RESTORED_COPY);
         checkNoFurtherCopyAnswers(
             replica,
             node ->
                 world.folder(node, name).life(wanted).copies.values().stream()
-                    .anyMatch(it -> it.hasAllOf(ledger)));
-        List<Copy> compared = replica.lifecycle.seen().machine().currentCopies();
-        if (world.nodes.stream()
-            .filter(this::hasCurrentCopy)
-            .noneMatch(node -> compared.stream().anyMatch(it -> it.host().equals(node.name)))) {
-          ledger = null;
+                    .anyMatch(it -> it.hasAllOf(data.ledger)));
+        List<Copy> compared = replica.claimsAtStart().volumes();
+        List<Node> further = world.nodes.stream().filter(data::hasCurrentCopy).toList();
+        if (further.stream().allMatch(it -> Copy.on(it.name, compared).isEmpty())) {
+          world.waives(Waiver.UNRECORDED_COPY, !further.isEmpty());
+          data.ledger = null;
         }
-        startLedger(replica);
+        data.startLedger(replica);
       }
       require(
-          replica.disk != null && ledger != null && replica.disk.hasAllOf(ledger),
+          replica.disk != null && data.ledger != null && replica.disk.hasAllOf(data.ledger),
           OLD_COPY,
           replica.node,
           "starts without the last acknowledged write");
@@ -256,42 +235,18 @@ final class Truth {
     }
   }
 
-  /** The machine continues without some writes, which must not be destroyed. */
-  private void startLedger(SimReplica replica) {
-    abandonLedger();
-    if (replica.blueprint.storage() == Storage.COPIES) {
-      require(replica.disk.content != Disk.TORN, OLD_COPY, replica.node, "starts a torn copy");
-      if (abandoned.stream().anyMatch(replica.disk::hasAllOf)) {
-        ledger = replica.ledger;
-        abandoned.remove(ledger);
-        return;
-      }
-      ledger = new Ledger();
-      replica.disk.ledger = ledger;
-      replica.disk.content = 0;
-      replica.ledger = ledger;
-    }
-  }
-
-  private void abandonLedger() {
-    if (hasData()) {
-      abandoned.add(ledger);
-    }
-    ledger = null;
-  }
-
   /** A restored host can know of a further copy only from that copy's host. */
   private void checkNoFurtherCopyAnswers(SimReplica replica, Predicate<Node> isFurther) {
-    MachineRecord seen = replica.lifecycle.seen().machine();
-    for (Copy other : seen.copies().current()) {
-      for (Node node : world.nodes) {
-        boolean answers = node.wellSince + TIME_TO_SPEAK <= replica.decidedAt && !node.wasWiped;
-        require(
-            !(node.name.equals(other.host()) && answers && isFurther.test(node)) || isDamaged(node),
-            FURTHER,
-            replica.node,
-            "starts instead of",
-            node);
+    List<Copy> recorded = replica.claimsAtStart().storesOrVolumes();
+    for (Node node : world.nodes) {
+      if (node != replica.node
+          && Copy.on(node.name, recorded).isPresent()
+          && isFurther.test(node)) {
+        boolean excused =
+            world.waives(Waiver.SILENT_HOST, node.wellSince + TIME_TO_SPEAK > replica.decidedAt)
+                || world.waives(Waiver.FILES_LOST, node.wasWiped)
+                || world.waives(Waiver.DAMAGED_STORE, isDamaged(node));
+        require(excused, FURTHER, replica.node, "starts instead of", node);
       }
     }
   }
@@ -303,12 +258,14 @@ final class Truth {
   private void onTakeover(SimReplica replica) {
     boolean isStale = replica.memory < memory || (replica != holder && replica.partner != holder);
     if (replica.decidedAt < world.foundedAt && isStale) {
+      world.log.count(Waiver.NEW_ARBITER);
       continueOtherHistory(replica);
       hold(replica);
     } else if (replica.decidedAt < world.foundedAt
         && holder != null
         && holder.term > replica.term
         && replica instanceof DurableReplica durable) {
+      world.log.count(Waiver.NEW_ARBITER);
       durable.run.rewind(); // the given-up primary has released its held outputs as it won
     }
     require(replica.memory >= memory, OLD_COPY, replica.node, "continues with old memory");
@@ -317,7 +274,8 @@ final class Truth {
 
   private void hold(SimReplica replica) {
     forgotten = false;
-    originals.clear();
+    setback = setback().orElse(null);
+    data.originals.clear();
     holder = replica;
     memory = replica == null ? 0 : replica.memory;
     booter = null;
@@ -347,7 +305,7 @@ final class Truth {
         && holder.saved != null
         && holder.blueprint.life().equals(life())
         && (holder.blueprint.storage() != Storage.COPIES
-            || (ledger != null && hasCurrentCopy(holder.node)));
+            || (data.ledger != null && data.hasCurrentCopy(holder.node)));
   }
 
   /** A replica ends because its host shuts down or drains. */
@@ -356,13 +314,15 @@ final class Truth {
     // Its partner saves the machine, or has done so. Only a failure can take that file.
     boolean saving =
         holder != null && holder != replica && (holder.process.isAlive() || holder.isSaved());
-    // Both limits are under "Why a restart is safe".
+
     boolean missesVerdict =
         replica == holder && replica.state == ReplicaState.CLAIMING_TO_TAKE_OVER;
     boolean couldSave = replica.node.sickUntil <= replica.decidedAt && !missesVerdict;
-    if (exists() && couldSave && !struck && !saving && replica.blueprint.life().equals(life())) {
+    if (exists() && !saving && replica.blueprint.life().equals(life())) {
       require(
-          !survivors().equals(List.of(replica)) || replica.hasMemoryOnDisk(),
+          !survivors().equals(List.of(replica))
+              || replica.hasMemoryOnDisk()
+              || world.waives(Waiver.CANNOT_SAVE, !couldSave || struck),
           ORDERLY,
           replica.node,
           "ends the last replica as",
@@ -380,18 +340,18 @@ final class Truth {
       return;
     }
     for (SimReplica replica : survivors()) {
-      require(!hadTimeToSpeak(replica.node), RESTART, by, "ends the run on", replica.node);
+      require(isExcusedAsSilent(replica.node), RESTART, by, "ends the run on", replica.node);
     }
     require(
-        discardsMemory || !isSaved() || !(saveRecorded || hadTimeToSpeak(holder.node)),
+        discardsMemory || !isSaved() || (!saveRecorded && isExcusedAsSilent(holder.node)),
         ORDERLY,
         by,
         "gives up the memory that is saved on",
         holder.node);
   }
 
-  private boolean hadTimeToSpeak(Node node) {
-    return world.now() - node.wellSince >= TIME_TO_SPEAK;
+  private boolean isExcusedAsSilent(Node node) {
+    return world.waives(Waiver.SILENT_HOST, world.now() - node.wellSince < TIME_TO_SPEAK);
   }
 
   // ---- operators -------------------------------------------------------------------------------
@@ -403,37 +363,39 @@ final class Truth {
     Node by = command.node;
     UpRequest typed = command.typed;
     Disk seed = command.seed;
-    if (forgotten) {
-      abandonMemory();
-      ledger = seed != null && ledger != null && seed.hasAllOf(ledger) ? null : ledger;
+    if (world.waives(Waiver.NEW_ARBITER, forgotten)) {
+      data.abandonMemory();
+      data.ledger =
+          seed != null && data.ledger != null && seed.hasAllOf(data.ledger) ? null : data.ledger;
       if (seed != null || !hasCopies) { // a replica may have told the new arbiter of its copy
-        abandonLedger();
+        data.abandonLedger();
       }
     } else {
       checkEndOfRun(by, typed.discardsMemory());
     }
     if (typed.discardsMemory()) {
-      abandonedMemories.clear();
+      data.abandonedMemories.clear();
     }
     for (Node node : world.nodes) {
-      abandoned.removeIf(it -> typed.discardedDisks().contains(node.name) && hasAllOf(node, it));
+      data.abandoned.removeIf(
+          it -> typed.discardedDisks().contains(node.name) && data.hasAllOf(node, it));
     }
     require(seed == null || seed.synced, OLD_COPY, by, "boots from a half-written copy");
     hold(null);
     booter = command;
-    mishaps += by.witness ? 2 : 1; // a witness keeps what it is given to itself
+    setback = by.witness ? Waiver.WITNESS : setback; // a witness keeps what it is given to itself
     if (seed == null && hasCopies) {
       return;
     }
     require(
-        !hasData() || ledger.hosts.stream().anyMatch(typed.discardedDisks()::contains),
+        !data.hasData() || data.ledger.hosts.stream().anyMatch(typed.discardedDisks()::contains),
         OVERWRITTEN,
         by,
         "gives up the volume");
     chosen &= command.recovers;
-    ledger = seed == null ? null : new Ledger();
+    data.ledger = seed == null ? null : new Ledger();
     if (seed != null) {
-      seed.ledger = ledger;
+      seed.ledger = data.ledger;
       seed.content = 0;
     }
   }
@@ -448,25 +410,24 @@ final class Truth {
     }
     UpRequest typed = command.typed;
     if (next.wanted() == Description.Wanted.REMOVED) {
-      removedLives.add(next.blueprint().life());
+      data.removedLives.add(next.blueprint().life());
     }
     if (command.recovers) {
       checkEndOfRun(command.node, true);
-      abandonMemory();
-      abandonLedger();
+      data.abandonMemory();
+      data.abandonLedger();
       chosen = true;
       wasChosen = true;
-      mishaps += 2; // it may be cut short
+      setback = Waiver.CHOSEN_COPY;
     }
     if (command == booter) {
       booter = null;
-      mishaps = Math.max(0, mishaps - 1);
     }
     if (exists() && next.wanted() == Description.Wanted.REMOVED) {
-      require(typed.discardsMemory() || !hasData(), OVERWRITTEN, "remove deletes the volume");
+      require(typed.discardsMemory() || !data.hasData(), OVERWRITTEN, "remove deletes the volume");
       require(typed.discardsMemory() || !saveRecorded, ORDERLY, "remove deletes saved memory");
-      if (ledger != null && !ledger.hosts.isEmpty()) {
-        ledger = null;
+      if (data.ledger != null && !data.ledger.hosts.isEmpty()) {
+        data.ledger = null;
       }
     }
     description = next;
@@ -475,11 +436,11 @@ final class Truth {
   /** The running replica has described its machine again, perhaps over an operator's choice. */
   private void keepHistoryOfHolder() {
     chosen = false;
-    abandonedMemories.removeIf(it -> !Collections.disjoint(it, holder.memoryIds()));
-    if (holder.blueprint.storage() == Storage.COPIES && ledger != holder.ledger) {
-      abandonLedger();
-      ledger = holder.ledger;
-      abandoned.remove(ledger);
+    data.abandonedMemories.removeIf(it -> !Collections.disjoint(it, holder.memoryIds()));
+    if (holder.blueprint.storage() == Storage.COPIES && data.ledger != holder.ledger) {
+      data.abandonLedger();
+      data.ledger = holder.ledger;
+      data.abandoned.remove(data.ledger);
     }
   }
 
@@ -489,143 +450,27 @@ final class Truth {
     description = null;
     forgotten = true;
     saveRecorded = false;
-    mishaps += 2;
+    setback = Waiver.NEW_ARBITER;
   }
 
   /** Makes this the truth of the given-up hosts, which continue from what they have. */
   void branchFrom(Truth other) {
     description = other.description;
-    removedLives.addAll(other.removedLives);
+    data.removedLives.addAll(other.data.removedLives);
     wasChosen = true;
     chosen = true;
   }
 
   /** The given-up hosts bring along what they have confirmed meanwhile. */
   void onMeeting(Truth other) {
-    other.abandonLedger();
-    abandoned.addAll(other.abandoned);
-    abandonedMemories.add(other.memoryOnDisks());
-  }
-
-  // ---- files -----------------------------------------------------------------------------------
-
-  private boolean hasData() {
-    return ledger != null && !ledger.hosts.isEmpty() && ledger.acknowledged > 0;
-  }
-
-  private boolean hasCurrentCopy(Node node) {
-    return hasAllOf(node, ledger);
-  }
-
-  private boolean hasAllOf(Node node, Ledger writes) {
-    Folder folder = node.folders.get(name);
-    return folder != null && folder.disks().anyMatch(disk -> disk.hasAllOf(writes));
-  }
-
-  private boolean exists(Ledger writes) {
-    return world.nodes.stream().anyMatch(it -> hasAllOf(it, writes));
-  }
-
-  /** A new backup's volume counts once its replica has marked it; see "Why a restart is safe". */
-  private boolean hasCompleteCopy(Ledger writes) {
-    return world.nodes.stream()
-        .flatMap(it -> world.folder(it, name).disks())
-        .anyMatch(it -> it.hasAllOf(writes) && !it.markedIncomplete);
-  }
-
-  /** The ids of the files from which the present run can continue. */
-  private Set<String> memoryOnDisks() {
-    Set<String> ids = holder == null ? new HashSet<>() : holder.memoryIds();
-    SimReplica backup = holder == null ? null : holder.partner;
-    if (backup != null && backup.partner == holder && backup.term == holder.term) {
-      ids.addAll(backup.memoryIds());
-    }
-    originals.forEach(
-        (copy, store) -> {
-          if (ids.contains(store)) {
-            ids.add(copy);
-          }
-        });
-    return ids;
-  }
-
-  private boolean exists(Set<String> memory) {
-    return world.nodes.stream()
-        .map(it -> it.folders.get(name))
-        .anyMatch(it -> it != null && it.hasMemory(memory));
-  }
-
-  /** Whether these hosts are the only ones with every confirmed write. */
-  boolean losesVolumeWithout(Set<String> hosts) {
-    return hasIntactVolume()
-        && world.nodes.stream()
-            .filter(this::hasCurrentCopy)
-            .allMatch(it -> hosts.contains(it.name));
-  }
-
-  /** Whether a host has every write to the volume that a client has been told of. */
-  private boolean hasIntactVolume() {
-    return hasData() && exists(ledger);
-  }
-
-  /** vmft deletes everything of one life. */
-  void destroy(Folder folder, String life, Runnable deletion) {
-    if (removedLives.contains(life)) {
-      deletion.run();
-      afterLoss();
-    } else {
-      destroy(folder, deletion);
-    }
-  }
-
-  /** vmft deletes or overwrites files. */
-  void destroy(Folder folder, Runnable deletion) {
-    boolean hadVolume = hasIntactVolume();
-    List<Ledger> volumes = abandoned.stream().filter(this::hasCompleteCopy).toList();
-    List<Set<String>> memories =
-        Stream.concat(
-                abandonedMemories.stream(),
-                Stream.of(memoryOnDisks()).filter(it -> survivors().isEmpty()))
-            .filter(this::exists)
-            .toList();
-    deletion.run();
-    require(!hadVolume || exists(ledger), LAST_COPY, folder.node, "destroys the current volume");
-    require(
-        volumes.stream().allMatch(this::exists),
-        LAST_COPY,
-        folder.node,
-        "destroys writes that the machine lacks");
-    require(
-        memories.stream().allMatch(this::exists),
-        LAST_COPY,
-        folder.node,
-        "destroys the memory in one of",
-        memories);
+    other.data.abandonLedger();
+    data.abandoned.addAll(other.data.abandoned);
+    data.abandonedMemories.add(other.data.memoryOnDisks());
   }
 
   /** A host has lost its files, or has gone. */
   void afterWipe() {
-    mishaps++;
-    afterLoss();
-  }
-
-  private void afterLoss() {
-    abandoned.removeIf(it -> !mayReturn(it));
-    abandonedMemories.removeIf(it -> allFolders().noneMatch(folder -> folder.hasMemory(it)));
-    if (ledger != null && !mayReturn(ledger)) {
-      ledger.hosts.clear();
-    }
-  }
-
-  private boolean mayReturn(Ledger writes) {
-    return allFolders().flatMap(Folder::disks).anyMatch(it -> it.hasAllOf(writes));
-  }
-
-  /** With those that are out of reach for a while. */
-  private Stream<Folder> allFolders() {
-    return Stream.concat(world.nodes.stream(), world.givenUp.stream())
-        .flatMap(it -> Stream.of(it.folders, it.unmounted))
-        .filter(it -> it != null && it.containsKey(name))
-        .map(it -> it.get(name));
+    setback = Waiver.FILES_LOST;
+    data.afterLoss();
   }
 }

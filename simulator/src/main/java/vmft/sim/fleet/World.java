@@ -1,6 +1,7 @@
 package vmft.sim.fleet;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -12,9 +13,14 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import vmft.channel.HostAndPort;
+import vmft.host.records.Progress;
+import vmft.protocol.ProtocolSettings;
+import vmft.replica.Durability;
 import vmft.sim.EventLog;
 import vmft.sim.EventQueue;
 import vmft.sim.SimRandom;
+import vmft.sim.Waiver;
+import vmft.store.StoreLimits;
 
 /** The hosts, the arbiter and the truth about each machine, in virtual time. */
 final class World {
@@ -36,7 +42,10 @@ final class World {
   final List<Node> givenUp = new ArrayList<>();
 
   final Map<String, Truth> machines = new TreeMap<>();
-  final Arbiter arbiter;
+  final ModelArbiter arbiter;
+
+  /** The most progress that each volume or store has ever shown, by id. */
+  final Map<String, Progress> highWater = new HashMap<>();
 
   private final Map<String, Node> byName = new HashMap<>();
   private final Map<HostAndPort, SimReplica> listeners = new HashMap<>();
@@ -69,7 +78,7 @@ final class World {
     this.durables = DurableSettings.draw(random);
     nodes.addAll(hosts);
     hosts.forEach(node -> byName.put(node.name, node));
-    this.arbiter = new Arbiter(this);
+    this.arbiter = new ModelArbiter(this);
   }
 
   /** The given-up hosts of another world, which reach only each other and the old arbiter. */
@@ -82,7 +91,7 @@ final class World {
     durables = other.durables;
     byName.putAll(other.byName);
     nodes.addAll(other.givenUp);
-    arbiter = new Arbiter(this, other.arbiter);
+    arbiter = new ModelArbiter(this, other.arbiter);
     other.machines.forEach((name, truth) -> truth(name).branchFrom(truth));
     nodes.forEach(node -> node.folders.replaceAll((name, folder) -> folder.copy(this)));
   }
@@ -161,10 +170,46 @@ final class World {
     return found;
   }
 
+  /** Counts a waiver if it applies. A checker asks where it would otherwise check or fail. */
+  boolean waives(Waiver waiver, boolean applies) {
+    if (applies) {
+      log.count(waiver);
+    }
+    return applies;
+  }
+
+  Optional<Node> node(String name) {
+    return nodes.stream().filter(it -> it.name.equals(name)).findFirst();
+  }
+
   void tell(Object who, Object... words) {
     log.add(
         who.toString(),
         words.length,
         () -> Stream.of(words).map(String::valueOf).collect(Collectors.joining(" ")));
+  }
+
+  /** The timeouts and limits of all durable machines in one run. Small limits make them matter. */
+  record DurableSettings(ProtocolSettings settings, StoreLimits limits, Durability.Timing timing) {
+    static DurableSettings draw(SimRandom random) {
+      long silence = random.between(3_000, 5_000);
+      return new DurableSettings(
+          ProtocolSettings.withSilenceLimit(silence)
+              .withFewSignals()
+              .withSilenceCap(Duration.ofMillis(silence))
+              .withDigests(random.between(0, 2) * random.between(50, 2_000), 3),
+          new StoreLimits(
+              Duration.ofMillis(random.chance(20) ? 0 : random.between(1, 30_000)),
+              random.between(2_000, 200_000),
+              0,
+              random.between(300, 20_000),
+              random.between(100, 20_000),
+              1 + random.below(8)),
+          new Durability.Timing(
+              Duration.ofMillis(random.between(2, 50)),
+              Duration.ofMillis(random.between(1_000, 20_000)),
+              Duration.ofMillis(random.between(1_000, 5_000)),
+              Duration.ofMillis(random.between(500, 10_000))));
+    }
   }
 }

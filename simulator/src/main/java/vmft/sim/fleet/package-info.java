@@ -1,6 +1,15 @@
 /**
  * Simulates whole fleets in virtual time. It runs the real loops of {@link vmft.host.loops}, the
- * arbiter's real table, and for durable machines the real replicas and stores. The classes here
- * stand for what is outside those: processes, folders, the network and Raft.
+ * real records, and the real replicas and stores of durable machines. Raft and all other replicas
+ * are models.
+ *
+ * <pre>
+ * a run       FleetSimulation, World, Node, Folder
+ * processes   Task and its subclasses; SimReplica and its subclasses
+ * faults      HostFaults, FolderFaults, MajorityLoss, Operators
+ * checkers    Truth and ConfirmedData for safety; Inspector, DiskSurvey and Adviser for recovery
+ * </pre>
+ *
+ * <p>The checkers call no decision of vmft, and count each {@link vmft.sim.Waiver}.
  */
 package vmft.sim.fleet;

@@ -2,6 +2,9 @@ package vmft.sim.fleet;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -28,9 +31,11 @@ import vmft.host.records.Holder;
 import vmft.host.records.HostRecord;
 import vmft.host.records.Inventory;
 import vmft.host.records.MachineRecord;
+import vmft.host.records.MachineState;
 import vmft.host.records.Records.Reliance;
 import vmft.net.Publication;
 import vmft.sim.Report;
+import vmft.sim.Waiver;
 import vmft.sim.fleet.FleetSimulation.Focus;
 
 /** The real decisions pass, and every checker finds a bug that is planted in them. */
@@ -46,9 +51,25 @@ class FleetSimulationTest {
 
   @Test
   void fleetsKeepTheirPromises() {
-    assertThat(LongStream.rangeClosed(1, SEEDS).mapToObj(FleetSimulationTest::run))
-        .filteredOn(it -> !it.passed())
-        .isEmpty();
+    List<Report> reports = LongStream.rangeClosed(1, SEEDS).mapToObj(it -> run(it)).toList();
+
+    assertThat(reports).filteredOn(it -> !it.passed()).isEmpty();
+    assertThat(reports).anyMatch(it -> it.count(Report.Figure.DRAINS) > 0);
+    assertThat(reports).anyMatch(it -> it.count(Report.Figure.SERVICE_STOPS) > 0);
+    for (Waiver waiver : Waiver.values()) {
+      long waived = reports.stream().filter(it -> it.waivers().contains(waiver)).count();
+      assertThat(100 * waived / SEEDS).as("percent with %s", waiver).isLessThan(limitOf(waiver));
+    }
+  }
+
+  /** A waiver that applies much more often than its cause strikes hides a bug. */
+  private static long limitOf(Waiver waiver) {
+    return switch (waiver) {
+      case CHOSEN_COPY, NEW_ARBITER, ONLY_IN_MEMORY -> 25;
+      case SHARED_PORT -> 13;
+      case FILES_LOST, NOT_DETACHED -> 8;
+      default -> 4;
+    };
   }
 
   @Test
@@ -218,5 +239,13 @@ class FleetSimulationTest {
                 : step;
           }
         });
+  }
+
+  @Test
+  void protocolExplainsEachWaiverAndEachState() throws IOException {
+    String text = Files.readString(Path.of("../docs/PROTOCOL.md"));
+
+    assertThat(Waiver.values()).allMatch(it -> text.contains("| `" + it + "` |"));
+    assertThat(MachineState.values()).allMatch(it -> text.contains("| `" + it + "` |"));
   }
 }

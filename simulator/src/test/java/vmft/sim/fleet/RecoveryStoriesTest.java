@@ -13,7 +13,6 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import vmft.host.decisions.Adoption;
-import vmft.host.decisions.Change;
 import vmft.host.decisions.NextStep;
 import vmft.host.decisions.Retention;
 import vmft.host.decisions.UpRequest;
@@ -36,6 +35,8 @@ class RecoveryStoriesTest {
   private static final Map<Setting, String> VOLUME = Map.of(Setting.VOLUME, "/data:1G");
   private static final Map<Setting, String> DURABLE =
       Map.of(Setting.VOLUME, "/data:1G", Setting.DURABLE, Setting.YES);
+  private static final Map<Setting, String> SERVICES =
+      Map.of(Setting.VOLUME, "/data:1G", Setting.SERVICES, "main=0");
   private static final Adoption.Request USUAL_FILES = new Adoption.Request(Optional.empty(), false);
 
   private static final Bugs NEVER_SETS_ASIDE =
@@ -48,7 +49,7 @@ class RecoveryStoriesTest {
       };
 
   private World world;
-  private Faults faults;
+  private HostFaults faults;
   private MajorityLoss majority;
   private Operators operators;
   private Inspector inspector;
@@ -60,7 +61,7 @@ class RecoveryStoriesTest {
   private void protect(Map<Setting, String> settings, Bugs bugs) {
     List<Node> nodes = Stream.of("a", "b", "c").map(it -> new Node(it, false)).toList();
     world = new World(new SimRandom(1), nodes, bugs, null);
-    faults = new Faults(world);
+    faults = new HostFaults(world);
     majority = new MajorityLoss(world, faults);
     operators = new Operators(world, List.of(NAME));
     inspector = new Inspector(world);
@@ -95,8 +96,7 @@ class RecoveryStoriesTest {
   }
 
   private void stop() {
-    CommandProcess.change(
-        world, primary, "stop", NAME, false, it -> Change.stop(it.fleet(), it.machine(), false));
+    CommandProcess.stop(world, primary, NAME);
     await(() -> machine().state() == MachineState.SAVED);
     world.runFor(10 * SECOND);
   }
@@ -295,14 +295,70 @@ class RecoveryStoriesTest {
     assertThatThrownBy(() -> cutSpareOff(impatient)).hasMessageStartingWith(Truth.RESTART);
   }
 
-  // ---- a replacement that is cut short ---------------------------------------------------------
+  // ---- drains and replacements -----------------------------------------------------------------
+
+  private void drainPrimary() {
+    Task drain = new DrainProcess(world, primary);
+    await(() -> !drain.isAlive());
+    assertThat(drain.exitCode).hasValue(0);
+  }
+
+  @Test
+  void drainEndsWhenAnotherHostRunsTheMachine() {
+    protect(VOLUME, Bugs.NONE);
+
+    drainPrimary();
+
+    assertThat(machine().holder().host()).isEqualTo(backup.name);
+  }
+
+  @Test
+  void drainEndsWhenTwoOtherHostsKeepAStoppedMachine() {
+    protect(VOLUME, Bugs.NONE);
+    stop();
+
+    drainPrimary();
+
+    assertThat(machine().keepers()).containsExactlyInAnyOrder(backup.name, spare.name);
+  }
+
+  @Test
+  void findsDrainThatOverlooksAReplica() {
+    protect(
+        VOLUME,
+        new Bugs() {
+          @Override
+          public boolean drainSeesProcesses() {
+            return false;
+          }
+        });
+    truth.holder.process.frozenUntil = world.now() + 10 * SECOND;
+    backup.cutPower();
+
+    assertThatThrownBy(this::drainPrimary).hasMessageStartingWith(DrainProcess.DRAINED);
+  }
+
+  @Test
+  void hostWithoutTheVolumeReplacesTheServicesByItsOwnGuest() {
+    protect(SERVICES, Bugs.NONE);
+    Folder.Disk written = truth.holder.disk;
+    spare.guest = "g2";
+
+    Task update = operators.update(spare, NAME);
+    await(() -> !update.isAlive());
+    awaitProtection();
+
+    assertThat(Folder.guestOf(truth.holder.blueprint)).isEqualTo("g2");
+    assertThat(truth.holder.disk).isSameAs(written);
+  }
 
   @Test
   void hostsBootTheOldVersionOnceAndKeepItsVolume() {
-    protect(VOLUME, Bugs.NONE);
+    protect(SERVICES, Bugs.NONE);
     Blueprint old = truth.description.blueprint();
-    CommandProcess.beginReplacement(world, spare, NAME);
-    await(() -> machine().isOff());
+    Task update = operators.update(spare, NAME);
+    await(() -> machine().state() == MachineState.REPLACING);
+    update.kill();
 
     awaitProtection();
     assertThat(truth.description.blueprint()).isEqualTo(old);
@@ -456,7 +512,11 @@ class RecoveryStoriesTest {
     world.runFor(5 * SECOND);
 
     for (int i = 0; i < 3; i++) {
+      var renewal =
+          world.arbiter.records.claim(
+              machine(), machine().term(), truth.holder.claimant(), Reliance.NOTHING);
       majority.foundAnew(false);
+      world.arbiter.commit(renewal, key -> {});
       await(truth::exists);
       world.runFor(SECOND);
     }

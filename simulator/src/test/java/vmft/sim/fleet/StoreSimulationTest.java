@@ -83,7 +83,7 @@ class StoreSimulationTest {
   private static Report blackouts(long seed, Bugs bugs) {
     List<Node> nodes = Stream.of("a", "b", "c").map(it -> new Node(it, false)).toList();
     World world = new World(new SimRandom(SimRandom.mix(seed)), nodes, bugs, null);
-    Faults faults = new Faults(world);
+    HostFaults faults = new HostFaults(world);
     Map<Setting, String> settings =
         Map.of(Setting.VOLUME, "/data:1G", Setting.DURABLE, Setting.YES);
     return Report.of(

@@ -24,7 +24,7 @@ import vmft.setup.Engine;
  * copy needs more of them, and holds its outputs until the copy has got there. A machine with a
  * backup does not wait. On the replica's thread, except for what is marked.
  */
-final class Leash implements Tether {
+final class GdbTether implements Tether {
   /** Instructions between two checkpoints: some 30 ms. */
   private static final long INTERVAL = 1 << 25;
 
@@ -58,7 +58,7 @@ final class Leash implements Tether {
    * @param dropFromTrace takes so many entries from the end of the machine's trace
    * @param memoryLimit for log and checkpoints, in bytes
    */
-  Leash(DebugControl replica, Machine machine, IntConsumer dropFromTrace, long memoryLimit) {
+  GdbTether(DebugControl replica, Machine machine, IntConsumer dropFromTrace, long memoryLimit) {
     this.replica = replica;
     this.machine = machine;
     this.dropFromTrace = dropFromTrace;

@@ -32,7 +32,7 @@ import vmft.tls.Hosts;
  * The real {@link TermTable} and {@link Records} behind a model of Raft: a leader that needs a
  * majority, delays, lost answers, and a gap between admitting a claim and applying it.
  */
-final class Arbiter {
+final class ModelArbiter {
   private static final long ELECTION = 700 * MILLISECOND;
 
   /** Decoding takes most of a run's time, so it is repeated only when a silence passes one. */
@@ -84,14 +84,14 @@ final class Arbiter {
     long silences;
   }
 
-  Arbiter(World world) {
+  ModelArbiter(World world) {
     this.world = world;
     world.nodes.forEach(this::add);
     this.records = new Records(Hosts.create(members.get(0).name(), members));
   }
 
   /** The same data, for the hosts of another world. */
-  Arbiter(World world, Arbiter old) {
+  ModelArbiter(World world, ModelArbiter old) {
     this.world = world;
     this.records = old.records;
     members.addAll(old.members);
@@ -215,6 +215,10 @@ final class Arbiter {
       decoded = new Fleet(parts.get(HOSTS).decoded.hosts(), machines);
     }
     return decoded;
+  }
+
+  Claims claimsOf(String machine) {
+    return new Claims(fleet().machine(machine));
   }
 
   private void refresh(String name, Part part) {

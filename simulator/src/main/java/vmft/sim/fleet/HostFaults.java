@@ -10,7 +10,7 @@ import vmft.sim.SimRandom;
 import vmft.tas.Majority;
 
 /** What befalls the hosts. */
-final class Faults {
+final class HostFaults {
   /** Then systemd kills what is left. */
   private static final long SHUTDOWN = 120 * SECOND;
 
@@ -22,7 +22,7 @@ final class Faults {
   private final MajorityLoss majority;
   private boolean healed;
 
-  Faults(World world) {
+  HostFaults(World world) {
     this.world = world;
     this.random = world.random;
     this.folders = new FolderFaults(world, this);
@@ -275,10 +275,18 @@ final class Faults {
     world.queue.after(aWhile(), () -> start(node));
   }
 
+  /** After a while, the operator cancels the drain. */
   private void drain(Node node) {
-    begin(node, "drains");
-    node.draining = true;
-    world.queue.after(aWhile(), () -> node.draining = node.shuttingDown);
+    if (node.votes() && !node.shuttingDown) {
+      begin(node, "drains");
+      Task command = new DrainProcess(world, node);
+      world.queue.after(
+          aWhile(),
+          () -> {
+            command.kill();
+            node.draining = node.shuttingDown;
+          });
+    }
   }
 
   /** {@code vmft host remove}, after which the host is switched off for good. */
@@ -313,7 +321,9 @@ final class Faults {
       node.slowUntil = 0;
       node.draining = node.shuttingDown;
       start(node);
-      List.copyOf(node.tasks).stream().filter(CommandProcess.class::isInstance).forEach(Task::kill);
+      List.copyOf(node.tasks).stream()
+          .filter(it -> it instanceof CommandProcess || it instanceof DrainProcess)
+          .forEach(Task::kill);
     }
   }
 

@@ -1,0 +1,81 @@
+package vmft.host.decisions;
+
+import java.util.List;
+import vmft.core.Failure;
+import vmft.core.VmftException;
+import vmft.host.records.Fleet;
+import vmft.host.records.MachineRecord;
+import vmft.host.records.MachineState;
+
+/**
+ * Decides what {@code vmft host drain} waits for. The command moves nothing itself: replicas follow
+ * their {@link Duty}, and other hosts replace the {@link Keepers}.
+ */
+public record Drain(Fleet fleet, String host) {
+  /**
+   * Whether the arbiter names a replica on this host.
+   *
+   * @throws VmftException if that replica cannot leave
+   */
+  public boolean expectsReplica(MachineRecord machine) {
+    if (machine.state() == MachineState.UNDESCRIBED && stillHolds(machine)) {
+      throw VmftException.badInput(
+          "an older release runs %s here, which cannot drain; type ./vmft failover %1$s, and stop its ./vmft up",
+          machine.name());
+    }
+    return machine.hasReplicaOn(host);
+  }
+
+  /** Whether the arbiter has not heard yet what has become of this host's live replica. */
+  public boolean stillHolds(MachineRecord machine) {
+    return machine.hasReplica() && machine.holder().host().equals(host) && !machine.isLost();
+  }
+
+  /** One line about a machine whose replica has left. */
+  public String whereabouts(MachineRecord machine) {
+    boolean here = machine.holder().host().equals(host);
+    String text = "%s does not run any more; see ./vmft status";
+    if (machine.hasReplica()) {
+      text =
+          here
+              ? "The replica of %s has ended here, and no other host runs it; see ./vmft status"
+              : "%s runs on %s.";
+    } else if (here) {
+      text =
+          "%s is SAVED here, because no other host could take it. It continues when this host does.";
+    }
+    return text.formatted(machine.name(), machine.holder().host());
+  }
+
+  /**
+   * Whether a copy is about to travel from or to this host.
+   *
+   * @param hasKept whether this host has been a keeper. It stops counting before its successor
+   *     begins to.
+   */
+  public boolean awaitsCopy(MachineRecord machine, boolean hasKept) {
+    Keepers keepers = new Keepers(fleet, machine);
+    return keepers.isAboutToNeed(host)
+        || (hasKept ? !keepers.candidates().isEmpty() : keepers.candidates().equals(List.of(host)));
+  }
+
+  /**
+   * @throws VmftException if another host should have fetched the only copy
+   */
+  public String whereCopiesAre(String name) {
+    Keepers keepers = new Keepers(fleet, fleet.machine(name));
+    if (!keepers.dependOn(host)) {
+      return keepers
+          .sentence()
+          .map(it -> name + " does not run. " + it)
+          .orElse(name + " runs again.");
+    }
+    if (keepers.candidates().isEmpty()) {
+      return "WARNING: " + Advice.keptOnlyOn(host, name);
+    }
+    throw new VmftException(
+        Failure.FAILED,
+        "only %s has the data of %s, and %s has not fetched it yet; see the log of that host, and repeat this command"
+            .formatted(host, name, keepers.candidates().get(0)));
+  }
+}

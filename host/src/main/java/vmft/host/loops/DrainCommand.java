@@ -1,0 +1,108 @@
+package vmft.host.loops;
+
+import java.io.IOException;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import vmft.core.Failure;
+import vmft.core.VmftException;
+import vmft.host.decisions.Drain;
+import vmft.host.decisions.Keepers;
+import vmft.host.records.HostRecord;
+import vmft.host.records.MachineRecord;
+
+/** {@code vmft host drain}: empties this host for maintenance, as {@link Drain} decides. */
+public final class DrainCommand {
+  /** The host that drains. Every method may block. */
+  public interface Host {
+    /** Asks {@code vmft host} to record the drain at the arbiter. */
+    void requestDrain() throws IOException;
+
+    boolean isDraining();
+
+    /** Whether a process has the lock of the machine's folder. */
+    boolean hasProcess(String machine) throws IOException;
+  }
+
+  private final Context context;
+  private final Host host;
+  private final Poll poll;
+
+  /** The machines whose replicas have not left yet. */
+  private final Set<String> remaining = new TreeSet<>();
+
+  /** The machines that do not run, and of which this host has kept a copy. */
+  private final Set<String> kept = new TreeSet<>();
+
+  public DrainCommand(Context context, Host host) {
+    this.context = context;
+    this.host = host;
+    this.poll = new Poll(context);
+  }
+
+  /**
+   * Completes when this host has no replica left, and other hosts have fetched the copies that it
+   * keeps. Fails if no majority of the hosts answers.
+   */
+  public Promise<Void> run() {
+    return read()
+        .then(first -> context.loop().run(host::requestDrain).then(done -> awaitReplicas(first)))
+        .then(done -> Promise.repeat(() -> read().then(this::awaitReplicas)))
+        .then(done -> Promise.repeat(() -> read().then(this::awaitCopies)))
+        .map(
+            last -> {
+              kept.forEach(name -> context.log().accept(last.whereCopiesAre(name)));
+              return null;
+            });
+  }
+
+  private Promise<Drain> read() {
+    return context.cluster().read().map(fleet -> new Drain(fleet, context.cluster().self()));
+  }
+
+  private Promise<Optional<Drain>> awaitReplicas(Drain drain) {
+    boolean recorded = drain.fleet().host(drain.host()).stream().allMatch(HostRecord::isDraining);
+    return context
+        .loop()
+        .run(() -> findReplicas(drain))
+        .then(
+            done -> {
+              if (remaining.isEmpty() && recorded) {
+                poll.restart();
+                return Poll.done(drain);
+              }
+              return poll.again(
+                  "Waiting for %s to leave this host; ./vmft status says more.",
+                  String.join(", ", remaining));
+            });
+  }
+
+  private void findReplicas(Drain drain) throws IOException {
+    if (!host.isDraining()) {
+      throw new VmftException(
+          Failure.FAILED, "the drain was cancelled, or ./vmft host has started again");
+    }
+    for (MachineRecord machine : drain.fleet().machines().values()) {
+      if (drain.expectsReplica(machine) && host.hasProcess(machine.name())) {
+        remaining.add(machine.name());
+      } else if (!drain.stillHolds(machine) && remaining.remove(machine.name())) {
+        context.log().accept(drain.whereabouts(machine));
+      }
+    }
+  }
+
+  private Promise<Optional<Drain>> awaitCopies(Drain drain) {
+    Set<String> waiting = new TreeSet<>();
+    for (MachineRecord machine : drain.fleet().machines().values()) {
+      if (machine.described().isPresent() && machine.keepers().contains(drain.host())) {
+        kept.add(machine.name());
+      }
+      if (drain.awaitsCopy(machine, kept.contains(machine.name()))) {
+        waiting.add(machine.name());
+      }
+    }
+    return waiting.isEmpty() || poll.hasLasted(Keepers.PATIENCE)
+        ? Poll.done(drain)
+        : poll.again("Waiting for a second copy of %s", String.join(", ", waiting));
+  }
+}

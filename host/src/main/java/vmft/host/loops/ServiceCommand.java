@@ -1,0 +1,236 @@
+package vmft.host.loops;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import vmft.channel.HostAndPort;
+import vmft.control.ReplicaReport;
+import vmft.host.decisions.Change;
+import vmft.host.decisions.Replacement;
+import vmft.host.decisions.UpRequest;
+import vmft.host.records.Blueprint;
+import vmft.host.records.MachineRecord;
+import vmft.host.records.MachineState;
+import vmft.mail.ServicesReport;
+
+/**
+ * What {@code up}, {@code start} and {@code stop} do in addition for a machine with services. To
+ * the hosts, each step is a guest that powers off, or an {@code up --new}. So a command that is
+ * killed can be repeated. Otherwise the hosts undo it.
+ */
+public final class ServiceCommand {
+  /** A guest that boots on a busy host reports its services within this time. */
+  private static final Duration BOOT = Duration.ofSeconds(60);
+
+  /** For the services to start or to end. The first start of a database can take minutes. */
+  private static final Duration SERVICES = Duration.ofMinutes(10);
+
+  /** A service that fails at once does so within this time. */
+  private static final Duration SETTLED = Duration.ofSeconds(2);
+
+  /** The same for one that loads an interpreter first. */
+  private static final Duration UPDATE_SETTLED = Duration.ofSeconds(10);
+
+  /** How a command reaches the present guest, and spreads the next one. Every method may block. */
+  public interface Guests {
+    /** Puts the next guest into this host's folder. */
+    void install(Blueprint next) throws IOException;
+
+    /** Puts the next guest on the host of a replica. */
+    void send(Blueprint next, HostAndPort replica) throws IOException, InterruptedException;
+
+    /** Tells the present guest to end its services and power off. */
+    void stopServices() throws IOException;
+  }
+
+  private final Context context;
+  private final String name;
+  private final MachineCommand command;
+  private final Guests guests;
+
+  /** Whether the guest has accepted the order to power off. */
+  private boolean stopping;
+
+  public ServiceCommand(MachineCommand command, Guests guests) {
+    this.context = command.context;
+    this.name = command.name;
+    this.command = command;
+    this.guests = guests;
+  }
+
+  /**
+   * Powers the machine off if a request is a {@link Replacement}. Fails if the boot would be
+   * refused; the machine then runs on.
+   *
+   * @param hostsStay whether the hosts outlive the machine, so that they can undo the power-off
+   * @return the request that boots the machine; without a replacement, the same one
+   */
+  public Promise<UpRequest> makeWayFor(UpRequest request, boolean hostsStay) {
+    Poll poll = new Poll(context);
+    return Promise.repeat(
+            () -> command.observe(true).then(seen -> awaitAnswer(seen, request, poll)))
+        .handle(
+            seen -> decide(seen, request, hostsStay),
+            // The up that follows waits for a majority.
+            e -> e instanceof IOException ? Promise.of(request) : Promise.failed(e));
+  }
+
+  private Promise<Optional<Observation>> awaitAnswer(
+      Observation seen, UpRequest request, Poll poll) {
+    boolean needed = new Replacement(seen.fleet(), seen.machine(), request).needsAnswer();
+    return needed && seen.holder().isEmpty() && !poll.hasLasted(BOOT)
+        ? poll.again("WAITING for %s: its live replica does not answer", name)
+        : Poll.done(seen);
+  }
+
+  private Promise<UpRequest> decide(Observation seen, UpRequest request, boolean hostsStay) {
+    Replacement plan = new Replacement(seen.fleet(), seen.machine(), request);
+    boolean hostsUndo = hostsStay && seen.machine().isDetached();
+    return switch (plan.step(seen.holder().isPresent())) {
+      case NONE -> Promise.of(request);
+      case BOOT -> Promise.of(request.booting(Set.of()));
+      case POWER_OFF ->
+          context
+              .loop()
+              .call(() -> prepare(plan, seen.blueprint()))
+              .then(hosts -> endRun(hostsUndo).map(off -> request.booting(hosts)));
+    };
+  }
+
+  /** Returns the other hosts that have got the next guest. */
+  private Set<String> prepare(Replacement plan, Blueprint old)
+      throws IOException, InterruptedException {
+    Blueprint next = plan.next(command.files.inventory(old, Optional.empty()));
+    guests.install(next);
+    context.note(
+        "%s boots again to change %s. Its connections will close; its volume stays.",
+        name, plan.changes());
+    return plan.request().hasOtherGuestThan(old) ? deliver(plan.machine(), next) : Set.of();
+  }
+
+  /** The backup gets the guest too, because it may take over before the machine is off. */
+  private Set<String> deliver(MachineRecord machine, Blueprint next)
+      throws IOException, InterruptedException {
+    Map<String, HostAndPort> replicas = new LinkedHashMap<>();
+    replicas.put(machine.holder().host(), machine.holder().address().orElseThrow());
+    machine.backup().ifPresent(it -> it.address().ifPresent(at -> replicas.put(it.host(), at)));
+    replicas.remove(context.cluster().self());
+    Set<String> delivered = new TreeSet<>();
+    for (String host : replicas.keySet()) {
+      context.note("Copying the new guest to %s", host);
+      try {
+        guests.send(next, replicas.get(host));
+        delivered.add(host);
+      } catch (IOException e) {
+        if (host.equals(machine.holder().host())) {
+          throw e;
+        }
+        context.note("%s will fetch it later: %s", host, e.getMessage());
+      }
+    }
+    return delivered;
+  }
+
+  private Promise<Void> endRun(boolean hostsUndo) {
+    Promise<?> announced =
+        hostsUndo ? command.change(it -> Change.beginReplacement(it.machine())) : Promise.done();
+    String silent =
+        "its guest does not answer. To boot it anyway: ./vmft stop %s, then repeat this command with --new --discard-memory"
+            .formatted(name);
+    return announced
+        .then(
+            done -> {
+              context.note(
+                  "Stopping its services. If this command is interrupted now, %s %s.",
+                  name,
+                  hostsUndo ? "boots as it was after a minute" : "stays off until you repeat it");
+              return powerOff();
+            })
+        .then(off -> off ? Promise.done() : Promise.failed(new IOException(silent)));
+  }
+
+  /**
+   * Lets the services of a running machine end, and waits until it is off.
+   *
+   * @return false if it has services and still runs
+   */
+  public Promise<Boolean> powerOff() {
+    Poll poll = new Poll(context);
+    return Promise.repeat(
+        () -> context.cluster().read(name).then(it -> awaitOff(it.machine(name), poll)));
+  }
+
+  private Promise<Optional<Boolean>> awaitOff(MachineRecord machine, Poll poll) {
+    if (!machine.hasReplica() || !machine.has(Blueprint::hasServices)) {
+      return Poll.done(true);
+    }
+    if (poll.hasLasted(stopping ? SERVICES : BOOT) || machine.state() == MachineState.LOST) {
+      return Poll.done(false);
+    }
+    if (stopping) {
+      return poll.again("WAITING for %s: its services are ending", name);
+    }
+    return context
+        .loop()
+        .run(guests::stopServices)
+        .handle(
+            done -> {
+              stopping = true;
+              poll.restart();
+              return poll.again();
+            },
+            // The guest is booting, being taken over, or off already.
+            e -> poll.again("WAITING for %s: its guest does not answer", name));
+  }
+
+  /**
+   * How the services of a machine have started.
+   *
+   * @param problem empty if they run, or if there are none
+   */
+  public record Started(MachineRecord machine, Optional<String> problem) {}
+
+  /**
+   * Waits until the services have started, or one of them fails.
+   *
+   * @param isUpdate whether they replace others. They are then watched for longer.
+   */
+  public Promise<Started> awaitServices(boolean isUpdate) {
+    Poll poll = new Poll(context);
+    Poll running = new Poll(context);
+    Duration settled = isUpdate ? UPDATE_SETTLED : SETTLED;
+    return Promise.repeat(
+        () -> command.observe(false).then(it -> awaitStart(it, poll, running, settled)));
+  }
+
+  /**
+   * @param running has lasted since a service was last seen starting
+   */
+  private Promise<Optional<Started>> awaitStart(
+      Observation seen, Poll poll, Poll running, Duration settled) {
+    MachineRecord machine = seen.machine();
+    Optional<ServicesReport> report =
+        seen.holder().map(ReplicaReport::services).filter(it -> !it.isStale());
+    Optional<String> problem = report.flatMap(ServicesReport::problem);
+    if (!machine.has(Blueprint::hasServices)) {
+      return Poll.done(new Started(machine, Optional.empty()));
+    }
+    Optional<String> pending = report.flatMap(ServicesReport::pending);
+    boolean allRun = report.isPresent() && pending.isEmpty();
+    if (problem.isPresent() || (allRun && running.hasLasted(settled))) {
+      return Poll.done(new Started(machine, problem));
+    }
+    if (allRun) {
+      return poll.again();
+    }
+    running.restart();
+    return poll.hasLasted(report.isEmpty() ? BOOT : SERVICES) || !machine.hasReplica()
+        ? Poll.done(
+            new Started(machine, Optional.of(pending.orElse("its guest reports no services"))))
+        : poll.again("WAITING for %s: %s", name, pending.orElse("its guest is booting"));
+  }
+}
