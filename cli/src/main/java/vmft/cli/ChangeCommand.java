@@ -19,9 +19,9 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 import vmft.channel.HostAndPort;
 import vmft.control.ControlSocket;
-import vmft.control.ControlSocket.Request;
-import vmft.control.ControlSocket.Request.Kind;
 import vmft.control.ReplicaReport;
+import vmft.control.ReplicaRequest;
+import vmft.control.ReplicaRequest.Kind;
 import vmft.control.ThisHost;
 import vmft.core.Failure;
 import vmft.core.MachineId;
@@ -105,7 +105,7 @@ abstract class ChangeCommand implements Callable<Integer> {
         after = order(live, hosts.get().machine(machine.machine().name()), file);
       } else {
         live = liveReplica(StatusCommand.findOne(name, spec));
-        Request request = new Request(kind, Objects.toString(file, null));
+        ReplicaRequest request = new ReplicaRequest(kind, Objects.toString(file, null));
         after = ControlSocket.ask(live.process(), request, file == null ? PATIENCE : TIME_TO_SAVE);
       }
     } catch (IOException e) {

@@ -23,9 +23,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 import vmft.control.ControlSocket;
-import vmft.control.ControlSocket.Request;
 import vmft.control.MachineReport;
 import vmft.control.ReplicaReport;
+import vmft.control.ReplicaRequest;
 import vmft.core.Failure;
 import vmft.core.MachineId;
 import vmft.core.VmftException;
@@ -316,10 +316,10 @@ final class StatusCommand implements Callable<Integer> {
   }
 
   private static long logRate(long process) throws IOException, InterruptedException {
-    ReplicaStatus before = ControlSocket.ask(process, Request.STATUS, PATIENCE).status();
+    ReplicaStatus before = ControlSocket.ask(process, ReplicaRequest.STATUS, PATIENCE).status();
     long start = System.nanoTime();
     TimeUnit.MILLISECONDS.sleep(RATE_MILLIS);
-    ReplicaStatus after = ControlSocket.ask(process, Request.STATUS, PATIENCE).status();
+    ReplicaStatus after = ControlSocket.ask(process, ReplicaRequest.STATUS, PATIENCE).status();
     return (long) (after.logBytesSince(before) * 1e9 / (System.nanoTime() - start));
   }
 

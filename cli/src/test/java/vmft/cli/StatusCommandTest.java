@@ -17,8 +17,8 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import vmft.control.ControlSocket;
-import vmft.control.ControlSocket.Request;
 import vmft.control.ReplicaReport;
+import vmft.control.ReplicaRequest;
 import vmft.protocol.ReplicaState;
 import vmft.replica.ReplicaStatus;
 
@@ -128,7 +128,7 @@ class StatusCommandTest {
           Files.delete(file);
         }
       }
-      ControlSocket.ask(PROCESS, Request.STATUS, PATIENCE);
+      ControlSocket.ask(PROCESS, ReplicaRequest.STATUS, PATIENCE);
     }
   }
 
@@ -194,7 +194,7 @@ class StatusCommandTest {
   private ControlSocket listen(String machine) throws IOException {
     ControlSocket socket =
         new ControlSocket(
-            request -> report(machine, request.equals(Request.STATUS) ? null : "not now"),
+            request -> report(machine, request.equals(ReplicaRequest.STATUS) ? null : "not now"),
             mail -> mail);
     socket.start();
     long deadline = System.nanoTime() + PATIENCE.toNanos();

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -101,9 +100,10 @@ public class ChildProcess implements AutoCloseable {
     return log;
   }
 
-  /** The process's stdin. */
-  protected final OutputStream input() {
-    return process.getOutputStream();
+  /** Types a line and Enter. */
+  public final void type(String line) throws IOException {
+    process.getOutputStream().write((line + "\n").getBytes(UTF_8));
+    process.getOutputStream().flush();
   }
 
   /** One line about a process that has exited: its exit code and its last message. */

@@ -1,6 +1,5 @@
 package vmft.cluster;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -75,12 +74,6 @@ public final class ConsoleProcess extends ChildProcess {
       throws InterruptedException {
     return awaitOutput(
         () -> since(from).stream().filter(line -> wanted.test(line.text())).findFirst(), timeout);
-  }
-
-  /** Types a line and Enter. */
-  public void type(String line) throws IOException {
-    input().write((line + "\n").getBytes(UTF_8));
-    input().flush();
   }
 
   /**

@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import vmft.control.ControlSocket;
 import vmft.control.ReplicaReport;
+import vmft.control.ReplicaRequest;
 import vmft.event.Event;
 import vmft.replica.Milestone;
 import vmft.replica.ReplicaStatus;
@@ -142,8 +143,7 @@ public final class VmftProcess extends ChildProcess {
   /** Lets a primary hand over, as {@code vmft failover} does. Fails while it is too busy. */
   public ReplicaReport handOver(Duration timeout) throws IOException {
     ReplicaReport report =
-        ControlSocket.ask(
-            pid(), new ControlSocket.Request(ControlSocket.Request.Kind.FAILOVER, null), timeout);
+        ControlSocket.ask(pid(), new ReplicaRequest(ReplicaRequest.Kind.FAILOVER, null), timeout);
     if (report.obstacle() != null) {
       throw new IOException("the primary cannot hand over: " + report.obstacle());
     }

@@ -48,34 +48,6 @@ import vmft.mail.Mailbox;
  */
 public final class ControlSocket implements AutoCloseable {
   /**
-   * What a command wants from a replica.
-   *
-   * @param file where to save the machine; null if it is not to be saved
-   */
-  public record Request(Kind kind, String file) {
-    public static final Request STATUS = new Request(Kind.STATUS, null);
-
-    /** What to do. */
-    public enum Kind {
-      STATUS,
-      /** Let the backup continue the machine. */
-      FAILOVER,
-      /** Continue without a backup. */
-      UNPROTECT,
-      /** Let 'vmft protect' start a new backup again. */
-      REPROTECT,
-      /** Save the machine while it runs on. */
-      SNAPSHOT,
-      /** Save the machine and end. */
-      SUSPEND,
-      /** End the backup, and accept a new one. */
-      DROP_BACKUP,
-      /** Read the machine's description and the hosts again, because they have changed. */
-      LOOK
-    }
-  }
-
-  /**
    * Pause before each attempt to listen. Programs that end earlier need no control, and start
    * faster without.
    */
@@ -93,10 +65,10 @@ public final class ControlSocket implements AutoCloseable {
   private static final Set<PosixFilePermission> PRIVATE =
       PosixFilePermissions.fromString("rwx------");
 
-  /** Instead of a request and a report: mail in Base64, or why there is no answer. */
-  private record Letter(String mail, String obstacle) {}
+  /** Instead of a report: the guest's answer to mail in Base64, or why there is none. */
+  private record MailAnswer(String mail, String obstacle) {}
 
-  private final Function<Request, ReplicaReport> replica;
+  private final Function<ReplicaRequest, ReplicaReport> replica;
   private final GuestCommand.Route guest;
   private final CountDownLatch closing = new CountDownLatch(1);
   private final ExecutorService threads = Executors.newCachedThreadPool(Daemon.threads("control"));
@@ -105,7 +77,7 @@ public final class ControlSocket implements AutoCloseable {
   /**
    * @param replica answers requests, each on its own thread
    */
-  public ControlSocket(Function<Request, ReplicaReport> replica, GuestCommand.Route guest) {
+  public ControlSocket(Function<ReplicaRequest, ReplicaReport> replica, GuestCommand.Route guest) {
     this.replica = replica;
     this.guest = guest;
   }
@@ -131,7 +103,10 @@ public final class ControlSocket implements AutoCloseable {
     try {
       Path folder = createFolder();
       for (Path other : sockets(folder)) {
-        connect(other).ifPresent(ControlSocket::close); // removes the files of dead processes
+        Optional<SocketChannel> probe = connect(other); // removes the files of dead processes
+        if (probe.isPresent()) {
+          probe.get().close();
+        }
       }
       String name = ProcessHandle.current().pid() + "-" + Long.toHexString(System.nanoTime());
       Path file = folder.resolve(name + SUFFIX);
@@ -181,10 +156,12 @@ public final class ControlSocket implements AutoCloseable {
         Scanner lines = new Scanner(command, UTF_8)) {
       String line = lines.hasNextLine() ? lines.nextLine() : "";
       Optional<Record> answer =
-          Json.read(line, Letter.class)
-              .map(Letter::mail)
-              .<Record>map(this::deliver)
-              .or(() -> Json.read(line, Request.class).map(replica));
+          ReplicaRequest.fromLine(line)
+              .map(
+                  it ->
+                      it.kind() == ReplicaRequest.Kind.MAIL
+                          ? deliver(it.mail())
+                          : replica.apply(it));
       if (answer.isPresent()) {
         Channels.newOutputStream(command).write((Json.line(answer.get()) + "\n").getBytes(UTF_8));
       }
@@ -193,13 +170,11 @@ public final class ControlSocket implements AutoCloseable {
     }
   }
 
-  private Letter deliver(String mail) {
+  private MailAnswer deliver(byte[] mail) {
     try {
-      return new Letter(
-          Base64.getEncoder().encodeToString(guest.exchange(Base64.getDecoder().decode(mail))),
-          null);
+      return new MailAnswer(Base64.getEncoder().encodeToString(guest.exchange(mail)), null);
     } catch (IOException e) {
-      return new Letter(null, e.getMessage());
+      return new MailAnswer(null, e.getMessage());
     }
   }
 
@@ -300,18 +275,18 @@ public final class ControlSocket implements AutoCloseable {
    *
    * @throws IOException with one line if there is no answer
    */
-  public static ReplicaReport ask(long process, Request request, Duration patience)
+  public static ReplicaReport ask(long process, ReplicaRequest request, Duration patience)
       throws IOException {
     return ask(process, request, ReplicaReport.class, patience);
   }
 
   /** See {@link Mailbox#exchange}. */
   public static byte[] mail(long process, byte[] request) throws IOException {
-    Letter answer =
+    MailAnswer answer =
         ask(
             process,
-            new Letter(Base64.getEncoder().encodeToString(request), null),
-            Letter.class,
+            ReplicaRequest.ofMail(request),
+            MailAnswer.class,
             Mailbox.PATIENCE.plusSeconds(1));
     if (answer.mail == null) {
       throw new IOException(answer.obstacle);
@@ -319,7 +294,7 @@ public final class ControlSocket implements AutoCloseable {
     return Base64.getDecoder().decode(answer.mail);
   }
 
-  private static <T> T ask(long process, Record request, Class<T> type, Duration patience)
+  private static <T> T ask(long process, ReplicaRequest request, Class<T> type, Duration patience)
       throws IOException {
     long deadline = System.nanoTime() + patience.toNanos();
     while (System.nanoTime() < deadline) {
@@ -336,11 +311,11 @@ public final class ControlSocket implements AutoCloseable {
 
   /** Asks the replica behind a socket; returns empty if there is no answer in time. */
   public static Optional<ReplicaReport> status(Path socket, Duration patience) throws IOException {
-    return ask(socket, Request.STATUS, ReplicaReport.class, patience);
+    return ask(socket, ReplicaRequest.STATUS, ReplicaReport.class, patience);
   }
 
-  private static <T> Optional<T> ask(Path socket, Record request, Class<T> type, Duration patience)
-      throws IOException {
+  private static <T> Optional<T> ask(
+      Path socket, ReplicaRequest request, Class<T> type, Duration patience) throws IOException {
     Optional<SocketChannel> connection = connect(socket);
     if (connection.isEmpty()) {
       return Optional.empty();
@@ -348,7 +323,7 @@ public final class ControlSocket implements AutoCloseable {
     long deadline = System.nanoTime() + patience.toNanos();
     try (SocketChannel channel = connection.get();
         Selector selector = Selector.open()) {
-      channel.write(ByteBuffer.wrap((Json.line(request) + "\n").getBytes(UTF_8)));
+      channel.write(ByteBuffer.wrap((request.toLine() + "\n").getBytes(UTF_8)));
       channel.register(selector, SelectionKey.OP_READ);
       ByteBuffer answer = ByteBuffer.allocate(MAX_ANSWER_BYTES);
       long left = patience.toNanos();
@@ -396,13 +371,5 @@ public final class ControlSocket implements AutoCloseable {
       }
     }
     return connected ? Optional.of(channel) : Optional.empty();
-  }
-
-  private static void close(SocketChannel channel) {
-    try {
-      channel.close();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 }

@@ -9,7 +9,7 @@ import vmft.mail.ServicesReport;
 import vmft.replica.ReplicaStatus;
 
 /**
- * What a running replica answers to every {@link ControlSocket.Request}.
+ * What a running replica answers to every {@link ReplicaRequest}.
  *
  * @param obstacle why the replica did not do what was asked, in one line; null if it did
  * @param atMicros wall clock of the replica's host, in microseconds since 1970 UTC

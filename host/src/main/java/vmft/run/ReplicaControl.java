@@ -27,8 +27,8 @@ import java.util.stream.Stream;
 import vmft.channel.HostAndPort;
 import vmft.channel.netty.Responder;
 import vmft.control.ControlSocket;
-import vmft.control.ControlSocket.Request;
 import vmft.control.ReplicaReport;
+import vmft.control.ReplicaRequest;
 import vmft.core.MachineId;
 import vmft.engine.jit.HostLimits;
 import vmft.engine.jit.WindowRules;
@@ -59,6 +59,7 @@ public final class ReplicaControl implements Responder, AutoCloseable {
   private static final long CHANGE_SECONDS = 10;
 
   private static final long POLL_MILLIS = 2;
+  private static final String NO_SUCH_ORDER = "it takes no such order, or runs another machine";
 
   private final MachineIdentity machine;
   private final String guestFiles;
@@ -103,14 +104,14 @@ public final class ReplicaControl implements Responder, AutoCloseable {
   }
 
   /**
-   * @param action runs on another thread for each {@link Request.Kind#LOOK}; must not block
+   * @param action runs on another thread for each {@link ReplicaRequest.Kind#LOOK}; must not block
    */
   public void onLook(Runnable action) {
     look = action;
   }
 
   /**
-   * @param handler gets the argument of each {@link Orders.Errand#STOCK}
+   * @param handler gets the argument of each {@link ReplicaRequest.Kind#STOCK}
    */
   public void onStock(Responder handler) {
     stock = handler;
@@ -158,28 +159,28 @@ public final class ReplicaControl implements Responder, AutoCloseable {
       case OfferedMachine.STATUS -> text(Json.line(report(null)));
       case OfferedMachine.CHANGE -> text(Json.line(reportChange()));
       case MachineOffer.QUESTION -> text(Json.line(offer()));
-      default -> Orders.isOne(subject) ? obey(subject) : shelf.read(subject);
+      default ->
+          subject.startsWith(ReplicaRequest.ORDER_PREFIX) ? obey(subject) : shelf.read(subject);
     };
   }
 
   private InputStream obey(String order) throws IOException {
-    Optional<byte[]> letter = Orders.argumentOf(order, machine.machine(), Orders.Errand.MAIL);
-    if (letter.isPresent()) {
-      return new ByteArrayInputStream(mail(letter.get()));
-    }
-    Optional<byte[]> wanted = Orders.argumentOf(order, machine.machine(), Orders.Errand.STOCK);
-    if (wanted.isPresent()) {
-      return stock.to(new String(wanted.get(), UTF_8));
-    }
-    Optional<String> guest =
-        Orders.argumentOf(order, machine.machine(), Orders.Errand.SNAPSHOT)
-            .map(it -> new String(it, UTF_8));
-    if (guest.isEmpty()) {
-      return text(Json.line(answer(Orders.parse(order, machine.machine()))));
-    }
+    ReplicaRequest request =
+        ReplicaRequest.fromOrder(order, machine.machine())
+            .orElseThrow(() -> new IOException(NO_SUCH_ORDER));
+    return switch (request.kind()) {
+      case MAIL -> new ByteArrayInputStream(mail(request.mail()));
+      case STOCK -> stock.to(request.argument());
+      case SEND_SNAPSHOT -> snapshot(request.argument());
+      case FILES -> throw new IOException(NO_SUCH_ORDER);
+      default -> text(Json.line(answer(request)));
+    };
+  }
+
+  private InputStream snapshot(String guest) throws IOException {
     // In a file first, because the guest's memory is copied on write until all of it has been read.
     Path file = Files.createTempFile("vmft-snapshot", null);
-    String obstacle = save(file, guest.get(), false).obstacle();
+    String obstacle = save(file, guest, false).obstacle();
     if (obstacle != null) {
       Files.deleteIfExists(file);
       throw new IOException(obstacle);
@@ -217,16 +218,17 @@ public final class ReplicaControl implements Responder, AutoCloseable {
   }
 
   /** Carries a request out, which may take seconds. */
-  public ReplicaReport answer(Request request) {
+  public ReplicaReport answer(ReplicaRequest request) {
     try {
       return switch (request.kind()) {
         case STATUS -> report(null);
         case FAILOVER -> change(LiveReplica::handOver);
         case UNPROTECT -> change(LiveReplica::unprotect);
         case REPROTECT -> change(LiveReplica::reprotect);
-        case SNAPSHOT -> save(Path.of(request.file()), guestFiles, false);
-        case SUSPEND -> suspend(Path.of(request.file()));
+        case SNAPSHOT -> save(Path.of(request.argument()), guestFiles, false);
+        case SUSPEND -> suspend(Path.of(request.argument()));
         case DROP_BACKUP -> dropBackup();
+        case MAIL, SEND_SNAPSHOT, STOCK, FILES -> report(NO_SUCH_ORDER);
         case LOOK -> {
           look.run();
           yield report(null);

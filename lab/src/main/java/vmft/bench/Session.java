@@ -1,6 +1,5 @@
 package vmft.bench;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -69,12 +68,6 @@ final class Session extends ChildProcess {
     if (awaitOutput(() -> transcript().first(text), TIMEOUT).isEmpty()) {
       throw failure("expected a line with '" + text + "'");
     }
-  }
-
-  /** Types a line on the guest's console. */
-  void type(String line) throws IOException {
-    input().write((line + "\n").getBytes(UTF_8));
-    input().flush();
   }
 
   /** Runs a process, which must succeed, and returns all its lines. */

@@ -5,7 +5,6 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
-import vmft.bench.Datagrams;
 import vmft.channel.HostAndPort;
 import vmft.cluster.Await;
 import vmft.cluster.HostGroup;
@@ -15,6 +14,7 @@ import vmft.demo.bank.BankClient.Status;
 import vmft.demo.scenario.AnswerTimes;
 import vmft.demo.scenario.ClientThreads;
 import vmft.demo.scenario.Proof;
+import vmft.demo.scenario.UdpRequest;
 
 /**
  * The guest bank behind a published port, with one client. Its journal is a chain, so it has every
@@ -95,9 +95,9 @@ final class Bank implements GuestService.Measured {
   /** Repeats a request until the bank has dealt with it. */
   private static Response ask(HostAndPort port, long number, BiFunction<Long, Long, byte[]> encoder)
       throws IOException, InterruptedException {
-    return Datagrams.ask(
+    return UdpRequest.sendTo(
         port,
-        Datagrams.RETRY_AFTER,
+        UdpRequest.RETRY_AFTER,
         encoder.apply(CLIENT, number),
         answer ->
             BankClient.decode(answer)

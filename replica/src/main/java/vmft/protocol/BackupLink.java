@@ -197,7 +197,7 @@ final class BackupLink {
   }
 
   private void pair(long now) {
-    partner = Partner.backup(identity, settings.silence(), patience, now);
+    partner = new Partner(Heartbeat.Sender.BACKUP, identity, settings.silence(), patience, now);
     partner.setJoining(true);
     throttle.setJoining(true);
     long limit = settings.networkLimit().toNanos();

@@ -18,44 +18,23 @@ final class Partner {
   private long nextHeartbeatAt = Long.MIN_VALUE;
   private long heartbeatsSent;
 
-  private Partner(
+  /**
+   * @param other the partner's role
+   */
+  Partner(
+      Heartbeat.Sender other,
       MachineIdentity identity,
       Silence limits,
       Patience patience,
-      Heartbeat.Sender self,
-      Heartbeat.Sender other,
-      Signal traffic,
       long now) {
+    boolean isBackup = other == Heartbeat.Sender.BACKUP;
     this.identity = identity;
-    this.self = self;
+    this.self = isBackup ? Heartbeat.Sender.PRIMARY : Heartbeat.Sender.BACKUP;
     this.other = other;
     this.patience = patience;
     this.heartbeatInterval = limits.heartbeatInterval().toNanos();
+    Signal traffic = isBackup ? Signal.ACKNOWLEDGEMENTS : Signal.LOG_TRAFFIC;
     this.detector = new FailureDetector(limits, patience, now, Signal.HEARTBEAT, traffic);
-  }
-
-  /** The backup, as its primary sees it. */
-  static Partner backup(MachineIdentity identity, Silence limits, Patience patience, long now) {
-    return new Partner(
-        identity,
-        limits,
-        patience,
-        Heartbeat.Sender.PRIMARY,
-        Heartbeat.Sender.BACKUP,
-        Signal.ACKNOWLEDGEMENTS,
-        now);
-  }
-
-  /** The primary, as its backup sees it. */
-  static Partner primary(MachineIdentity identity, Silence limits, Patience patience, long now) {
-    return new Partner(
-        identity,
-        limits,
-        patience,
-        Heartbeat.Sender.BACKUP,
-        Heartbeat.Sender.PRIMARY,
-        Signal.LOG_TRAFFIC,
-        now);
   }
 
   /** See {@link FailureDetector#setJoining}. */

@@ -3,6 +3,7 @@ package vmft.protocol;
 import static vmft.protocol.ReplicaState.PAIRING;
 
 import java.util.List;
+import vmft.channel.Heartbeat;
 import vmft.channel.Message;
 import vmft.channel.Message.Hello;
 import vmft.channel.Message.Welcome;
@@ -47,7 +48,12 @@ abstract sealed class Unpaired extends FollowerState permits Waiting, Asking {
     shared.patience().onSilence(hello.longestSilence(), now);
     shared.patience().capAt(hello.silenceCap());
     Partner primary =
-        Partner.primary(follower.identity, shared.settings().silence(), shared.patience(), now);
+        new Partner(
+            Heartbeat.Sender.PRIMARY,
+            follower.identity,
+            shared.settings().silence(),
+            shared.patience(),
+            now);
     primary.setJoining(true);
     follower.newestTicksAt = now;
     follower.act(new Action.Send(new Welcome(shared.patience().cap(), true)));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
+import vmft.channel.Heartbeat;
 import vmft.core.Term;
 import vmft.log.MachineIdentity;
 import vmft.protocol.FailureDetector.Signal;
@@ -222,7 +223,7 @@ class FailureDetectorTest {
   /** Whether a partner that is silent between these times is suspected. */
   private boolean suspects(int term, long from, long to) {
     MachineIdentity identity = new MachineIdentity(new Term("kv", term), "image", "", "jit", 0);
-    Partner partner = Partner.primary(identity, NO_GRACE, patience, from);
+    Partner partner = new Partner(Heartbeat.Sender.PRIMARY, identity, NO_GRACE, patience, from);
     for (long now = from; now < to; now += 25 * MS) {
       if (partner.suspicion(now).isPresent()) {
         return true;

@@ -1,6 +1,8 @@
 package vmft.demo.hosts;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ProtocolException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -12,10 +14,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import vmft.cluster.Await;
 import vmft.cluster.HostGroup;
-import vmft.demo.hosts.ShopConnection.Order;
 import vmft.demo.linux.GuestClient;
+import vmft.demo.linux.GuestConnection;
 import vmft.demo.scenario.ClientThreads;
 import vmft.demo.scenario.Proof;
+import vmft.json.Json;
 
 /**
  * The clients of {@code examples/shop}: one connection through each host, with a thread that keeps
@@ -28,6 +31,9 @@ final class Customers implements AutoCloseable {
 
   /** A host may accept a connection while the shop still starts, and never answer on it. */
   private static final Duration FIRST_ANSWER = Duration.ofSeconds(3);
+
+  /** A row of the shop's database. */
+  record Order(long id, String item) {}
 
   private record Client(ShopConnection connection, ClientThreads thread) {}
 
@@ -123,6 +129,33 @@ final class Customers implements AutoCloseable {
   public void close() throws InterruptedException {
     for (String host : HostGroup.NAMES) {
       disconnect(host);
+    }
+  }
+
+  /** One HTTP connection to {@code examples/shop}. */
+  private static final class ShopConnection extends GuestConnection {
+    private static final int PORT = 8080;
+
+    ShopConnection(String host, Duration timeout) throws IOException {
+      super(new InetSocketAddress(host, PORT), timeout);
+    }
+
+    /** Places an order, and returns the shop's confirmation. */
+    Order order(String item) throws IOException {
+      Order order = Json.MAPPER.readValue(http("POST /orders", item, 201), Order.class);
+      if (!item.equals(order.item())) {
+        throw new ProtocolException("ordered " + item + ", but the shop confirmed " + order.item());
+      }
+      return order;
+    }
+
+    List<Order> list() throws IOException {
+      return List.of(Json.MAPPER.readValue(http("GET /orders", "", 200), Order[].class));
+    }
+
+    @Override
+    protected void request() throws IOException {
+      list();
     }
   }
 }

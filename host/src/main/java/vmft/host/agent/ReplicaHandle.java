@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import vmft.channel.HostAndPort;
-import vmft.control.ControlSocket.Request;
-import vmft.control.ControlSocket.Request.Kind;
+import vmft.control.ReplicaRequest;
+import vmft.control.ReplicaRequest.Kind;
 import vmft.host.files.MachineFolder;
 import vmft.host.loops.EventLoop;
 import vmft.host.loops.LocalReplica;
@@ -109,7 +109,8 @@ final class ReplicaHandle implements LocalReplica {
   @Override
   public Promise<Optional<String>> change(Kind kind) {
     return loop.call(
-        () -> Optional.ofNullable(with.control().answer(new Request(kind, null)).obstacle()));
+        () ->
+            Optional.ofNullable(with.control().answer(new ReplicaRequest(kind, null)).obstacle()));
   }
 
   @Override

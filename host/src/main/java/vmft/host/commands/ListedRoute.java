@@ -3,6 +3,7 @@ package vmft.host.commands;
 import java.io.IOException;
 import vmft.channel.HostAndPort;
 import vmft.control.Registry;
+import vmft.control.ReplicaRequest;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.mail.GuestCommand;
@@ -36,7 +37,10 @@ public final class ListedRoute implements GuestCommand.Route {
     live = null;
     byte[] answer =
         Orders.send(
-            replica, registry.tls(), registry.hosts().machine(name), Orders.Errand.MAIL, request);
+            replica,
+            registry.tls(),
+            registry.hosts().machine(name),
+            ReplicaRequest.ofMail(request));
     live = replica;
     return answer;
   }

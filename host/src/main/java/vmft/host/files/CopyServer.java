@@ -18,6 +18,7 @@ import java.util.stream.Stream;
 import vmft.channel.HostAndPort;
 import vmft.channel.netty.ChannelServer;
 import vmft.channel.netty.Responder;
+import vmft.control.ReplicaRequest;
 import vmft.core.Sha256;
 import vmft.host.loops.MachineFiles.Item;
 import vmft.host.records.Blueprint;
@@ -25,7 +26,6 @@ import vmft.host.records.Copy;
 import vmft.host.records.Progress;
 import vmft.host.records.Records;
 import vmft.json.Json;
-import vmft.run.Orders;
 import vmft.tls.Hosts;
 import vmft.tls.TlsSettings;
 
@@ -71,8 +71,9 @@ public record CopyServer(Hosts hosts, Function<String, MachineFolder> folders)
     Request request =
         Optional.of(words[0])
             .filter(it -> words.length == 2 && Records.MACHINE_NAME.matcher(it).matches())
-            .flatMap(it -> Orders.argumentOf(words[1], hosts.machine(it), Orders.Errand.FILES))
-            .flatMap(it -> Json.read(new String(it, UTF_8), Request.class))
+            .flatMap(it -> ReplicaRequest.fromOrder(words[1], hosts.machine(it)))
+            .filter(it -> it.kind() == ReplicaRequest.Kind.FILES)
+            .flatMap(it -> Json.read(it.argument(), Request.class))
             .filter(it -> it.ids != null)
             .orElseThrow(() -> new IOException("expected a request with the key of a machine"));
     try {

@@ -22,6 +22,7 @@ import vmft.channel.netty.ChannelServer;
 import vmft.channel.netty.Inquiry;
 import vmft.channel.netty.LogChannel;
 import vmft.channel.netty.Responder;
+import vmft.control.ReplicaRequest;
 import vmft.core.MachineId;
 import vmft.image.GuestFiles;
 import vmft.json.Json;
@@ -42,7 +43,7 @@ public final class Delivery {
   private static final String DONE = "done";
   private static final Duration CONNECTION = Duration.ofSeconds(5);
 
-  /** The argument of {@link Orders.Errand#STOCK}. */
+  /** The argument of {@link ReplicaRequest.Kind#STOCK}. */
   private record Parcel(String sha256, long bytes, String from) {}
 
   private Delivery() {}
@@ -62,11 +63,9 @@ public final class Delivery {
         ChannelServer server =
             ChannelServer.listen(address, tls, shelf::read, Delivery::turnAway)) {
       for (GuestFile file : files) {
-        byte[] parcel =
-            Json.line(new Parcel(file.sha256(), Files.size(file.path()), address.toString()))
-                .getBytes(UTF_8);
-        while (!new String(Orders.send(replica, tls, machine, Orders.Errand.STOCK, parcel), UTF_8)
-            .equals(DONE)) {
+        Parcel parcel = new Parcel(file.sha256(), Files.size(file.path()), address.toString());
+        ReplicaRequest fetch = new ReplicaRequest(ReplicaRequest.Kind.STOCK, Json.line(parcel));
+        while (!new String(Orders.send(replica, tls, machine, fetch), UTF_8).equals(DONE)) {
           TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
         }
       }

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import vmft.channel.HostAndPort;
 import vmft.channel.netty.Inquiry;
+import vmft.control.ReplicaRequest;
 import vmft.core.DurableFile;
 import vmft.core.Folders;
 import vmft.core.MachineId;
@@ -29,7 +30,6 @@ import vmft.nbd.store.FileStore;
 import vmft.run.GuestCache;
 import vmft.run.GuestFile;
 import vmft.run.MachineOffer;
-import vmft.run.Orders;
 import vmft.tls.TlsSettings;
 
 /** The files that the {@link CopyServer} of another host has listed. */
@@ -95,8 +95,8 @@ public final class RemoteOriginal implements Original {
   }
 
   private void ask(Request request, long maxBytes, OutputStream answer) throws IOException {
-    byte[] argument = Json.line(request).getBytes(UTF_8);
-    String subject = machine + " " + Orders.subject(id, Orders.Errand.FILES, argument);
+    ReplicaRequest files = new ReplicaRequest(ReplicaRequest.Kind.FILES, Json.line(request));
+    String subject = machine + " " + files.toOrder(id);
     try {
       Inquiry.ask(at, tls, subject, ClusterClient.PATIENCE, MachineOffer.SILENCE, maxBytes, answer);
     } catch (IOException e) {

@@ -2,9 +2,9 @@ package vmft.host.loops;
 
 import java.time.Duration;
 import vmft.channel.HostAndPort;
-import vmft.control.ControlSocket.Request.Kind;
 import vmft.control.Registry;
 import vmft.control.ReplicaReport;
+import vmft.control.ReplicaRequest.Kind;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Fleet;
 import vmft.host.records.KeptCopy;

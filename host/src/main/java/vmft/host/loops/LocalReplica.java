@@ -3,7 +3,7 @@ package vmft.host.loops;
 import java.io.IOException;
 import java.util.Optional;
 import vmft.channel.HostAndPort;
-import vmft.control.ControlSocket.Request.Kind;
+import vmft.control.ReplicaRequest.Kind;
 import vmft.host.records.Fleet;
 import vmft.replica.Durability;
 import vmft.replica.ReplicaStatus;

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import vmft.channel.HostAndPort;
-import vmft.control.ControlSocket.Request.Kind;
+import vmft.control.ReplicaRequest.Kind;
 import vmft.host.decisions.Duty;
 import vmft.host.decisions.Duty.Departure;
 import vmft.host.records.Blueprint;

@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import vmft.channel.HostAndPort;
-import vmft.control.ControlSocket.Request.Kind;
+import vmft.control.ReplicaRequest.Kind;
 import vmft.host.decisions.Advice;
 import vmft.host.decisions.NextStep;
 import vmft.host.records.BackupRecord;

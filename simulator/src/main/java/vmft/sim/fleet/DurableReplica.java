@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
-import vmft.control.ControlSocket.Request.Kind;
+import vmft.control.ReplicaRequest.Kind;
 import vmft.core.Term;
 import vmft.device.disk.DiskRequest;
 import vmft.host.loops.Promise;

@@ -5,7 +5,7 @@ import static vmft.sim.EventQueue.MILLISECOND;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
-import vmft.control.ControlSocket.Request.Kind;
+import vmft.control.ReplicaRequest.Kind;
 import vmft.host.loops.Promise;
 import vmft.host.loops.ReplicaLifecycle;
 import vmft.host.records.Blueprint.Storage;
