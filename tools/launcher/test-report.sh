@@ -21,7 +21,7 @@ summarize_tests() {
   failures=$(tests_that failed)
   tests_that skipped | sed 's/^/skipped: /' >>"$log"
   # The files of a CI run may be gone when its output is read.
-  if in_ci && [[ -n $failures || $status != 0 ]]; then grep -A 150 -E '<<< (FAILURE|ERROR)!|BUILD FAILURE' "$log" || true; fi
+  if in_ci && [[ -n $failures ]]; then print_failure_details; fi
   print_module_table
   [[ -z $failures ]] || sed -n "1,${MAX_SHOWN_FAILURES}s/^/failed: /p" <<<"$failures" | cut -c 1-160
   ((status == 0)) || fail_with_log "$status" "Maven could not run all tests" "$log" "$BUILD_ERRORS"
@@ -30,8 +30,14 @@ summarize_tests() {
     echo "To repeat a test: ./vmft test ${failures%%[ ([]*}"
     exit 1
   fi
+  # Maven's exit code ignores failures, so its output must agree with the reports.
+  ! grep -qE '^\[ERROR\] Tests run:' "$log" || fail_with_log 1 "a test has failed without a report" "$log" "$BUILD_ERRORS"
   refuse_skips_in_ci
   [[ -z $(test_results) ]] || echo "PASSED in $(elapsed); full output, and why tests were skipped: $log"
+}
+
+print_failure_details() {
+  test_reports '*.txt' | xargs -0r grep -lZE '<<< (FAILURE|ERROR)!' | xargs -0r cat || true
 }
 
 print_module_table() {
@@ -53,10 +59,15 @@ tests_that() {
   test_results | awk -F '\t' -v result="$1" '$2 == result { print $3, $4 }'
 }
 
+# test_reports PATTERN: the files of this run, separated by zero bytes.
+test_reports() {
+  find "$VMFT_HOME" -maxdepth 4 -path "*/target/surefire-reports/$1" -newer "$TEST_START" -print0
+}
+
 # Module, result, CLASS#METHOD and message of each test of this run, separated by tabs.
 test_results() {
   # shellcheck disable=SC2016  # a program for awk
-  find "$VMFT_HOME" -maxdepth 4 -path '*/target/surefire-reports/TEST-*.xml' -newer "$TEST_START" -print0 | xargs -0r awk '
+  test_reports 'TEST-*.xml' | xargs -0r awk '
     function attribute(name, value) {
       if (!match($0, " " name "=\"[^\"]*")) return ""
       value = substr($0, RSTART + length(name) + 3, RLENGTH - length(name) - 3)

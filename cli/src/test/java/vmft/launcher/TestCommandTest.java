@@ -66,6 +66,12 @@ class TestCommandTest {
   }
 
   @Test
+  void failureWithoutAReportFailsTheRun() throws Exception {
+    machine.tool("mvn", "echo '[ERROR] Tests run: 1, Failures: 1'");
+    assertThat(machine.vmft("test").exit()).isEqualTo(1);
+  }
+
+  @Test
   void runWithoutTestsFails() throws Exception {
     Result result = machine.vmft("test", "--end-to-end", "-Dtest=UnitTest");
     assertThat(result.exit()).isEqualTo(2);

@@ -321,8 +321,15 @@ class StoreTest {
       machine.powerOn(0);
       Store store = Store.create(parts(machine), machine, START);
       await(store::isIdle);
+      String name = last(Catalog.of(files()).logs());
+      // The first reserve is as long as the header, and so depends on the name of the version.
+      long initial = files().bytes(name);
+      int records = 1;
+      for (; files().bytes(name) == initial; records++) {
+        long cut = store.cut(1, 0, true);
+        await(() -> store.synced() >= cut);
+      }
       Catalog catalog = Catalog.of(files());
-      String name = last(catalog.logs());
       long reserved = files().bytes(name);
       try (LogReader reader = new LogReader(files(), catalog, 0)) {
         long first = store.cut(1, 0, true);
@@ -335,7 +342,9 @@ class StoreTest {
 
         LogReader.Cursor cursor = reader.fromStart();
         assertThat(cursor.next()).isInstanceOf(LogRecord.Header.class);
-        assertThat(cursor.next()).isInstanceOf(LogRecord.Entries.class);
+        for (int i = 0; i < records; i++) {
+          assertThat(cursor.next()).isInstanceOf(LogRecord.Entries.class);
+        }
         assertThat(cursor.next()).isNull();
       }
       finish(store);

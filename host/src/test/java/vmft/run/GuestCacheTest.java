@@ -52,7 +52,9 @@ class GuestCacheTest {
 
   @Test
   void damagedCopyIsReplaced() throws IOException {
-    Files.writeString(add("kernel"), "kernfl");
+    Path copy = add("kernel");
+    assertThat(copy.toFile().setWritable(true)).isTrue();
+    Files.writeString(copy, "kernfl");
     assertThat(add("kernel")).hasContent("kernel");
   }
 
