@@ -53,12 +53,12 @@ public final class GuestRun {
    *
    * @param onChange learns of each write that the guest requests
    */
-  public StorableMachine newMachine(
+  public SimMachine newMachine(
       LongSupplier clock, SimRandom random, Consumer<DiskRequest> onChange) {
     DiskDevice disk =
         blocks == null ? null : new DiskDevice(Use.SEPARATE, new VolumeChecker(blocks, onChange));
     SimGuest guest = new SimGuest(false, false).tickingEvery(TICK_PERIOD);
-    return new StorableMachine(new SimMachine.Parts(guest, 8, clock, random, disk, List.of()));
+    return new SimMachine(new SimMachine.Parts(guest, 8, clock, random, disk));
   }
 
   /** A client adds to a counter of its own, and repeats each request until it is answered. */
@@ -100,13 +100,14 @@ public final class GuestRun {
   }
 
   /** Whether a machine has produced every output that has left. */
-  public boolean isCompleteIn(StorableMachine machine) {
+  public boolean isCompleteIn(SimMachine machine) {
     if (rewound || released.isEmpty()) {
       return true;
     }
     SimGuest.Stamp last = released.lastEntry().getValue();
-    List<SimGuest.Stamp> own = machine.stamps;
-    return own.size() > last.index() && own.get((int) last.index()).equals(last);
+    List<Output> own = machine.produced;
+    return own.size() > last.index()
+        && OutputChecker.stampOf(own.get((int) last.index())).equals(last);
   }
 
   public boolean isRewound() {

@@ -3,15 +3,12 @@ package vmft.sim;
 import static vmft.sim.EventQueue.MICROSECOND;
 
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import vmft.channel.Message;
 import vmft.channel.Message.Refusal;
-import vmft.log.LogEntry;
 import vmft.protocol.HaltCause;
 import vmft.protocol.Objection;
 import vmft.protocol.Rejection;
@@ -58,9 +55,6 @@ final class SimHost {
   /** To the other replica; replaced when a new backup is admitted. */
   private SimLogChannel channel;
 
-  /** Every log entry since power-on, in full. */
-  private final List<LogEntry> log = new ArrayList<>();
-
   private boolean crashed;
   private long frozenUntil;
   private long busyUntil;
@@ -93,10 +87,6 @@ final class SimHost {
 
   SimLogChannel channel() {
     return channel;
-  }
-
-  List<LogEntry> log() {
-    return log;
   }
 
   void start(SimMachine itsMachine, Replica itsReplica) {

@@ -1,6 +1,5 @@
 package vmft.sim;
 
-import java.io.ByteArrayOutputStream;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,7 +16,6 @@ import vmft.log.LogEntry.Command;
 import vmft.log.LogEntry.OutputKind;
 import vmft.log.MalformedDataException;
 import vmft.log.StateDigest;
-import vmft.replay.DivergenceException;
 import vmft.replay.MachineSnapshot;
 import vmft.replay.Output;
 import vmft.replay.ReplayableMachine;
@@ -29,7 +27,7 @@ import vmft.replay.ReplayableMachine;
  *
  * <p>Planted bugs override single methods.
  */
-class SimMachine implements ReplayableMachine {
+public class SimMachine implements ReplayableMachine {
   private static final int RECEIVE_RING = 4;
   private static final int CONSOLE_RING = 8;
 
@@ -37,7 +35,7 @@ class SimMachine implements ReplayableMachine {
   private final AnswerQueue answers;
   private boolean answersFull;
   private final DiskDevice disk;
-  private final List<LogEntry> log;
+  private final SimSnapshots snapshots = new SimSnapshots(this);
   private final Queue<byte[]> frames = new ArrayDeque<>();
   private final Queue<Integer> console = new ArrayDeque<>();
 
@@ -59,13 +57,8 @@ class SimMachine implements ReplayableMachine {
   private long eventsApplied;
   private long outputBytes;
 
-  /** Parts of another machine's snapshot. */
-  private final ByteArrayOutputStream received = new ByteArrayOutputStream();
-
-  private int snapshotLength;
-
-  /** Number of log entries in the last snapshot restored. */
-  private int restoredEntries;
+  /** Every output since power-on. */
+  final List<Output> produced = new ArrayList<>();
 
   /**
    * What a machine consists of.
@@ -73,18 +66,12 @@ class SimMachine implements ReplayableMachine {
    * @param maxAnswers number of reads of clock and seed after which the machine stops
    * @param hostNanos the host's monotonic clock
    * @param disk null if the machine has none
-   * @param log every entry since power-on, kept by the host
    */
   record Parts(
-      SimGuest guest,
-      int maxAnswers,
-      LongSupplier hostNanos,
-      SimRandom seeds,
-      DiskDevice disk,
-      List<LogEntry> log) {}
+      SimGuest guest, int maxAnswers, LongSupplier hostNanos, SimRandom seeds, DiskDevice disk) {}
 
   SimMachine(Parts parts) {
-    log = parts.log;
+
     guest = parts.guest;
     answers =
         new AnswerQueue(
@@ -217,6 +204,7 @@ class SimMachine implements ReplayableMachine {
     require(event.count() == count, "an event at count " + count);
     require(!poweredOff, "a running machine");
     eventsApplied++;
+    snapshots.onEvent(event);
     if (event instanceof LogEntry.TimerExpired) {
       require(timerDeadline >= 0, "an armed timer");
       timerDeadline = -1;
@@ -298,6 +286,7 @@ class SimMachine implements ReplayableMachine {
     List<Output> taken = outputs;
     outputs = new ArrayList<>();
     taken.forEach(output -> outputBytes += output.data().length);
+    produced.addAll(taken);
     return taken;
   }
 
@@ -358,13 +347,21 @@ class SimMachine implements ReplayableMachine {
 
   @Override
   public void drainAnswers(Answers consumer) {
-    answers.drain(consumer);
+    answers.drain(
+        (kind, at, value) -> {
+          snapshots.onAnswer(kind, at, value);
+          consumer.answered(kind, at, value);
+        });
     answersFull = false;
   }
 
   @Override
   public boolean offerAnswer(Answers.Kind kind, long at, long value) {
-    return answers.offer(kind, at, value);
+    boolean taken = answers.offer(kind, at, value);
+    if (taken) {
+      snapshots.onAnswer(kind, at, value);
+    }
+    return taken;
   }
 
   @Override
@@ -384,24 +381,12 @@ class SimMachine implements ReplayableMachine {
 
   @Override
   public MachineSnapshot snapshot(int since) {
-    return new SimSnapshot(log, count);
+    return snapshots.snapshot(since);
   }
 
   @Override
   public boolean restore(byte[] part) throws MalformedDataException {
-    snapshotLength = received.size() == 0 ? SimSnapshot.length(part) : snapshotLength;
-    received.writeBytes(part);
-    if (received.size() < snapshotLength) {
-      return false;
-    }
-    stopCount = Long.MAX_VALUE; // the replica has wanted it to stop where it stood
-    try {
-      restoredEntries = SimSnapshot.restore(received.toByteArray(), this, log, restoredEntries);
-    } catch (DivergenceException e) { // something has changed it since the last snapshot
-      throw new Violation("replicas never diverge", e.getMessage());
-    }
-    received.reset();
-    return true;
+    return snapshots.restore(part);
   }
 
   private long deviceHash() {

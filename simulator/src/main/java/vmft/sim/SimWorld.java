@@ -12,8 +12,6 @@ import java.util.function.Function;
 import vmft.check.History;
 import vmft.core.Term;
 import vmft.device.disk.RemoteDisk.Use;
-import vmft.log.LogEntry;
-import vmft.log.LogEntry.DiskDataOmitted;
 import vmft.log.MachineIdentity;
 import vmft.nbd.Holder;
 import vmft.protocol.ProtocolSettings;
@@ -198,8 +196,7 @@ final class SimWorld {
             answerQueue,
             host::localNow,
             draws.fork(),
-            hasDisk() ? new DiskDevice(diskUse, checkers.diskObserver(host.role)) : null,
-            host.log()));
+            hasDisk() ? new DiskDevice(diskUse, checkers.diskObserver(host.role)) : null));
   }
 
   boolean isQuiet() {
@@ -277,7 +274,7 @@ final class SimWorld {
       backup.useArbiter(SimArbiter.SERVERS, host.localNow());
       return backup;
     }
-    return LiveStart.powerOn(machine, host.log()::add)
+    return LiveStart.powerOn(machine, entry -> {})
         .elected(
             true,
             identity(),
@@ -288,14 +285,13 @@ final class SimWorld {
   }
 
   private FollowerReplica follower(SimHost host, SimMachine machine, SimRandom draws) {
-    List<LogEntry> source = host(host.role.other()).log();
-    List<LogEntry> log = host.log();
+
     return new FollowerReplica(
         machine,
         identity(),
         settings.withSilenceCap(Duration.ZERO), // a backup must learn the cap from its primary
         bug.ports(host, draws.fork()),
-        entry -> log.add(entry instanceof DiskDataOmitted ? source.get(log.size()) : entry));
+        entry -> {});
   }
 
   /**

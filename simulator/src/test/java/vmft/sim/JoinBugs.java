@@ -32,7 +32,7 @@ final class JoinBugs {
   static PlantedBug claimsBeforeBegin() {
     return new PlantedBug() {
       private final SimHost[] hosts = new SimHost[Role.values().length];
-      private int missing;
+      private boolean restored;
 
       @Override
       public SimPorts ports(SimHost host, SimRandom random) {
@@ -44,11 +44,11 @@ final class JoinBugs {
       public Message received(Role to, Message message) {
         SimHost joiner = hosts[to.ordinal()];
         if (message instanceof Message.Snapshot) {
-          missing = -1;
+          restored = false;
         } else if (message instanceof SnapshotPart part) {
-          missing = (missing < 0 ? SimSnapshot.length(part.data()) : missing) - part.data().length;
-        } else if (message instanceof Batch batch && missing == 0) {
-          missing = -1;
+          restored = SimSnapshots.isLast(part.data());
+        } else if (message instanceof Batch batch && restored) {
+          restored = false;
           Message early = new Begin(batch.end());
           BrokenRules.inject(
               joiner,

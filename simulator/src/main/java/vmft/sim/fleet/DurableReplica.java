@@ -39,9 +39,9 @@ import vmft.replica.ReplicaStatus;
 import vmft.sim.GuestRun;
 import vmft.sim.Report.Figure;
 import vmft.sim.SimFiles;
+import vmft.sim.SimMachine;
 import vmft.sim.SimRandom;
 import vmft.sim.SimVolume;
-import vmft.sim.StorableMachine;
 import vmft.sim.StoreBug;
 import vmft.sim.Stream;
 import vmft.sim.Violation;
@@ -68,7 +68,7 @@ final class DurableReplica extends SimReplica {
 
   final Durability durability;
   GuestRun run;
-  StorableMachine machine;
+  SimMachine machine;
 
   private final SimRandom random;
   private final DurablePorts ports;

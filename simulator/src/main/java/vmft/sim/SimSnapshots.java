@@ -16,21 +16,20 @@ import vmft.log.LogEntry.ClockRead;
 import vmft.log.LogEntry.SeedRead;
 import vmft.log.MalformedDataException;
 import vmft.replay.MachineSnapshot;
-import vmft.replay.Output;
 import vmft.snapshot.SnapshotReader;
 
 /**
- * A simulated machine whose snapshots have only what has changed, like real ones. A snapshot is the
- * input that the machine has taken since an earlier one, so each needs all before it.
+ * The snapshots of a simulated machine. They have only what has changed, like real ones. A snapshot
+ * is the input that the machine has taken since an earlier one, so each needs all before it.
  */
-public final class StorableMachine extends SimMachine {
-  private static final int PART_BYTES = 700;
+final class SimSnapshots {
+  private static final int MIN_PART_BYTES = 700;
+  private static final int MAX_PARTS = 50;
 
   /** The first byte of a real snapshot's last part. */
   private static final byte END = 3;
 
-  /** Of all outputs since power-on. */
-  final List<SimGuest.Stamp> stamps = new ArrayList<>();
+  private final SimMachine machine;
 
   private final List<LogEntry> events = new ArrayList<>();
   private final List<LogEntry> answers = new ArrayList<>();
@@ -40,47 +39,28 @@ public final class StorableMachine extends SimMachine {
 
   private final ByteArrayOutputStream received = new ByteArrayOutputStream();
 
-  StorableMachine(Parts parts) {
-    super(parts);
+  SimSnapshots(SimMachine machine) {
+    this.machine = machine;
   }
 
-  @Override
-  public void apply(LogEntry.Event event) {
-    super.apply(event);
+  void onEvent(LogEntry.Event event) {
     events.add(event);
   }
 
-  @Override
-  public void drainAnswers(Answers consumer) {
-    super.drainAnswers(
-        (kind, at, value) -> {
-          answers.add(entryOf(kind, at, value));
-          consumer.answered(kind, at, value);
-        });
+  void onAnswer(Answers.Kind kind, long at, long value) {
+    answers.add(
+        kind == Answers.Kind.CLOCK ? new ClockRead(at, value) : new SeedRead(at, (int) value));
   }
 
-  @Override
-  public boolean offerAnswer(Answers.Kind kind, long at, long value) {
-    return super.offerAnswer(kind, at, value) && answers.add(entryOf(kind, at, value));
+  static boolean isLast(byte[] part) {
+    return part[0] == END;
   }
 
-  private static LogEntry entryOf(Answers.Kind kind, long at, long value) {
-    return kind == Answers.Kind.CLOCK ? new ClockRead(at, value) : new SeedRead(at, (int) value);
-  }
-
-  @Override
-  public List<Output> takeOutputs() {
-    List<Output> outputs = super.takeOutputs();
-    outputs.forEach(output -> stamps.add(OutputChecker.stampOf(output)));
-    return outputs;
-  }
-
-  @Override
-  public MachineSnapshot snapshot(int since) {
+  MachineSnapshot snapshot(int since) {
     int[] from = snapshots.get(since);
-    int[] to = {events.size(), answers.size() - answersQueued()};
+    int[] to = {events.size(), answers.size() - machine.answersQueued()};
     snapshots.add(to);
-    StateWriter state = new StateWriter().putLong(count());
+    StateWriter state = new StateWriter().putLong(machine.count());
     put(state, events, from[0], to[0]);
     put(state, answers, from[1], to[1]);
     ByteBuffer unread = ByteBuffer.wrap(state.toBytes());
@@ -108,21 +88,21 @@ public final class StorableMachine extends SimMachine {
 
   /** With the header of a real part, so that a store finds its end. */
   private static byte[] part(ByteBuffer unread) {
-    byte[] body = new byte[Math.min(PART_BYTES, unread.remaining())];
+    int size = Math.max(MIN_PART_BYTES, unread.limit() / MAX_PARTS);
+    byte[] body = new byte[Math.min(size, unread.remaining())];
     unread.get(body);
     byte kind = unread.hasRemaining() ? 0 : END;
     ByteBuffer part = ByteBuffer.allocate(SnapshotReader.HEADER_BYTES + body.length);
     return part.put(kind).putInt(body.length).putInt(Checksum.of(body) + kind).put(body).array();
   }
 
-  @Override
-  public boolean restore(byte[] part) throws MalformedDataException {
+  boolean restore(byte[] part) throws MalformedDataException {
     byte[] body = Arrays.copyOfRange(part, SnapshotReader.HEADER_BYTES, part.length);
     if (ByteBuffer.wrap(part).getInt(1 + Integer.BYTES) != Checksum.of(body) + part[0]) {
       throw new MalformedDataException("checksum does not match");
     }
     received.writeBytes(body);
-    if (part[0] != END) {
+    if (!isLast(part)) {
       return false;
     }
     ByteBuffer state = ByteBuffer.wrap(received.toByteArray());
@@ -130,10 +110,10 @@ public final class StorableMachine extends SimMachine {
     long end = state.getLong();
     List<LogEntry> newEvents = take(state, events.size());
     Deque<LogEntry> newAnswers = new ArrayDeque<>(take(state, answers.size()));
-    answerFromLog();
+    machine.answerFromLog();
     for (LogEntry event : newEvents) {
       runTo(event.count(), newAnswers);
-      apply((LogEntry.Event) event);
+      machine.apply((LogEntry.Event) event);
     }
     runTo(end, newAnswers);
     return true;
@@ -152,21 +132,22 @@ public final class StorableMachine extends SimMachine {
   }
 
   private void runTo(long end, Deque<LogEntry> unoffered) {
-    while (count() < end) {
+    while (machine.count() < end) {
       while (!unoffered.isEmpty() && offer(unoffered.peekFirst())) {
         unoffered.removeFirst();
       }
-      long before = count();
-      stopAfter(Integer.MAX_VALUE);
-      run(before + 1);
-      takeOutputs();
-      Violation.unless(count() > before, "snapshots can be restored", () -> "stuck at " + before);
+      long before = machine.count();
+      machine.stopAfter(Integer.MAX_VALUE);
+      machine.run(before + 1);
+      machine.takeOutputs();
+      Violation.unless(
+          machine.count() > before, "snapshots can be restored", () -> "stuck at " + before);
     }
   }
 
   private boolean offer(LogEntry answer) {
     return answer instanceof ClockRead read
-        ? offerAnswer(Answers.Kind.CLOCK, read.count(), read.ticks())
-        : offerAnswer(Answers.Kind.SEED, answer.count(), ((SeedRead) answer).bits());
+        ? machine.offerAnswer(Answers.Kind.CLOCK, read.count(), read.ticks())
+        : machine.offerAnswer(Answers.Kind.SEED, answer.count(), ((SeedRead) answer).bits());
   }
 }
