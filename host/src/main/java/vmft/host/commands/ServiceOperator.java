@@ -128,9 +128,8 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
     ServiceVersions versions =
         versions(
             machine
-                .described()
-                .orElseThrow(() -> MachineCommand.noSuchMachine(name, fleet.names()))
-                .blueprint());
+                .blueprint()
+                .orElseThrow(() -> MachineCommand.noSuchMachine(name, fleet.names())));
     Blueprint previous =
         versions
             .previous()

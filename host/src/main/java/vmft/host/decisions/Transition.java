@@ -52,9 +52,9 @@ public enum Transition {
     require.accept(
         this == END || reliance != Reliance.NOTHING,
         "a claim loses if the description has changed");
-    if (from.hasReplica() && (this == COMMAND || this == BOOT)) {
+    if (from.state() == LOST && (this == COMMAND || this == BOOT)) {
       require.accept(
-          reliance == Reliance.DESCRIPTION_AND_SILENCE || from.described().isEmpty(),
+          reliance == Reliance.DESCRIPTION_AND_SILENCE,
           "memory is given up only while both replicas are silent");
     }
     if (this != COMMAND) {

@@ -46,7 +46,7 @@ public final class DrainCommand {
    */
   public Promise<Void> run() {
     return read()
-        .then(first -> context.loop().run(host::requestDrain).then(done -> awaitReplicas(first)))
+        .then(first -> context.loop().run(() -> begin(first)))
         .then(done -> Promise.repeat(() -> read().then(this::awaitReplicas)))
         .then(done -> Promise.repeat(() -> read().then(this::awaitCopies)))
         .map(
@@ -54,6 +54,11 @@ public final class DrainCommand {
               kept.forEach(name -> context.log().accept(last.whereCopiesAre(name)));
               return null;
             });
+  }
+
+  private void begin(Drain first) throws IOException {
+    host.requestDrain();
+    findReplicas(first);
   }
 
   private Promise<Drain> read() {

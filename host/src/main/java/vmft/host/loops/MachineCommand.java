@@ -262,8 +262,8 @@ public final class MachineCommand {
             Item.COPY, copy.disk().stream().toList(),
             Item.STORE, copy.store().stream().toList(),
             Item.SAVED, copy.savedBy().stream().toList());
-    // Disks remember the terms that the arbiter has forgotten, and no machine has had this many.
-    long term = machine.term() == 0 ? inputs.epochSeconds() : machine.term() + 1;
+
+    long term = nextTerm(machine, true);
     Holder holder = copy.holder(files.host(), cluster.newId(), next.version());
     context.decisions().check(Transition.COMMAND, machine, holder, adopt.reliance());
     Write claim = cluster.records().claim(machine, term, holder.text(), Reliance.NOTHING);
@@ -325,15 +325,22 @@ public final class MachineCommand {
     return cluster.records().describe(machine, next, reliance);
   }
 
+  /**
+   * Disks remember the terms that the arbiter has forgotten. Such a machine continues with the
+   * clock's seconds, which exceed every earlier term; see {@link vmft.host.decisions.Retention}.
+   */
+  private long nextTerm(MachineRecord machine, boolean hasFiles) {
+    return machine.term() == 0 && hasFiles ? inputs.epochSeconds() : machine.term() + 1;
+  }
+
   /** The term that a boot claims, and its new first copy. */
   private record Prepared(long term, Optional<Copy> seed) {}
 
   private Prepared prepare(Change.Boot boot, MachineRecord machine, Inventory local)
       throws IOException {
-    // Disks remember the terms that the arbiter has forgotten, and no machine has had this many.
-    boolean forgotten = machine.term() == 0 && files.remembered().isPresent();
-    return new Prepared(
-        forgotten ? inputs.epochSeconds() : machine.term() + 1, inputs.seed(boot, local));
+
+    boolean hasFiles = machine.term() == 0 && files.remembered().isPresent();
+    return new Prepared(nextTerm(machine, hasFiles), inputs.seed(boot, local));
   }
 
   private Promise<Boolean> boot(Change.Boot boot, MachineRecord machine, Prepared prepared) {

@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import vmft.channel.HostAndPort;
 import vmft.control.ReplicaReport;
+import vmft.core.VmftException;
 import vmft.host.decisions.Change;
 import vmft.host.decisions.Replacement;
 import vmft.host.decisions.UpRequest;
@@ -184,7 +185,10 @@ public final class ServiceCommand {
               return poll.again();
             },
             // The guest is booting, being taken over, or off already.
-            e -> poll.again("WAITING for %s: its guest does not answer", name));
+            e ->
+                e instanceof IOException || e instanceof VmftException
+                    ? poll.again("WAITING for %s: its guest does not answer", name)
+                    : Promise.failed(e));
   }
 
   /**

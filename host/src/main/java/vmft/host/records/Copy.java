@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A host's copy of a machine's disk. It gets a new id before anything overwrites it, so an id that
- * the arbiter names stands for the content.
+ * A host's copy of a machine's data: a volume or a store. A volume gets a new id before anything
+ * overwrites it, so an id that the arbiter names stands for the content.
  *
  * @param id {@value #UNNAMED} for a separate disk that an older release has used last
  */

@@ -94,12 +94,12 @@ final class Inspector {
 
   private void checkPromise(Truth truth, Node observer) {
     Optional<String> flaw = flaw(truth);
-    if (flaw.isEmpty() || world.now() - world.disturbedAt < STALENESS) {
+    boolean lasts = flaw.isPresent() && world.now() - world.disturbedAt >= STALENESS;
+    if (!lasts) {
       flawed.remove(truth.name);
     }
-    // A replica needs a moment to notice that its partner has ended.
-    boolean isNew =
-        world.now() - world.disturbedAt < STALENESS || (flaw.isPresent() && flawed.add(truth.name));
+    // A replica needs a moment to notice that its partner has ended, so the first look is excused.
+    boolean isNew = !lasts || flawed.add(truth.name);
     Violation.unless(
         flaw.isEmpty()
             || !status.saysProtected(truth.name, observer)
