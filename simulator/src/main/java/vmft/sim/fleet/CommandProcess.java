@@ -24,8 +24,11 @@ import vmft.sim.fleet.Folder.Disk;
 
 /** An operator's command about one machine: runs a {@link MachineCommand}. */
 final class CommandProcess extends Task implements MachineCommand.Inputs, ServiceCommand.Guests {
-  /** What the operator has typed, and thus agreed to lose. */
-  final UpRequest typed;
+  /** Whether the operator has agreed to lose the machine's memory; with remove, its data. */
+  final boolean discardsMemory;
+
+  /** The hosts whose copies of the disk the operator has agreed to lose. */
+  final Set<String> discardedDisks;
 
   /** The first copy of the last boot that it has prepared; null if that keeps the current ones. */
   Disk seed;
@@ -36,6 +39,7 @@ final class CommandProcess extends Task implements MachineCommand.Inputs, Servic
   /** The last line that it has printed. */
   String lastWords = "";
 
+  private final UpRequest typed;
   private final Folder folder;
   private final MachineCommand command;
   private final ServiceCommand services;
@@ -43,6 +47,8 @@ final class CommandProcess extends Task implements MachineCommand.Inputs, Servic
   private CommandProcess(World world, Node node, String machine, UpRequest typed) {
     super(world, node);
     this.typed = typed;
+    this.discardsMemory = typed.discardsMemory();
+    this.discardedDisks = typed.discardedDisks();
     this.folder = world.folder(node, machine);
     this.command = new MachineCommand(context, machine, folder, this);
     this.services = new ServiceCommand(command, this);

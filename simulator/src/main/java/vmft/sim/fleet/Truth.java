@@ -9,7 +9,6 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import vmft.host.decisions.UpRequest;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Blueprint.Storage;
 import vmft.host.records.Copy;
@@ -361,7 +360,6 @@ final class Truth {
    */
   private void onBootAsked(CommandProcess command, boolean hasCopies) {
     Node by = command.node;
-    UpRequest typed = command.typed;
     Disk seed = command.seed;
     if (world.waives(Waiver.NEW_ARBITER, forgotten)) {
       data.abandonMemory();
@@ -371,14 +369,14 @@ final class Truth {
         data.abandonLedger();
       }
     } else {
-      checkEndOfRun(by, typed.discardsMemory());
+      checkEndOfRun(by, command.discardsMemory);
     }
-    if (typed.discardsMemory()) {
+    if (command.discardsMemory) {
       data.abandonedMemories.clear();
     }
     for (Node node : world.nodes) {
       data.abandoned.removeIf(
-          it -> typed.discardedDisks().contains(node.name) && data.hasAllOf(node, it));
+          it -> command.discardedDisks.contains(node.name) && data.hasAllOf(node, it));
     }
     require(seed == null || seed.synced, OLD_COPY, by, "boots from a half-written copy");
     hold(null);
@@ -388,7 +386,7 @@ final class Truth {
       return;
     }
     require(
-        !data.hasData() || data.ledger.hosts.stream().anyMatch(typed.discardedDisks()::contains),
+        !data.hasData() || data.ledger.hosts.stream().anyMatch(command.discardedDisks::contains),
         OVERWRITTEN,
         by,
         "gives up the volume");
@@ -408,7 +406,6 @@ final class Truth {
       }
       return;
     }
-    UpRequest typed = command.typed;
     if (next.wanted() == Description.Wanted.REMOVED) {
       data.removedLives.add(next.blueprint().life());
     }
@@ -424,8 +421,8 @@ final class Truth {
       booter = null;
     }
     if (exists() && next.wanted() == Description.Wanted.REMOVED) {
-      require(typed.discardsMemory() || !data.hasData(), OVERWRITTEN, "remove deletes the volume");
-      require(typed.discardsMemory() || !saveRecorded, ORDERLY, "remove deletes saved memory");
+      require(command.discardsMemory || !data.hasData(), OVERWRITTEN, "remove deletes the volume");
+      require(command.discardsMemory || !saveRecorded, ORDERLY, "remove deletes saved memory");
       if (data.ledger != null && !data.ledger.hosts.isEmpty()) {
         data.ledger = null;
       }
