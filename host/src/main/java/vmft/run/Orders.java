@@ -1,6 +1,5 @@
 package vmft.run;
 
-
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Path;
