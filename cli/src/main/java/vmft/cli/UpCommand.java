@@ -15,11 +15,13 @@ import vmft.control.ThisHost;
 import vmft.core.MachineId;
 import vmft.core.VmftException;
 import vmft.host.HostService;
+import vmft.host.adapters.RemoteCluster;
 import vmft.host.agent.Agent;
 import vmft.host.commands.AddressCheck;
 import vmft.host.commands.Outcome;
 import vmft.host.commands.ServiceOperator;
 import vmft.host.files.Blueprints;
+import vmft.host.loops.Poll;
 import vmft.host.records.Blueprint;
 import vmft.local.LocalMachine;
 
@@ -82,7 +84,7 @@ class UpCommand extends AgentCommand {
   private int up(Registry registry) throws IOException, InterruptedException {
     String name = upOptions.name(options());
     options().useMac(Blueprints.macOf(registry.hosts().machine(name)));
-    if (options().services().isPresent()) {
+    if (options().services().filter(it -> upOptions.takesPortsOf(it, givenNetwork())).isPresent()) {
       keepAddress(registry, name);
     }
     UpOptions.Order order = order(false);
@@ -109,16 +111,18 @@ class UpCommand extends AgentCommand {
     return ExitStatus.OK.code();
   }
 
-  private void keepAddress(Registry registry, String name) {
-    try {
-      registry
-          .read(name)
-          .machine(name)
-          .described()
-          .ifPresent(it -> upOptions.keepAddressOf(it.blueprint()));
-    } catch (IOException e) {
-      // The command goes on to wait for a majority.
+  private void keepAddress(Registry registry, String name)
+      throws IOException, InterruptedException {
+    if (upOptions.detaches()) {
+      HostService.requireRunning(registry.hosts());
     }
+    RemoteCluster.run(
+            registry,
+            events().sink()::note,
+            it -> Poll.readBeforeCommand(it, !upOptions.detaches()))
+        .machine(name)
+        .described()
+        .ifPresent(it -> upOptions.keepAddressOf(it.blueprint()));
   }
 
   final UpOptions.Order order(boolean local) {

@@ -190,6 +190,14 @@ final class UpOptions {
     }
   }
 
+  /** Whether the guest has ports to publish, and no option names another way in. */
+  boolean takesPortsOf(ServiceGuest guest, Services network) {
+    return !guest.ports().isEmpty()
+        && typedPorts.isEmpty()
+        && addresses.isEmpty()
+        && !network.hasNetwork();
+  }
+
   /** Before {@link #order}: the ports of a Compose file must not replace the machine's address. */
   void keepAddressOf(Blueprint machine) {
     hasAddress = machine.sharesCard();
@@ -309,7 +317,7 @@ final class UpOptions {
     if (network.bridge() != null || usesAddress) {
       guest.requireNoPrivatePorts();
     }
-    if (typedPorts.isEmpty() && !usesAddress && !network.hasNetwork()) {
+    if (takesPortsOf(guest, network) && !hasAddress) {
       typedPorts = guest.ports();
     }
   }

@@ -45,17 +45,33 @@ public final class Poll {
 
   /** Reads the fleet, and outlasts an election at the arbiter, which does not undo a command. */
   public static Promise<Fleet> readAfterCommand(Context context) {
-    Poll poll = new Poll(context);
-    return Promise.repeat(() -> context.cluster().read().handle(Poll::done, poll::awaitMajority));
+    return read(context, Optional.of("The hosts have the command, and carry it out then"));
   }
 
-  private Promise<Optional<Fleet>> awaitMajority(Exception e) {
+  /**
+   * Reads the fleet once the arbiter has a majority.
+   *
+   * @param patient whether to wait without a limit
+   */
+  public static Promise<Fleet> readBeforeCommand(Context context, boolean patient) {
+    return read(context, patient ? Optional.empty() : Optional.of("Nothing has changed"));
+  }
+
+  /**
+   * @param whenLate ends the error after too long a wait; empty if no wait is too long
+   */
+  private static Promise<Fleet> read(Context context, Optional<String> whenLate) {
+    Poll poll = new Poll(context);
+    return Promise.repeat(
+        () -> context.cluster().read().handle(Poll::done, e -> poll.awaitMajority(e, whenLate)));
+  }
+
+  private Promise<Optional<Fleet>> awaitMajority(Exception e, Optional<String> whenLate) {
     if (!(e instanceof IOException)) {
       return Promise.failed(e);
     }
-    String late = e.getMessage() + ". The hosts have the command, and carry it out then";
-    return hasLasted(MAJORITY)
-        ? Promise.failed(new IOException(late, e))
+    return whenLate.isPresent() && hasLasted(MAJORITY)
+        ? Promise.failed(new IOException(e.getMessage() + ". " + whenLate.get(), e))
         : again("WAITING: %s", e.getMessage());
   }
 }
