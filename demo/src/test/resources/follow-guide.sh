@@ -41,7 +41,7 @@ psql() { # somebody types the password that the guest has shown
 }
 visit() { # ADDRESS: counts up a number in the guest kv; see its PROTOCOL.md
   local now visits=''
-  printf -v now %08x "$EPOCHSECONDS"
+  printf -v now %08x $((${EPOCHREALTIME/[.,]/} / 1000 - STARTED * 1000)) # numbers the request
   exec 3<>"/dev/udp/$1/7000"
   while [[ -z $visits ]]; do
     printf 'KV1\0vmftlab\0%b\0\0\0\0\3visits\0\0\1\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0' \
@@ -60,7 +60,7 @@ fetch() { # ADDRESS PORT PATH: the server may still be starting
   printf 'GET %s HTTP/1.0\r\n\r\n' "$3" >&3
   cat <&3
 }
-export FOLDER
+export FOLDER STARTED=$EPOCHSECONDS
 export -f at ssh scp psql visit curl fetch
 
 # kill_host HOST: like a power failure.

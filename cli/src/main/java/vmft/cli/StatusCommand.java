@@ -193,7 +193,9 @@ final class StatusCommand implements Callable<Integer> {
       out.println(checkup.sentence());
       if (checkup.holder().isPresent()) {
         out.println("  " + checkup.places(listed.fleet().orElseThrow()));
-        checkup.addressWarnings().forEach(it -> out.println("  WARNING: " + it));
+        checkup
+            .networkWarnings(listed.fleet().orElseThrow())
+            .forEach(it -> out.println("  WARNING: " + it));
       } else if (checkup.health().level() != Health.Level.SILENT) {
         listed
             .fleet()

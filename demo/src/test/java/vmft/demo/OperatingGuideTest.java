@@ -45,6 +45,11 @@ class OperatingGuideTest {
     followOnHosts("addresses.md");
   }
 
+  @Test
+  void portsOfHostsWithOnlyIpv6OutliveAHost() throws Exception {
+    follow(Stream.of("ipv6-only.md", "hosts.md", "ports.md").map(RESOURCES::resolve).toList());
+  }
+
   /** Tasks and mistakes that the manual does not type out. They share their hosts. */
   @Test
   @Tag("campaign")

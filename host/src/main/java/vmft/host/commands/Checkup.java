@@ -157,12 +157,22 @@ public record Checkup(
     return machine.described().flatMap(it -> ConnectionPromise.of(it.blueprint()));
   }
 
-  /** What the replicas have noticed about the machine's own address. */
-  public List<String> addressWarnings() {
-    return Stream.of(holder, backup)
-        .flatMap(it -> it.map(ReplicaReport::reach).map(Reach::addressWarning).stream())
-        .distinct()
-        .toList();
+  /** What keeps some clients out, and is no gap in the machine's health. */
+  public List<String> networkWarnings(Fleet fleet) {
+    Stream<String> ofAddress =
+        Stream.of(holder, backup)
+            .flatMap(it -> it.map(ReplicaReport::reach).map(Reach::addressWarning).stream());
+    return Stream.concat(ofAddress.distinct(), closedHosts(fleet)).toList();
+  }
+
+  private Stream<String> closedHosts(Fleet fleet) {
+    return holder
+        .map(ReplicaReport::reach)
+        .filter(it -> it.serving().size() > 1 && !fleet.isOneComputer())
+        .stream()
+        .flatMap(it -> it.gateways().stream())
+        .filter(it -> it.fault() != null && fleet.isUp(it.host()))
+        .map(it -> "clients do not reach it through %s: %s".formatted(it.host(), it.fault()));
   }
 
   private String clients(Blueprint blueprint, Fleet fleet) {

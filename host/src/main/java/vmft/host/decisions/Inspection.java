@@ -121,7 +121,7 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
     if (!candidates.isEmpty()) {
       // A record from before the takeover would offer the host that has taken over.
       return "It gets a backup on "
-          + (status.term() == machine.term() ? candidates.get(0) : "another host");
+          + (status.term() == machine.term() ? String.join(" or ", candidates) : "another host");
     }
     return seen.fleet().hosts().stream()
         .filter(

@@ -110,19 +110,23 @@ public final class SwitchClient implements FrameSink, AutoCloseable {
 
   /** What keeps frames from the other end now; empty if nothing is known to. */
   public Optional<CableFault> fault() {
-    String address = Sockets.format(connection.server());
     if (writer == null) {
-      String description = "No switch at " + address + ": " + link.unreachableBecause;
+      String description = "No " + server() + ": " + link.unreachableBecause;
       return Optional.of(new CableFault(CableFault.Kind.NO_SWITCH, description));
     }
     String refusal = link.refusal;
     if (refusal != null && !link.cut) {
       return Optional.of(new CableFault(CableFault.Kind.REFUSED, refusal));
     }
-    String description = "The switch at " + address + " does not answer";
+    String description = "The " + server() + " does not answer";
     return link.cut
         ? Optional.of(new CableFault(CableFault.Kind.SWITCH_SILENT, description))
         : Optional.empty();
+  }
+
+  /** Names the other end in messages. */
+  private String server() {
+    return (hello == null ? "switch at " : "gateway at ") + Sockets.format(connection.server());
   }
 
   /** Shows the term before any later frame, and again after each reconnection. */
@@ -225,7 +229,7 @@ public final class SwitchClient implements FrameSink, AutoCloseable {
       unanswered = 0;
       cut = false;
       if (outageReported) {
-        LOG.info("Connected to the switch at {}.", Sockets.format(connection.server()));
+        LOG.info("Connected to the {}.", server());
       }
       if (hello != null) {
         refusal = "it has not answered yet";
@@ -302,7 +306,7 @@ public final class SwitchClient implements FrameSink, AutoCloseable {
       connected = false;
       if (!outageReported) {
         outageReported = true;
-        LOG.warn("No switch at {}: {}. Retrying.", Sockets.format(connection.server()), reason);
+        LOG.warn("No {}: {}. Retrying.", server(), reason);
       }
     }
   }
