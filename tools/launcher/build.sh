@@ -104,10 +104,14 @@ build_shim() {
     OUT="$VMFT_HOME/hypervisor/target/native" UNICORN="$(unicorn_root)"
 }
 
-# Without tests, format check and Error Prone, and without the other two parts.
 build_java() {
   remove_outdated_jars
-  package_java -Dvmft.quick -Dmaven.test.skip=true && archive_classes
+  package_without_tests && archive_classes
+}
+
+# Also without format check and Error Prone, and without the other two parts.
+package_without_tests() {
+  package_java -Dvmft.quick -Dmaven.test.skip=true
 }
 
 build_tests() {
