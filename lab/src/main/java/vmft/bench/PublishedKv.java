@@ -6,14 +6,14 @@ import vmft.channel.HostAndPort;
 import vmft.check.Operation.Request;
 import vmft.check.Operation.Request.Kind;
 import vmft.demo.kv.KvClient;
-import vmft.demo.scenario.UdpRequest;
+import vmft.demo.scenario.UdpClient;
 
 /** The only client of the guest kv behind a published port. */
 public record PublishedKv(HostAndPort port, Duration retryAfter) {
   private static final long CLIENT = 1;
 
   public PublishedKv(HostAndPort port) {
-    this(port, UdpRequest.RETRY_AFTER);
+    this(port, UdpClient.PUBLISHED_RETRY_AFTER);
   }
 
   /**
@@ -23,7 +23,7 @@ public record PublishedKv(HostAndPort port, Duration retryAfter) {
    */
   public long addOne(long sequence) throws IOException, InterruptedException {
     byte[] request = KvClient.encode(CLIENT, sequence, new Request(Kind.ADD, 0, 1, 0));
-    return UdpRequest.sendTo(port, retryAfter, request, it -> KvClient.decode(it, CLIENT, sequence))
+    return UdpClient.sendTo(port, retryAfter, request, it -> KvClient.decode(it, CLIENT, sequence))
         .value();
   }
 }

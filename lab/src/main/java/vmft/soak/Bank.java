@@ -14,7 +14,7 @@ import vmft.demo.bank.BankClient.Status;
 import vmft.demo.scenario.AnswerTimes;
 import vmft.demo.scenario.ClientThreads;
 import vmft.demo.scenario.Proof;
-import vmft.demo.scenario.UdpRequest;
+import vmft.demo.scenario.UdpClient;
 
 /**
  * The guest bank behind a published port, with one client. Its journal is a chain, so it has every
@@ -95,9 +95,9 @@ final class Bank implements GuestService.Measured {
   /** Repeats a request until the bank has dealt with it. */
   private static Response ask(HostAndPort port, long number, BiFunction<Long, Long, byte[]> encoder)
       throws IOException, InterruptedException {
-    return UdpRequest.sendTo(
+    return UdpClient.sendTo(
         port,
-        UdpRequest.RETRY_AFTER,
+        UdpClient.PUBLISHED_RETRY_AFTER,
         encoder.apply(CLIENT, number),
         answer ->
             BankClient.decode(answer)

@@ -7,18 +7,15 @@ import java.util.Optional;
 import vmft.demo.bank.TransferHistory.Answer;
 import vmft.demo.bank.TransferHistory.Order;
 import vmft.demo.bank.TransferHistory.Request;
-import vmft.demo.scenario.ClientThreads;
 import vmft.demo.scenario.Proof;
-import vmft.demo.scenario.UdpRequest;
+import vmft.demo.scenario.UdpClient;
 import vmft.net.host.HostStack;
-import vmft.net.host.UdpSocket;
-import vmft.packet.Ipv4Address;
 
 /**
  * A client of the bank. It retries a request until it is answered; the bank executes it once.
  * Confined to one thread.
  */
-public final class BankClient implements ClientThreads.Connection {
+public final class BankClient extends UdpClient {
   static final int REQUEST_BYTES = 37;
   static final int RESPONSE_BYTES = 37;
   static final int STATE_BYTES = RESPONSE_BYTES + 64;
@@ -27,12 +24,6 @@ public final class BankClient implements ClientThreads.Connection {
   private static final int MAGIC = 0x00314b42; // "BK1" and a zero byte
   private static final Duration RETRY_AFTER = Duration.ofMillis(50);
   private static final Order NO_ORDER = new Order(0, 0, 0);
-
-  private final UdpSocket socket;
-  private final Ipv4Address bank;
-  private final long id;
-  private final Duration timeout;
-  private long lastSequence;
 
   /** Operations in the order of their codes, from 1. */
   enum Operation {
@@ -84,29 +75,22 @@ public final class BankClient implements ClientThreads.Connection {
     }
   }
 
-  /**
-   * @param id unique among all clients that this bank ever has; a random number will do
-   * @param timeout after which a request is given up
-   */
-  BankClient(HostStack host, Ipv4Address bank, long id, Duration timeout) {
-    this.socket = host.open(0);
-    this.bank = bank;
-    this.id = id;
-    this.timeout = timeout;
+  BankClient(HostStack host, long id, Duration timeout) {
+    super(host, PORT, id, RETRY_AFTER, timeout);
   }
 
   /** Requests a transfer until the bank makes or refuses it, and records the outcome. */
   void transfer(Order order, TransferHistory history) throws InterruptedException {
-    long sequence = ++lastSequence;
-    UdpRequest udp = request(sequence, Operation.TRANSFER, order);
+
     Optional<Answer> answer = Optional.empty();
     try {
       answer =
-          udp.send(
-              RETRY_AFTER, timeout, payload -> response(payload, sequence).flatMap(this::outcome));
+          send(
+              next -> encode(id, next, Operation.TRANSFER, order),
+              payload -> response(payload).flatMap(this::outcome));
     } finally { // The bank may have made the transfer although the client was interrupted.
       history.record(
-          new Request(id, sequence, order, udp.startNanos(), udp.retries(), answer.orElse(null)));
+          new Request(id, sequence(), order, startNanos(), retries(), answer.orElse(null)));
     }
   }
 
@@ -132,18 +116,12 @@ public final class BankClient implements ClientThreads.Connection {
   }
 
   private Optional<Response> ask(Operation operation) throws InterruptedException {
-    long sequence = ++lastSequence;
-    return request(sequence, operation, NO_ORDER)
-        .send(RETRY_AFTER, timeout, payload -> response(payload, sequence));
+    return send(next -> encode(id, next, operation, NO_ORDER), this::response);
   }
 
-  private UdpRequest request(long sequence, Operation operation, Order order) {
-    return new UdpRequest(socket, bank, PORT, encode(id, sequence, operation, order));
-  }
-
-  private Optional<Response> response(byte[] payload, long sequence) {
+  private Optional<Response> response(byte[] payload) {
     return decode(payload)
-        .filter(response -> response.client() == id && response.sequence() == sequence);
+        .filter(response -> response.client() == id && response.sequence() == sequence());
   }
 
   static byte[] encode(long client, long sequence, Operation operation, Order order) {
@@ -194,10 +172,5 @@ public final class BankClient implements ClientThreads.Connection {
     }
     in.position(RESPONSE_BYTES + 32);
     return Optional.of(new State(in.getLong(), in.getLong(), in.getLong()));
-  }
-
-  @Override
-  public void close() {
-    socket.close();
   }
 }

@@ -15,7 +15,6 @@ import vmft.demo.bank.TransferHistory.Order;
 import vmft.demo.scenario.AnswerTimes;
 import vmft.demo.scenario.ClientHost;
 import vmft.demo.scenario.LiveView;
-import vmft.demo.scenario.SwitchCapture;
 import vmft.demo.scenario.Workload;
 
 /** Clients that request random transfers from the bank. Confined to one thread. */
@@ -49,7 +48,7 @@ public class BankWorkload extends Workload {
 
   private BankClient client(Duration timeout) {
     long id = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
-    return new BankClient(host.stack(), SwitchCapture.GUEST, id, timeout);
+    return new BankClient(host.stack(), id, timeout);
   }
 
   @Override

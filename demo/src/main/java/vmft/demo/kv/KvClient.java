@@ -10,17 +10,14 @@ import vmft.check.Operation.Answer;
 import vmft.check.Operation.Answer.Status;
 import vmft.check.Operation.Request;
 import vmft.check.Operation.Request.Kind;
-import vmft.demo.scenario.ClientThreads;
-import vmft.demo.scenario.UdpRequest;
+import vmft.demo.scenario.UdpClient;
 import vmft.net.host.HostStack;
-import vmft.net.host.UdpSocket;
-import vmft.packet.Ipv4Address;
 
 /**
  * A client of the key-value guest, whose protocol is in guest-images/kv/PROTOCOL.md. It retries a
  * request until it is answered, and records every operation. Thread-safe; one request at a time.
  */
-public final class KvClient implements ClientThreads.Connection {
+public final class KvClient extends UdpClient {
   static final int PORT = 7000;
 
   /** Short enough to notice a takeover at once, long enough to cause no load. */
@@ -33,42 +30,21 @@ public final class KvClient implements ClientThreads.Connection {
   static final int RESPONSE_BYTES = 37;
   private static final int MAGIC = 0x0031564b; // "KV1" and a zero byte
 
-  private final UdpSocket socket;
-  private final Ipv4Address store;
-  private final long id;
-  private final Duration retryAfter;
-  private final Duration timeout;
   private final History history;
-  private long lastSequence;
 
-  /**
-   * @param id unique among all clients that this store ever has; a random number will do
-   */
-  KvClient(
-      HostStack host,
-      Ipv4Address store,
-      long id,
-      Duration retryAfter,
-      Duration timeout,
-      History history) {
-    this.socket = host.open(0);
-    this.store = store;
-    this.id = id;
-    this.retryAfter = retryAfter;
-    this.timeout = timeout;
+  KvClient(HostStack host, long id, Duration retryAfter, Duration timeout, History history) {
+    super(host, PORT, id, retryAfter, timeout);
     this.history = history;
   }
 
   /** Sends a request until it is answered or times out, and records the outcome. */
   synchronized Operation execute(Request request) throws InterruptedException {
-    long sequence = ++lastSequence;
-    UdpRequest udp = new UdpRequest(socket, store, PORT, encode(id, sequence, request));
     Optional<Answer> answer = Optional.empty();
     Operation operation;
     try {
-      answer = udp.send(retryAfter, timeout, payload -> decode(payload, id, sequence));
+      answer = send(next -> encode(id, next, request), payload -> decode(payload, id, sequence()));
     } finally { // The store may have executed a request whose client was interrupted.
-      operation = new Operation(id, sequence, request, udp.startNanos(), answer, udp.retries());
+      operation = new Operation(id, sequence(), request, startNanos(), answer, retries());
       history.record(operation);
     }
     return operation;
@@ -121,10 +97,5 @@ public final class KvClient implements ClientThreads.Connection {
       case 5 -> Optional.of(Status.STALE);
       default -> Optional.empty();
     };
-  }
-
-  @Override
-  public void close() {
-    socket.close();
   }
 }

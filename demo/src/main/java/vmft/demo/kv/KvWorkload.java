@@ -26,7 +26,6 @@ import vmft.demo.scenario.ClientThreads;
 import vmft.demo.scenario.Incident;
 import vmft.demo.scenario.LiveView;
 import vmft.demo.scenario.Proof;
-import vmft.demo.scenario.SwitchCapture;
 import vmft.demo.scenario.Workload;
 import vmft.net.host.HostStack;
 import vmft.tls.TlsSettings;
@@ -105,8 +104,7 @@ public final class KvWorkload extends Workload {
   private KvClient client(int number) {
     long id = ThreadLocalRandom.current().nextLong();
     HostStack host = hosts.get(number).stack();
-    return threads.keep(
-        new KvClient(host, SwitchCapture.GUEST, id, KvClient.RETRY_AFTER, timeout, history));
+    return threads.keep(new KvClient(host, id, KvClient.RETRY_AFTER, timeout, history));
   }
 
   /** Lets {@link #check} write the history for {@code vmft check}; null for no file. */

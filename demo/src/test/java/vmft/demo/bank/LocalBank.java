@@ -18,7 +18,6 @@ import vmft.core.ByteRange;
 import vmft.core.Term;
 import vmft.demo.TestCluster;
 import vmft.demo.bank.TransferHistory.Order;
-import vmft.demo.scenario.SwitchCapture;
 import vmft.device.disk.DiskAnswer;
 import vmft.device.disk.DiskRequest;
 import vmft.device.disk.RemoteDisk;
@@ -57,7 +56,7 @@ final class LocalBank implements AutoCloseable {
   private final List<Replica> replicas = new CopyOnWriteArrayList<>();
   private final HostStack network =
       new HostStack(MacAddress.parse("02:00:00:00:00:90"), Ipv4Address.parse("10.0.2.90"));
-  private final BankClient client = new BankClient(network, SwitchCapture.GUEST, 1, TIMEOUT);
+  private final BankClient client = new BankClient(network, 1, TIMEOUT);
 
   /** Replicas that are created from now on pretend to be of a release so many versions later. */
   int upgrades;

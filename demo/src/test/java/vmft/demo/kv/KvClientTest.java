@@ -135,7 +135,7 @@ class KvClientTest {
   @Test
   void givesUpAfterTheTimeoutWithUnknownOutcome() throws Exception {
     Duration timeout = Duration.ofMillis(50);
-    try (KvClient client = new KvClient(clients, guest.address(), 1, QUICK, timeout, history)) {
+    try (KvClient client = new KvClient(clients, 1, QUICK, timeout, history)) {
       Operation operation = client.execute(Request.put(1, 1));
       assertThat(operation.answer()).isEmpty();
       assertThat(operation.retries()).isPositive();
@@ -216,7 +216,7 @@ class KvClientTest {
   }
 
   private KvClient client(long id, Duration retryAfter) {
-    return new KvClient(clients, guest.address(), id, retryAfter, Duration.ofSeconds(30), history);
+    return new KvClient(clients, id, retryAfter, Duration.ofSeconds(30), history);
   }
 
   private static long valueOf(Operation operation) {

@@ -8,45 +8,60 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.LongFunction;
 import vmft.channel.HostAndPort;
 import vmft.cluster.HostGroup;
+import vmft.net.host.HostStack;
 import vmft.net.host.UdpSocket;
-import vmft.packet.Ipv4Address;
 
 /**
- * A request over UDP: the same datagram is sent again until the right response arrives. Servers
- * recognise retries by their sequence number. Confined to one thread.
+ * A client of a guest's UDP server. It numbers its requests, and sends each one again until the
+ * right response arrives. Servers recognise retries by their sequence number. Not thread-safe.
  */
-public final class UdpRequest {
-  public static final Duration RETRY_AFTER = Duration.ofMillis(100);
+public abstract class UdpClient implements ClientThreads.Connection {
+
+  public static final Duration PUBLISHED_RETRY_AFTER = Duration.ofMillis(100);
   private static final int MAX_ANSWER_BYTES = 128;
 
+  protected final long id;
   private final UdpSocket socket;
-  private final Ipv4Address server;
   private final int port;
-  private final byte[] datagram;
-  private final long startNanos = System.nanoTime();
+  private final Duration retryAfter;
+  private final Duration timeout;
+
+  // Of the last request
+  private long sequence;
+  private long startNanos;
   private int sent;
 
-  public UdpRequest(UdpSocket socket, Ipv4Address server, int port, byte[] datagram) {
-    this.socket = socket;
-    this.server = server;
+  /**
+   * @param id unique among all clients that this server ever has; a random number will do
+   * @param timeout after which a request is given up
+   */
+  protected UdpClient(HostStack host, int port, long id, Duration retryAfter, Duration timeout) {
+    this.socket = host.open(0);
     this.port = port;
-    this.datagram = datagram;
+    this.id = id;
+    this.retryAfter = retryAfter;
+    this.timeout = timeout;
   }
 
   /**
-   * Sends until a response is accepted.
+   * Sends the next request until a response is accepted.
    *
+   * @param encode gets its sequence number
    * @param accept decodes a payload; empty for a response to another request
    * @return empty after the timeout; the server may or may not have executed the request
    */
-  public <R> Optional<R> send(
-      Duration retryAfter, Duration timeout, Function<byte[], Optional<R>> accept)
+  protected final <R> Optional<R> send(
+      LongFunction<byte[]> encode, Function<byte[], Optional<R>> accept)
       throws InterruptedException {
+    byte[] datagram = encode.apply(++sequence);
+    startNanos = System.nanoTime();
+    sent = 0;
     while (System.nanoTime() - startNanos < timeout.toNanos()) {
       long retryNanos = System.nanoTime() + retryAfter.toNanos();
-      socket.send(server, port, datagram, retryAfter);
+      socket.send(SwitchCapture.GUEST, port, datagram, retryAfter);
       sent++;
       for (long left = retryAfter.toNanos(); left > 0; left = retryNanos - System.nanoTime()) {
         Optional<R> response =
@@ -91,12 +106,21 @@ public final class UdpRequest {
     throw new IOException("no answer from " + port);
   }
 
-  /** When the request was first sent, in monotonic nanoseconds. */
-  public long startNanos() {
+  protected final long sequence() {
+    return sequence;
+  }
+
+  /** When the last request was first sent, in monotonic nanoseconds. */
+  protected final long startNanos() {
     return startNanos;
   }
 
-  public int retries() {
+  protected final int retries() {
     return Math.max(0, sent - 1);
+  }
+
+  @Override
+  public final void close() {
+    socket.close();
   }
 }
