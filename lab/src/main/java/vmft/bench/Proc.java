@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
@@ -12,11 +13,14 @@ import java.util.regex.Pattern;
 
 /** What Linux tells about processes; see proc(5). A process that has ended has nothing to tell. */
 public final class Proc {
-  private static final double TICKS_PER_SECOND = 100;
+  /** In place of a time: the thread or process has ended, or has not begun. */
+  static final long GONE = -1;
+
+  private static final long NANOS_PER_TICK = 10_000_000;
 
   // Fields of the file stat. The time in the kernel follows each.
-  private static final int OWN_TIME = 14;
-  private static final int CHILDREN_TIME = 16;
+  static final int OWN_TIME = 14;
+  static final int CHILDREN_TIME = 16;
 
   /**
    * @param mebibytes proportional set size
@@ -41,9 +45,7 @@ public final class Proc {
 
   /** Includes their children that have ended. */
   static double cpuSeconds(List<ProcessHandle> processes) {
-    return processes.stream()
-        .mapToDouble(it -> seconds(it, OWN_TIME) + childrenCpuSeconds(it))
-        .sum();
+    return processes.stream().mapToDouble(it -> seconds(it, OWN_TIME)).sum();
   }
 
   /** Of those that have ended. */
@@ -51,19 +53,29 @@ public final class Proc {
     return seconds(parent, CHILDREN_TIME);
   }
 
-  private static double seconds(ProcessHandle process, int field) {
-    String stat = read(process.pid(), "stat");
+  private static double seconds(ProcessHandle process, int first) {
+    return Math.max(0, cpuNanos(folder(process.pid()), first, CHILDREN_TIME)) / 1e9;
+  }
+
+  /** The sum of a thread's or process's times from one field to another, or {@link #GONE}. */
+  static long cpuNanos(Path folder, int first, int last) {
+    String stat = read(folder.resolve("stat"));
+    if (stat.isEmpty()) {
+      return GONE;
+    }
     // The second field is the name, which may have blanks.
     String[] fromSecond = stat.substring(stat.lastIndexOf(')') + 1).split(" ", -1);
-    return stat.isEmpty()
-        ? 0
-        : (Long.parseLong(fromSecond[field - 2]) + Long.parseLong(fromSecond[field - 1]))
-            / TICKS_PER_SECOND;
+    return Arrays.stream(fromSecond, first - 2, last).mapToLong(Long::parseLong).sum()
+        * NANOS_PER_TICK;
+  }
+
+  static Path folder(long pid) {
+    return Path.of("/proc", Long.toString(pid));
   }
 
   /** One of a process's files, or an empty text. */
   public static String read(long pid, String file) {
-    return read(Path.of("/proc", Long.toString(pid), file));
+    return read(folder(pid).resolve(file));
   }
 
   static String read(Path file) {

@@ -41,7 +41,7 @@ record Transcript(String contender, List<Line> lines) {
   Lap lap(Guest.Phase phase) {
     Lap start = reading(phase.from());
     Lap end = reading(phase.to());
-    if (start.cpuNanos() == GuestThread.GONE || end.cpuNanos() == GuestThread.GONE) {
+    if (start.cpuNanos() == Proc.GONE || end.cpuNanos() == Proc.GONE) {
       throw failure("found no thread that runs the guest during " + phase.name());
     }
     return end.minus(start);

@@ -25,7 +25,7 @@ class GuestThreadTest {
 
   @Test
   void reportsEndedThread() {
-    assertThat(new GuestThread(thread).cpuNanos()).isEqualTo(GuestThread.GONE);
+    assertThat(new GuestThread(thread).cpuNanos()).isEqualTo(Proc.GONE);
   }
 
   @Test

@@ -56,7 +56,7 @@ class TranscriptTest {
             "alone",
             List.of(
                 new Line("", new Lap(0, 0, 0, 0)),
-                new Line("vmft: init", new Lap(9, GuestThread.GONE, 0, 0))));
+                new Line("vmft: init", new Lap(9, Proc.GONE, 0, 0))));
     assertThatThrownBy(() -> late.lap(Phase.BOOT)).hasMessageContaining("found no thread");
   }
 }
