@@ -9,10 +9,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -92,6 +90,18 @@ public final class BenchCommand implements Callable<Integer> {
 
     /** Topics that run QEMU as often as an option says. */
     static final Set<Topic> WITH_QEMU = EnumSet.of(PROGRAMS, SERVICES, VOLUME);
+
+    /** What {@code --only} can choose. */
+    List<String> parts() {
+      return switch (this) {
+        case PROGRAMS -> ProgramsBenchmark.ALL;
+        case SERVICES -> Service.READY_MADE;
+        case REPLAY -> TraceCache.NAMES;
+        case VOLUME -> VolumeBenchmark.PARTS;
+        case COST -> CostBenchmark.PARTS;
+        default -> List.of();
+      };
+    }
   }
 
   @Parameters(
@@ -235,12 +245,8 @@ public final class BenchCommand implements Callable<Integer> {
       case LATENCY -> latency(bench, 2000).measure();
       case TAKEOVER -> new TakeoverBenchmark(lineup, images.resolve("kv.elf")).measure();
       case DISK -> new DiskBenchmark(bench, linux, quick ? 1 : 4).measure();
-      case VOLUME ->
-          new VolumeBenchmark(lineup, linux, quick ? 4 : 16)
-              .measure(selected(VolumeBenchmark.PARTS));
-      case COST ->
-          CostBenchmark.measure(
-              lineup, selected(CostBenchmark.PARTS), LinuxBoot.guest("linux", guest));
+      case VOLUME -> new VolumeBenchmark(lineup, linux, quick ? 4 : 16).measure(selected(topic));
+      case COST -> CostBenchmark.measure(lineup, selected(topic), LinuxBoot.guest("linux", guest));
       case NBD -> new NbdBenchmark(bench).measure();
       case STREAM -> {
         try (StreamBenchmark stream = new StreamBenchmark(bench)) {
@@ -253,7 +259,7 @@ public final class BenchCommand implements Callable<Integer> {
         new DurableBenchmark(lineup, redis).measure();
       }
       case PROGRAMS -> {
-        List<String> names = new ArrayList<>(selected(ProgramsBenchmark.ALL));
+        List<String> names = new ArrayList<>(selected(topic));
         if (quick && only.isEmpty()) {
           names.removeAll(LONGEST_PROGRAMS);
         }
@@ -262,7 +268,7 @@ public final class BenchCommand implements Callable<Integer> {
       }
       case REPLAY -> replay(lineup);
       case SERVICES -> {
-        for (String name : selected(Service.READY_MADE)) {
+        for (String name : selected(topic)) {
           Path folder = Guests.resolve(Service.named(name).guestName());
           new ServiceBenchmark(lineup, Service.named(name), NativePackages.of(folder, "SERVICES"))
               .measure(only.contains(ServiceBenchmark.ONLY_PROTECTED));
@@ -275,7 +281,7 @@ public final class BenchCommand implements Callable<Integer> {
     Path cache = UserFolders.cache(System.getenv()).resolve("recordings");
     ReplayBenchmark replays = new ReplayBenchmark(lineup);
     List<Recording> measured = new ArrayList<>();
-    for (String name : selected(TraceCache.NAMES)) {
+    for (String name : selected(Topic.REPLAY)) {
       Recording recording = new TraceCache(lineup, cache).get(name);
       replays.measure(recording);
       measured.add(recording);
@@ -317,21 +323,7 @@ public final class BenchCommand implements Callable<Integer> {
   }
 
   private void checkSelection(Set<Topic> chosen) {
-    Map<Topic, List<String>> names =
-        new EnumMap<>(
-            Map.of(
-                Topic.PROGRAMS,
-                ProgramsBenchmark.ALL,
-                Topic.SERVICES,
-                Service.READY_MADE,
-                Topic.REPLAY,
-                TraceCache.NAMES,
-                Topic.VOLUME,
-                VolumeBenchmark.PARTS,
-                Topic.COST,
-                CostBenchmark.PARTS));
-    names.keySet().retainAll(chosen);
-    List<String> known = names.values().stream().flatMap(List::stream).distinct().toList();
+    List<String> known = chosen.stream().flatMap(it -> it.parts().stream()).distinct().toList();
     for (String name : only.isEmpty() ? List.of("") : only) {
       if (!known.contains(name)
           && !(chosen.contains(Topic.SERVICES) && name.equals(ServiceBenchmark.ONLY_PROTECTED))) {
@@ -339,18 +331,17 @@ public final class BenchCommand implements Callable<Integer> {
             "--only: expected some of %s, found '%s'", String.join(", ", known), name);
       }
     }
-    names.forEach(
-        (topic, ofTopic) -> {
-          if (selected(ofTopic).isEmpty()) {
-            throw VmftException.badInput(
-                "--only names none of the %s; add one of %s, or leave that topic out",
-                topic, String.join(", ", ofTopic));
-          }
-        });
+    for (Topic topic : chosen) {
+      if (!topic.parts().isEmpty() && selected(topic).isEmpty()) {
+        throw VmftException.badInput(
+            "--only names none of the %s; add one of %s, or leave that topic out",
+            topic, String.join(", ", topic.parts()));
+      }
+    }
   }
 
-  private List<String> selected(List<String> names) {
-    return names.stream().filter(name -> only.isEmpty() || only.contains(name)).toList();
+  private List<String> selected(Topic topic) {
+    return topic.parts().stream().filter(name -> only.isEmpty() || only.contains(name)).toList();
   }
 
   private static Path images() {

@@ -16,6 +16,7 @@ import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
 import vmft.cluster.Programs;
 import vmft.core.FreePorts;
+import vmft.demo.scenario.Demo;
 
 /**
  * What hosts, an idle machine and commands cost with default settings. All commands go through a
@@ -96,10 +97,9 @@ record CostBenchmark(Lineup lineup, String contender) {
     String up =
         "up shop --package python3 --copy ./shop:/shop --volume /data:1G --publish 127.0.0.1:%d:8000 -- python3 /shop/app.py"
             .formatted(port);
-    List<String> own =
-        List.of("env", "XDG_DATA_HOME=" + home, "VMFT_CERTS=" + home.resolve("none"));
+
     ProcessBuilder command =
-        new ProcessBuilder(Programs.concat(own, lineup.launcher(contender, List.of(up.split(" ")))))
+        new ProcessBuilder(lineup.launcherIn(home, contender, List.of(up.split(" "))))
             .directory(home.toFile())
             .redirectErrorStream(true)
             .redirectOutput(home.resolve("up.log").toFile());
@@ -132,10 +132,10 @@ record CostBenchmark(Lineup lineup, String contender) {
               throw new ClusterException("up has ended: " + last);
             }
             if (start.protection == 0 && log.replace("NOT PROTECTED", "").contains("PROTECTED:")) {
-              start.protection = (System.nanoTime() - began) / 1e9;
+              start.protection = Demo.secondsSince(began);
             }
             if (start.answer == 0 && answers(port)) {
-              start.answer = (System.nanoTime() - began) / 1e9;
+              start.answer = Demo.secondsSince(began);
             }
             if (start.answer == 0 || start.protection == 0) {
               throw new IOException(last);

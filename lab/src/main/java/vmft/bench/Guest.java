@@ -87,6 +87,13 @@ record Guest(
     return List.of((devices + network).split(" "));
   }
 
+  /** The same without a way out of the network, and with a raw disk. */
+  static List<String> qemuWithDisk(String id, String file) {
+    String drive = "id=%s,if=none,format=raw,%s".formatted(id, file);
+    List<String> disk = List.of("-device", "virtio-blk-device,drive=" + id, "-drive", drive);
+    return Programs.concat(qemuDevices("restrict=on"), disk);
+  }
+
   /** Whether it needs no firmware. */
   boolean isBare() {
     return image.toString().endsWith(".elf");
@@ -113,11 +120,7 @@ record Guest(
     if (disk == null) {
       return boot;
     }
-    String drive = "id=root,if=none,format=raw,snapshot=on,file=" + disk;
-    List<String> devices =
-        Programs.concat(
-            qemuDevices("restrict=on"),
-            List.of("-device", "virtio-blk-device,drive=root", "-drive", drive));
+    List<String> devices = qemuWithDisk("root", "snapshot=on,file=" + disk);
     return new Guest(
         boot.image,
         Programs.concat(boot.vmftOptions, List.of("--disk", disk + ",mode=cow")),

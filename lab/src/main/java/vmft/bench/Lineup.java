@@ -25,6 +25,9 @@ record Lineup(Workbench bench, Optional<Path> other, int qemuRuns) {
   /** Precedes the name of a way to run the other vmft. */
   static final String OTHER = "other ";
 
+  static final String OTHER_VMFT = OTHER + VMFT;
+  static final String OTHER_PROTECTED = OTHER + PROTECTED;
+
   /** A step of one contender. */
   interface Turn {
     void take(String contender) throws IOException, InterruptedException;
@@ -78,6 +81,13 @@ record Lineup(Workbench bench, Optional<Path> other, int qemuRuns) {
             ? other.orElseThrow()
             : Path.of(System.getenv().getOrDefault("VMFT_HOME", "."), "vmft");
     return HostGroup.withLauncher(launcher).apply(arguments);
+  }
+
+  /** The same with a folder of its own for machines, and without the user's certificates. */
+  List<String> launcherIn(Path home, String contender, List<String> arguments) {
+    List<String> own =
+        List.of("env", "XDG_DATA_HOME=" + home, "VMFT_CERTS=" + home.resolve("none"));
+    return Programs.concat(own, launcher(contender, arguments));
   }
 
   /** Work on three hosts. */

@@ -10,14 +10,7 @@ import vmft.core.VmftException;
 import vmft.setup.GuestFolder;
 
 /** A guest's packages for this host, as {@code vmft image linux --native} unpacks them. */
-final class NativePackages {
-  private final Path folder;
-  private final GuestFolder guest;
-
-  private NativePackages(Path folder, GuestFolder guest) {
-    this.folder = folder;
-    this.guest = guest;
-  }
+record NativePackages(Path folder, GuestFolder guest) {
 
   /**
    * @param topic of the benchmark that needs the guest
@@ -35,10 +28,6 @@ final class NativePackages {
               .formatted(guest.getFileName(), topic));
     }
     return new NativePackages(folder, GuestFolder.read(guest));
-  }
-
-  GuestFolder guest() {
-    return guest;
   }
 
   /** The command line that runs a program of these packages. */

@@ -118,9 +118,7 @@ final class ProgramsBenchmark {
       if (PROGRAMS.contains(name)) {
         sheet.add("vmft / native", "").atMost(GOAL_EACH);
       }
-      lineup
-          .other()
-          .ifPresent(it -> sheet.addRatio(Lineup.VMFT, Lineup.OTHER + Lineup.VMFT).atMost(1));
+      lineup.other().ifPresent(it -> sheet.addRatio(Lineup.VMFT, Lineup.OTHER_VMFT).atMost(1));
     }
     List<String> counted = names.stream().filter(PROGRAMS::contains).toList();
     if (counted.isEmpty()) {

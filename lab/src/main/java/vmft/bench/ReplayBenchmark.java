@@ -16,18 +16,13 @@ import vmft.cluster.ClusterException;
 record ReplayBenchmark(Lineup lineup) {
   private static final Pattern HANDED_OVER =
       Pattern.compile("was recorded by vmft (\\S+), which replays it");
-  private static final String OTHER = Lineup.OTHER + Lineup.VMFT;
 
   /** One section for each load, and one for all that precedes them. */
   void measure(Recording recording) throws IOException, InterruptedException {
     List<String> replay = List.of("replay", recording.trace().toString(), "--console");
-    int runs = lineup.bench().repetitions();
-    for (int run = 1; run <= runs; run++) {
-      for (String contender : lineup.releases(Lineup.VMFT)) {
-        lineup.bench().progress("%d of %d: %s".formatted(run, runs, contender));
-        add(recording, Session.run(contender, lineup.launcher(contender, replay)));
-      }
-    }
+    lineup.takeTurnsAmong(
+        lineup.releases(Lineup.VMFT),
+        contender -> add(recording, Session.run(contender, lineup.launcher(contender, replay))));
   }
 
   /**
@@ -52,14 +47,16 @@ record ReplayBenchmark(Lineup lineup) {
     }
     List<Sheet> loads = new ArrayList<>();
     for (Recording recording : recordings) {
-      recording.phases().forEach(it -> sheet(it).addRatio(Lineup.VMFT, OTHER).atMost(1));
+      recording
+          .phases()
+          .forEach(it -> sheet(it).addRatio(Lineup.VMFT, Lineup.OTHER_VMFT).atMost(1));
       recording.loads().forEach(it -> loads.add(sheet(it)));
     }
     lineup
         .bench()
         .sheet("Replay: geometric mean", "CPU time under the loads, without the starts")
         .note("the other vmft is " + lineup.other().get())
-        .addMean(Lineup.VMFT + " / " + OTHER, loads);
+        .addMean(Lineup.VMFT + " / " + Lineup.OTHER_VMFT, loads);
   }
 
   private Sheet sheet(Phase phase) {

@@ -41,7 +41,7 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
                 : lineup.machines(Lineup.VMFT, Lineup.PROTECTED));
     if (lineup.other().isPresent() && !Lab.isPresent()) {
       // Outside a lab only one host can open a port, which 8ae2b1e2 does not call PROTECTED.
-      machines.remove(Lineup.OTHER + Lineup.PROTECTED);
+      machines.remove(Lineup.OTHER_PROTECTED);
       sheet(service.loads().get(0))
           .note("to protect the other vmft too, run this in tools/lab up --fast");
     }
@@ -55,12 +55,12 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
       sheet.note("CPU is the time per request of all processes but the client");
       sheet.note("only protected machines have a volume, and sync their data to it");
       machines.stream().filter(sheet::has).forEach(it -> sheet.addRatio(it, Lineup.NATIVE));
-      if (sheet.has(Lineup.OTHER + Lineup.VMFT)) {
-        sheet.addRatio(Lineup.VMFT, Lineup.OTHER + Lineup.VMFT).atLeast(1);
+      if (sheet.has(Lineup.OTHER_VMFT)) {
+        sheet.addRatio(Lineup.VMFT, Lineup.OTHER_VMFT).atLeast(1);
       }
-      if (sheet.has(Lineup.OTHER + Lineup.PROTECTED)) {
-        sheet.addRatio(Lineup.PROTECTED + CPU, Lineup.OTHER + Lineup.PROTECTED + CPU).atMost(1);
-        sheet.addRatio(AT_ADDRESS + CPU, Lineup.OTHER + Lineup.PROTECTED + CPU).atMost(0.9);
+      if (sheet.has(Lineup.OTHER_PROTECTED)) {
+        sheet.addRatio(Lineup.PROTECTED + CPU, Lineup.OTHER_PROTECTED + CPU).atMost(1);
+        sheet.addRatio(AT_ADDRESS + CPU, Lineup.OTHER_PROTECTED + CPU).atMost(0.9);
       }
     }
   }

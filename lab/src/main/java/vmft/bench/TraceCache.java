@@ -123,7 +123,7 @@ record TraceCache(Lineup lineup, Path cache) {
    */
   private Path trace(String name, Guest guest, List<String> options, String work, Driver driver)
       throws IOException, InterruptedException {
-    String recorder = (lineup.other().isPresent() ? Lineup.OTHER : "") + Lineup.VMFT;
+    String recorder = lineup.other().isPresent() ? Lineup.OTHER_VMFT : Lineup.VMFT;
     Path trace = Files.createDirectories(cache).resolve(name + ".trace");
     Path stamp = cache.resolve(name + ".inputs");
     Path sums = guest.image().toAbsolutePath().resolveSibling("SHA256SUMS");

@@ -50,7 +50,7 @@ record VolumeBenchmark(Lineup lineup, GuestFolder linux, int factor) {
     for (Access access : ACCESSES) {
       Sheet sheet = sheet(access);
       compare(sheet, Lineup.VMFT, Lineup.QEMU, 1);
-      compare(sheet, Lineup.VMFT, Lineup.OTHER + Lineup.VMFT, 1);
+      compare(sheet, Lineup.VMFT, Lineup.OTHER_VMFT, 1);
       compare(sheet, Lineup.PROTECTED + PER_CPU, Lineup.VMFT + PER_CPU, 0.7);
       if (lineup.qemuRuns() > 0 && !sheet.has(Lineup.QEMU)) {
         sheet.note(Guest.NO_QEMU);
@@ -108,17 +108,13 @@ record VolumeBenchmark(Lineup lineup, GuestFolder linux, int factor) {
       List<String> up =
           List.of(
               "up", guest, "--volume=/data:" + DISK_MIB + "M", "--interactive", Workbench.PATIENT);
-      List<String> own =
-          List.of("env", "XDG_DATA_HOME=" + home, "VMFT_CERTS=" + home.resolve("none"));
-      return Programs.concat(own, lineup.launcher(contender, up));
+      return lineup.launcherIn(home, contender, up);
     }
     Path image = home.resolve("volume.img");
     DurableFile.resize(image, (long) DISK_MIB << 20);
     Guest guest = Guest.linuxWith(linux, linux.append(), List.of());
     if (contender.equals(Lineup.QEMU)) {
-      String drive = "id=volume,if=none,format=raw,file=" + image;
-      List<String> disk = List.of("-device", "virtio-blk-device,drive=volume", "-drive", drive);
-      return guest.qemu(Programs.concat(Guest.qemuDevices("restrict=on"), disk));
+      return guest.qemu(Guest.qemuWithDisk("volume", "file=" + image));
     }
     return lineup.vmft(
         contender,
