@@ -248,11 +248,7 @@ public final class BenchCommand implements Callable<Integer> {
       case VOLUME -> new VolumeBenchmark(lineup, linux, quick ? 4 : 16).measure(selected(topic));
       case COST -> CostBenchmark.measure(lineup, selected(topic), LinuxBoot.guest("linux", guest));
       case NBD -> new NbdBenchmark(bench).measure();
-      case STREAM -> {
-        try (StreamBenchmark stream = new StreamBenchmark(bench)) {
-          stream.measure(linux);
-        }
-      }
+      case STREAM -> new StreamBenchmark(bench, linux, quick ? 16 : 512).measure();
       case DURABLE -> {
         Path redis = LinuxBoot.guest("linux --package redis-server", "linux-redis-server");
         latency(bench, 200).measureDurable();

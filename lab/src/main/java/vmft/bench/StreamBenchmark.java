@@ -19,25 +19,17 @@ import vmft.setup.GuestFolder;
 import vmft.tls.TlsSettings;
 
 /** What protection costs a guest that sends and receives a long TCP stream. */
-final class StreamBenchmark implements AutoCloseable {
-  private final Workbench bench;
-  private final int mib;
-  private final ServerSocket sink = listen();
-  private final ServerSocket source = listen();
-
-  StreamBenchmark(Workbench bench) throws IOException {
-    this.bench = bench;
-    this.mib = bench.quick() ? 16 : 512;
-    Daemon.start("sink", () -> serve(sink, this::swallow));
-    Daemon.start("source", () -> serve(source, this::pour));
-  }
-
-  private static ServerSocket listen() throws IOException {
-    return new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
-  }
+record StreamBenchmark(Workbench bench, GuestFolder linux, int mib) {
 
   private interface Service {
     void serve(Socket client) throws IOException;
+  }
+
+  /** Serves one client after the other, until the port is closed. */
+  private static ServerSocket listen(String name, Service service) throws IOException {
+    ServerSocket port = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
+    Daemon.start(name, () -> serve(port, service));
+    return port;
   }
 
   private static void serve(ServerSocket port, Service service) {
@@ -64,13 +56,17 @@ final class StreamBenchmark implements AutoCloseable {
   }
 
   /** One section for each direction. */
-  void measure(GuestFolder linux) throws IOException, InterruptedException {
-    String workload = "stream %d %d %d".formatted(sink.getLocalPort(), source.getLocalPort(), mib);
-    Guest guest = Guest.linux(linux, workload, "send", "receive");
-    Map<String, Workbench.Contender> both = new LinkedHashMap<>();
-    both.put("alone", () -> run(guest, false));
-    both.put("protected", () -> run(guest, true));
-    bench.compare(guest, both, this::add);
+  void measure() throws IOException, InterruptedException {
+    try (ServerSocket sink = listen("sink", this::swallow);
+        ServerSocket source = listen("source", this::pour)) {
+      String workload =
+          "stream %d %d %d".formatted(sink.getLocalPort(), source.getLocalPort(), mib);
+      Guest guest = Guest.linux(linux, workload, "send", "receive");
+      Map<String, Workbench.Contender> both = new LinkedHashMap<>();
+      both.put("alone", () -> run(guest, false));
+      both.put("protected", () -> run(guest, true));
+      bench.compare(guest, both, this::add);
+    }
   }
 
   private void add(Phase phase, Map<String, Lap> laps) {
@@ -102,11 +98,5 @@ final class StreamBenchmark implements AutoCloseable {
       List<String> options = List.of("--switch", HostAndPort.of(ethernet.address()).toString());
       return guarded ? bench.runPair(guest, options, options) : bench.run(guest, options, () -> 0);
     }
-  }
-
-  @Override
-  public void close() throws IOException {
-    sink.close();
-    source.close();
   }
 }

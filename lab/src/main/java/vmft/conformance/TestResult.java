@@ -20,22 +20,21 @@ public record TestResult(
     String name, Verdict verdict, String why, long instructions, double seconds, String digest) {
 
   public enum Verdict {
-    PASSED("passed"),
+    PASSED,
     /** The test reported a failure, or powered the machine off without a report. */
-    FAILED("FAILED"),
+    FAILED,
     /** The test did not report in time. */
-    HUNG("HUNG"),
+    HUNG,
     /** The guest crashed. */
-    DIED("DIED"),
+    DIED,
     /** The replay ended in a different state. */
-    DIVERGED("DIVERGED"),
+    DIVERGED,
     /** The two ways of counting instructions disagree. */
-    MISCOUNTED("MISCOUNTED");
+    MISCOUNTED;
 
-    private final String label;
-
-    Verdict(String label) {
-      this.label = label;
+    /** Failures stand out. */
+    private String label() {
+      return this == PASSED ? "passed" : name();
     }
   }
 
@@ -56,7 +55,7 @@ public record TestResult(
   public String row(String rowFormat) {
     String count = String.format(Locale.ROOT, "%,d", instructions);
     String time = String.format(Locale.ROOT, "%.2f s", seconds);
-    return String.format(rowFormat, name, verdict.label, count, time, why).stripTrailing();
+    return String.format(rowFormat, name, verdict.label(), count, time, why).stripTrailing();
   }
 
   public static long count(List<TestResult> results, Verdict verdict) {
@@ -68,7 +67,7 @@ public record TestResult(
     String verdicts =
         Arrays.stream(Verdict.values())
             .filter(verdict -> count(results, verdict) > 0)
-            .map(verdict -> count(results, verdict) + " " + verdict.label)
+            .map(verdict -> count(results, verdict) + " " + verdict.label())
             .collect(Collectors.joining(", "));
     long instructions = results.stream().mapToLong(TestResult::instructions).sum();
     return String.format(

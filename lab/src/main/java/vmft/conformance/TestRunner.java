@@ -12,8 +12,16 @@ import vmft.library.Builder;
 import vmft.library.Loader;
 import vmft.machine.MachineConfig;
 
-/** Runs test programs, each on a new machine. Not thread-safe. */
-public final class TestRunner {
+/**
+ * Runs test programs, each on a new machine. Not thread-safe.
+ *
+ * @param config gives memory, harts and instruction set
+ * @param maxInstructions after which a program counts as hung
+ * @param timeout in wall-clock time, which also covers programs that sleep
+ * @param engines with a {@link CountCheck}, the counts must agree at the end of each program
+ */
+public record TestRunner(
+    MachineConfig config, long maxInstructions, Duration timeout, CpuEngine.Factory engines) {
   /** The runner looks for a report at this distance in instructions, and rarely in long runs. */
   private static final long FIRST_DISTANCE = 250;
 
@@ -23,25 +31,6 @@ public final class TestRunner {
   private static final Duration PERIOD = Duration.ofMillis(10);
 
   private static final int MAX_LINE = 200;
-
-  private final MachineConfig config;
-  private final long maxInstructions;
-  private final Duration timeout;
-  private final CpuEngine.Factory engines;
-
-  /**
-   * @param config gives memory, harts and instruction set
-   * @param maxInstructions after which a program counts as hung
-   * @param timeout in wall-clock time, which also covers programs that sleep
-   * @param engines with a {@link CountCheck}, the counts must agree at the end of each program
-   */
-  public TestRunner(
-      MachineConfig config, long maxInstructions, Duration timeout, CpuEngine.Factory engines) {
-    this.config = config;
-    this.maxInstructions = maxInstructions;
-    this.timeout = timeout;
-    this.engines = engines;
-  }
 
   private VirtualMachine start(TestProgram program) {
     return new Builder(engines, config.cpu())

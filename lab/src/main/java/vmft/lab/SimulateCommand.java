@@ -77,7 +77,7 @@ final class SimulateCommand implements Callable<Integer> {
     private boolean load;
   }
 
-  @ArgGroup private Which which;
+  @ArgGroup private Which which = new Which();
 
   @Option(
       names = {"-v", "--verbose"},
@@ -98,30 +98,30 @@ final class SimulateCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    if (stores && (fleet || (which != null && which.rule != null))) {
+    if (stores && (fleet || which.rule != null)) {
       throw new ParameterException(
           spec.commandLine(), "--stores cannot be combined with --fleet or --without");
     }
-    if (which != null && (fleet ? which.rule != null : which.load)) {
+    if (fleet ? which.rule != null : which.load) {
       throw new ParameterException(
           spec.commandLine(),
           fleet ? "--without cannot be combined with --fleet" : "--load needs --fleet");
     }
-    if (which != null && which.load) {
+    if (which.load) {
       spec.commandLine().getOut().println(ArbiterLoad.of(LOAD_MACHINES, LOAD_HOSTS));
       return ExitStatus.OK.code();
     }
-    if (which != null && which.rule != null) {
+    if (which.rule != null) {
       spec.commandLine().getOut().println(Story.shortest(which.rule).orElseThrow());
       return ExitStatus.OK.code();
     }
-    if (which != null && which.seed != null) {
+    if (which.seed != null) {
       return print(run(which.seed, verbose));
     }
-    if (which != null && which.seeds != null) {
+    if (which.seeds != null) {
       return runAll(which.seeds);
     }
-    return runAll(Seeds.random(which == null ? DEFAULT_COUNT : Math.max(1, which.count)));
+    return runAll(Seeds.random(which.count == null ? DEFAULT_COUNT : Math.max(1, which.count)));
   }
 
   private Report run(long seed, boolean tells) {
