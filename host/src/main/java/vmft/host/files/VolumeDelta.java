@@ -8,6 +8,7 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import java.security.MessageDigest;
 import java.util.Arrays;
 import vmft.core.Sha256;
 import vmft.nbd.store.BlockStore;
@@ -43,7 +44,12 @@ final class VolumeDelta {
 
   /** Hashing the holes of a large image would take minutes. */
   private static byte[] digest(ByteBuffer chunk) {
-    return FileStore.isZero(chunk) ? new byte[DIGEST] : Sha256.create().digest(chunk.array());
+    if (FileStore.isZero(chunk)) {
+      return new byte[DIGEST];
+    }
+    MessageDigest digest = Sha256.create();
+    digest.update(chunk.duplicate());
+    return digest.digest();
   }
 
   static InputStream differences(Path image, long offset, byte[] digests) throws IOException {
