@@ -17,10 +17,7 @@ import vmft.run.ProtectedRun;
 import vmft.run.ReplicaSetup.Surroundings;
 import vmft.trace.TraceHeader;
 
-@Command(
-    name = "backup",
-    description = "Follow a primary, and take over its machine if it fails.",
-    mixinStandardHelpOptions = true)
+@Command(name = "backup", description = "Follow a primary, and take over its machine if it fails.")
 final class BackupCommand extends PairCommand implements ProtectedRun.Role {
   @Option(
       names = "--listen",

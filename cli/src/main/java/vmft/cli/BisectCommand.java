@@ -3,18 +3,14 @@ package vmft.cli;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.io.PrintWriter;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Path;
 import java.util.NavigableMap;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.debug.Backtrace;
@@ -36,13 +32,10 @@ import vmft.trace.TraceReader;
       "The test runs some 30 times, each time at another moment. It gets the guest's console up to"
           + " then as its input. gdb can look at the guest at the address in $VMFT_GDB. Exit code 0"
           + " means true, and 1 to 125 false."
-    },
-    mixinStandardHelpOptions = true)
-final class BisectCommand implements Callable<Integer> {
+    })
+final class BisectCommand extends Subcommand {
   /** The shell could not run the test; see POSIX, "Exit Status for Commands". */
   private static final int NOT_RUN = 126;
-
-  @Spec private CommandSpec spec;
 
   @Parameters(paramLabel = "TRACE", description = "Trace file.")
   private Path file;
@@ -61,13 +54,13 @@ final class BisectCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    return TraceCommand.read(file, spec.commandLine().getErr(), this::search);
+    return TraceCommand.read(file, err(), this::search);
   }
 
   private int search(TraceReader trace) throws IOException, InterruptedException {
     TracedMachine machine = TracedMachine.of(file, trace.header(), files.files());
     long known = readConsole(machine, trace);
-    TraceDebugger recording = new TraceDebugger(machine, trace, spec.commandLine().getOut());
+    TraceDebugger recording = new TraceDebugger(machine, trace, out());
     try (Debugger debugger = recording.open()) {
       long isFalse = debugger.position().count();
       if (isTrue(debugger, isFalse)) {
@@ -86,11 +79,10 @@ final class BisectCommand implements Callable<Integer> {
         }
       }
       debugger.goTo(isFalse);
-      PrintWriter out = spec.commandLine().getOut();
-      out.printf("It became true after %s%n", debugger.when());
+      printf("It became true after %s%n", debugger.when());
       Backtrace.of(debugger.view(), recording.functions())
           .lines()
-          .forEach(line -> out.println("  " + line));
+          .forEach(line -> println("  " + line));
       return ExitStatus.OK.code();
     }
   }
@@ -130,8 +122,7 @@ final class BisectCommand implements Callable<Integer> {
       throw VmftException.badInput(
           "--test: expected a command that runs, found exit code %d", code);
     }
-    spec.commandLine().getOut().printf("%s: %s%n", when, code == 0 ? "true" : "false");
-    spec.commandLine().getOut().flush();
+    printf("%s: %s%n", when, code == 0 ? "true" : "false");
     return code == 0;
   }
 

@@ -1,16 +1,12 @@
 package vmft.cli;
 
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.tls.CertificateAuthority;
@@ -25,9 +21,8 @@ import vmft.tls.Hosts.Host;
       "Creates an authority in a folder, and a certificate with its key for each host, together"
           + " with the list of all hosts. Run it again with the same folder to add hosts."
     },
-    mixinStandardHelpOptions = true,
     footer = {"", "Example:", "  ./vmft certs host-a host-b,10.0.0.2 witness=10.0.0.3"})
-final class CertsCommand implements Callable<Integer> {
+final class CertsCommand extends Subcommand {
   @Parameters(
       arity = "0..*",
       paramLabel = "HOST[=ADDRESS][,ADDRESS…]",
@@ -49,14 +44,11 @@ final class CertsCommand implements Callable<Integer> {
       description = "Folder of the authority (default ${DEFAULT-VALUE}).")
   private Path folder;
 
-  @Spec private CommandSpec spec;
-
   @Override
   public Integer call() {
     if (hosts.isEmpty() && observers.isEmpty()) {
       throw VmftException.badInput("name a HOST or an --observer; see --help");
     }
-    PrintWriter out = spec.commandLine().getOut();
     try {
       CertificateAuthority authority = CertificateAuthority.in(folder);
       List<Host> certified = new ArrayList<>();
@@ -68,7 +60,7 @@ final class CertsCommand implements Callable<Integer> {
         names.add(host.host());
         Path files = authority.certify(names);
         certified.add(host);
-        out.printf(
+        printf(
             "Certificate for %s. Copy it there, for the user who runs vmft:%n  ssh %1$s mkdir -p"
                 + " .config/vmft/certs && scp -p %s/* %1$s:.config/vmft/certs/%n",
             names.get(0), files);
@@ -77,7 +69,7 @@ final class CertsCommand implements Callable<Integer> {
         authority.list(certified);
       }
       for (String observer : observers) {
-        out.printf(
+        printf(
             "Certificate for the observer %s, who keeps these files in ~/.config/vmft/certs:%n"
                 + "  %s%n",
             observer, authority.certifyObserver(observer));
@@ -85,9 +77,7 @@ final class CertsCommand implements Callable<Integer> {
     } catch (IOException | IllegalArgumentException e) {
       throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
     }
-    out.printf(
-        "Keep %s in a safe place: anyone who has it can add hosts.%n", folder.toAbsolutePath());
-    out.flush();
+    printf("Keep %s in a safe place: anyone who has it can add hosts.%n", folder.toAbsolutePath());
     return ExitStatus.OK.code();
   }
 }

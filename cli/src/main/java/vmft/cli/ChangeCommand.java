@@ -1,7 +1,6 @@
 package vmft.cli;
 
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -9,14 +8,11 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 import vmft.channel.HostAndPort;
 import vmft.control.ControlSocket;
 import vmft.control.ReplicaReport;
@@ -37,7 +33,7 @@ import vmft.tls.TlsSettings;
  * Makes the live replica of a running machine do something. A machine of the list of hosts may run
  * on any of them.
  */
-abstract class ChangeCommand implements Callable<Integer> {
+abstract class ChangeCommand extends Subcommand {
   /** Longer than the replica itself waits for the arbiter. */
   private static final Duration PATIENCE = Duration.ofSeconds(15);
 
@@ -50,7 +46,6 @@ abstract class ChangeCommand implements Callable<Integer> {
   private String name;
 
   @Mixin private TlsOptions tls;
-  @Spec private CommandSpec spec;
 
   private final Kind kind;
 
@@ -121,10 +116,9 @@ abstract class ChangeCommand implements Callable<Integer> {
                   lostItsBackup ? "is NOT PROTECTED any more" : "is unchanged",
                   after.obstacle()));
     }
-    PrintWriter out = spec.commandLine().getOut();
-    out.println(outcome(after));
+    println(outcome(after));
     if (file() == null && after.status().state() == ReplicaState.UNPROTECTED) {
-      StatusCommand.howToProtect(after).forEach(out::println);
+      StatusCommand.howToProtect(after).forEach(this::println);
     }
     return ExitStatus.OK.code();
   }
@@ -133,7 +127,7 @@ abstract class ChangeCommand implements Callable<Integer> {
       throws InterruptedException {
     String saved =
         ListedMachines.recorder(own, machine).save(time, file, EventSink.human(System.err)::note);
-    spec.commandLine().getOut().println(saved);
+    println(saved);
     return ExitStatus.OK.code();
   }
 
@@ -179,8 +173,7 @@ abstract class ChangeCommand implements Callable<Integer> {
         "Let the backup of a running machine take over now.",
         "Use it before maintenance. No request is lost, and connections stay open. The machine"
             + " needs a new backup afterwards."
-      },
-      mixinStandardHelpOptions = true)
+      })
   static final class Failover extends ChangeCommand {
     Failover() {
       super(Kind.FAILOVER);
@@ -198,8 +191,7 @@ abstract class ChangeCommand implements Callable<Integer> {
 
   @Command(
       name = "unprotect",
-      description = "Turn the protection of a running machine off. Its backup ends.",
-      mixinStandardHelpOptions = true)
+      description = "Turn the protection of a running machine off. Its backup ends.")
   static final class Unprotect extends ChangeCommand {
     Unprotect() {
       super(Kind.UNPROTECT);
@@ -216,8 +208,7 @@ abstract class ChangeCommand implements Callable<Integer> {
 
   @Command(
       name = "reprotect",
-      description = "Let the hosts start a new backup after 'vmft unprotect'.",
-      mixinStandardHelpOptions = true)
+      description = "Let the hosts start a new backup after 'vmft unprotect'.")
   static final class Reprotect extends ChangeCommand {
     Reprotect() {
       super(Kind.REPROTECT);
@@ -250,10 +241,7 @@ abstract class ChangeCommand implements Callable<Integer> {
     }
   }
 
-  @Command(
-      name = "snapshot",
-      description = "Save a running machine to a file while it runs on.",
-      mixinStandardHelpOptions = true)
+  @Command(name = "snapshot", description = "Save a running machine to a file while it runs on.")
   static final class Snapshot extends SaveCommand {
     @Option(
         names = "--at",
@@ -279,10 +267,7 @@ abstract class ChangeCommand implements Callable<Integer> {
     }
   }
 
-  @Command(
-      name = "suspend",
-      description = "Save a running machine to a file and stop it.",
-      mixinStandardHelpOptions = true)
+  @Command(name = "suspend", description = "Save a running machine to a file and stop it.")
   static final class Suspend extends SaveCommand {
     Suspend() {
       super(Kind.SUSPEND);

@@ -1,13 +1,10 @@
 package vmft.cli;
 
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 import vmft.cli.terminal.Terminal;
 import vmft.console.netty.ConsoleClient;
 import vmft.core.Daemon;
@@ -18,9 +15,8 @@ import vmft.core.Daemon;
     description = {
       "Connect this terminal to the console of a running machine.",
       "It stays connected after a takeover; with addresses, name both replicas. Ctrl-] quits.",
-    },
-    mixinStandardHelpOptions = true)
-final class ConsoleCommand implements Callable<Integer> {
+    })
+final class ConsoleCommand extends Subcommand {
   @Parameters(
       arity = "1..*",
       split = ",",
@@ -44,7 +40,6 @@ final class ConsoleCommand implements Callable<Integer> {
   private Integer lingerSeconds;
 
   @Mixin private TlsOptions tls;
-  @Spec private CommandSpec spec;
 
   @Override
   public Integer call() throws InterruptedException {

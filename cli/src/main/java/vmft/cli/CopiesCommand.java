@@ -3,12 +3,9 @@ package vmft.cli;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 import vmft.control.Registry;
 import vmft.core.VmftException;
 import vmft.host.files.FolderLock;
@@ -19,14 +16,12 @@ import vmft.host.records.MachineRecord;
 
 @Command(
     name = "copies",
-    description = "List or delete the copies of machines that this host has set aside.",
-    mixinStandardHelpOptions = true)
-final class CopiesCommand implements Callable<Integer> {
+    description = "List or delete the copies of machines that this host has set aside.")
+final class CopiesCommand extends Subcommand {
   @Option(names = "--delete", paramLabel = "COPY", description = "Delete the copy with this id.")
   private String deleted;
 
   @Mixin private TlsOptions tls;
-  @Spec private CommandSpec spec;
 
   @Override
   public Integer call() throws InterruptedException {
@@ -34,15 +29,14 @@ final class CopiesCommand implements Callable<Integer> {
   }
 
   private int run(Registry registry) throws IOException {
-    PrintWriter out = spec.commandLine().getOut();
     Fleet fleet = registry.read();
     List<SetAsideCopy> copies = SetAsideCopy.all(registry.hosts(), fleet);
     if (deleted != null) {
-      out.println("Deleted " + delete(registry, copies));
+      println("Deleted " + delete(registry, copies));
     } else if (copies.isEmpty()) {
-      out.println("This host has set no copy aside.");
+      println("This host has set no copy aside.");
     } else {
-      print(copies, fleet, out);
+      print(copies, fleet, out());
     }
     return ExitStatus.OK.code();
   }

@@ -10,16 +10,13 @@ import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 import vmft.core.Daemon;
 import vmft.core.Failure;
 import vmft.core.VmftException;
@@ -43,9 +40,8 @@ import vmft.service.image.Transfer;
       "Examples:",
       "  ./vmft cp ./photos/. blog:/var/www/uploads --service web",
       "  ./vmft cp blog:files/project/data ./backup --machine"
-    },
-    mixinStandardHelpOptions = true)
-final class CopyCommand implements Callable<Integer> {
+    })
+final class CopyCommand extends Subcommand {
   private static final Pattern IN_MACHINE = Pattern.compile("(\\w[\\w.@-]*):(.*)", Pattern.DOTALL);
   private static final String PROGRAM = "/usr/lib/vmft/copy";
   private static final int NO_SUCH_PROGRAM = 127;
@@ -70,7 +66,6 @@ final class CopyCommand implements Callable<Integer> {
   private boolean outside;
 
   @Mixin private TlsOptions tls;
-  @Spec private CommandSpec spec;
 
   @Override
   public Integer call() throws InterruptedException {
@@ -128,11 +123,6 @@ final class CopyCommand implements Callable<Integer> {
       throw VmftException.badInput("there is no folder %s", target.toAbsolutePath().getParent());
     }
     return target;
-  }
-
-  private void note(String line) {
-    spec.commandLine().getErr().println("vmft: " + line);
-    spec.commandLine().getErr().flush();
   }
 
   /** Unpacks only a complete answer. */

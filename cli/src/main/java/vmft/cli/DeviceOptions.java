@@ -300,7 +300,6 @@ final class DeviceOptions {
     screen.printf(
         "vmft: disk %s now equals %s; %s of %s were copied%n",
         uri, from, DiskProgress.size(copied.bytes()), DiskProgress.size(copied.of()));
-    screen.flush();
   }
 
   TlsSettings tls() {

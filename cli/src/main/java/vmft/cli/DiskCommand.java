@@ -1,7 +1,6 @@
 package vmft.cli;
 
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -11,11 +10,9 @@ import java.util.Locale;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.nbd.BlockDigest;
@@ -34,20 +31,17 @@ import vmft.run.Disks;
 @Command(
     name = "disk",
     description = "Serve, inspect, copy and synchronize disks that survive a failover.",
-    mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "COMMAND",
     subcommands = DiskServeCommand.class)
-final class DiskCommand implements Runnable {
+final class DiskCommand extends Subcommand {
   private static final Duration INFO_TIMEOUT = Duration.ofSeconds(5);
   private static final String DISK = "nbd://HOST:PORT/NAME or an image file.";
 
   private static final String SOURCE =
       "nbd://HOST:PORT/NAME, an image file, or the name of a machine with a volume.";
 
-  @Spec private CommandSpec spec;
-
   @Override
-  public void run() {
+  public Integer call() {
     throw new ParameterException(
         spec.commandLine(), "expected one of the commands " + spec.subcommands().keySet());
   }
@@ -69,14 +63,12 @@ final class DiskCommand implements Runnable {
       features.add(info.canFlush() ? "flush" : "no flush (writes may be lost in a power failure)");
       features.addAll(info.canTrim() ? List.of("trim") : List.of());
       features.addAll(info.canZero() ? List.of("write-zeroes") : List.of());
-      PrintWriter out = spec.commandLine().getOut();
-      out.println("size         " + info.bytes() + " bytes");
-      out.println("supports     " + String.join(", ", features));
-      out.printf("requests     %d to %d bytes%n", info.minBlock(), info.maxRequest());
+      println("size         " + info.bytes() + " bytes");
+      println("supports     " + String.join(", ", features));
+      printf("requests     %d to %d bytes%n", info.minBlock(), info.maxRequest());
       if (!info.description().isBlank()) {
-        out.println("description  " + info.description());
+        println("description  " + info.description());
       }
-      out.flush();
       return ExitStatus.OK.code();
     }
   }
@@ -113,7 +105,7 @@ final class DiskCommand implements Runnable {
     List<String> contexts = List.of(Extent.ALLOCATION);
     try (BlockStore source = options.openSource(from, contexts);
         BlockStore target = openOrCreate(to, source.bytes(), options, contexts);
-        DiskProgress progress = DiskProgress.on(spec.commandLine().getErr())) {
+        DiskProgress progress = DiskProgress.on(err())) {
       long start = System.nanoTime();
       DiskCopy.copy(source, target, progress);
       progress.close();
@@ -171,7 +163,7 @@ final class DiskCommand implements Runnable {
       @Mixin DiskClientOptions options) {
     try (BlockStore source = options.openSource(from, BlockDigest.CONTEXTS);
         BlockStore target = options.openTarget(to, BlockDigest.CONTEXTS);
-        DiskProgress progress = DiskProgress.on(spec.commandLine().getErr())) {
+        DiskProgress progress = DiskProgress.on(err())) {
       long start = System.nanoTime();
       long copied = DiskCopy.level(source, target, progress);
       progress.close();
@@ -187,6 +179,6 @@ final class DiskCommand implements Runnable {
   }
 
   private void say(String format, Object... values) {
-    spec.commandLine().getOut().println(String.format(Locale.ROOT, format, values));
+    println(String.format(Locale.ROOT, format, values));
   }
 }

@@ -2,7 +2,6 @@ package vmft.cli;
 
 import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -25,7 +24,6 @@ import vmft.tls.TlsSettings;
           + " machine: after a takeover, late writes from the old primary are rejected. Other NBD"
           + " clients (nbdinfo, nbdcopy, qemu-img) can read it. The owner is stored in FILE.fence."
     },
-    mixinStandardHelpOptions = true,
     footer = {
       "",
       "Example:",
@@ -33,8 +31,7 @@ import vmft.tls.TlsSettings;
       "  vmft disk serve --export disk=disk.img",
       "  vmft disk info nbd://127.0.0.1:10809/disk"
     })
-final class DiskServeCommand implements Callable<Integer> {
-
+final class DiskServeCommand extends Subcommand {
   @Option(
       names = "--listen",
       paramLabel = "HOST:PORT",

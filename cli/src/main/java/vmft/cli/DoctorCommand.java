@@ -1,11 +1,7 @@
 package vmft.cli;
 
-import java.io.PrintWriter;
 import java.nio.file.Files;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 import vmft.engine.EngineUnavailableException;
 import vmft.engine.jit.WindowRules;
 import vmft.image.GuestImage;
@@ -17,11 +13,8 @@ import vmft.setup.Guests;
 /** Checks what needs the built vmft. The launcher's doctor has already checked the tools. */
 @Command(
     name = "doctor",
-    description = "Check that everything vmft needs is installed, and say how to get the rest.",
-    mixinStandardHelpOptions = true)
-final class DoctorCommand implements Callable<Integer> {
-  @Spec private CommandSpec spec;
-
+    description = "Check that everything vmft needs is installed, and say how to get the rest.")
+final class DoctorCommand extends Subcommand {
   @Override
   public Integer call() {
     report(true, "java", System.getProperty("java.vm.name") + " " + Runtime.version());
@@ -55,8 +48,7 @@ final class DoctorCommand implements Callable<Integer> {
 
   /** Prints a line such as {@code ok java …} and returns its verdict. */
   private boolean report(boolean ok, String what, String detail) {
-    PrintWriter out = spec.commandLine().getOut();
-    out.printf("%-8s %-8s %s%n", ok ? "ok" : "missing", what, detail);
+    printf("%-8s %-8s %s%n", ok ? "ok" : "missing", what, detail);
     return ok;
   }
 }

@@ -6,13 +6,10 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 import vmft.cli.terminal.Terminal;
 import vmft.core.Daemon;
 import vmft.core.Failure;
@@ -32,9 +29,8 @@ import vmft.mail.GuestCommand;
       "Examples:",
       "  ./vmft exec shop -- sh",
       "  ./vmft exec blog --service db -- pg_dump -U postgres >backup.sql"
-    },
-    mixinStandardHelpOptions = true)
-final class ExecCommand implements Callable<Integer> {
+    })
+final class ExecCommand extends Subcommand {
   /** As if SIGPIPE had ended it. */
   private static final int BROKEN_PIPE = 128 + 13;
 
@@ -67,7 +63,6 @@ final class ExecCommand implements Callable<Integer> {
   private boolean outside;
 
   @Mixin private TlsOptions tls;
-  @Spec private CommandSpec spec;
 
   @Override
   public Integer call() throws InterruptedException {

@@ -3,19 +3,15 @@ package vmft.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 import vmft.api.MachineException;
 import vmft.core.VmftException;
 import vmft.explore.Exploration;
@@ -42,16 +38,14 @@ import vmft.replay.InputQueue;
       "Each run lets timer interrupts come, and harts take turns, between other instructions. It"
           + " goes wrong if the guest prints the text of --until, crashes, powers off with an"
           + " error, or hangs. That run becomes a trace, and the exit code is 1."
-    },
-    mixinStandardHelpOptions = true)
-final class ExploreCommand implements Callable<Integer> {
+    })
+final class ExploreCommand extends Subcommand {
   private static final long DEFAULT_RUNS = 1000;
   private static final long MAX_CAPTURE_BYTES = 64 << 20;
 
   /** On the guest's clock. */
   private static final int BOOT_SECONDS = 600;
 
-  @Spec private CommandSpec spec;
   @Mixin private MachineOptions options;
 
   @Option(
@@ -73,7 +67,7 @@ final class ExploreCommand implements Callable<Integer> {
       names = "--type",
       paramLabel = "LINE",
       description = "Type this line when a run starts. Can be repeated.")
-  private List<String> typed = List.of();
+  private List<String> typedLines = List.of();
 
   @Option(
       names = "--frames",
@@ -146,7 +140,7 @@ final class ExploreCommand implements Callable<Integer> {
             "--after: expected the guest to print '%s' within %d s, found other output",
             after, BOOT_SECONDS);
       }
-      String lines = String.join("", typed.stream().map(line -> line + "\n").toList());
+      String lines = String.join("", typedLines.stream().map(line -> line + "\n").toList());
       if (lines.getBytes(UTF_8).length > InputQueue.MAX_CONSOLE_BYTES) {
         throw VmftException.badInput("--type: expected at most 64 KiB in all lines; type less");
       }
@@ -161,7 +155,7 @@ final class ExploreCommand implements Callable<Integer> {
       Optional<Found> found = exploration.search(range.first(), range.last(), jobs);
       progress.clear();
       if (found.isEmpty()) {
-        spec.commandLine().getOut().printf("No run went wrong: %s%n", progress);
+        printf("No run went wrong: %s%n", progress);
         return ExitStatus.OK.code();
       }
       Path file = trace == null ? defaultFile(found.get()) : trace;
@@ -207,27 +201,24 @@ final class ExploreCommand implements Callable<Integer> {
   }
 
   private void report(Found found, String progress) {
-    PrintWriter out = spec.commandLine().getOut();
-    found.lastLines().forEach(line -> out.println("  " + line));
-    out.printf(
-        Locale.ROOT,
-        "Seed %d %s after %.3f s on the guest's clock (%s)%n",
-        found.seed(),
-        found.end(),
-        found.seconds(),
-        progress);
-    out.flush();
+    found.lastLines().forEach(line -> println("  " + line));
+    out()
+        .printf(
+            Locale.ROOT,
+            "Seed %d %s after %.3f s on the guest's clock (%s)%n",
+            found.seed(),
+            found.end(),
+            found.seconds(),
+            progress);
   }
 
   private void explain(Found shortest, Path file) {
-    PrintWriter out = spec.commandLine().getOut();
-    out.println(
+    println(
         shortest.disturbances() == 0
             ? "It also fails without any change to its timing."
             : "The last interrupt, turn or frame that it takes comes at count "
                 + shortest.disturbedAt()
                 + ".");
-    out.printf("To look at this run: vmft replay %s --gdb 1234%n", file);
-    out.flush();
+    printf("To look at this run: vmft replay %s --gdb 1234%n", file);
   }
 }

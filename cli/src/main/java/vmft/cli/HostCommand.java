@@ -1,12 +1,10 @@
 package vmft.cli;
 
-import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
@@ -14,7 +12,6 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 import vmft.channel.HostAndPort;
 import vmft.core.UserFolders;
 import vmft.host.Alarms;
@@ -33,7 +30,6 @@ import vmft.tls.TlsSettings;
           + " one joins them by itself. Replicas keep running when this command ends. On a computer"
           + " without a list of hosts, it only watches the machines there."
     },
-    mixinStandardHelpOptions = true,
     footer = {
       "",
       "Examples:",
@@ -42,7 +38,7 @@ import vmft.tls.TlsSettings;
       "  ./vmft host --on-event 'mail -s \"$$VMFT_TEXT\" root </dev/null'",
       "  ./vmft host remove old-host"
     })
-final class HostCommand implements Callable<Integer> {
+final class HostCommand extends Subcommand {
   @Option(
       names = "--dir",
       paramLabel = "DIR",
@@ -95,7 +91,6 @@ final class HostCommand implements Callable<Integer> {
   @Mixin private ProtocolOptions protocol;
   @Mixin private EventOptions events;
   @Mixin private TlsOptions tls;
-  @Spec private CommandSpec spec;
 
   /** A port without an address is for this host only. */
   static final class LocalPort implements ITypeConverter<HostAndPort> {
@@ -154,7 +149,6 @@ final class HostCommand implements Callable<Integer> {
       @Option(names = "--cancel", description = "Take replicas again.") boolean cancel,
       @Mixin TlsOptions options)
       throws InterruptedException {
-    PrintWriter out = spec.commandLine().getOut();
     String line =
         ListedHosts.with(
             options.settings(),
@@ -164,14 +158,12 @@ final class HostCommand implements Callable<Integer> {
                 new HostDrain(registry.hosts()).cancel();
                 return registry.hosts().self() + " takes replicas again.";
               }
-              HostDrain.run(registry, out::println);
+              HostDrain.run(registry, this::println);
               return registry.hosts().self() + " has no replicas.";
             });
-    out.println(line);
+    println(line);
     if (!cancel) {
-      spec.commandLine()
-          .getErr()
-          .println("Wait until ./vmft status says PROTECTED before you maintain another host.");
+      err().println("Wait until ./vmft status says PROTECTED before you maintain another host.");
     }
     return ExitStatus.OK.code();
   }
@@ -183,8 +175,7 @@ final class HostCommand implements Callable<Integer> {
   int remove(
       @Parameters(paramLabel = "NAME", description = "Its name in ./vmft certs.") String name,
       @Mixin TlsOptions options) {
-    spec.commandLine().getOut().println(HostService.remove(name, options.settings()));
-    spec.commandLine().getOut().flush();
+    println(HostService.remove(name, options.settings()));
     return ExitStatus.OK.code();
   }
 }

@@ -6,13 +6,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 import vmft.core.Failure;
 import vmft.core.UserFolders;
 import vmft.core.VmftException;
@@ -31,9 +28,8 @@ import vmft.setup.Guests;
       "",
       "These are the options for a service, which 'up NAME' and 'run NAME' then start.",
       "./vmft image --help has the other kinds of guest."
-    },
-    mixinStandardHelpOptions = true)
-final class ImageCommand implements Callable<Integer> {
+    })
+final class ImageCommand extends Subcommand {
   @Parameters(index = "0", paramLabel = "NAME", description = "Name of the guest.")
   private String name;
 
@@ -62,8 +58,6 @@ final class ImageCommand implements Callable<Integer> {
       paramLabel = "[HOST:]PORT:GUESTPORT[/udp]",
       description = "A port of its machines. Repeatable.")
   private List<String> ports = List.of();
-
-  @Spec private CommandSpec spec;
 
   @Override
   public Integer call() throws InterruptedException {
@@ -98,10 +92,8 @@ final class ImageCommand implements Callable<Integer> {
       throw new VmftException(
           Failure.FAILED, "cannot write %s: %s".formatted(place, FileProblem.of(e)), e);
     }
-    spec.commandLine()
-        .getErr()
-        .printf("vmft: %s has %s. To start it: ./vmft up %1$s%n", own, built.images());
-    spec.commandLine().getOut().println(place);
+    err().printf("vmft: %s has %s. To start it: ./vmft up %1$s%n", own, built.images());
+    println(place);
     return ExitStatus.OK.code();
   }
 }

@@ -4,15 +4,12 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 import vmft.control.Registry;
 import vmft.control.ThisHost;
 import vmft.core.Failure;
@@ -35,12 +32,11 @@ import vmft.local.LocalMachine.State;
 import vmft.mail.GuestCommand;
 
 /** Changes what operators want of a machine. Works on any host of the list. */
-abstract class LifecycleCommand implements Callable<Integer> {
+abstract class LifecycleCommand extends Subcommand {
   @Parameters(index = "0", paramLabel = "NAME", description = "Name of the machine.")
   private String name;
 
   @Mixin private TlsOptions tls;
-  @Spec private CommandSpec spec;
 
   /** Changes the description, waits for the hosts, and returns one line. */
   abstract String change(Registry registry, String machine, Consumer<String> notes)
@@ -72,7 +68,7 @@ abstract class LifecycleCommand implements Callable<Integer> {
     } else {
       line = ListedHosts.with(tls.settings(), registry -> changeAt(registry, machine));
     }
-    spec.commandLine().getOut().println(line);
+    println(line);
     return ExitStatus.OK.code();
   }
 
@@ -86,18 +82,13 @@ abstract class LifecycleCommand implements Callable<Integer> {
         machine, LocalHostOptions.of(machine), registry -> changeAt(registry, machine.name()));
   }
 
-  final CommandSpec spec() {
-    return spec;
-  }
-
   @Command(
       name = "stop",
       description = {
         "Save a machine on two hosts, with its memory, and end its replicas.",
         "",
         "A machine with services lets them end and powers off instead, unless it is durable."
-      },
-      mixinStandardHelpOptions = true)
+      })
   static final class Stop extends LifecycleCommand {
     private static final long POLL_MILLIS = 200;
 
@@ -200,7 +191,7 @@ abstract class LifecycleCommand implements Callable<Integer> {
         }
         try {
           if (!obeys) {
-            GuestCommand.stopServices(new LocalRoute(machine.name(), spec()));
+            GuestCommand.stopServices(new LocalRoute(machine.name(), spec));
             obeys = true;
           }
         } catch (IOException e) {
@@ -211,10 +202,7 @@ abstract class LifecycleCommand implements Callable<Integer> {
     }
   }
 
-  @Command(
-      name = "start",
-      description = "Continue a stopped machine, or boot one that is off.",
-      mixinStandardHelpOptions = true)
+  @Command(name = "start", description = "Continue a stopped machine, or boot one that is off.")
   static final class Start extends LifecycleCommand {
     private boolean detached;
 
@@ -249,8 +237,7 @@ abstract class LifecycleCommand implements Callable<Integer> {
         "Return a machine's services to their previous version.",
         "",
         "That is the last other one that 'up' has started on this host. The volume stays as it is."
-      },
-      mixinStandardHelpOptions = true)
+      })
   static final class Rollback extends LifecycleCommand {
     @Override
     String change(Registry registry, String machine, Consumer<String> notes)
@@ -277,8 +264,7 @@ abstract class LifecycleCommand implements Callable<Integer> {
         "Continue a machine from the files that this host has of it.",
         "",
         "Use it after the loss of the majority, or after a restore. It deletes nothing: all other copies are set aside."
-      },
-      mixinStandardHelpOptions = true)
+      })
   static final class Recover extends LifecycleCommand {
     @Parameters(
         index = "1",
@@ -309,8 +295,7 @@ abstract class LifecycleCommand implements Callable<Integer> {
 
   @Command(
       name = "remove",
-      description = "Delete a machine that does not run, and free its name and its ports.",
-      mixinStandardHelpOptions = true)
+      description = "Delete a machine that does not run, and free its name and its ports.")
   static final class Remove extends LifecycleCommand {
     @Option(names = "--discard", description = "Delete its volume and its saved memory, too.")
     private boolean discards;

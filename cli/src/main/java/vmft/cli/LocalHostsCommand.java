@@ -10,7 +10,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
@@ -29,9 +28,8 @@ import vmft.local.LocalMachine.Owner;
     name = "local-hosts",
     hidden = true,
     description =
-        "Run the hosts of a machine on this computer. './vmft up --detach' does that by itself.",
-    mixinStandardHelpOptions = true)
-final class LocalHostsCommand implements Callable<Integer> {
+        "Run the hosts of a machine on this computer. './vmft up --detach' does that by itself.")
+final class LocalHostsCommand extends Subcommand {
   /** Hosts have little work, and C1 alone leaves the cores to the replicas. */
   private static final List<String> JVM = List.of("-Xmn32m", "-XX:TieredStopAtLevel=1");
 

@@ -85,7 +85,7 @@ record LocalUp(UpCommand command, UpOptions upOptions, Optional<Path> logs) {
             machine,
             LocalHostOptions.of(machine),
             registry ->
-                new ServiceOperator(registry, machine.name(), this::print)
+                new ServiceOperator(registry, machine.name(), command::note)
                     .makeWayFor(order.request(), order.sources()));
     if (next.equals(order.request())) {
       throw VmftException.badInput(
@@ -95,7 +95,7 @@ record LocalUp(UpCommand command, UpOptions upOptions, Optional<Path> logs) {
   }
 
   private int inBackground(LocalMachine machine, boolean runs) throws InterruptedException {
-    LocalHostOptions options = LocalHostOptions.of(machine, command.spec());
+    LocalHostOptions options = LocalHostOptions.of(machine, command.spec);
     if (runs
         && (!options.typed().equals(machine.options())
             || command.tracePath() != null
@@ -114,15 +114,15 @@ record LocalUp(UpCommand command, UpOptions upOptions, Optional<Path> logs) {
             options,
             registry -> {
               boolean isUpdate = describe(registry, machine, order);
-              return UpCommand.awaitProtection(registry, machine.name(), isUpdate, this::print);
+              return UpCommand.awaitProtection(registry, machine.name(), isUpdate, command::note);
             });
     if (upOptions.detaches()) {
-      command.spec().commandLine().getOut().println(protection);
-      print(LIMIT);
+      command.println(protection);
+      command.note(LIMIT);
       return ExitStatus.OK.code();
     }
-    print(protection);
-    print(
+    command.note(protection);
+    command.note(
         "It runs in the background, also after this command. To end it: ./vmft stop "
             + machine.name());
     String[] watch =
@@ -136,7 +136,7 @@ record LocalUp(UpCommand command, UpOptions upOptions, Optional<Path> logs) {
       throws IOException, InterruptedException {
     Path folder = logs.orElse(machine.logs());
     try (EmbeddedHosts hosts =
-        LocalHostOptions.of(machine, command.spec())
+        LocalHostOptions.of(machine, command.spec)
             .hosts(machine, lock, folder, this::replicaOptions)) {
       MachineOptions guest = command.options();
       boolean temporary =
@@ -151,9 +151,10 @@ record LocalUp(UpCommand command, UpOptions upOptions, Optional<Path> logs) {
       if (!machine.hasReplicas()) {
         requireFreePorts(order);
       }
-      print("Starting three hosts in this process. %s Logs go to %s".formatted(LIMIT, folder));
+      command.note(
+          "Starting three hosts in this process. %s Logs go to %s".formatted(LIMIT, folder));
       if (command.tracePath() != null) {
-        print(
+        command.note(
             "Each replica records to a file of its own: %s, %1$s.2 and so on"
                 .formatted(command.tracePath()));
       }
@@ -170,7 +171,7 @@ record LocalUp(UpCommand command, UpOptions upOptions, Optional<Path> logs) {
         throw e;
       }
       machine.announce(Owner.Kind.FOREGROUND);
-      return new Foreground(machine, hosts, command.spec().commandLine().getErr()).run();
+      return new Foreground(machine, hosts, command.err()).run();
     }
   }
 
@@ -212,10 +213,5 @@ record LocalUp(UpCommand command, UpOptions upOptions, Optional<Path> logs) {
             e);
       }
     }
-  }
-
-  private void print(String line) {
-    command.spec().commandLine().getErr().println("vmft: " + line);
-    command.spec().commandLine().getErr().flush();
   }
 }

@@ -1,13 +1,10 @@
 package vmft.cli;
 
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 import vmft.console.netty.ConsoleClient;
 
 /** Prints what a guest has written to its console. */
@@ -17,9 +14,8 @@ import vmft.console.netty.ConsoleClient;
       "Print the latest console output of a running machine.",
       "",
       "Its replicas keep the last 256 KiB."
-    },
-    mixinStandardHelpOptions = true)
-final class LogsCommand implements Callable<Integer> {
+    })
+final class LogsCommand extends Subcommand {
   private static final int PATIENCE_SECONDS = 30;
 
   @Parameters(paramLabel = "NAME", description = "Name of the machine, or its beginning.")
@@ -31,7 +27,6 @@ final class LogsCommand implements Callable<Integer> {
   private boolean follow;
 
   @Mixin private TlsOptions tls;
-  @Spec private CommandSpec spec;
 
   @Override
   public Integer call() throws InterruptedException {

@@ -35,7 +35,7 @@ abstract class PairCommand extends ReplicaCommand implements ReplicaSetup.Steps 
   /** The arbiter replicas, if no option names them. */
   String arbiter() {
     throw new ParameterException(
-        spec().commandLine(), "Missing required option: '%s=%s'".formatted(TAS, TAS_SYNTAX));
+        spec.commandLine(), "Missing required option: '%s=%s'".formatted(TAS, TAS_SYNTAX));
   }
 
   /** Runs a replica until it ends, and returns the exit code. */

@@ -15,10 +15,7 @@ import vmft.run.ProtectedRun;
 import vmft.run.ReplicaSetup.Surroundings;
 import vmft.trace.TraceHeader;
 
-@Command(
-    name = "primary",
-    description = "Start a machine that a backup on another host protects.",
-    mixinStandardHelpOptions = true)
+@Command(name = "primary", description = "Start a machine that a backup on another host protects.")
 final class PrimaryCommand extends PairCommand implements ProtectedRun.Role {
   /** The name and its unique suffix must fit into a {@link vmft.net.TermFrame}. */
   private static final int MAX_NAME = 100;

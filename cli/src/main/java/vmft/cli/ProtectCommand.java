@@ -19,8 +19,7 @@ import picocli.CommandLine.Option;
       "Ends when the guest powers off, or at Ctrl-]; with services, at Ctrl-C.",
       "",
       "Example: ./vmft protect linux-nginx --publish 8080:80"
-    },
-    mixinStandardHelpOptions = true)
+    })
 final class ProtectCommand extends UpCommand {
   @Option(
       names = "--dir",
@@ -34,6 +33,6 @@ final class ProtectCommand extends UpCommand {
       refuse(option -> option.longestName().equals("--dir"), " cannot be combined with --detach");
     }
     return onThisComputer(
-        true, Optional.ofNullable(directory).map(it -> RunFolder.create(spec(), it)));
+        true, Optional.ofNullable(directory).map(it -> RunFolder.create(spec, it)));
   }
 }

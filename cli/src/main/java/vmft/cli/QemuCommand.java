@@ -74,11 +74,7 @@ final class QemuCommand implements Callable<Integer> {
       }
     }
     PrintWriter err = spec.commandLine().getErr();
-    Consumer<String> notes =
-        line -> {
-          err.println("vmft: " + line);
-          err.flush();
-        };
+    Consumer<String> notes = line -> err.println("vmft: " + line);
     List<String> run =
         AddedOptions.apply(
             new QemuTranslation(notes).of(arguments),

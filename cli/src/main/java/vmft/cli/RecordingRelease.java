@@ -36,7 +36,6 @@ final class RecordingRelease {
     err.printf(
         "vmft: %s was recorded by vmft %s, which replays it%n",
         needed.trace(), OtherRelease.shortened(release));
-    err.flush();
     List<String> words = new ArrayList<>(List.of(tool.toString(), release));
     words.addAll(command);
     return await(words);

@@ -9,15 +9,11 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 import vmft.control.ThisHost;
 import vmft.core.Failure;
 import vmft.core.VmftException;
@@ -48,14 +44,11 @@ import vmft.trace.TraceReader;
     description = {
       "Replay a trace and report the first difference, if there is one.",
       "With the name of a durable machine, replay what this host's store has of its past."
-    },
-    mixinStandardHelpOptions = true)
-public final class ReplayCommand implements Callable<Integer> {
+    })
+public final class ReplayCommand extends Subcommand {
   private static final int MAX_JOBS = 1024;
   private static final Set<String> FOR_MACHINES =
       Set.of("--gdb", "--to", "--at", "--last-write", "--console", "--json");
-
-  @Spec private CommandSpec spec;
 
   @Parameters(paramLabel = "TRACE|NAME", description = "Trace file, or name of a durable machine.")
   private Path file;
@@ -159,16 +152,13 @@ public final class ReplayCommand implements Callable<Integer> {
       throw VmftException.badInput(
           "--at needs the name of a durable machine; for a trace, use --to");
     }
-    return TraceCommand.read(file, spec.commandLine().getErr(), this::replay);
+    return TraceCommand.read(file, err(), this::replay);
   }
 
   private int replayPast(FlightRecorder recorder) {
-    for (OptionSpec option : spec.commandLine().getParseResult().matchedOptions()) {
-      if (!FOR_MACHINES.contains(option.longestName())) {
-        throw VmftException.badInput(
-            "%s needs a trace, not the name of a machine", option.longestName());
-      }
-    }
+    refuse(
+        option -> !FOR_MACHINES.contains(option.longestName()),
+        " needs a trace, not the name of a machine");
     if ((at != null && to != null) || (gdb != null && lastWrite != null)) {
       throw VmftException.badInput(
           "choose one of --at and --to, and one of --gdb and --last-write");
@@ -179,8 +169,7 @@ public final class ReplayCommand implements Callable<Integer> {
         past -> {
           to = at == null ? to : new Moment(recorder.cutAt(past, at, operator).horizon(), 0);
           if (gdb != null || lastWrite != null) {
-            return debug(
-                new TraceDebugger(past.machine(), past, past, spec.commandLine().getOut()));
+            return debug(new TraceDebugger(past.machine(), past, past, out()));
           }
           showConsole(past.earlierConsole());
           try (OfflineReplay replay = past.replay(0).onOutput(this::show)) {
@@ -220,7 +209,7 @@ public final class ReplayCommand implements Callable<Integer> {
         throw VmftException.badInput(
             "--gdb and --last-write exclude each other, and choose their engine themselves");
       }
-      return debug(new TraceDebugger(machine, trace, spec.commandLine().getOut()));
+      return debug(new TraceDebugger(machine, trace, out()));
     }
     try (OfflineReplay replay =
         new OfflineReplay(machine.start(engine), trace)
@@ -232,7 +221,7 @@ public final class ReplayCommand implements Callable<Integer> {
       }
       ReplayResult result = replay.run();
       if (engine != null && !result.same()) {
-        explain(machine, engine, trace, result, spec.commandLine().getErr());
+        explain(machine, engine, trace, result, err());
       }
       return report(result);
     }
@@ -257,8 +246,7 @@ public final class ReplayCommand implements Callable<Integer> {
     }
     Optional<ReplayResult> result = slices.run(slice);
     if (result.isEmpty()) {
-      spec.commandLine()
-          .getErr()
+      err()
           .printf(
               "Note: the trace has too few checkpoints for %d parts; this one is empty.%n",
               slice.of());
@@ -295,11 +283,10 @@ public final class ReplayCommand implements Callable<Integer> {
   }
 
   private int report(ReplayResult result) {
-    PrintWriter out = spec.commandLine().getOut();
     if (json) {
-      out.println(result.toJson());
+      println(result.toJson());
     } else if (result.same()) {
-      out.print(summary(result));
+      out().print(summary(result));
     } else {
       throw new VmftException(
           Failure.DIVERGED,
@@ -313,7 +300,7 @@ public final class ReplayCommand implements Callable<Integer> {
               result.lastFullyAgreedCount(),
               result.count()));
     }
-    out.flush();
+    out().flush();
     return (result.same() ? ExitStatus.OK : ExitStatus.DIVERGED).code();
   }
 

@@ -2,17 +2,10 @@ package vmft.cli;
 
 import java.nio.file.Path;
 import java.util.Objects;
-import java.util.concurrent.Callable;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParseResult;
-import picocli.CommandLine.Spec;
 import vmft.channel.HostAndPort;
-import vmft.core.VmftException;
 import vmft.machine.Machine;
 import vmft.nbd.NbdUri;
 import vmft.run.MachineOffer.Services;
@@ -22,8 +15,7 @@ import vmft.run.ReplicaSetup;
 import vmft.run.ReplicaSetup.Audience;
 
 /** Runs a replica of a machine on this host, with its disk, network, console and trace. */
-abstract class ReplicaCommand implements Callable<Integer> {
-  @Spec private CommandSpec spec;
+abstract class ReplicaCommand extends Subcommand {
   @Mixin private MachineOptions options;
   @Mixin private ConsoleOptions consoleOptions;
   @Mixin private EventOptions events;
@@ -58,14 +50,14 @@ abstract class ReplicaCommand implements Callable<Integer> {
    * @param console where remote consoles attach unless an option says so; supplies null for nowhere
    */
   final ReplicaSetup setup(Supplier<HostAndPort> console) {
-    OutputFiles.requireOwn(spec.commandLine().getParseResult());
+    OutputFiles.requireOwn(typed());
     return new ReplicaSetup(
         options.tls(),
         events.sink(),
         events.json() ? Audience.PROGRAM : humanAudience(),
         trace,
         sink -> consoleOptions.open(options.tls(), events.json(), sink, console),
-        connectionOptions(spec.commandLine().getParseResult()));
+        connectionOptions());
   }
 
   /** Who reads the events without {@code --json}. */
@@ -74,10 +66,10 @@ abstract class ReplicaCommand implements Callable<Integer> {
   }
 
   /** A new backup needs them too. */
-  private static String connectionOptions(ParseResult options) {
-    Path certificates = options.matchedOptionValue("--certs", null);
+  private String connectionOptions() {
+    Path certificates = typed().matchedOptionValue("--certs", null);
     return (certificates == null ? "" : " --certs " + QemuCommand.quoted(certificates.toString()))
-        + (options.hasMatchedOption("--insecure") ? " --insecure" : "");
+        + (isGiven("--insecure") ? " --insecure" : "");
   }
 
   static int exitCode(ReplicaEnd end) {
@@ -93,7 +85,7 @@ abstract class ReplicaCommand implements Callable<Integer> {
 
   /** What the options name on other hosts. */
   final Services services() {
-    String disk = spec.commandLine().getParseResult().matchedOptionValue("--disk", "");
+    String disk = typed().matchedOptionValue("--disk", "");
     return new Services(
         NbdUri.looksLikeOne(disk) ? disk : null, Objects.toString(switchAddress, null), bridge);
   }
@@ -116,24 +108,7 @@ abstract class ReplicaCommand implements Callable<Integer> {
     events.watchStdin(consoleOptions, trace != null);
   }
 
-  final CommandSpec spec() {
-    return spec;
-  }
-
-  /** Refuses options that would change a machine which has run before. */
-  final void refuse(Predicate<OptionSpec> settings, String reason) {
-    for (OptionSpec option : spec.commandLine().getParseResult().matchedOptions()) {
-      if (settings.test(option)) {
-        throw VmftException.badInput(option.longestName() + reason);
-      }
-    }
-  }
-
-  final boolean isGiven(String option) {
-    return spec.commandLine().getParseResult().hasMatchedOption(option);
-  }
-
   final String value(String option) {
-    return spec.commandLine().getParseResult().matchedOptionValue(option, null);
+    return typed().matchedOptionValue(option, null);
   }
 }

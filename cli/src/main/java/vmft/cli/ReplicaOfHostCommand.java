@@ -19,8 +19,7 @@ import vmft.tls.TlsSettings;
     name = "replica",
     hidden = true,
     description =
-        "Run this host's replica of a detached machine. './vmft host' does that by itself.",
-    mixinStandardHelpOptions = true)
+        "Run this host's replica of a detached machine. './vmft host' does that by itself.")
 final class ReplicaOfHostCommand extends AgentCommand {
   @Option(
       names = "--machine",

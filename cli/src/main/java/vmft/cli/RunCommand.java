@@ -53,10 +53,7 @@ import vmft.trace.TraceHeader;
 import vmft.trace.TraceHeader.Role;
 import vmft.trace.TraceReader;
 
-@Command(
-    name = "run",
-    description = "Run a guest without a backup, until it powers off.",
-    mixinStandardHelpOptions = true)
+@Command(name = "run", description = "Run a guest without a backup, until it powers off.")
 final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
   private static final int FULL_EACH = 16;
 
@@ -221,7 +218,7 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
       options().writeDeviceTree(deviceTree);
       return ExitStatus.OK.code();
     }
-    OutputFiles.requireOwn(spec().commandLine().getParseResult()); // before the pid file
+    OutputFiles.requireOwn(typed()); // before the pid file
     watchStdin();
     digests = digests();
     writePidFile();
@@ -372,7 +369,7 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
       Path state = own == null ? temporary.file("state") : SnapshotFile.startOf(own);
       TraceCommand.read(
           from,
-          spec().commandLine().getErr(),
+          err(),
           trace -> {
             TracedMachine.of(from, trace.header(), options().namedFiles())
                 .save(trace, at == null ? Moment.END : at, state);

@@ -318,7 +318,6 @@ final class ServiceOptions {
     @Override
     public void note(String line) {
       out.println("vmft: " + line);
-      out.flush();
     }
 
     @Override

@@ -12,7 +12,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -21,7 +20,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 import vmft.control.ControlSocket;
 import vmft.control.MachineReport;
 import vmft.control.ReplicaReport;
@@ -52,11 +50,8 @@ import vmft.trace.TraceException;
  * Says whether each machine is protected; if not, why, since when, and what to type. Clients that
  * wait come first.
  */
-@Command(
-    name = "status",
-    description = "Show whether each machine of your hosts is protected.",
-    mixinStandardHelpOptions = true)
-final class StatusCommand implements Callable<Integer> {
+@Command(name = "status", description = "Show whether each machine of your hosts is protected.")
+final class StatusCommand extends Subcommand {
   /** A replica answers in milliseconds, unless its process is frozen or the host very busy. */
   static final Duration PATIENCE = Duration.ofSeconds(5);
 
@@ -73,7 +68,6 @@ final class StatusCommand implements Callable<Integer> {
   private boolean json;
 
   @Mixin private TlsOptions tls;
-  @Spec private CommandSpec spec;
 
   @Override
   public Integer call() throws InterruptedException {
@@ -98,66 +92,65 @@ final class StatusCommand implements Callable<Integer> {
             : others.stream()
                 .filter(it -> listed.checkups().isEmpty() && it.machine().startsWith(name))
                 .toList();
-    PrintWriter out = spec.commandLine().getOut();
     if (json) {
       List<JsonNode> replicas = new ArrayList<>(listed.json(here, unlisted));
       lists.stream().skip(1).forEach(list -> replicas.addAll(list.json(here, List.of())));
-      out.println(Json.pretty(replicas));
+      println(Json.pretty(replicas));
       return ExitStatus.OK.code();
     }
     if (unlisted.isEmpty()
         && own.isEmpty()
         && listed.checkups().isEmpty()
         && listed.failure().isEmpty()) {
-      out.println(
+      println(
           listed.hosts().isEmpty()
               ? "No machine is running on this host. To start one: ./vmft up kv"
               : "No machine is running on the hosts. To start one: ./vmft up kv --detach");
     }
     Map<Long, Long> logRates = logRates(here);
-    lists.forEach(list -> print(list, here, logRates, out));
+    lists.forEach(list -> print(list, here, logRates));
     List<MachineReport> rest = new ArrayList<>(MachineReport.of(unlisted));
     for (LocalMachine machine : withoutHosts) {
       Optional<MachineReport> running =
           rest.stream().filter(it -> ListedMachines.selects(it.name(), machine)).findFirst();
-      out.println(describe(machine, running.isPresent()));
+      println(describe(machine, running.isPresent()));
       running.ifPresent(rest::remove);
-      running.ifPresent(it -> printReplicas(it, logRates, out));
+      running.ifPresent(it -> printReplicas(it, logRates));
     }
     for (MachineReport machine : rest) {
       if (lists.stream()
           .anyMatch(it -> it.failure().isPresent() && it.isOfHosts(machine.first()))) {
-        out.println(
+        println(
             MachineId.displayName(machine.name())
                 + " is NOT PROTECTED: it cannot fail over without a majority.");
-        printReplicas(machine, logRates, out);
+        printReplicas(machine, logRates);
       } else {
-        print(machine, logRates, out);
+        print(machine, logRates);
       }
     }
     if (listed.fleet().isPresent()) {
-      printHosts(listed.hosts().orElseThrow(), listed.fleet().get(), out);
+      printHosts(listed.hosts().orElseThrow(), listed.fleet().get());
     }
     return ExitStatus.OK.code();
   }
 
-  private static void printHosts(Hosts hosts, Fleet fleet, PrintWriter out) {
+  private void printHosts(Hosts hosts, Fleet fleet) {
     for (HostRecord host : fleet.hosts()) {
       host.disk()
           .filter(HostDisk::isSick)
-          .ifPresent(it -> out.printf("WARNING: %s.%n", Advice.sickDisk(host.name(), it)));
+          .ifPresent(it -> printf("WARNING: %s.%n", Advice.sickDisk(host.name(), it)));
       if (!host.name().equals(hosts.self())
           && host.facts().filter(it -> it.setAside() > 0).isPresent()) {
-        out.printf("%s has set copies of machines aside; type there: ./vmft copies%n", host.name());
+        printf("%s has set copies of machines aside; type there: ./vmft copies%n", host.name());
       }
     }
     try {
       List<SetAsideCopy> copies = SetAsideCopy.all(hosts, fleet);
       if (!copies.isEmpty()) {
-        CopiesCommand.print(copies, fleet, out);
+        CopiesCommand.print(copies, fleet, out());
       }
     } catch (IOException e) {
-      out.println("Whether this host has set copies aside is UNKNOWN: " + TraceException.reason(e));
+      println("Whether this host has set copies aside is UNKNOWN: " + TraceException.reason(e));
     }
   }
 
@@ -184,34 +177,32 @@ final class StatusCommand implements Callable<Integer> {
     return "%s %s. To continue it: ./vmft start %1$s".formatted(machine.name(), state);
   }
 
-  private static void print(
-      ListedMachines listed, List<ReplicaReport> here, Map<Long, Long> logRates, PrintWriter out) {
+  private void print(ListedMachines listed, List<ReplicaReport> here, Map<Long, Long> logRates) {
     listed
         .failure()
-        .ifPresent(why -> out.println("The machines of the hosts are UNKNOWN: " + why + "."));
+        .ifPresent(why -> println("The machines of the hosts are UNKNOWN: " + why + "."));
     for (Checkup checkup : listed.checkups()) {
-      out.println(checkup.sentence());
+      println(checkup.sentence());
       if (checkup.holder().isPresent()) {
-        out.println("  " + checkup.places(listed.fleet().orElseThrow()));
-        checkup
-            .networkWarnings(listed.fleet().orElseThrow())
-            .forEach(it -> out.println("  WARNING: " + it));
+        Fleet fleet = listed.fleet().orElseThrow();
+        println("  " + checkup.places(fleet));
+        checkup.networkWarnings(fleet).forEach(it -> println("  WARNING: " + it));
       } else if (checkup.health().level() != Health.Level.SILENT) {
         listed
             .fleet()
             .filter(it -> listed.hosts().flatMap(Hosts::localFolder).isEmpty())
             .flatMap(it -> new Keepers(it, checkup.machine()).sentence())
-            .ifPresent(it -> out.println("  " + it));
+            .ifPresent(it -> println("  " + it));
       } else {
         listed
             .hosts()
             .flatMap(it -> MachineFolder.lastError(it, checkup.machine().name(), Instant.EPOCH))
-            .ifPresent(it -> out.println("  its last replica here said: " + it));
+            .ifPresent(it -> println("  its last replica here said: " + it));
       }
       if (listed.hosts().flatMap(Hosts::localFolder).isPresent()) {
-        out.println("  " + LocalUp.LIMIT);
+        println("  " + LocalUp.LIMIT);
       } else if (checkup.holder().isPresent()) {
-        checkup.promise().ifPresent(it -> out.println("  " + it.sentence()));
+        checkup.promise().ifPresent(it -> println("  " + it.sentence()));
       }
       Optional<String> images =
           checkup.machine().described().flatMap(it -> it.blueprint().get(Setting.SERVICES));
@@ -219,16 +210,16 @@ final class StatusCommand implements Callable<Integer> {
           .flatMap(it -> Stream.of(it.split(" ")))
           .forEach(
               it ->
-                  out.println(
+                  println(
                       "  image of "
                           + it.replaceFirst("^" + ServicesReport.ONLY + "=", "its service=")
                               .replaceFirst("=", ": ")));
       if (images.isPresent() && checkup.holder().filter(it -> it.services() == null).isPresent()) {
-        out.println("  the state of its services is UNKNOWN: its guest has not reported yet");
+        println("  the state of its services is UNKNOWN: its guest has not reported yet");
       }
       checkup
           .report()
-          .ifPresent(report -> printReplicas(ListedMachines.seenFrom(here, report), logRates, out));
+          .ifPresent(report -> printReplicas(ListedMachines.seenFrom(here, report), logRates));
     }
   }
 
@@ -325,41 +316,40 @@ final class StatusCommand implements Callable<Integer> {
     return (long) (after.logBytesSince(before) * 1e9 / (System.nanoTime() - start));
   }
 
-  private static void print(MachineReport machine, Map<Long, Long> logRates, PrintWriter out) {
+  private void print(MachineReport machine, Map<Long, Long> logRates) {
     ReplicaReport first = machine.first();
     machine
         .pause()
         .ifPresent(
             line -> {
-              out.println(line);
-              out.printf("  To continue without the backup: ./vmft unprotect %s%n", machine.name());
+              println(line);
+              printf("  To continue without the backup: ./vmft unprotect %s%n", machine.name());
             });
-    out.println(machine.protection());
-    howToProtect(first).forEach(line -> out.println("  " + line));
-    printReplicas(machine, logRates, out);
+    println(machine.protection());
+    howToProtect(first).forEach(line -> println("  " + line));
+    printReplicas(machine, logRates);
   }
 
-  private static void printReplicas(
-      MachineReport machine, Map<Long, Long> logRates, PrintWriter out) {
+  private void printReplicas(MachineReport machine, Map<Long, Long> logRates) {
     ReplicaReport first = machine.first();
     if (first.services() != null) {
-      first.services().lines().forEach(line -> out.println("  " + line));
+      first.services().lines().forEach(line -> println("  " + line));
     }
     for (ReplicaReport replica : machine.replicas()) {
-      out.println("  " + describe(replica, partnerOf(replica, machine)));
-      replica.warnings().forEach(line -> out.println("    WARNING: " + line));
+      println("  " + describe(replica, partnerOf(replica, machine)));
+      replica.warnings().forEach(line -> println("    WARNING: " + line));
     }
     if (first.status().isProtected()) {
       Long rate = logRates.get(first.process());
       String log = rate == null ? "" : ", %,d kB of log per second".formatted(rate / 1000);
-      out.printf("  term %d%s%n", first.status().term(), log);
+      printf("  term %d%s%n", first.status().term(), log);
     }
     machine.replicas().stream()
         .filter(replica -> replica.status().term() == first.status().term())
         .map(replica -> replica.status().tolerance())
         .max(Comparator.comparingLong(Tolerance::silenceLimitNanos))
         .filter(tolerance -> first.status().isProtected() && tolerance.silenceLimitNanos() > 0)
-        .ifPresent(tolerance -> out.println("  " + describe(tolerance)));
+        .ifPresent(tolerance -> println("  " + describe(tolerance)));
   }
 
   private static String describe(Tolerance tolerance) {

@@ -5,7 +5,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -17,9 +16,8 @@ import vmft.event.EventSink;
 /** Runs the Ethernet switch until the process ends. */
 @Command(
     name = "switch",
-    description = "Run the network switch that connects both hosts with clients and the world.",
-    mixinStandardHelpOptions = true)
-final class SwitchCommand implements Callable<Integer> {
+    description = "Run the network switch that connects both hosts with clients and the world.")
+final class SwitchCommand extends Subcommand {
   @Option(
       names = "--listen",
       defaultValue = "127.0.0.1:7100",

@@ -3,7 +3,6 @@ package vmft.cli;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -17,9 +16,8 @@ import vmft.tas.raft.ArbiterServer;
 /** Runs one replica of the arbiter until the process ends. */
 @Command(
     name = "tas",
-    description = "Run one replica of the arbiter, which decides who takes over.",
-    mixinStandardHelpOptions = true)
-final class TasCommand implements Callable<Integer> {
+    description = "Run one replica of the arbiter, which decides who takes over.")
+final class TasCommand extends Subcommand {
   /** A group whose replicas start together needs less, and then nothing is printed. */
   private static final Duration QUIET_TIME = Duration.ofSeconds(3);
 

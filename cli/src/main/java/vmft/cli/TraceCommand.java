@@ -9,11 +9,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.inspect.TraceDump;
@@ -31,13 +29,10 @@ import vmft.trace.TraceReader;
 @Command(
     name = "trace",
     description = "Show what is in a trace file.",
-    mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "COMMAND")
-public final class TraceCommand implements Runnable {
-  @Spec private CommandSpec spec;
-
+public final class TraceCommand extends Subcommand {
   @Override
-  public void run() {
+  public Integer call() {
     throw new ParameterException(spec.commandLine(), "expected a command: dump, stats or report");
   }
 
@@ -71,11 +66,11 @@ public final class TraceCommand implements Runnable {
       @Option(names = "--json", description = "Print one JSON object per line.") boolean json)
       throws InterruptedException {
     // picocli's own writer flushes every line.
-    PrintWriter out = new PrintWriter(new BufferedWriter(spec.commandLine().getOut(), 1 << 16));
+    PrintWriter out = new PrintWriter(new BufferedWriter(out(), 1 << 16));
     try {
       return read(
           file,
-          spec.commandLine().getErr(),
+          err(),
           trace -> {
             TraceDump.Filter filter =
                 new TraceDump.Filter(from, to, types == null ? Set.of() : types);
@@ -97,12 +92,10 @@ public final class TraceCommand implements Runnable {
       throws InterruptedException {
     return read(
         file,
-        spec.commandLine().getErr(),
+        err(),
         trace -> {
           TraceStatistics statistics = TraceStatistics.of(trace, Files.size(file));
-          spec.commandLine()
-              .getOut()
-              .println(json ? statistics.json(trace.ending()) : statistics.table(trace.ending()));
+          out().println(json ? statistics.json(trace.ending()) : statistics.table(trace.ending()));
           return ExitStatus.OK.code();
         });
   }
@@ -119,15 +112,14 @@ public final class TraceCommand implements Runnable {
       @Parameters(arity = "1..2", paramLabel = "FILE", description = "Trace files.")
           List<Path> files)
       throws InterruptedException {
-    PrintWriter err = spec.commandLine().getErr();
     Path first = files.get(0);
     return read(
         first,
-        err,
+        err(),
         trace ->
             files.size() == 1
                 ? save(TraceReport.of(trace), first)
-                : read(files.get(1), err, other -> save(compare(trace, other, files), first)));
+                : read(files.get(1), err(), other -> save(compare(trace, other, files), first)));
   }
 
   private static Machine compare(TraceReader trace, TraceReader other, List<Path> files)
@@ -155,7 +147,7 @@ public final class TraceCommand implements Runnable {
           "cannot write " + file + "; copy the trace to a folder of your own: " + e,
           e);
     }
-    spec.commandLine().getOut().println(file);
+    println(file);
     return ExitStatus.OK.code();
   }
 
@@ -174,7 +166,6 @@ public final class TraceCommand implements Runnable {
             "Note: this trace has no end mark (the process was stopped, or is still running)."
                 + " All %,d complete entries were read.%n",
             trace.blocks().stream().mapToLong(TraceBlock::entryCount).sum());
-        err.flush();
       }
       return use.apply(trace);
     } catch (TraceException e) {

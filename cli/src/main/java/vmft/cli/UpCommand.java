@@ -45,8 +45,7 @@ import vmft.local.LocalMachine;
       "  ./vmft up cache --container redis:8 --publish 6379:6379",
       "  ./vmft up blog --file compose.yaml --address 192.168.1.50 --detach",
       "  ./vmft up linux-redis-server --volume /data:1G --publish 6379:6379 --detach"
-    },
-    mixinStandardHelpOptions = true)
+    })
 class UpCommand extends AgentCommand {
   /** What a detached machine takes besides its settings. */
   private static final Set<String> DETACHED =
@@ -104,10 +103,7 @@ class UpCommand extends AgentCommand {
       return runAgent(
           registry, new Agent.Assignment(name, true, order.sources().ownDisk(), givenNetwork()));
     }
-    spec()
-        .commandLine()
-        .getOut()
-        .println(awaitProtection(registry, name, isUpdate, events().sink()::note));
+    out().println(awaitProtection(registry, name, isUpdate, events().sink()::note));
     return ExitStatus.OK.code();
   }
 
@@ -174,7 +170,7 @@ class UpCommand extends AgentCommand {
       refuse(option -> LOCAL.contains(option.longestName()), " cannot be combined with --detach");
     }
     var unused = settings(); // refuses wrong values before anything starts
-    OutputFiles.requireOwn(spec().commandLine().getParseResult());
+    OutputFiles.requireOwn(typed());
     service.buildFor(options());
     LocalMachine machine = LocalMachine.named(upOptions.name(options()));
     if (!options().hasGuest() && !machine.keepsHosts() && machine.owner().isEmpty()) {
