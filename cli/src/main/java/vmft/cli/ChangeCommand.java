@@ -24,6 +24,8 @@ import vmft.core.MachineId;
 import vmft.core.VmftException;
 import vmft.event.EventSink;
 import vmft.host.commands.Checkup;
+import vmft.host.records.Blueprint;
+import vmft.host.records.MachineRecord;
 import vmft.protocol.ReplicaState;
 import vmft.run.Orders;
 import vmft.tls.Hosts;
@@ -86,18 +88,18 @@ abstract class ChangeCommand extends Subcommand {
     ReplicaReport after;
     try {
       if (hosts.isPresent() && isElsewhere(hosts.get())) {
-        Checkup machine = ListedMachines.ask(tls.settings(), name).one(name);
-        if (kind == Kind.SNAPSHOT
-            && machine.machine().described().flatMap(it -> it.blueprint().volume()).isPresent()) {
-          if (machine.machine().described().orElseThrow().blueprint().isDurable()) {
-            return saveFromStore(own, machine.machine().name(), Instant.now(), file);
+        Checkup checkup = ListedMachines.ask(tls.settings(), name).one(name);
+        MachineRecord machine = checkup.machine();
+        if (kind == Kind.SNAPSHOT && machine.blueprint().flatMap(Blueprint::volume).isPresent()) {
+          if (machine.has(Blueprint::isDurable)) {
+            return saveFromStore(own, machine.name(), Instant.now(), file);
           }
           throw VmftException.badInput(
               "%s has a volume, which a snapshot would lack. To save that: ./vmft disk copy %1$s FILE",
-              machine.machine().name());
+              machine.name());
         }
-        live = ListedMachines.live(machine);
-        after = order(live, hosts.get().machine(machine.machine().name()), file);
+        live = ListedMachines.live(checkup);
+        after = order(live, hosts.get().machine(machine.name()), file);
       } else {
         live = liveReplica(StatusCommand.findOne(name, spec));
         ReplicaRequest request = new ReplicaRequest(kind, Objects.toString(file, null));

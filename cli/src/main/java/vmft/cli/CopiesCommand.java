@@ -63,7 +63,7 @@ final class CopiesCommand extends Subcommand {
                 () ->
                     VmftException.badInput(
                         "this host has set no copy '%s' aside; ./vmft copies lists them", deleted));
-    MachineRecord machine = registry.read(found.machine()).machine(found.machine());
+    MachineRecord machine = registry.readMachine(found.machine());
     if (!found.copy().isSetAside(machine)) {
       throw VmftException.badInput("%s has just begun to use '%s'", found.machine(), deleted);
     }

@@ -80,8 +80,7 @@ final class DiskClientOptions {
       listed.refuseUnknown(word);
     }
     MachineRecord machine = listed.one(word).machine();
-    if (!machine.hasReplica()
-        && machine.described().flatMap(it -> it.blueprint().volume()).isPresent()) {
+    if (!machine.hasReplica() && machine.blueprint().flatMap(Blueprint::volume).isPresent()) {
       return restingVolume(machine, listed.hosts().orElseThrow()).toString();
     }
     HostAndPort live = HostAndPort.parse(ListedMachines.live(listed.one(word)).address());
@@ -96,14 +95,12 @@ final class DiskClientOptions {
 
   /** A machine that does not run has no server, so its volume is only a file on its host. */
   private static Path restingVolume(MachineRecord machine, Hosts hosts) {
-    boolean rests =
-        machine.isOff() || machine.described().orElseThrow().wanted() == Description.Wanted.STOPPED;
-    if (!rests) {
+    if (!machine.isOff() && !machine.isWanted(Description.Wanted.STOPPED)) {
       throw VmftException.badInput(
           "%s is about to start; try again once it runs, or after ./vmft stop %1$s",
           machine.name());
     }
-    Blueprint blueprint = machine.described().orElseThrow().blueprint();
+    Blueprint blueprint = machine.blueprint().orElseThrow();
     return machine.currentCopies().stream()
         .filter(copy -> copy.host().equals(hosts.self()))
         .map(copy -> MachineFolder.of(hosts, machine.name()).volume(blueprint, copy.id()))

@@ -84,7 +84,7 @@ final class Foreground {
   /** Returns the exit code, when the machine and its hosts have ended. */
   int run() throws IOException, InterruptedException {
     MachineRecord first = hosts.read();
-    boolean hasServices = first.described().orElseThrow().blueprint().hasServices();
+    boolean hasServices = first.blueprint().orElseThrow().hasServices();
     boolean temporary = machine.state().orElseThrow().isTemporary();
     CleanStop.onSignals(signal -> requestEnd(hasServices ? 0 : SIGNALLED + signal));
     boolean bootsServices = hasServices && first.state() == MachineState.BOOTING;
@@ -145,7 +145,7 @@ final class Foreground {
     if (temporary ? now.holder().isPresent() : !hasHeadStart(now)) {
       hosts.admit(System.nanoTime() - firstJoinEnd < 0 ? 2 : Integer.MAX_VALUE);
     }
-    boolean wanted = record.described().filter(it -> it.wanted() == Wanted.RUNNING).isPresent();
+    boolean wanted = record.isWanted(Wanted.RUNNING);
     if (record.isOff() || (!wanted && !record.hasReplica())) {
       pair = List.of();
       if (console != null && record.isOff()) {

@@ -23,7 +23,6 @@ import vmft.host.commands.ServiceOperator;
 import vmft.host.decisions.Adoption;
 import vmft.host.decisions.Change;
 import vmft.host.records.Blueprint;
-import vmft.host.records.Description;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.MachineState;
 import vmft.local.LocalMachine;
@@ -108,12 +107,11 @@ abstract class LifecycleCommand extends Subcommand {
     @Override
     String change(Registry registry, String machine, Consumer<String> notes)
         throws IOException, InterruptedException {
-      MachineRecord now = registry.read(machine).machine(machine);
-      Optional<Blueprint> blueprint = now.described().map(Description::blueprint);
-      if (powersOff && blueprint.isPresent()) {
-        requireServices(now, blueprint.get());
+      MachineRecord now = registry.readMachine(machine);
+      if (powersOff) {
+        now.blueprint().ifPresent(it -> requireServices(now, it));
       }
-      boolean keepsMemory = !powersOff && blueprint.filter(Blueprint::isDurable).isPresent();
+      boolean keepsMemory = !powersOff && now.has(Blueprint::isDurable);
       return keepsMemory
           ? save(registry, machine, forces, notes)
           : stop(registry, machine, forces, notes);

@@ -81,8 +81,7 @@ final class LocalHostOptions {
 
   /** Asks the running hosts of a machine. */
   static MachineRecord read(LocalMachine machine) throws InterruptedException {
-    return ListedHosts.with(
-        tlsOf(machine), registry -> registry.read(machine.name()).machine(machine.name()));
+    return ListedHosts.with(tlsOf(machine), registry -> registry.readMachine(machine.name()));
   }
 
   /** Asks the hosts of a machine that does not run. They start no replica, and end again. */

@@ -187,7 +187,7 @@ record LocalUp(UpCommand command, UpOptions upOptions, Optional<Path> logs) {
   /** A machine that is off boots without {@code --new}: no other host can be about to do that. */
   private boolean describe(Registry registry, LocalMachine machine, UpOptions.Order order)
       throws IOException, InterruptedException {
-    boolean off = registry.read(machine.name()).machine(machine.name()).isOff();
+    boolean off = registry.readMachine(machine.name()).isOff();
     UpRequest request = off ? order.request().booting(Set.of()) : order.request();
     return command.describe(
         registry, machine.name(), new UpOptions.Order(request, order.sources()));

@@ -12,6 +12,7 @@ import vmft.core.MachineId;
 import vmft.core.VmftException;
 import vmft.host.commands.Checkup;
 import vmft.host.commands.ListedRoute;
+import vmft.host.records.Blueprint;
 import vmft.local.LocalMachine;
 import vmft.mail.GuestCommand;
 import vmft.mail.ServicesReport;
@@ -50,8 +51,7 @@ record ServiceAccess(
     if (listed.checkups().stream()
         .anyMatch(it -> it.machine().name().equals(name) || it.machine().name().equals(plain))) {
       Checkup checkup = listed.one(name);
-      boolean hasServices =
-          checkup.machine().described().filter(it -> it.blueprint().hasServices()).isPresent();
+      boolean hasServices = checkup.machine().has(Blueprint::hasServices);
       String chosen =
           choose(
               hasServices,

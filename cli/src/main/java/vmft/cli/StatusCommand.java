@@ -205,7 +205,7 @@ final class StatusCommand extends Subcommand {
         checkup.promise().ifPresent(it -> println("  " + it.sentence()));
       }
       Optional<String> images =
-          checkup.machine().described().flatMap(it -> it.blueprint().get(Setting.SERVICES));
+          checkup.machine().blueprint().flatMap(it -> it.get(Setting.SERVICES));
       images.stream()
           .flatMap(it -> Stream.of(it.split(" ")))
           .forEach(

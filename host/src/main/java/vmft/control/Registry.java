@@ -16,6 +16,7 @@ import vmft.host.decisions.Advice;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Fleet;
 import vmft.host.records.HostRecord;
+import vmft.host.records.MachineRecord;
 import vmft.host.records.Records;
 import vmft.host.records.Records.Write;
 import vmft.tas.TestAndSet.Verdict;
@@ -127,6 +128,11 @@ public final class Registry implements AutoCloseable {
     List<Winner> found = new ArrayList<>(read(Records.HOSTS, hosts.members().size()));
     found.addAll(read(Records.of(machine), KEYS_OF_MACHINE));
     return fleet(found);
+  }
+
+  /** The record of one machine; otherwise like {@link #read()}. */
+  public MachineRecord readMachine(String name) throws IOException {
+    return read(name).machine(name);
   }
 
   /**

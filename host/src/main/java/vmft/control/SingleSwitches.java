@@ -103,8 +103,8 @@ public final class SingleSwitches implements AutoCloseable {
     boolean wanted =
         machine.description().isPresent()
             ? machine
-                .described()
-                .flatMap(it -> it.blueprint().get(Setting.SWITCH))
+                .blueprint()
+                .flatMap(it -> it.get(Setting.SWITCH))
                 .equals(Optional.of(answer.message))
             : !answered || machine.term() == 0 || !machine.isOff() || open.containsKey(name);
     Open present = open.get(name);

@@ -192,7 +192,7 @@ public final class EmbeddedHosts implements AutoCloseable {
   }
 
   public MachineRecord read() throws IOException {
-    return registry.read(machine.name()).machine(machine.name());
+    return registry.readMachine(machine.name());
   }
 
   // ---- replicas --------------------------------------------------------------------------------
@@ -280,9 +280,7 @@ public final class EmbeddedHosts implements AutoCloseable {
       return record;
     }
     for (MachineFolder folder : machine.replicaFolders()) {
-      if (folder
-          .inventory(record.described().get().blueprint(), Optional.empty())
-          .hasMemoryOf(record)) {
+      if (folder.inventory(record.blueprint().get(), Optional.empty()).hasMemoryOf(record)) {
         return record;
       }
     }
@@ -323,9 +321,7 @@ public final class EmbeddedHosts implements AutoCloseable {
   }
 
   private synchronized boolean stopLaunchingIfIdle(MachineRecord record) throws IOException {
-    boolean wanted =
-        !record.isOff()
-            && record.described().filter(it -> it.wanted() == Wanted.RUNNING).isPresent();
+    boolean wanted = !record.isOff() && record.isWanted(Wanted.RUNNING);
     if ((wanted && admitted > 0) || hasReplicas()) {
       return false;
     }

@@ -99,7 +99,7 @@ public record LocalVolume(LocalMachine machine) {
   /** Refuses a file that was put here while the machine had memory, which needs its own disk. */
   void requireNoConflict(MachineRecord record) throws IOException {
     if (exists()
-        && record.described().flatMap(it -> it.blueprint().volume()).isPresent()
+        && record.blueprint().flatMap(Blueprint::volume).isPresent()
         && onlyCopy(record).isEmpty()
         && !isCopyOfHost(blueprint(record))) {
       throw conflict();
@@ -138,7 +138,7 @@ public record LocalVolume(LocalMachine machine) {
     List<Copy> copies = record.currentCopies();
     if ((!record.isOff() && record.state() != MachineState.BOOTING)
         || copies.size() != 1
-        || record.described().flatMap(it -> it.blueprint().volume()).isEmpty()) {
+        || record.blueprint().flatMap(Blueprint::volume).isEmpty()) {
       return Optional.empty();
     }
     return machine.replicaFolders().stream()

@@ -11,6 +11,7 @@ import vmft.control.MachineReport;
 import vmft.control.ReplicaReport;
 import vmft.host.commands.Checkup;
 import vmft.host.decisions.Health;
+import vmft.host.records.Blueprint;
 import vmft.host.records.Holder;
 import vmft.host.records.MachineRecord;
 import vmft.mail.ServicesReport;
@@ -179,13 +180,7 @@ public final class MachineHistory {
     }
     ServicesReport report = last.first().services();
     if (report == null) {
-      boolean hasServices =
-          checkup != null
-              && checkup
-                  .machine()
-                  .described()
-                  .filter(it -> it.blueprint().hasServices())
-                  .isPresent();
+      boolean hasServices = checkup != null && checkup.machine().has(Blueprint::hasServices);
       return hasServices ? List.of("its guest has not reported its services yet") : List.of();
     }
     return report.isStale()
