@@ -31,6 +31,7 @@ import vmft.core.Daemon;
 import vmft.host.commands.Checkup;
 import vmft.host.decisions.Health;
 import vmft.host.records.BackupRecord;
+import vmft.host.records.Fields;
 import vmft.host.records.Fleet;
 import vmft.host.records.MachineRecord;
 import vmft.protocol.ReplicaState;
@@ -265,27 +266,19 @@ public final class MachineWatch implements AutoCloseable {
     }
     sources.forEach(
         (key, source) -> {
-          if (source.report != null && !source.isSilent(now)) {
-            if (key instanceof HostAndPort address) {
-              found.add(address);
-            }
+          if (key instanceof HostAndPort address
+              && source.report != null
+              && !source.isSilent(now)) {
+            found.add(address);
           }
         });
     sources.forEach(
         (key, source) -> {
           if (key instanceof Path && source.report != null && source.report.address() != null) {
-            parse(source.report.address()).ifPresent(found::remove);
+            Fields.address(source.report.address()).ifPresent(found::remove);
           }
         });
     return found;
-  }
-
-  private static Optional<HostAndPort> parse(String address) {
-    try {
-      return Optional.of(HostAndPort.parse(address));
-    } catch (IllegalArgumentException e) {
-      return Optional.empty(); // another host has written it
-    }
   }
 
   // ---- answers ---------------------------------------------------------------------------------

@@ -23,46 +23,7 @@ import vmft.replica.ReplicaStatus;
 
 /** Figures in the text format of Prometheus. */
 final class Metrics {
-  private enum Type {
-    GAUGE,
-    COUNTER
-  }
-
-  /**
-   * A figure of each machine that answers.
-   *
-   * @param name a counter's gets the suffix {@code _total}
-   */
-  private record Series(
-      String name, Type type, String help, ToDoubleFunction<ReplicaStatus> value) {}
-
-  private static final List<Series> SERIES =
-      List.of(
-          new Series(
-              "vmft_term",
-              Type.GAUGE,
-              "Number of the term in which the machine runs. It grows with each failure.",
-              ReplicaStatus::term),
-          new Series(
-              "vmft_log_entries",
-              Type.COUNTER,
-              "Log entries that the live replica has written.",
-              status -> status.log().entries()),
-          new Series(
-              "vmft_log_bytes",
-              Type.COUNTER,
-              "Packed bytes of log that the live replica has sent.",
-              status -> status.log().logBytes()),
-          new Series(
-              "vmft_backup_lag_seconds",
-              Type.GAUGE,
-              "How far the backup is behind, at most.",
-              status -> status.pace().lagNanos() / 1e9),
-          new Series(
-              "vmft_output_hold_seconds",
-              Type.GAUGE,
-              "How long outputs waited lately until the backup acknowledged their log.",
-              status -> status.pace().holdNanos() / 1e9));
+  private final MetricSnapshots.Builder all = MetricSnapshots.builder();
 
   private Metrics() {}
 
@@ -73,60 +34,73 @@ final class Metrics {
   static String of(
       Collection<MachineHistory> known, Optional<Votes> votes, Optional<Instant> certificateEnd) {
     List<MachineHistory> machines = known.stream().filter(it -> !it.isStopped()).toList();
-    MetricSnapshots.Builder all = MetricSnapshots.builder();
-    all.metricSnapshot(
-        gauge(
-            "vmft_protected",
-            "Whether clients are served, and will be after the loss of any one host.",
-            values(machines, it -> it.isProtected() ? 1 : 0)));
-    all.metricSnapshot(
-        gauge(
-            "vmft_answers",
-            "Whether a replica of the machine answers.",
-            values(machines, it -> it.answers() ? 1 : 0)));
-    List<MachineHistory> answering =
-        machines.stream().filter(it -> !it.isSilent() && it.last().isPresent()).toList();
-    all.metricSnapshot(
-        gauge(
-            "vmft_clients_wait",
-            "Whether the machine runs, but its clients get no answers.",
-            values(answering, it -> it.clientsWait() ? 1 : 0)));
-    votes.ifPresent(it -> add(it, all));
-    for (Series series : SERIES) {
-      Map<Labels, Double> values =
-          values(
-              answering,
-              it -> series.value.applyAsDouble(it.last().orElseThrow().first().status()));
-      all.metricSnapshot(
-          series.type == Type.GAUGE
-              ? gauge(series.name, series.help, values)
-              : counter(series.name, series.help, values));
-    }
-    certificateEnd.ifPresent(
-        end ->
-            all.metricSnapshot(
-                gauge(
-                    "vmft_certificate_expiry_timestamp_seconds",
-                    "When the certificate that this host uses expires, in seconds since 1970.",
-                    Map.of(Labels.EMPTY, (double) end.getEpochSecond()))));
-    return text(all.build());
+    Metrics metrics = new Metrics();
+    metrics.addMachines(machines);
+    metrics.addAnswering(
+        machines.stream().filter(it -> !it.isSilent() && it.last().isPresent()).toList());
+    votes.ifPresent(metrics::addVotes);
+    certificateEnd.ifPresent(metrics::addCertificate);
+    return metrics.text();
   }
 
-  private static void add(Votes votes, MetricSnapshots.Builder all) {
-    all.metricSnapshot(
-        gauge(
-            "vmft_arbiter_answers",
-            "Whether a majority of the hosts answers.",
-            Map.of(Labels.EMPTY, votes.answers() ? 1.0 : 0)));
-    all.metricSnapshot(
-        gauge("vmft_hosts", "Hosts of the list.", Map.of(Labels.EMPTY, (double) votes.listed())));
+  private void addMachines(List<MachineHistory> machines) {
+    gauge(
+        "vmft_protected",
+        "Whether clients are served, and will be after the loss of any one host.",
+        values(machines, it -> it.isProtected() ? 1 : 0));
+    gauge(
+        "vmft_answers",
+        "Whether a replica of the machine answers.",
+        values(machines, it -> it.answers() ? 1 : 0));
+  }
+
+  private void addAnswering(List<MachineHistory> machines) {
+    gauge(
+        "vmft_clients_wait",
+        "Whether the machine runs, but its clients get no answers.",
+        values(machines, it -> it.clientsWait() ? 1 : 0));
+    gauge(
+        "vmft_term",
+        "Number of the term in which the machine runs. It grows with each failure.",
+        values(machines, it -> status(it).term()));
+    counter(
+        "vmft_log_entries",
+        "Log entries that the live replica has written.",
+        values(machines, it -> status(it).log().entries()));
+    counter(
+        "vmft_log_bytes",
+        "Packed bytes of log that the live replica has sent.",
+        values(machines, it -> status(it).log().logBytes()));
+    gauge(
+        "vmft_backup_lag_seconds",
+        "How far the backup is behind, at most.",
+        values(machines, it -> status(it).pace().lagNanos() / 1e9));
+    gauge(
+        "vmft_output_hold_seconds",
+        "How long outputs waited lately until the backup acknowledged their log.",
+        values(machines, it -> status(it).pace().holdNanos() / 1e9));
+  }
+
+  private static ReplicaStatus status(MachineHistory machine) {
+    return machine.last().orElseThrow().first().status();
+  }
+
+  private void addVotes(Votes votes) {
+    gauge(
+        "vmft_arbiter_answers",
+        "Whether a majority of the hosts answers.",
+        votes.answers() ? 1 : 0);
+    gauge("vmft_hosts", "Hosts of the list.", votes.listed());
     if (votes.answers()) {
-      all.metricSnapshot(
-          gauge(
-              "vmft_voting_hosts",
-              "Hosts whose part of the arbiter runs.",
-              Map.of(Labels.EMPTY, (double) votes.voting())));
+      gauge("vmft_voting_hosts", "Hosts whose part of the arbiter runs.", votes.voting());
     }
+  }
+
+  private void addCertificate(Instant end) {
+    gauge(
+        "vmft_certificate_expiry_timestamp_seconds",
+        "When the certificate that this host uses expires, in seconds since 1970.",
+        (double) end.getEpochSecond());
   }
 
   private static Map<Labels, Double> values(
@@ -135,15 +109,20 @@ final class Metrics {
         .collect(Collectors.toMap(it -> Labels.of("machine", it.name()), value::applyAsDouble));
   }
 
-  private static GaugeSnapshot gauge(String name, String help, Map<Labels, Double> values) {
+  private void gauge(String name, String help, double value) {
+    gauge(name, help, Map.of(Labels.EMPTY, value));
+  }
+
+  private void gauge(String name, String help, Map<Labels, Double> values) {
     GaugeSnapshot.Builder gauge = GaugeSnapshot.builder().name(name).help(help);
     values.forEach(
         (labels, value) ->
             gauge.dataPoint(GaugeDataPointSnapshot.builder().labels(labels).value(value).build()));
-    return gauge.build();
+    all.metricSnapshot(gauge.build());
   }
 
-  private static CounterSnapshot counter(String name, String help, Map<Labels, Double> values) {
+  /** The name gets the suffix {@code _total}. */
+  private void counter(String name, String help, Map<Labels, Double> values) {
     CounterSnapshot.Builder counter = CounterSnapshot.builder().name(name).help(help);
     // The library refuses a negative count, and one wrong replica must not hide all other figures.
     values.forEach(
@@ -153,13 +132,13 @@ final class Metrics {
                     .labels(labels)
                     .value(Math.max(0, value))
                     .build()));
-    return counter.build();
+    all.metricSnapshot(counter.build());
   }
 
-  private static String text(MetricSnapshots metrics) {
+  private String text() {
     ByteArrayOutputStream text = new ByteArrayOutputStream();
     try {
-      PrometheusTextFormatWriter.create().write(text, metrics);
+      PrometheusTextFormatWriter.create().write(text, all.build());
     } catch (IOException e) {
       throw new UncheckedIOException(e); // it writes to memory
     }
