@@ -3,10 +3,8 @@ package vmft.library;
 import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
-import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import vmft.api.Device;
 import vmft.api.MachineBuilder;
 import vmft.api.VirtualMachine;
 import vmft.core.MachineId;
@@ -24,12 +22,10 @@ import vmft.setup.GuestFolder;
 import vmft.setup.Guests;
 
 /** Creates a machine from the files of its guest. */
-public final class Builder implements MachineBuilder {
+public final class Builder extends Setup<MachineBuilder> implements MachineBuilder {
   private static final Instant VIRTUAL_POWER_ON = Instant.parse("2026-01-01T00:00:00Z");
 
-  private CpuEngine.Factory engines;
   private final MachineConfig.Cpu cpu;
-  private final Setup setup = new Setup();
   private int harts = 1;
 
   // Each is null unless the program has set it.
@@ -44,49 +40,12 @@ public final class Builder implements MachineBuilder {
 
   /** Only the JIT engine has virtual time: other engines need {@link #realTime}. */
   public Builder(CpuEngine.Factory engines, MachineConfig.Cpu cpu) {
-    this.engines = engines;
+    super(engines);
     this.cpu = cpu;
   }
 
   @Override
-  public MachineBuilder guest(Path guest) {
-    setup.guest = requireNonNull(guest, "guest");
-    return this;
-  }
-
-  @Override
-  public MachineBuilder initrd(Path file) {
-    setup.initrd = requireNonNull(file, "file");
-    return this;
-  }
-
-  @Override
-  public MachineBuilder disk(Path image) {
-    setup.disk = requireNonNull(image, "image");
-    return this;
-  }
-
-  @Override
-  public MachineBuilder device(String compatible, Device device) {
-    setup.devices.add(new CustomDevice.Added(compatible, device));
-    return this;
-  }
-
-  @Override
-  public MachineBuilder seed(long seed) {
-    setup.seed = seed;
-    return this;
-  }
-
-  @Override
-  public MachineBuilder realTime() {
-    setup.realTime = true;
-    return this;
-  }
-
-  @Override
-  public MachineBuilder withoutWindows() {
-    engines = Engine.DEFAULT.factoryWithoutWindows();
+  MachineBuilder self() {
     return this;
   }
 
@@ -116,35 +75,34 @@ public final class Builder implements MachineBuilder {
 
   @Override
   public VirtualMachine start() {
-    setup.requireOneClock();
-    return Failures.translating(() -> start(setup.folder()));
+    requireOneClock();
+    return Failures.translating(() -> start(folder()));
   }
 
   private VirtualMachine start(GuestFolder folder) {
     GuestFiles files = folder.files();
-    DiskFile disk = files.disk() == null ? null : Guests.openDisk(files.disk());
+    DiskFile opened = files.disk() == null ? null : Guests.openDisk(files.disk());
     try {
-      MachineConfig config = config(folder, disk);
+      MachineConfig config = config(folder, opened);
       requireUsable(files, config);
       GuestImage image = Guests.load(files, config);
-      Machine machine = new Machine(config, image, disk, setup.takeDevices(), engines);
+      Machine machine = new Machine(config, image, opened, takeDevices(), engines);
       MachineIdentity identity =
           new MachineIdentity(
               new Term(MachineId.create("library"), 1),
               image.sha256(),
               config.canonicalText(),
               machine.engineIdentity(),
-              ChronoUnit.NANOS.between(
-                  Instant.EPOCH, setup.realTime ? Instant.now() : VIRTUAL_POWER_ON));
+              ChronoUnit.NANOS.between(Instant.EPOCH, realTime ? Instant.now() : VIRTUAL_POWER_ON));
       machine.powerOn(identity.powerOnEpochNanos());
-      return setup.live(machine, new Origin(identity, files), 0, disk).forProgram();
+      return live(machine, new Origin(identity, files), 0, opened).forProgram();
     } catch (RuntimeException e) {
-      Failures.closeAll(disk);
+      Failures.closeAll(opened);
       throw e;
     }
   }
 
-  private MachineConfig config(GuestFolder folder, DiskFile disk) {
+  private MachineConfig config(GuestFolder folder, DiskFile opened) {
     try {
       MachineConfig config =
           MachineConfig.DEFAULT
@@ -153,12 +111,12 @@ public final class Builder implements MachineBuilder {
               .withMemoryMiB(
                   firstOf(memoryMiB, folder.memoryMiB(), MachineConfig.DEFAULT_MEMORY_MIB))
               .withBootArguments(firstOf(bootArguments, folder.append(), ""))
-              .withDevices(setup.deviceNames());
+              .withDevices(deviceNames());
       int limit = requireNonNullElse(diskLimitMiB, ImageDisk.DEFAULT_LIMIT_MIB);
-      return disk == null
+      return opened == null
           ? config
           : config.withDisk(
-              new ImageDisk(ImageDisk.Mode.COPY_ON_WRITE, disk.bytes(), limit, disk.sha256()));
+              new ImageDisk(ImageDisk.Mode.COPY_ON_WRITE, opened.bytes(), limit, opened.sha256()));
     } catch (IllegalArgumentException e) {
       throw Failures.badInput("%s", e.getMessage());
     }
@@ -171,7 +129,7 @@ public final class Builder implements MachineBuilder {
   private void requireUsable(GuestFiles files, MachineConfig config) {
     if (!files.isStartable()) {
       throw Failures.badInput(
-          "guest %s: expected a kernel in its guest.properties, found none", setup.guest);
+          "guest %s: expected a kernel in its guest.properties, found none", guest);
     }
     if (diskLimitMiB != null && files.disk() == null) {
       throw Failures.badInput("diskLimitMiB needs a disk; add one, or leave it out");
@@ -182,7 +140,7 @@ public final class Builder implements MachineBuilder {
       throw Failures.badInput(
           "guest %s has its own device tree, so it would not learn about boot arguments, an initrd"
               + " or devices; remove dtb from its guest.properties",
-          setup.guest);
+          guest);
     }
   }
 }

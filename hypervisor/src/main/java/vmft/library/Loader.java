@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import vmft.api.Device;
 import vmft.api.MachineLoader;
 import vmft.api.Replay;
 import vmft.api.VirtualMachine;
@@ -20,9 +19,7 @@ import vmft.trace.TraceHeader;
 import vmft.trace.TraceReader;
 
 /** Creates the machine of a snapshot or a trace. */
-public final class Loader implements MachineLoader {
-  private CpuEngine.Factory engines;
-  private final Setup setup = new Setup();
+public final class Loader extends Setup<MachineLoader> implements MachineLoader {
   private Path source;
   private Path origin;
 
@@ -32,7 +29,7 @@ public final class Loader implements MachineLoader {
   }
 
   public Loader(CpuEngine.Factory engines) {
-    this.engines = engines;
+    super(engines);
   }
 
   @Override
@@ -48,51 +45,14 @@ public final class Loader implements MachineLoader {
   }
 
   @Override
-  public MachineLoader guest(Path guest) {
-    setup.guest = requireNonNull(guest, "guest");
-    return this;
-  }
-
-  @Override
-  public MachineLoader initrd(Path file) {
-    setup.initrd = requireNonNull(file, "file");
-    return this;
-  }
-
-  @Override
-  public MachineLoader disk(Path image) {
-    setup.disk = requireNonNull(image, "image");
-    return this;
-  }
-
-  @Override
-  public MachineLoader device(String compatible, Device device) {
-    setup.devices.add(new CustomDevice.Added(compatible, device));
-    return this;
-  }
-
-  @Override
-  public MachineLoader seed(long seed) {
-    setup.seed = seed;
-    return this;
-  }
-
-  @Override
-  public MachineLoader realTime() {
-    setup.realTime = true;
-    return this;
-  }
-
-  @Override
-  public MachineLoader withoutWindows() {
-    engines = Engine.DEFAULT.factoryWithoutWindows();
+  MachineLoader self() {
     return this;
   }
 
   @Override
   public VirtualMachine restore() {
     Failures.requireOnDisk(source);
-    setup.requireOneClock();
+    requireOneClock();
     if (TraceReader.isTrace(source)) {
       throw Failures.badInput("%s: expected a snapshot, found a trace; call replay", source);
     }
@@ -107,7 +67,7 @@ public final class Loader implements MachineLoader {
           Machine machine = create(traced);
           MachineId copy = MachineId.create(description.identity().machine().name());
           Origin start = new Origin(saved.identity(copy, machine.engineIdentity()), traced.files());
-          LiveMachine live = setup.live(machine, start, saved.at().guestTicks(), traced.disk());
+          LiveMachine live = live(machine, start, saved.at().guestTicks(), traced.disk());
           if (machine.hasRemoteDisk()) {
             live.close();
             throw Failures.badInput(
@@ -120,7 +80,7 @@ public final class Loader implements MachineLoader {
   @Override
   public Replay replay() {
     Failures.requireOnDisk(source);
-    if (setup.realTime || setup.seed != null) {
+    if (realTime || seed != null) {
       throw Failures.badInput(
           "a replay takes times and random numbers from its trace; leave out seed and realTime");
     }
@@ -140,7 +100,7 @@ public final class Loader implements MachineLoader {
               throw new OtherRelease(source, trace.header());
             }
             return OneCall.into(
-                Replay.class, new TraceReplay(machine, trace, traced.disk(), setup.deviceNames()));
+                Replay.class, new TraceReplay(machine, trace, traced.disk(), deviceNames()));
           } catch (IOException | RuntimeException e) {
             Failures.closeAll(trace);
             throw e;
@@ -149,14 +109,11 @@ public final class Loader implements MachineLoader {
   }
 
   private TracedMachine traced(TraceHeader header) {
-    GuestFiles named = setup.folder().files().withSnapshot(origin);
+    GuestFiles named = folder().files().withSnapshot(origin);
     TracedMachine traced =
         TracedMachine.of(
-            source,
-            header,
-            named,
-            new TracedMachine.Caller(setup.deviceNames(), Loader::methodFor));
-    if (setup.disk != null && traced.disk() == null) {
+            source, header, named, new TracedMachine.Caller(deviceNames(), Loader::methodFor));
+    if (disk != null && traced.disk() == null) {
       throw Failures.badInput("%s: the machine had no disk image; leave out disk", source);
     }
     return traced;
@@ -169,7 +126,7 @@ public final class Loader implements MachineLoader {
 
   private Machine create(TracedMachine traced) {
     try {
-      return traced.create(engines, setup.takeDevices());
+      return traced.create(engines, takeDevices());
     } catch (RuntimeException e) {
       Failures.closeAll(traced.disk());
       throw e;

@@ -1,32 +1,84 @@
 package vmft.library;
 
+import static java.util.Objects.requireNonNull;
+
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import vmft.api.Device;
+import vmft.engine.CpuEngine;
 import vmft.image.GuestFiles;
 import vmft.machine.Machine;
 import vmft.machine.PlatformBus;
 import vmft.replay.DigestSchedule;
+import vmft.setup.Engine;
 import vmft.setup.GuestFolder;
 import vmft.store.SnapshotFile;
 import vmft.trace.TraceReader;
 
-/** What a new machine and a loaded one both get from the program. */
-final class Setup {
+/**
+ * What a new machine and a loaded one both get from the program.
+ *
+ * @param <B> the interface of the subclass; the public methods here implement it
+ */
+abstract class Setup<B> {
   /** Short runs get a digest every 250 instructions. Those with memory take about 1 % of a run. */
   private static final DigestSchedule DIGESTS =
       DigestSchedule.growingFrom(250).withFullEach(16).withFullDistance(250_000_000);
 
-  final List<CustomDevice.Added> devices = new ArrayList<>();
+  private final List<CustomDevice.Added> devices = new ArrayList<>();
+
+  CpuEngine.Factory engines;
 
   // Each is null unless the program has set it.
   Path guest;
-  Path initrd;
+  private Path initrd;
   Path disk;
   Long seed;
 
   boolean realTime;
+
+  Setup(CpuEngine.Factory engines) {
+    this.engines = engines;
+  }
+
+  abstract B self();
+
+  public B guest(Path guest) {
+    this.guest = requireNonNull(guest, "guest");
+    return self();
+  }
+
+  public B initrd(Path file) {
+    initrd = requireNonNull(file, "file");
+    return self();
+  }
+
+  public B disk(Path image) {
+    disk = requireNonNull(image, "image");
+    return self();
+  }
+
+  public B device(String compatible, Device device) {
+    devices.add(new CustomDevice.Added(compatible, device));
+    return self();
+  }
+
+  public B seed(long seed) {
+    this.seed = seed;
+    return self();
+  }
+
+  public B realTime() {
+    realTime = true;
+    return self();
+  }
+
+  public B withoutWindows() {
+    engines = Engine.DEFAULT.factoryWithoutWindows();
+    return self();
+  }
 
   List<String> deviceNames() {
     return devices.stream().map(CustomDevice.Added::name).toList();
