@@ -45,7 +45,7 @@ public final class FreePorts {
         IntStream.range(first, first + BLOCK - 1).forEach(UNUSED::add);
       }
       port = UNUSED.remove();
-    } while (!isFree(port));
+    } while (!isFree(onLoopback(port)));
     return port;
   }
 
@@ -77,10 +77,13 @@ public final class FreePorts {
     }
   }
 
-  private static boolean isFree(int port) {
-    try (ServerSocket tcp = new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
-        DatagramSocket udp = new DatagramSocket(onLoopback(port))) {
-      return tcp.isBound() && udp.isBound();
+  /** Whether a server could listen at this address, over TCP and UDP. */
+  public static boolean isFree(InetSocketAddress address) {
+    try (ServerSocket tcp = new ServerSocket();
+        DatagramSocket udp = new DatagramSocket(null)) {
+      tcp.bind(address);
+      udp.bind(address);
+      return true;
     } catch (IOException e) {
       return false;
     }

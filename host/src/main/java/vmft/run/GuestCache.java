@@ -43,19 +43,13 @@ public record GuestCache(Path folder, long maxBytes, LongSupplier freeBytes) {
     return new GuestCache(UserFolders.cache(environment).resolve("guests"), MAX_BYTES);
   }
 
-  /** Writes a file's content. */
-  @FunctionalInterface
-  public interface Source {
-    void writeTo(OutputStream file) throws IOException;
-  }
-
   /**
    * Finds a file in the cache, or else adds it.
    *
    * @throws IOException with one line if the file does not fit, or if the source fails or writes
    *     something else
    */
-  public Path get(GuestFile wanted, Source source) throws IOException {
+  public Path get(GuestFile wanted, DurableFile.Content source) throws IOException {
     Path cached = folder.resolve(wanted.sha256());
     if (wanted.equalsContentOf(cached)) {
       if (maxBytes != Long.MAX_VALUE) { // else nothing is pruned by age
@@ -82,7 +76,8 @@ public record GuestCache(Path folder, long maxBytes, LongSupplier freeBytes) {
     return get(wanted, copy -> Files.copy(original, copy));
   }
 
-  private void copy(GuestFile wanted, Source source, OutputStream file) throws IOException {
+  private void copy(GuestFile wanted, DurableFile.Content source, OutputStream file)
+      throws IOException {
     MessageDigest sha = Sha256.create();
     source.writeTo(
         new DigestOutputStream(file, sha) {

@@ -1,12 +1,9 @@
 package vmft.run;
 
-import java.io.IOException;
-import java.net.DatagramSocket;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.util.concurrent.ThreadLocalRandom;
 import vmft.channel.HostAndPort;
 import vmft.control.ThisHost;
+import vmft.core.FreePorts;
 import vmft.core.VmftException;
 import vmft.tas.raft.ArbiterGroup;
 import vmft.tls.Hosts;
@@ -54,23 +51,12 @@ public final class Ports {
   private static HostAndPort free(String host, int first, int count, int offset) {
     for (int i = 0; i < count; i++) {
       HostAndPort address = new HostAndPort(host, first + (offset + i) % count);
-      if (isFree(address.toListenAddress())) {
+      if (FreePorts.isFree(address.toListenAddress())) {
         return address;
       }
     }
     throw VmftException.badInput(
         "no port from %d to %d is free at %s; check the address, or run fewer machines here",
         first, first + count - 1, host);
-  }
-
-  private static boolean isFree(InetSocketAddress address) {
-    try (ServerSocket tcp = new ServerSocket();
-        DatagramSocket udp = new DatagramSocket(null)) {
-      tcp.bind(address);
-      udp.bind(address);
-      return true;
-    } catch (IOException e) {
-      return false;
-    }
   }
 }

@@ -14,6 +14,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.core.DurableFile;
 import vmft.core.Sha256;
 import vmft.testing.RecordedFolder;
 
@@ -122,7 +123,7 @@ class GuestCacheTest {
   void fileOfUnknownSizeLeavesTheReserveFree() {
     AtomicLong free = new AtomicLong(GuestCache.RESERVE_BYTES + 25);
     cache = new GuestCache(folder, MAX_BYTES, free::get);
-    GuestCache.Source large =
+    DurableFile.Content large =
         copy -> {
           for (int part = 0; part < 10; part++) {
             copy.write(new byte[10]);

@@ -20,6 +20,14 @@ public record AddressRange(long base, long length) {
     return offset >= 0 && bytes >= 0 && offset <= length && bytes <= length - offset;
   }
 
+  /** Throws an {@link IllegalArgumentException} that begins with {@code what}. */
+  public void requireWholePages(String what, int pageBytes) {
+    if (base % pageBytes != 0 || length % pageBytes != 0 || length <= 0) {
+      throw new IllegalArgumentException(
+          what + ": expected base and length in multiples of " + pageBytes + ", found " + this);
+    }
+  }
+
   @Override
   public String toString() {
     return String.format("0x%x..0x%x", base, end());

@@ -273,8 +273,8 @@ public final class JitEngine implements CpuEngine {
       checkProcessor(processorFlags());
       NativeCall.bind();
     }
-    checkAligned("RAM", new AddressRange(ramBase, ramBytes));
-    bus.windows().forEach(window -> checkAligned("device window", window));
+    new AddressRange(ramBase, ramBytes).requireWholePages("RAM", PAGE);
+    bus.windows().forEach(window -> window.requireWholePages("device window", PAGE));
     HostLimits.HERE.warnAbout(ramBytes);
     Deque<Runnable> releases = new ArrayDeque<>();
     try {
@@ -302,13 +302,6 @@ public final class JitEngine implements CpuEngine {
       throw new EngineUnavailableException(
           "engine jit: needs a processor with FMA and BMI2 (x86-64-v3), found none; on a virtual"
               + " host, choose its CPU model 'host', or use --engine interpreter");
-    }
-  }
-
-  private static void checkAligned(String what, AddressRange range) {
-    if (range.base() % PAGE != 0 || range.length() % PAGE != 0 || range.length() <= 0) {
-      throw new IllegalArgumentException(
-          what + ": expected base and length in multiples of " + PAGE + ", found " + range);
     }
   }
 

@@ -115,16 +115,9 @@ public final class UnicornEngine implements CpuEngine {
 
   /** Creates an engine with other hooks, to measure or check the engine itself. */
   public static UnicornEngine create(long ramBase, long ramBytes, Bus bus, Hooks hooks) {
-    checkAligned("RAM", new AddressRange(ramBase, ramBytes));
-    bus.windows().forEach(window -> checkAligned("device window", window));
+    new AddressRange(ramBase, ramBytes).requireWholePages("RAM", PAGE);
+    bus.windows().forEach(window -> window.requireWholePages("device window", PAGE));
     return new UnicornEngine(NativeLibraries.loaded(), ramBase, ramBytes, bus, hooks);
-  }
-
-  private static void checkAligned(String what, AddressRange range) {
-    if (range.base() % PAGE != 0 || range.length() % PAGE != 0 || range.length() <= 0) {
-      throw new IllegalArgumentException(
-          what + ": expected base and length in multiples of " + PAGE + ", found " + range);
-    }
   }
 
   private long open(long ramBase, long ramBytes, List<AddressRange> windows, Hooks hooks) {
