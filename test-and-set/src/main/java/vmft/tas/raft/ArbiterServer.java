@@ -311,19 +311,29 @@ public final class ArbiterServer implements AutoCloseable {
     if (closed.getAndSet(true)) {
       return; // a successor may own the folder
     }
-    List<RaftStorage> groups = new ArrayList<>();
+    List<RaftServer.Division> groups = new ArrayList<>();
     try {
       for (RaftGroupId group : server.getGroupIds()) {
-        groups.add(server.getDivision(group).getRaftStorage());
+        groups.add(server.getDivision(group));
       }
     } finally {
       server.close();
     }
-    for (RaftStorage group : groups) {
-      storage
-          .lastVote()
-          .save(group.getStorageDir().getRoot().toPath(), group.getMetadataFile().getMetadata());
+    for (RaftServer.Division group : groups) {
+      saveVote(group);
     }
+  }
+
+  private void saveVote(RaftServer.Division group) throws IOException {
+    RaftStorage files;
+    try {
+      files = group.getRaftStorage();
+    } catch (IllegalStateException e) {
+      return; // the group was just being added, and has not voted without its storage
+    }
+    storage
+        .lastVote()
+        .save(files.getStorageDir().getRoot().toPath(), files.getMetadataFile().getMetadata());
   }
 
   /** Stops the replica. Its claims stay in the directory. */
