@@ -16,7 +16,6 @@ import vmft.disk.NbdDiskLink;
 import vmft.event.Event;
 import vmft.event.EventSink;
 import vmft.log.MachineIdentity;
-import vmft.nbd.BlockDigest;
 import vmft.nbd.Holder;
 import vmft.nbd.NbdException;
 import vmft.nbd.NbdUri;
@@ -71,7 +70,7 @@ public final class DiskConnection implements DiskAttachment {
     return new DiskConnection(
         uri,
         Optional.of(new Holder(new Term(MachineId.create("separate"), 1), true)),
-        ClientSettings.defaults().withTls(tls).withContexts(BlockDigest.CONTEXTS));
+        ClientSettings.defaults().withTls(tls).withContexts(DiskCopy.CONTEXTS));
   }
 
   /**

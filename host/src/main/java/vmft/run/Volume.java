@@ -14,7 +14,6 @@ import vmft.device.disk.RemoteDisk;
 import vmft.disk.CopyingDiskLink;
 import vmft.disk.FileDiskLink;
 import vmft.event.EventSink;
-import vmft.nbd.BlockDigest;
 import vmft.nbd.NbdUri;
 import vmft.nbd.client.ClientSettings;
 import vmft.nbd.server.Export;
@@ -23,6 +22,7 @@ import vmft.nbd.server.ServerEvent;
 import vmft.nbd.server.netty.NbdServer;
 import vmft.nbd.server.netty.ServerSettings;
 import vmft.nbd.store.BlockStore;
+import vmft.nbd.store.DiskCopy;
 import vmft.nbd.store.RemoteStore;
 import vmft.replica.runtime.VolumeOfStore;
 import vmft.replica.runtime.World;
@@ -115,8 +115,7 @@ public final class Volume implements DiskAttachment {
     VolumeImage file = VolumeImage.createOnFirstUse(image, expected.bytes());
     Optional<String> withheld = Optional.of("it is still being copied from " + live);
     Volume volume = Disks.open(() -> new Volume(image, file, withheld, listen, tls));
-    ClientSettings client =
-        ClientSettings.defaults().withTls(tls).withContexts(BlockDigest.CONTEXTS);
+    ClientSettings client = ClientSettings.defaults().withTls(tls).withContexts(DiskCopy.CONTEXTS);
     volume.copy =
         new CopyingDiskLink(
             volume.link,

@@ -51,6 +51,21 @@ public final class CopyOrder {
     begun.or(copied);
   }
 
+  /**
+   * Leaves out the chunks within a range in which the disks were found equal. A chunk whose copy
+   * has begun may have changed since, and stays.
+   */
+  public void skip(ByteRange equal) {
+    long end = Math.min(chunks, equal.end() / chunkBytes);
+    for (long chunk = (equal.offset() + chunkBytes - 1) / chunkBytes; chunk < end; chunk++) {
+      if (!begun.get((int) chunk)) {
+        begun.set((int) chunk);
+        copied.set((int) chunk);
+      }
+    }
+    runCopied();
+  }
+
   /** Starts to copy. */
   public void begin() {
     for (int chunk = next(); copying < MAX_COPYING && chunk < chunks; chunk = next()) {

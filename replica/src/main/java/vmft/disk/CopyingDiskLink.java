@@ -2,6 +2,7 @@ package vmft.disk;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.channels.ClosedChannelException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -107,7 +108,7 @@ public final class CopyingDiskLink implements DiskLink, AutoCloseable {
                 operator.accept("the disk has been copied from the live replica");
                 link.submit(request);
               });
-      pass.begin(List.of(new ByteRange(0, Long.MAX_VALUE)));
+      pass.beginWhole();
     } else {
       pass.submit(request);
     }
@@ -139,6 +140,27 @@ public final class CopyingDiskLink implements DiskLink, AutoCloseable {
       this.chunkBytes = chunkBytes;
       this.whenComplete = whenComplete;
       this.order = new CopyOrder(disk.bytes(), chunkBytes, this::copyLater);
+    }
+
+    /** Most volumes are largely empty, and each chunk would cost a round trip. */
+    synchronized void beginWhole() {
+      threads.execute(this::skipHoles);
+      begin(List.of(new ByteRange(0, Long.MAX_VALUE)));
+    }
+
+    private void skipHoles() {
+      try {
+        DiskCopy.findCommonHoles(disk, view.join(), this::skip);
+      } catch (IOException | CompletionException e) {
+        // The copy has ended, or will meet the same fault.
+      }
+    }
+
+    private synchronized void skip(ByteRange hole) throws IOException {
+      if (closed.get()) {
+        throw new ClosedChannelException();
+      }
+      order.skip(hole);
     }
 
     synchronized void begin(List<ByteRange> ranges) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import vmft.core.ByteRange;
 
 class CopyOrderTest {
   private static final int CHUNK = 100;
@@ -44,6 +45,24 @@ class CopyOrderTest {
     assertThat(ran).containsExactly("flush", "write");
     order.await(7 * CHUNK, 2 * CHUNK, () -> ran.add("read"));
     assertThat(ran).as("copied before").endsWith("read");
+  }
+
+  @Test
+  void skipsWholeChunksOfAnEqualRangeUnlessTheirCopyHasBegun() {
+    CopyOrder order = disk(10 * CHUNK);
+    order.begin();
+    order.await(3 * CHUNK, 1, () -> ran.add("begun"));
+    order.await(5 * CHUNK, 1, () -> ran.add("equal"));
+    order.skip(new ByteRange(3 * CHUNK, 7 * CHUNK - 1));
+    order.skip(new ByteRange(7 * CHUNK + 1, Long.MAX_VALUE));
+    assertThat(ran).containsExactly("equal");
+    for (int done = 0; done < 6; done++) {
+      assertThat(order.isComplete()).isFalse();
+      order.onCopied(copying.get(done));
+    }
+    assertThat(copying).containsExactly(0, 1, 2, 3, 6, 7);
+    assertThat(ran).containsExactly("equal", "begun");
+    assertThat(order.isComplete()).isTrue();
   }
 
   @Test

@@ -3,9 +3,11 @@ package vmft.disk;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.BlockingQueue;
@@ -22,6 +24,7 @@ import vmft.device.disk.DiskAnswer;
 import vmft.device.disk.DiskRequest;
 import vmft.device.disk.DiskRequest.Operation;
 import vmft.nbd.store.BlockStore;
+import vmft.nbd.store.DiskCopy;
 import vmft.nbd.store.FileStore;
 import vmft.replica.runtime.DiskLink;
 
@@ -103,6 +106,42 @@ class CopyingDiskLinkTest {
     assertThat(next()).isEqualTo(-1L);
     ByteBuffer.wrap(live).position(4 << 20).put(written);
     assertThat(Files.readAllBytes(own)).isEqualTo(live);
+  }
+
+  @Test
+  void copySkipsOnlyHolesThatBothDisksHave() throws Exception {
+    long bytes = 64L << 30;
+    long onlyLive = (30L << 30) + 12_345;
+    long onlyOwn = bytes - (700 << 20);
+    writeSparse(folder.resolve("live"), bytes, onlyLive);
+    writeSparse(own, bytes, onlyOwn);
+    List<ByteRange> holes = new ArrayList<>();
+    try (BlockStore one = FileStore.open(own, true);
+        BlockStore other = FileStore.open(folder.resolve("live"), true)) {
+      DiskCopy.findCommonHoles(one, other, holes::add);
+    }
+    assertThat(holes.stream().mapToLong(it -> it.end() - it.offset()).sum())
+        .isBetween(bytes - (16 << 20), bytes - 2);
+
+    connect(this::openLive);
+    liveDiskAnswers.countDown();
+    link.submit(FIRST);
+    assertThat(next()).isEqualTo(-1L);
+    try (RandomAccessFile copy = new RandomAccessFile(own.toFile(), "r")) {
+      copy.seek(onlyLive);
+      assertThat(copy.read()).isOne();
+      copy.seek(onlyOwn);
+      assertThat(copy.read()).isZero();
+    }
+  }
+
+  private static void writeSparse(Path image, long bytes, long placeOfOne) throws IOException {
+    try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
+      file.setLength(0);
+      file.setLength(bytes);
+      file.seek(placeOfOne);
+      file.write(1);
+    }
   }
 
   @Test

@@ -19,13 +19,20 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntPredicate;
 import java.util.stream.Stream;
+import vmft.core.ByteRange;
 import vmft.core.Daemon;
 import vmft.core.DurableFile;
 import vmft.core.Sha256;
 import vmft.nbd.BlockDigest;
+import vmft.nbd.wire.ChunkPayload;
 
 /** Copies, synchronizes and compares disks, with several requests in flight. */
 public final class DiskCopy {
+  /** What a client must ask its server for, so that it can find holes and compare the rest. */
+  public static final List<String> CONTEXTS =
+      Stream.concat(Stream.of(ChunkPayload.Extent.ALLOCATION), BlockDigest.CONTEXTS.stream())
+          .toList();
+
   private static final int BLOCK = BlockDigest.BLOCK_BYTES;
   private static final int COPY_STEP = 16 * BLOCK;
   private static final int COPY_THREADS = 16;
@@ -33,6 +40,9 @@ public final class DiskCopy {
 
   /** Few, because computing digests keeps the server's threads busy. */
   private static final int COMPARE_THREADS = 4;
+
+  /** The length of an NBD request has 32 bits. */
+  private static final long EXTENTS_STEP = 1L << 30;
 
   private static final long PROGRESS_MILLIS = 250;
 
@@ -140,6 +150,36 @@ public final class DiskCopy {
       }
     }
     return copied;
+  }
+
+  /** Receives holes, in ascending order. */
+  @FunctionalInterface
+  public interface Holes {
+    void add(ByteRange hole) throws IOException;
+  }
+
+  /**
+   * Finds large ranges that need no comparison, because both disks have holes there.
+   *
+   * @param other is asked only where the first disk has a hole
+   */
+  public static void findCommonHoles(BlockStore one, BlockStore other, Holes found)
+      throws IOException {
+    findHoles(one, new ByteRange(0, one.bytes()), hole -> findHoles(other, hole, found));
+  }
+
+  private static void findHoles(BlockStore disk, ByteRange range, Holes found) throws IOException {
+    for (long at = range.offset(); at < range.end(); ) {
+      // A server may compute so many digests for each question.
+      long next = at + COMPARE_STEP;
+      for (BlockStore.Extent extent : disk.extents(at, Math.min(EXTENTS_STEP, range.end() - at))) {
+        if (extent.hole() && extent.length() >= COMPARE_STEP) {
+          found.add(new ByteRange(at, at + extent.length()));
+        }
+        at += extent.length();
+      }
+      at = Math.max(at, next);
+    }
   }
 
   /**
