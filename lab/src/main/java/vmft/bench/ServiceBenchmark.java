@@ -118,7 +118,7 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
       ServiceClient client = new ServiceClient(service, packages, console, way.host, way.port);
       client.prepare();
       console.kill(); // it polls the arbiter
-      applyLoads(client, 40, 20);
+      applyLoads(client, 55, 20);
     }
     hosts.requireProtection(MACHINE);
     if (hosts.holder(MACHINE).term() != term) {
@@ -138,8 +138,7 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
       try {
         double rate = service.coldRate();
         if (!lineup.bench().quick()) {
-          rate = apply(client, load, 1, rate).rate;
-          rate = apply(client, load, warmUp / service.loads().size(), rate).rate;
+          rate = warmUp(client, load, warmUp / service.loads().size());
         }
         lineup.bench().progress(contender + ": " + load.name());
         Result result = apply(client, load, seconds, rate);
@@ -152,6 +151,20 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
         sheet(load).note(load.name() + " has no figure for QEMU, where its client has failed");
       }
     }
+  }
+
+  /**
+   * Returns the last rate. Clients count requests, and the rate rises meanwhile, so one long run
+   * would warm each contender for a different time.
+   */
+  private double warmUp(ServiceClient client, Load load, int seconds)
+      throws IOException, InterruptedException {
+    long start = System.nanoTime();
+    double rate = apply(client, load, 1, service.coldRate()).rate;
+    while (Demo.secondsSince(start) < seconds) {
+      rate = apply(client, load, Math.max(1, seconds / 5), rate).rate;
+    }
+    return rate;
   }
 
   /**
