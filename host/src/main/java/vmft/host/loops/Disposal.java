@@ -30,6 +30,9 @@ import vmft.run.Clearance;
  *   <li>No guest has written to the copy.
  * </ol>
  *
+ * <p>Only the hosts of a {@link vmft.local.LocalMachine} go as a whole, with their folders, when
+ * that machine is temporary or removed.
+ *
  * <p>An instance knows which files are older than the machine's; {@link #setAsideUnlessOlder} has
  * moved all others out of reach. Every method blocks.
  */
@@ -106,6 +109,7 @@ public final class Disposal {
     for (Item item : Item.values()) {
       older.put(
           item, files.list(blueprint, item).stream().filter(id -> !used.contains(id)).toList());
+      // A store that has lapsed no longer fits its volume, so nothing could start from it.
       List<String> ids =
           older.get(item).stream()
               .filter(id -> item != Item.STORE || !reports.hasLapsed(new Copy(files.host(), id)))
