@@ -19,6 +19,11 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Clients of {{ $labels.machine }} wait; ./vmft status says why"
+      - alert: VmftRepairs
+        expr: max by (host) (increase(vmft_repairs_total[1h])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.host }} has repaired damaged data; check its disk"
       - alert: VmftNoMajority
         expr: max(vmft_arbiter_answers) == 0
         for: 10s

@@ -8,6 +8,7 @@ import vmft.channel.HostAndPort;
 import vmft.control.ThisHost;
 import vmft.core.VmftException;
 import vmft.host.files.MachineFolder;
+import vmft.host.files.Neighbours;
 import vmft.host.loops.ClusterClient;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Description;
@@ -34,12 +35,14 @@ final class DiskClientOptions {
 
   /** Opens a disk to read from: an export, frozen if its server supports that, or a file. */
   BlockStore openSource(String named, List<String> contexts) {
-    String disk = ofMachine(named);
-    return Disks.open(
-        () ->
-            NbdUri.looksLikeOne(disk)
-                ? RemoteStore.openFrozen(NbdUri.parse(disk), settings().withContexts(contexts))
-                : FileStore.open(Path.of(disk), true));
+    return Disks.open(ofMachine(named, contexts));
+  }
+
+  private Disks.Opening<BlockStore> source(String disk, List<String> contexts) {
+    return () ->
+        NbdUri.looksLikeOne(disk)
+            ? RemoteStore.openFrozen(NbdUri.parse(disk), settings().withContexts(contexts))
+            : FileStore.open(Path.of(disk), true);
   }
 
   /** Opens a disk to write to. */
@@ -52,10 +55,10 @@ final class DiskClientOptions {
                 : FileStore.open(Path.of(disk), false));
   }
 
-  /** Where a machine's disk is, if the word is no file but the name of one. */
-  private String ofMachine(String word) {
+  /** The disk of a machine, if the word is no file but the name of one. */
+  private Disks.Opening<BlockStore> ofMachine(String word, List<String> contexts) {
     if (!Records.MACHINE_NAME.matcher(word).matches() || Files.exists(Path.of(word))) {
-      return word;
+      return source(word, contexts);
     }
     LocalMachine local = LocalMachine.named(word);
     if (local.exists()
@@ -69,11 +72,11 @@ final class DiskClientOptions {
             "%s does not run, and its guest has not powered off, so its volume cannot be read now; first: ./vmft start %1$s",
             word);
       }
-      return local.volume().image().toString();
+      return local.volume()::openChecked;
     }
     tls.select(word);
     if (ThisHost.list(tls.settings()).isEmpty()) {
-      return word;
+      return source(word, contexts);
     }
     ListedMachines listed = ListedMachines.ask(tls.settings(), word);
     if (listed.checkups().stream().noneMatch(it -> it.machine().name().equals(word))) {
@@ -81,7 +84,10 @@ final class DiskClientOptions {
     }
     MachineRecord machine = listed.one(word).machine();
     if (!machine.hasReplica() && machine.blueprint().flatMap(Blueprint::volume).isPresent()) {
-      return restingVolume(machine, listed.hosts().orElseThrow()).toString();
+      Hosts hosts = listed.hosts().orElseThrow();
+      return new Neighbours(hosts, tls.settings(), listed.fleet()::orElseThrow)
+              .volume(machine.name(), restingVolume(machine, hosts))
+          ::openToRead;
     }
     HostAndPort live = HostAndPort.parse(ListedMachines.live(listed.one(word)).address());
     MachineOffer offer =
@@ -90,7 +96,7 @@ final class DiskClientOptions {
       throw VmftException.badInput(
           "%s has no volume; to save its memory: ./vmft snapshot %1$s FILE", word);
     }
-    return offer.diskFor(live, "its address").toString();
+    return source(offer.diskFor(live, "its address").toString(), contexts);
   }
 
   /** A machine that does not run has no server, so its volume is only a file on its host. */

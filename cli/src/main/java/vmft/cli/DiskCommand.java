@@ -30,9 +30,9 @@ import vmft.run.Disks;
 /** Commands for disks outside the replicas. */
 @Command(
     name = "disk",
-    description = "Serve, inspect, copy and synchronize disks that survive a failover.",
+    description = "Serve, inspect, verify, copy and synchronize disks that survive a failover.",
     synopsisSubcommandLabel = "COMMAND",
-    subcommands = DiskServeCommand.class)
+    subcommands = {DiskServeCommand.class, DiskVerifyCommand.class})
 final class DiskCommand extends Subcommand {
   private static final Duration INFO_TIMEOUT = Duration.ofSeconds(5);
   private static final String DISK = "nbd://HOST:PORT/NAME or an image file.";

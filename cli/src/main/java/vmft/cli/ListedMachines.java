@@ -5,8 +5,10 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import vmft.control.MachineReport;
@@ -18,6 +20,8 @@ import vmft.core.MachineId;
 import vmft.core.VmftException;
 import vmft.host.commands.Checkup;
 import vmft.host.commands.FlightRecorder;
+import vmft.host.commands.RecentFindings;
+import vmft.host.files.Neighbours;
 import vmft.host.loops.MachineCommand;
 import vmft.host.records.Fleet;
 import vmft.host.records.MachineRecord;
@@ -31,12 +35,14 @@ import vmft.tls.TlsSettings;
  *
  * @param hosts empty on a computer without a list
  * @param fleet empty without a list or a majority
+ * @param findings a line for each recent one, by machine
  * @param failure why the arbiter did not answer
  */
 record ListedMachines(
     Optional<Hosts> hosts,
     Optional<Fleet> fleet,
     List<Checkup> checkups,
+    Supplier<Map<String, List<String>>> findings,
     Optional<String> failure) {
 
   /**
@@ -45,7 +51,7 @@ record ListedMachines(
   static ListedMachines ask(TlsSettings tls, String name) {
     Optional<Hosts> hosts = ThisHost.list(tls);
     if (hosts.isEmpty()) {
-      return new ListedMachines(hosts, Optional.empty(), List.of(), Optional.empty());
+      return new ListedMachines(hosts, Optional.empty(), List.of(), Map::of, Optional.empty());
     }
     try (Registry registry = new Registry(hosts.get(), tls)) {
       Fleet fleet = registry.read();
@@ -56,9 +62,14 @@ record ListedMachines(
                   .filter(it -> hosts.get().machine(it).name().startsWith(name))
                   .toList();
       return new ListedMachines(
-          hosts, Optional.of(fleet), Checkup.ofAll(registry, fleet, names), Optional.empty());
+          hosts,
+          Optional.of(fleet),
+          Checkup.ofAll(registry, fleet, names),
+          () -> RecentFindings.of(new Neighbours(hosts.get(), tls, () -> fleet)),
+          Optional.empty());
     } catch (IOException e) {
-      return new ListedMachines(hosts, Optional.empty(), List.of(), Optional.of(e.getMessage()));
+      return new ListedMachines(
+          hosts, Optional.empty(), List.of(), Map::of, Optional.of(e.getMessage()));
     }
   }
 

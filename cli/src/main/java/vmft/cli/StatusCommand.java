@@ -181,6 +181,7 @@ final class StatusCommand extends Subcommand {
     listed
         .failure()
         .ifPresent(why -> println("The machines of the hosts are UNKNOWN: " + why + "."));
+    Map<String, List<String>> findings = listed.findings().get();
     for (Checkup checkup : listed.checkups()) {
       println(checkup.sentence());
       if (checkup.holder().isPresent()) {
@@ -199,6 +200,7 @@ final class StatusCommand extends Subcommand {
             .flatMap(it -> MachineFolder.lastError(it, checkup.machine().name(), Instant.EPOCH))
             .ifPresent(it -> println("  its last replica here said: " + it));
       }
+      findings.getOrDefault(checkup.machine().name(), List.of()).forEach(it -> println("  " + it));
       if (listed.hosts().flatMap(Hosts::localFolder).isPresent()) {
         println("  " + LocalUp.LIMIT);
       } else if (checkup.holder().isPresent()) {

@@ -11,4 +11,8 @@ public record ByteRange(long offset, long end) {
       throw new IllegalArgumentException("range: offset=%d end=%d".formatted(offset, end));
     }
   }
+
+  public long length() {
+    return end - offset;
+  }
 }

@@ -46,7 +46,10 @@ public record ReplicaRequest(Kind kind, String argument) {
     /** Fetch the file of the machine's next guest that the argument describes. */
     STOCK,
     /** For {@code vmft host}: list or read the files of a machine that does not run. */
-    FILES
+    FILES,
+
+    /** Answer the {@code VolumeQuestion} that the argument has in JSON. */
+    VOLUME
   }
 
   /** Other hosts may send only these and the next ones. No order names a file to write. */
@@ -54,7 +57,7 @@ public record ReplicaRequest(Kind kind, String argument) {
       EnumSet.of(Kind.FAILOVER, Kind.UNPROTECT, Kind.REPROTECT, Kind.DROP_BACKUP, Kind.LOOK);
 
   private static final Set<Kind> ORDERS_WITH_ARGUMENT =
-      EnumSet.of(Kind.MAIL, Kind.SEND_SNAPSHOT, Kind.STOCK, Kind.FILES);
+      EnumSet.of(Kind.MAIL, Kind.SEND_SNAPSHOT, Kind.STOCK, Kind.FILES, Kind.VOLUME);
 
   /** Has either a kind or mail. */
   private record Line(Kind kind, String file, String mail) {}

@@ -8,11 +8,16 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import vmft.host.records.Finding;
 import vmft.host.records.HostDisk;
 import vmft.host.records.HostDisk.State;
+import vmft.host.volume.DamageLog;
 
 /** Finds out whether the disk under a folder works. Its callers never wait for that disk. */
 final class DiskWatch {
@@ -31,12 +36,27 @@ final class DiskWatch {
   private final String name;
   private final Executor threads;
   private final LongSupplier nanos;
+  private final DamageLog log;
+  private final Consumer<Finding> listener;
   private CompletableFuture<HostDisk> check;
   private long checkBegan;
   private HostDisk last;
 
-  /** Checks the disk once. */
-  DiskWatch(Path folder, Executor threads, LongSupplier nanos) throws IOException {
+  // Used by one check at a time
+  private List<Finding> findings;
+  private long logBytes;
+
+  /**
+   * Checks the disk once.
+   *
+   * @param listener learns each later finding, on one of the threads
+   */
+  DiskWatch(Path folder, Executor threads, LongSupplier nanos, Consumer<Finding> listener)
+      throws IOException {
+    this.log = new DamageLog(folder);
+    this.listener = listener;
+    this.logBytes = log.bytes();
+    this.findings = log.read();
     this.folder = folder;
     this.name = mountPoint(folder.toRealPath()).toString();
     this.threads = threads;
@@ -59,7 +79,9 @@ final class DiskWatch {
   synchronized HostDisk disk() {
     long age = nanos.getAsLong() - checkBegan;
     if (!check.isDone()) {
-      return age < HANG.toNanos() ? last : new HostDisk(name, State.HANGS, last.roomMiB());
+      return age < HANG.toNanos()
+          ? last
+          : new HostDisk(name, State.HANGS, last.roomMiB(), last.foundMillis());
     }
     last = check.join();
     if (age >= PERIOD.toNanos()) {
@@ -73,10 +95,27 @@ final class DiskWatch {
     long room = rounded(folder.toFile().getUsableSpace() >> 20);
     try {
       Files.write(folder.resolve("probe"), new byte[] {'\n'}, CREATE, WRITE, DSYNC);
-      return new HostDisk(name, room < FULL_MIB ? State.FULL : State.WORKS, room);
+      readFindings();
+      boolean damages = Finding.showSickDisk(findings, System.currentTimeMillis());
+      return disk(room < FULL_MIB ? State.FULL : damages ? State.DAMAGES : State.WORKS, room);
     } catch (IOException e) {
       boolean full = room < FULL_MIB && Files.isWritable(folder);
-      return new HostDisk(name, full ? State.FULL : State.FAILS, room);
+      return disk(full ? State.FULL : State.FAILS, room);
+    }
+  }
+
+  private HostDisk disk(State state, long roomMiB) {
+    long found = findings.isEmpty() ? 0 : findings.get(findings.size() - 1).millis();
+    return new HostDisk(name, state, roomMiB, found);
+  }
+
+  private void readFindings() throws IOException {
+    if (log.bytes() != logBytes) {
+      log.trim();
+      logBytes = log.bytes();
+      Set<Finding> known = Set.copyOf(findings);
+      findings = log.read();
+      findings.stream().filter(it -> !known.contains(it)).forEach(listener);
     }
   }
 

@@ -23,6 +23,7 @@ import vmft.host.adapters.ThreadLoop;
 import vmft.host.commands.HostDrain;
 import vmft.host.files.CopyServer;
 import vmft.host.files.MachineFolder;
+import vmft.host.files.Neighbours;
 import vmft.host.files.SetAsideCopy;
 import vmft.host.loops.Context;
 import vmft.host.loops.HostController;
@@ -84,12 +85,18 @@ final class HostLoop implements HostController.Host, AutoCloseable {
     this.registry = registry;
     this.witness = service.witness();
     this.arbiter = arbiter;
-    this.disk = new DiskWatch(MachineFolder.ofHost(registry.hosts()), threads, System::nanoTime);
+    this.disk =
+        new DiskWatch(
+            MachineFolder.ofHost(registry.hosts()),
+            threads,
+            System::nanoTime,
+            it -> notes.accept(it.machine() + ": " + it.sentence(registry.hosts().self())));
     this.gateways =
         service.publishes(registry.hosts())
             ? Optional.of(new Gateways(registry.hosts(), registry.tls(), notes))
             : Optional.empty();
-    this.files = witness ? Optional.empty() : offerFiles(registry);
+    this.files = witness ? Optional.empty() : offerFiles(neighbours());
+    threads.execute(new ScrubLoop(neighbours()));
     Supervisor.Host processes = new ReplicaProcesses(registry.hosts(), service.launcher());
     threads.execute(() -> run(processes, notes));
     threads.execute(() -> registry.followChanges(() -> onChange.run()));
@@ -100,17 +107,22 @@ final class HostLoop implements HostController.Host, AutoCloseable {
     threads.execute(() -> serve(switches));
   }
 
+  private Neighbours neighbours() {
+    return new Neighbours(
+        registry.hosts(), registry.tls(), () -> latest == null ? Fleet.NONE : latest);
+  }
+
   /** The hosts of one computer share a disk, on which a second copy would protect nothing. */
-  private static Optional<ChannelServer> offerFiles(Registry registry) throws IOException {
-    Hosts hosts = registry.hosts();
+  private static Optional<ChannelServer> offerFiles(Neighbours neighbours) throws IOException {
+    Hosts hosts = neighbours.hosts();
     if (hosts.localFolder().isPresent()) {
       return Optional.empty();
     }
-    CopyServer server = new CopyServer(hosts, name -> MachineFolder.of(hosts, name));
+    CopyServer server = new CopyServer(neighbours);
     for (int attempt = 1; ; attempt++) {
       try {
         return Optional.of(
-            server.listen(Ports.forService(ThisHost.address(hosts)), registry.tls()));
+            server.listen(Ports.forService(ThisHost.address(hosts)), neighbours.tls()));
       } catch (IOException e) { // another process may have taken the port since it was free
         if (attempt == LISTEN_ATTEMPTS) {
           throw e;

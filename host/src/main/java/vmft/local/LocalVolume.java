@@ -13,6 +13,8 @@ import vmft.host.records.Copy;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.MachineState;
 import vmft.host.records.VolumeSetting;
+import vmft.host.volume.VolumeFiles;
+import vmft.nbd.store.BlockStore;
 import vmft.nbd.store.FileStore;
 
 /**
@@ -20,8 +22,8 @@ import vmft.nbd.store.FileStore;
  *
  * <p>While the machine is off, that file is its volume: a second name of the current copy. The name
  * goes before a replica starts, because another copy may become the current one then. So it never
- * names old data. If it is a file of its own, it replaces the current copy. The file {@code volume}
- * beside it has the path and size.
+ * names old data. If it is a file of its own, it replaces the current copy. A changed image gets
+ * new checksums. The file {@code volume} beside it has the path and size.
  */
 public record LocalVolume(LocalMachine machine) {
   public Path image() {
@@ -53,6 +55,18 @@ public record LocalVolume(LocalMachine machine) {
     }
   }
 
+  /** Opens the file for reading, with the checksums that it had when the machine powered off. */
+  public BlockStore openChecked() throws IOException {
+    for (MachineFolder folder : machine.replicaFolders()) {
+      Optional<Blueprint> last = folder.remembered();
+      Optional<Path> linked = last.isEmpty() ? Optional.empty() : copyOfHost(last.get());
+      if (linked.isPresent()) {
+        return new VolumeFiles(linked.get()).openToRead();
+      }
+    }
+    return FileStore.open(image(), true);
+  }
+
   /** Creates or enlarges the file, for a machine without hosts. */
   public void prepare(VolumeSetting volume) throws IOException {
     if (image().toFile().length() < volume.bytes()) {
@@ -74,6 +88,7 @@ public record LocalVolume(LocalMachine machine) {
     Optional<Path> current = onlyCopy(record);
     if (current.isPresent() && !exists()) {
       remember(blueprint(record).volume().orElseThrow());
+      new VolumeFiles(current.get()).lend();
       DurableFile.adopt(Files.createLink(image(), current.get()));
     }
   }
@@ -83,13 +98,16 @@ public record LocalVolume(LocalMachine machine) {
     if (!exists() || blueprint(record).volume().isEmpty()) {
       return;
     }
-    if (isCopyOfHost(blueprint(record))) {
+    Optional<Path> linked = copyOfHost(blueprint(record));
+    if (linked.isPresent()) {
+      new VolumeFiles(linked.get()).takeBack();
       Files.delete(image());
       DurableFile.syncName(image());
       return;
     }
     Path current = onlyCopy(record).orElseThrow(this::conflict);
     try (FileStore locked = FileStore.open(image(), false)) {
+      new VolumeFiles(current).trust();
       DurableFile.rename(image(), current);
       DurableFile.syncName(image());
     }
@@ -101,7 +119,7 @@ public record LocalVolume(LocalMachine machine) {
     if (exists()
         && record.blueprint().flatMap(Blueprint::volume).isPresent()
         && onlyCopy(record).isEmpty()
-        && !isCopyOfHost(blueprint(record))) {
+        && copyOfHost(blueprint(record)).isEmpty()) {
       throw conflict();
     }
   }
@@ -122,15 +140,16 @@ public record LocalVolume(LocalMachine machine) {
         image(), machine.name());
   }
 
-  private boolean isCopyOfHost(Blueprint blueprint) throws IOException {
+  /** The copy of which the file is a second name. */
+  private Optional<Path> copyOfHost(Blueprint blueprint) throws IOException {
     for (MachineFolder folder : machine.replicaFolders()) {
       for (String id : folder.inventory(blueprint, Optional.empty()).copies()) {
         if (Files.isSameFile(image(), folder.volume(blueprint, id))) {
-          return true;
+          return Optional.of(folder.volume(blueprint, id));
         }
       }
     }
-    return false;
+    return Optional.empty();
   }
 
   /** Empty unless the machine has a volume and no memory. It then has one current copy. */

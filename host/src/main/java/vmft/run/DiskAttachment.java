@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.util.Optional;
 import vmft.disk.FileDiskLink;
 import vmft.event.EventSink;
+import vmft.host.records.VolumeReport;
+import vmft.host.volume.VolumeQuestion;
 import vmft.log.MachineIdentity;
 import vmft.replica.runtime.World;
 import vmft.store.StoredVolume;
@@ -27,6 +29,16 @@ public interface DiskAttachment extends AutoCloseable {
 
   /** Lets a volume note that it is current in a term. Blocks. */
   default void onCurrentIn(long term) throws IOException {}
+
+  /** Empty unless the disk is a volume; for any thread. */
+  default Optional<VolumeReport> report() {
+    return Optional.empty();
+  }
+
+  /** Answers another host. Blocks. */
+  default byte[] answer(VolumeQuestion question) throws IOException {
+    throw new IOException("the machine has no volume");
+  }
 
   /** The disk, if it is a volume. */
   default Optional<StoredVolume> forStore() {

@@ -12,6 +12,7 @@ import vmft.core.Term;
 import vmft.core.VmftException;
 import vmft.device.disk.RemoteDisk;
 import vmft.disk.CopyingDiskLink;
+import vmft.disk.CopyingDiskLink.Copier;
 import vmft.disk.NbdDiskLink;
 import vmft.event.Event;
 import vmft.event.EventSink;
@@ -92,8 +93,8 @@ public final class DiskConnection implements DiskAttachment {
     own.copy =
         new CopyingDiskLink(
             own.link,
-            own.store(),
-            () -> RemoteStore.openComplete(live, own.settings),
+            expected.bytes(),
+            () -> Copier.between(RemoteStore.openComplete(live, own.settings), own.store()),
             line -> own.events.note(line));
     return own;
   }

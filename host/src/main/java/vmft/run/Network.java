@@ -39,7 +39,8 @@ public record Network(FrameSink cable, Runnable unplug, Supplier<List<Reach.Gate
         gateways.get(),
         disk.fault().orElse(null),
         null,
-        cable instanceof AddressPort port ? port.warning().orElse(null) : null);
+        cable instanceof AddressPort port ? port.warning().orElse(null) : null,
+        disk.report().orElse(null));
   }
 
   World world(GuestConsole console, Mailbox mail) {

@@ -6,11 +6,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import vmft.channel.HostAndPort;
 import vmft.channel.netty.Inquiry;
+import vmft.channel.netty.RepeatedInquiry;
 import vmft.control.ReplicaReport;
 import vmft.control.ReplicaRequest;
 import vmft.control.ReplicaRequest.Kind;
 import vmft.core.DurableFile;
 import vmft.core.MachineId;
+import vmft.host.volume.VolumeQuestion;
 import vmft.mail.Mailbox;
 import vmft.tls.TlsSettings;
 
@@ -44,6 +46,23 @@ public final class Orders {
         MAX_ANSWER_BYTES,
         answer);
     return answer.toByteArray();
+  }
+
+  /**
+   * Asks a replica about its volume.
+   *
+   * @param patience for each answer
+   */
+  public static VolumeQuestion.Asker aboutVolume(
+      HostAndPort replica, TlsSettings tls, MachineId machine, Duration patience) {
+    return question ->
+        RepeatedInquiry.askBytes(
+            replica,
+            tls,
+            question.toRequest().toOrder(machine),
+            CONNECTION,
+            patience,
+            VolumeQuestion.MAX_ANSWER_BYTES);
   }
 
   /**

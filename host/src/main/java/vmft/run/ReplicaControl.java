@@ -33,6 +33,7 @@ import vmft.core.MachineId;
 import vmft.engine.jit.HostLimits;
 import vmft.engine.jit.WindowRules;
 import vmft.host.records.Reach;
+import vmft.host.volume.VolumeQuestion;
 import vmft.image.GuestFiles;
 import vmft.json.Json;
 import vmft.log.MachineIdentity;
@@ -69,6 +70,7 @@ public final class ReplicaControl implements Responder, AutoCloseable {
   private final boolean supervised;
   private final GuestShelf shelf;
   private final Mailbox mail;
+  private final DiskAttachment disk;
 
   /** Null before {@link #serve}. */
   private volatile RunningReplica replica;
@@ -94,6 +96,7 @@ public final class ReplicaControl implements Responder, AutoCloseable {
       boolean supervised,
       Mailbox mail) {
     this.mail = mail;
+    this.disk = prepared.disk();
     this.watch = watch;
     this.machine = prepared.self();
     this.guestFiles = prepared.guestFiles();
@@ -172,6 +175,7 @@ public final class ReplicaControl implements Responder, AutoCloseable {
       case MAIL -> new ByteArrayInputStream(mail(request.mail()));
       case STOCK -> stock.to(request.argument());
       case SEND_SNAPSHOT -> snapshot(request.argument());
+      case VOLUME -> new ByteArrayInputStream(disk.answer(VolumeQuestion.from(request)));
       case FILES -> throw new IOException(NO_SUCH_ORDER);
       default -> text(Json.line(answer(request)));
     };
@@ -228,7 +232,7 @@ public final class ReplicaControl implements Responder, AutoCloseable {
         case SNAPSHOT -> save(Path.of(request.argument()), guestFiles, false);
         case SUSPEND -> suspend(Path.of(request.argument()));
         case DROP_BACKUP -> dropBackup();
-        case MAIL, SEND_SNAPSHOT, STOCK, FILES -> report(NO_SUCH_ORDER);
+        case MAIL, SEND_SNAPSHOT, STOCK, FILES, VOLUME -> report(NO_SUCH_ORDER);
         case LOOK -> {
           look.run();
           yield report(null);

@@ -1,12 +1,19 @@
 package vmft.run;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import vmft.channel.HostAndPort;
+import vmft.core.Daemon;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.device.disk.DiskConfig;
@@ -14,16 +21,19 @@ import vmft.device.disk.RemoteDisk;
 import vmft.disk.CopyingDiskLink;
 import vmft.disk.FileDiskLink;
 import vmft.event.EventSink;
+import vmft.host.records.VolumeReport;
+import vmft.host.volume.ProgressFile;
+import vmft.host.volume.Upkeep;
+import vmft.host.volume.VolumeFiles;
+import vmft.host.volume.VolumeQuestion;
+import vmft.json.Json;
 import vmft.nbd.NbdUri;
-import vmft.nbd.client.ClientSettings;
 import vmft.nbd.server.Export;
 import vmft.nbd.server.Exports;
 import vmft.nbd.server.ServerEvent;
 import vmft.nbd.server.netty.NbdServer;
 import vmft.nbd.server.netty.ServerSettings;
-import vmft.nbd.store.BlockStore;
-import vmft.nbd.store.DiskCopy;
-import vmft.nbd.store.RemoteStore;
+import vmft.nbd.store.FileStore;
 import vmft.replica.runtime.VolumeOfStore;
 import vmft.replica.runtime.World;
 import vmft.store.StoredVolume;
@@ -31,7 +41,8 @@ import vmft.tls.TlsSettings;
 
 /**
  * A separate disk in an image file on the replica's host. The guest's requests go straight to the
- * file. Other hosts read it over NBD: new backups, and operators who make a copy.
+ * file, which has checksums. New backups ask for the blocks that differ. Operators who make a copy
+ * read it over NBD, as do backups of older releases.
  */
 public final class Volume implements DiskAttachment {
   /** Name of the export, and identity of every volume: only a join makes two of them a pair. */
@@ -47,21 +58,31 @@ public final class Volume implements DiskAttachment {
   /** Used instead of {@link #link} by a joining backup; otherwise null. */
   private CopyingDiskLink copy;
 
-  /** Null unless a host keeps the volume. */
-  private ProgressFile progress;
+  private final ProgressFile progress;
+
+  /** Answer other hosts, whose own threads may be interrupted, which would close the image. */
+  private final ExecutorService answers = Executors.newCachedThreadPool(Daemon.threads("volume"));
+
+  private volatile boolean current;
+
+  /** What a new backup has said last; null before the first one. */
+  private volatile VolumeReport.Join join;
 
   private volatile EventSink events = event -> {};
 
-  /**
-   * @param withheld why others must not read the image yet; empty if they may
-   */
   private Volume(
-      Path path, VolumeImage image, Optional<String> withheld, HostAndPort listen, TlsSettings tls)
+      VolumeFiles files,
+      VolumeImage image,
+      ProgressFile progress,
+      HostAndPort listen,
+      TlsSettings tls)
       throws IOException {
     this.image = image;
+    this.progress = progress;
     kind = kindOf(image.bytes());
-    export = Export.forReaders(NAME, image, path.toAbsolutePath().getParent(), this::onEvent);
-    withheld.ifPresent(export::withhold);
+    Path folder = files.image().toAbsolutePath().getParent();
+    export = Export.forReaders(NAME, image, folder, this::onEvent);
+    export.withhold("it is still being copied");
     InetSocketAddress address = listen.toListenAddress();
     boolean encrypted = tls.protects(address);
     server =
@@ -69,27 +90,36 @@ public final class Volume implements DiskAttachment {
             address, tls, new Exports(List.of(export)), ServerSettings.DEFAULT, this::onEvent);
     uri = new NbdUri(listen.forOtherHosts().host(), server.address().getPort(), NAME, encrypted);
     link = new FileDiskLink(export.localWriter());
+    link.afterFlush(progress::onFlushed);
   }
 
   /**
    * Opens and locks the image from which a machine starts or continues.
    *
+   * @param term that the start claims
    * @param listen where other hosts read the image; port 0 takes a free one
    * @throws VmftException if the file or the address cannot be used
    */
-  public static Volume open(Path image, HostAndPort listen, TlsSettings tls) {
+  public static Volume open(VolumeFiles files, long term, HostAndPort listen, TlsSettings tls) {
     return Disks.open(
         () -> {
-          VolumeImage file = VolumeImage.open(image);
-          try {
-            if (file.bytes() % DiskConfig.SECTOR_BYTES != 0) {
-              throw VmftException.badInput(
-                  "image %s: expected a size that is a multiple of %d bytes, found %d",
-                  image, DiskConfig.SECTOR_BYTES, file.bytes());
-            }
-            return new Volume(image, file, Optional.empty(), listen, tls);
-          } catch (IOException | RuntimeException e) {
+          FileStore file = FileStore.open(files.image(), false);
+          if (file.bytes() % DiskConfig.SECTOR_BYTES != 0) {
             file.close();
+            throw VmftException.badInput(
+                "image %s: expected a size that is a multiple of %d bytes, found %d",
+                files.image(), DiskConfig.SECTOR_BYTES, file.bytes());
+          }
+          ProgressFile progress = new ProgressFile(files.progress(), term);
+          VolumeImage image = VolumeImage.open(files, progress, file);
+          try {
+            Volume volume = new Volume(files, image, progress, listen, tls);
+            volume.onCurrent();
+            return volume;
+          } catch (IOException | RuntimeException e) {
+            try (progress) {
+              image.close();
+            }
             throw e;
           }
         });
@@ -100,49 +130,42 @@ public final class Volume implements DiskAttachment {
    * live replica has accepted the backup and sent the machine's state. Then it is created or
    * resized, and the blocks that differ are copied. Others can read it once it is current.
    *
-   * @param image in a folder that exists by then
-   * @param live the live replica's {@link #uri}
+   * @param files in a folder that exists by then
    * @param expected what the machine has
    * @param listen as in {@link #open}
    * @throws VmftException if the machine has no volume, or the address cannot be used
    */
   public static Volume join(
-      Path image, NbdUri live, RemoteDisk expected, HostAndPort listen, TlsSettings tls) {
+      VolumeFiles files,
+      VolumeJoin.Live live,
+      RemoteDisk expected,
+      HostAndPort listen,
+      TlsSettings tls) {
     if (!expected.equals(kindOf(expected.bytes()))) {
       throw VmftException.badInput(
           "expected a machine with a volume, found the disk '%s'", expected.canonicalText());
     }
-    VolumeImage file = VolumeImage.createOnFirstUse(image, expected.bytes());
-    Optional<String> withheld = Optional.of("it is still being copied from " + live);
-    Volume volume = Disks.open(() -> new Volume(image, file, withheld, listen, tls));
-    ClientSettings client = ClientSettings.defaults().withTls(tls).withContexts(DiskCopy.CONTEXTS);
+    ProgressFile progress = new ProgressFile(files.progress(), 0);
+    VolumeImage image = new VolumeImage(files, progress, expected.bytes());
+    Volume volume = Disks.open(() -> new Volume(files, image, progress, listen, tls));
     volume.copy =
         new CopyingDiskLink(
             volume.link,
-            volume.export.localWriter(),
-            () -> openLive(live, expected, client),
+            expected.bytes(),
+            () -> new VolumeJoin(live, image.checked(), files.replacedBlocks(), tls),
             line -> volume.events.note(line));
-    volume.copy.whenCurrent(volume::onCopied);
+    volume.copy.whenCurrent(
+        requests -> {
+          progress.onCopied(requests);
+          volume.onCurrent();
+        });
     return volume;
   }
 
-  private void onCopied(long requests) {
+  private void onCurrent() {
+    current = true;
     export.release();
-    if (progress != null) {
-      progress.onCopied(requests);
-    }
-  }
-
-  private static BlockStore openLive(NbdUri live, RemoteDisk expected, ClientSettings settings)
-      throws IOException {
-    RemoteStore view = RemoteStore.openComplete(live, settings);
-    long bytes = view.bytes();
-    if (bytes != expected.bytes()) {
-      view.close();
-      throw new IOException(
-          "%s: expected %d bytes, found %d".formatted(live, expected.bytes(), bytes));
-    }
-    return view;
+    image.upkeep().orElseThrow().onCurrent();
   }
 
   private static RemoteDisk kindOf(long bytes) {
@@ -155,18 +178,41 @@ public final class Volume implements DiskAttachment {
     return this;
   }
 
-  /** Notes each flush in a file, and closes that with the volume. */
-  public Volume keep(ProgressFile file) {
-    progress = file;
-    file.setImageBytes(kind.bytes());
-    link.afterFlush(file::onFlushed);
-    return this;
+  @Override
+  public void onCurrentIn(long term) throws IOException {
+    progress.onTerm(term);
   }
 
   @Override
-  public void onCurrentIn(long term) throws IOException {
-    if (progress != null) {
-      progress.onTerm(term);
+  public Optional<VolumeReport> report() {
+    return image
+        .upkeep()
+        .map(it -> new VolumeReport(it.usedBytes(), it.image().damagedBlocks(), join));
+  }
+
+  @Override
+  public byte[] answer(VolumeQuestion question) throws IOException {
+    if (!current) {
+      throw new IOException("its volume is still being copied");
+    }
+    Upkeep upkeep = image.upkeep().orElseThrow();
+    boolean verifies = question.kind() == VolumeQuestion.Kind.VERIFY;
+    if (!verifies) {
+      join = question.join();
+    }
+    try {
+      return answers
+          .submit(
+              () ->
+                  verifies
+                      ? Json.line(upkeep.verify(question.region())).getBytes(UTF_8)
+                      : question.answerFrom(upkeep.image()))
+          .get();
+    } catch (ExecutionException e) {
+      throw new IOException(e.getCause().getMessage(), e.getCause());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("the replica ends");
     }
   }
 
@@ -219,6 +265,7 @@ public final class Volume implements DiskAttachment {
       copy.close();
     }
     server.close();
+    answers.shutdown();
     try (ProgressFile last = progress) {
       link.close();
     } catch (IOException e) {

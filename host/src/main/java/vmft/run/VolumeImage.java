@@ -2,63 +2,78 @@ package vmft.run;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import vmft.core.DurableFile;
+import vmft.host.volume.ProgressFile;
+import vmft.host.volume.Upkeep;
+import vmft.host.volume.VolumeFiles;
 import vmft.nbd.store.BlockStore;
 import vmft.nbd.store.FileStore;
+import vmft.volume.CheckedImage;
 
-/** The file of a {@link Volume}. Closing it makes all completed writes durable. */
+/** The checked image of a {@link Volume}. Closing it makes all completed writes durable. */
 final class VolumeImage implements BlockStore {
-  private final Path path;
+  private final VolumeFiles files;
+  private final ProgressFile progress;
   private final long bytes;
 
   /** Null until the first request of a joining backup. */
-  private volatile FileStore file;
+  private volatile Upkeep upkeep;
 
   private Clearance clearance = Clearance.NONE;
   private boolean closed;
 
-  private VolumeImage(Path path, long bytes, FileStore file) {
-    this.path = path;
+  /** Leaves the files alone until the first request, which creates or resizes them. */
+  VolumeImage(VolumeFiles files, ProgressFile progress, long bytes) {
+    this.files = files;
+    this.progress = progress;
     this.bytes = bytes;
-    this.file = file;
   }
 
-  static VolumeImage open(Path path) throws IOException {
-    FileStore file = FileStore.open(path, false);
+  /**
+   * @param file the image; closed with the result, or after a failure
+   */
+  static VolumeImage open(VolumeFiles files, ProgressFile progress, FileStore file)
+      throws IOException {
+    VolumeImage image = new VolumeImage(files, progress, file.bytes());
     try {
-      DurableFile.syncName(path); // a flush of a new file does not cover its name
+      DurableFile.syncName(files.image()); // a flush of a new file does not cover its name
+      image.upkeep = Upkeep.open(files, file, progress);
+      return image;
     } catch (IOException e) {
       file.close();
       throw e;
     }
-    return new VolumeImage(path, file.bytes(), file);
-  }
-
-  /** Leaves the file alone until the first request, which creates or resizes it. */
-  static VolumeImage createOnFirstUse(Path path, long bytes) {
-    return new VolumeImage(path, bytes, null);
   }
 
   synchronized void createAfter(Clearance first) {
     clearance = first;
   }
 
-  private FileStore file() throws IOException {
-    FileStore open = file;
-    return open != null ? open : create();
+  /** Empty while the files are left alone. */
+  Optional<Upkeep> upkeep() {
+    return Optional.ofNullable(upkeep);
   }
 
-  private synchronized FileStore create() throws IOException {
+  CheckedImage checked() throws IOException {
+    Upkeep open = upkeep;
+    return (open != null ? open : create()).image();
+  }
+
+  private synchronized Upkeep create() throws IOException {
     if (closed) {
-      throw new IOException("image " + path + ": closed");
+      throw new IOException("image " + files.image() + ": closed");
     }
-    if (file == null) {
+    if (upkeep == null) {
       clearance.beforeWrite();
-      file = FileStore.create(path, bytes);
+      // Resizing counts as a change of the file, which would look like another program's.
+      boolean fits = files.image().toFile().length() == bytes;
+      FileStore file =
+          fits ? FileStore.open(files.image(), false) : FileStore.create(files.image(), bytes);
+      upkeep = Upkeep.open(files, file, progress);
     }
-    return file;
+    return upkeep;
   }
 
   @Override
@@ -72,54 +87,56 @@ final class VolumeImage implements BlockStore {
   }
 
   @Override
-  public boolean isCached(long offset, int length) {
-    FileStore open = file;
-    return open != null && open.isCached(offset, length);
-  }
-
-  @Override
   public boolean mayStall() {
     return false;
   }
 
   @Override
+  public boolean readAtOnce(long offset, ByteBuffer into) throws IOException {
+    return upkeep != null && checked().readAtOnce(offset, into);
+  }
+
+  @Override
+  public boolean writeAtOnce(long offset, ByteBuffer from) throws IOException {
+    return upkeep != null && checked().writeAtOnce(offset, from);
+  }
+
+  @Override
   public void read(long offset, ByteBuffer into) throws IOException {
-    file().read(offset, into);
+    checked().read(offset, into);
   }
 
   @Override
   public void write(long offset, ByteBuffer from) throws IOException {
-    file().write(offset, from);
+    checked().write(offset, from);
   }
 
   @Override
   public void flush() throws IOException {
-    file().flush();
+    checked().flush();
   }
 
   @Override
   public void trim(long offset, long length) throws IOException {
-    file().trim(offset, length);
+    checked().trim(offset, length);
   }
 
   @Override
   public void writeZeroes(long offset, long length, boolean mayTrim) throws IOException {
-    file().writeZeroes(offset, length, mayTrim);
+    checked().writeZeroes(offset, length, mayTrim);
   }
 
   @Override
   public List<Extent> extents(long offset, long length) throws IOException {
-    return file().extents(offset, length);
+    return checked().extents(offset, length);
   }
 
   @Override
   public synchronized void close() throws IOException {
-    boolean open = !closed && file != null;
+    boolean open = !closed && upkeep != null;
     closed = true;
     if (open) {
-      try (FileStore last = file) {
-        last.flush();
-      }
+      upkeep.close();
     }
   }
 }

@@ -32,6 +32,12 @@ public record MachineEvent(long millis, Kind kind, String machine, String text) 
     OFF,
     /** An operator has stopped it. */
     STOPPED,
+    /** A host has repaired its files of the machine from another copy. */
+    REPAIRED,
+
+    /** A host has found damage that it could not repair. */
+    DAMAGED,
+
     /** No majority of the hosts answers, so nothing is known. It names no machine. */
     UNKNOWN;
 

@@ -4,14 +4,18 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import vmft.control.MachineReport;
 import vmft.control.ReplicaReport;
 import vmft.host.commands.Checkup;
 import vmft.host.decisions.Health;
 import vmft.host.records.Blueprint;
+import vmft.host.records.Finding;
 import vmft.host.records.Holder;
 import vmft.host.records.MachineRecord;
 import vmft.mail.ServicesReport;
@@ -33,6 +37,9 @@ public final class MachineHistory {
   private final String name;
   private final Deque<Sample> samples = new ArrayDeque<>();
   private final Deque<MachineEvent> events = new ArrayDeque<>();
+
+  /** By host. */
+  private final Map<String, List<Finding>> findings = new TreeMap<>();
 
   /** Null before the first one. */
   private MachineReport last;
@@ -156,6 +163,44 @@ public final class MachineHistory {
       }
     }
     holder = now;
+  }
+
+  /**
+   * Takes what a host has found wrong with its files of this machine.
+   *
+   * @param all oldest first, with those that have been taken before
+   * @param sinceMillis earlier findings are no news
+   * @return as in {@link #update}
+   */
+  public List<MachineEvent> onFindings(String host, List<Finding> all, long sinceMillis) {
+    Set<Finding> known = Set.copyOf(findings.getOrDefault(host, List.of()));
+    findings.put(host, all);
+    return keep(
+        all.stream()
+            .filter(it -> it.kind() != Finding.Kind.DIFFERED)
+            .filter(it -> it.millis() >= sinceMillis && !known.contains(it))
+            .map(
+                it ->
+                    new MachineEvent(
+                        it.millis(),
+                        it.kind() == Finding.Kind.REPAIRED ? Kind.REPAIRED : Kind.DAMAGED,
+                        name,
+                        it.machine() + ": " + it.sentence(host)))
+            .toList());
+  }
+
+  /** The blocks and files that each host has repaired. */
+  Map<String, Long> repairs() {
+    Map<String, Long> counts = new TreeMap<>();
+    findings.forEach(
+        (host, all) ->
+            counts.put(
+                host,
+                all.stream()
+                    .filter(it -> it.kind() == Finding.Kind.REPAIRED)
+                    .mapToLong(Finding::count)
+                    .sum()));
+    return counts;
   }
 
   private static Kind kindOf(Health.Level level) {

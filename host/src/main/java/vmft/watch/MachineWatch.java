@@ -12,6 +12,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -30,9 +31,13 @@ import vmft.control.ReplicaReport;
 import vmft.core.Daemon;
 import vmft.host.commands.Checkup;
 import vmft.host.decisions.Health;
+import vmft.host.files.Neighbours;
 import vmft.host.records.BackupRecord;
 import vmft.host.records.Fields;
+import vmft.host.records.Finding;
 import vmft.host.records.Fleet;
+import vmft.host.records.HostDisk;
+import vmft.host.records.HostRecord;
 import vmft.host.records.MachineRecord;
 import vmft.protocol.ReplicaState;
 import vmft.run.OfferedMachine;
@@ -101,6 +106,10 @@ public final class MachineWatch implements AutoCloseable {
   private volatile Read read;
 
   private final long startNanos = System.nanoTime();
+  private final long startMillis = System.currentTimeMillis();
+
+  /** What each host has found, by its name. */
+  private final Map<String, List<Finding>> findings = new ConcurrentHashMap<>();
 
   /** Whether operators were told that the arbiter does not answer. */
   private boolean blind;
@@ -151,6 +160,10 @@ public final class MachineWatch implements AutoCloseable {
 
   private static final class Watched {
     final MachineHistory history;
+
+    /** Those that its history has seen, by host. */
+    final Map<String, List<Finding>> findings = new HashMap<>();
+
     long heardNanos;
 
     Watched(String name, long now) {
@@ -189,8 +202,20 @@ public final class MachineWatch implements AutoCloseable {
     try {
       Fleet fleet = from.read();
       read = new Read(from.hosts(), fleet, from.voting(fleet), System.nanoTime());
+      readFindings(new Neighbours(from.hosts(), tls, () -> fleet), fleet);
     } catch (IOException | RuntimeException e) {
       // the last answer gets old, and the pages say so
+    }
+  }
+
+  /** A host's record says when it has found something new. */
+  private void readFindings(Neighbours neighbours, Fleet fleet) throws IOException {
+    for (HostRecord host : fleet.hosts()) {
+      long latest = host.disk().map(HostDisk::foundMillis).orElse(0L);
+      List<Finding> known = findings.computeIfAbsent(host.name(), it -> List.of());
+      if (latest > 0 && known.stream().noneMatch(it -> it.millis() == latest)) {
+        findings.put(host.name(), neighbours.findings(host.name()));
+      }
     }
   }
 
@@ -343,6 +368,13 @@ public final class MachineWatch implements AutoCloseable {
       }
       events.addAll(
           watched.history.update(checkup, now - watched.heardNanos > SILENCE_NANOS, millis));
+      findings.forEach(
+          (host, all) -> {
+            if (!all.equals(watched.findings.put(host, all))) {
+              List<Finding> own = all.stream().filter(it -> it.machine().equals(name)).toList();
+              events.addAll(watched.history.onFindings(host, own, startMillis));
+            }
+          });
     }
     return events;
   }

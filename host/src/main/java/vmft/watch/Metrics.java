@@ -14,11 +14,14 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
+import vmft.host.records.Reach;
+import vmft.host.records.VolumeReport;
 import vmft.replica.ReplicaStatus;
 
 /** Figures in the text format of Prometheus. */
@@ -36,6 +39,7 @@ final class Metrics {
     List<MachineHistory> machines = known.stream().filter(it -> !it.isStopped()).toList();
     Metrics metrics = new Metrics();
     metrics.addMachines(machines);
+    metrics.addRepairs(known);
     metrics.addAnswering(
         machines.stream().filter(it -> !it.isSilent() && it.last().isPresent()).toList());
     votes.ifPresent(metrics::addVotes);
@@ -52,6 +56,19 @@ final class Metrics {
         "vmft_answers",
         "Whether a replica of the machine answers.",
         values(machines, it -> it.answers() ? 1 : 0));
+  }
+
+  private void addRepairs(Collection<MachineHistory> machines) {
+    Map<Labels, Double> repairs = new HashMap<>();
+    for (MachineHistory machine : machines) {
+      machine
+          .repairs()
+          .forEach(
+              (host, count) ->
+                  repairs.put(Labels.of("machine", machine.name(), "host", host), (double) count));
+    }
+    counter(
+        "vmft_repairs", "Blocks and files that a host has repaired from another copy.", repairs);
   }
 
   private void addAnswering(List<MachineHistory> machines) {
@@ -79,6 +96,18 @@ final class Metrics {
         "vmft_output_hold_seconds",
         "How long outputs waited lately until the backup acknowledged their log.",
         values(machines, it -> status(it).pace().holdNanos() / 1e9));
+    gauge(
+        "vmft_damaged_blocks",
+        "Blocks of the replicas' volumes that no other copy has provided.",
+        values(machines, Metrics::damagedBlocks));
+  }
+
+  private static double damagedBlocks(MachineHistory machine) {
+    return (double)
+        machine.last().orElseThrow().replicas().stream()
+            .flatMap(it -> Optional.ofNullable(it.reach()).map(Reach::volume).stream())
+            .mapToLong(VolumeReport::damagedBlocks)
+            .sum();
   }
 
   private static ReplicaStatus status(MachineHistory machine) {

@@ -7,21 +7,26 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Queue;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.host.records.Finding;
 import vmft.host.records.HostDisk.State;
+import vmft.host.volume.DamageLog;
 
 class DiskWatchTest {
   private final Queue<Runnable> checks = new ArrayDeque<>();
+  private final List<Finding> found = new ArrayList<>();
   @TempDir private Path folder;
   private DiskWatch watch;
   private long now;
 
   @BeforeEach
   void watch() throws IOException {
-    watch = new DiskWatch(folder, checks::add, () -> now);
+    watch = new DiskWatch(folder, checks::add, () -> now, found::add);
   }
 
   private State after(Duration time) {
@@ -62,5 +67,24 @@ class DiskWatchTest {
 
     checks.remove().run();
     assertThat(after(Duration.ZERO)).isEqualTo(State.WORKS);
+  }
+
+  @Test
+  void diskIsSickAfterRepairsAtThreeTimesOfAWeek() throws IOException {
+    long wall = System.currentTimeMillis();
+    List<Finding> findings = new ArrayList<>();
+    for (long minutesAgo : List.of(8 * 24 * 60L, 300L, 260L, 220L, 100L)) {
+      findings.add(
+          new Finding(wall - minutesAgo * 60_000, "db", Finding.Kind.REPAIRED, "a block", 1));
+    }
+    Files.writeString(folder.resolve(DamageLog.FILE), DamageLog.text(findings) + "\n{\"millis\":1");
+    assertThat(afterNextCheck()).isEqualTo(State.WORKS);
+
+    new DamageLog(folder).of("db").note(Finding.Kind.REPAIRED, "another\nblock", 1);
+
+    assertThat(afterNextCheck()).isEqualTo(State.DAMAGES);
+    assertThat(found).hasSize(6).startsWith(findings.get(0));
+    assertThat(found.get(5).sentence("a")).isEqualTo("a has repaired another?block.");
+    assertThat(watch.disk().foundMillis()).isEqualTo(found.get(5).millis());
   }
 }

@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Test;
 import vmft.host.commands.Checkup;
 import vmft.host.decisions.Health;
 import vmft.host.decisions.Health.Level;
+import vmft.host.records.Finding;
 import vmft.host.records.Holder;
 import vmft.host.records.MachineRecord;
 import vmft.protocol.ReplicaState;
@@ -60,6 +61,24 @@ class ListedMachineTest {
     assertThat(page("/metrics", new Votes(true, 2, 3)).text().lines())
         .contains(
             "vmft_clients_wait{machine=\"kv-1\"} 1.0", "vmft_voting_hosts 2.0", "vmft_hosts 3.0");
+  }
+
+  @Test
+  void eachRepairIsOneEventAndCountsForItsHost() {
+    Finding old = new Finding(5, "kv", Finding.Kind.REPAIRED, "3 blocks", 3);
+    Finding fresh = new Finding(20, "kv", Finding.Kind.REPAIRED, "a file", 1);
+    Finding lost = new Finding(30, "kv", Finding.Kind.DAMAGED, "a block", 1);
+    update(Level.PROTECTED, ON_A);
+
+    assertThat(history.onFindings("b", List.of(old, fresh), 10))
+        .containsExactly(new MachineEvent(20, Kind.REPAIRED, "kv-1", "kv: b has repaired a file."));
+    assertThat(history.onFindings("b", List.of(old, fresh, lost), 10))
+        .extracting(MachineEvent::kind)
+        .containsExactly(Kind.DAMAGED);
+    assertThat(page("/metrics", ALL).text().lines())
+        .contains(
+            "vmft_repairs_total{host=\"b\",machine=\"kv-1\"} 4.0",
+            "vmft_damaged_blocks{machine=\"kv-1\"} 0.0");
   }
 
   private List<Kind> update(Level level, Holder holder) {

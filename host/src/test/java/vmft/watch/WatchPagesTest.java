@@ -79,6 +79,7 @@ class WatchPagesTest {
   @ValueSource(strings = {"alerts.yml", "dashboard.json"})
   void rulesAndDashboardUseFiguresThatExist(String file) throws IOException {
     update(ReplicaState.PRIMARY);
+    machine.onFindings("a", List.of(), 0);
     Set<String> existing = figures(metrics(machine).replaceAll("(?m)^#.*", ""));
     Set<String> used = figures(Files.readString(Path.of("../docs/monitoring", file)));
     assertThat(used).isNotEmpty().isSubsetOf(existing);
@@ -91,6 +92,7 @@ class WatchPagesTest {
         .containsExactlyInAnyOrder(
             "# TYPE vmft_protected gauge",
             "# TYPE vmft_answers gauge",
+            "# TYPE vmft_damaged_blocks gauge",
             "# TYPE vmft_clients_wait gauge",
             "# TYPE vmft_term gauge",
             "# TYPE vmft_log_entries_total counter",

@@ -4,6 +4,7 @@ import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
@@ -21,6 +22,7 @@ import vmft.log.MalformedDataException;
 import vmft.machine.Machine;
 import vmft.replay.MachineSnapshot;
 import vmft.snapshot.Checkpoint;
+import vmft.snapshot.SnapshotReader;
 import vmft.trace.TraceException;
 import vmft.trace.TraceHeader;
 
@@ -97,6 +99,18 @@ public final class SnapshotFile {
     try (DataInputStream in = input(path)) {
       return in.readLong() == SnapshotHeader.MAGIC;
     } catch (IOException e) {
+      return false;
+    }
+  }
+
+  /** Whether a snapshot or a store's checkpoint is complete, and has its checksums. */
+  public static boolean isIntact(InputStream file) throws IOException {
+    DataInputStream in = new DataInputStream(file);
+    try {
+      var unused = SnapshotHeader.read(in);
+      while (!SnapshotReader.isIntactEnd(TraceCheckpoints.readPart(in))) {}
+      return in.read() < 0;
+    } catch (EOFException | MalformedDataException e) {
       return false;
     }
   }

@@ -1,5 +1,6 @@
 package vmft.store;
 
+import java.util.Optional;
 import vmft.device.disk.DiskRequest;
 
 /**
@@ -12,8 +13,8 @@ public interface StoredVolume {
   /** The unit in which overwritten data is kept. */
   int blockBytes();
 
-  /** Returns no bytes if the range has only zeros. */
-  byte[] read(long offset, int length);
+  /** Returns no bytes if the range has only zeros, and nothing if it is damaged. */
+  Optional<byte[]> read(long offset, int length);
 
   /** Carries out a request that changes the volume. A discarded range reads as zeros. */
   void change(DiskRequest request);

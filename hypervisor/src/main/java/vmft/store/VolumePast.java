@@ -4,6 +4,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import vmft.device.disk.DiskRequest;
 import vmft.device.disk.DiskRequest.Operation;
@@ -74,11 +75,12 @@ public final class VolumePast {
     return (group & bit) == 0;
   }
 
+  /** Returns the bytes that it has logged. A damaged range counts as too many. */
   private int logRange(long start, long end) {
     int length = (int) (end - start);
-    byte[] data = volume.read(start, length);
-    log.accept(new Overwritten(checkpoint, start, length, data));
-    return data.length;
+    Optional<byte[]> data = volume.read(start, length);
+    data.ifPresent(it -> log.accept(new Overwritten(checkpoint, start, length, it)));
+    return data.map(it -> it.length).orElse(Integer.MAX_VALUE);
   }
 
   /**
@@ -103,7 +105,7 @@ public final class VolumePast {
       if (since > checkpoint.number()) {
         throw new StoreException(
             "it lacks the volume of that time. The past of a volume begins anew when a replica"
-                + " starts, and when the guest discards much data; choose a later time");
+                + " starts, and when the guest discards much data or overwrites a damaged block; choose a later time");
       }
       newestFirst.forEach(at -> restore((Overwritten) log.from(at).next(), copy));
     }

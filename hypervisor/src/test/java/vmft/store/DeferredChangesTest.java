@@ -1,5 +1,6 @@
 package vmft.store;
 
+import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
@@ -31,7 +32,11 @@ class DeferredChangesTest {
     }
 
     @Override
-    public byte[] read(long offset, int length) {
+    public Optional<byte[]> read(long offset, int length) {
+      return Optional.of(part(offset, length));
+    }
+
+    byte[] part(long offset, int length) {
       return Arrays.copyOfRange(content, (int) offset, (int) offset + length);
     }
 
@@ -57,8 +62,8 @@ class DeferredChangesTest {
           @Override
           public void change(DiskRequest request) {
             super.change(request);
-            assertThat(read(request.offset(), request.length()))
-                .isEqualTo(last.read(request.offset(), request.length()));
+            assertThat(part(request.offset(), request.length()))
+                .isEqualTo(last.part(request.offset(), request.length()));
           }
         };
     try (DeferredChanges changes = new DeferredChanges(files, heapBytes)) {

@@ -1,5 +1,6 @@
 package vmft.disk;
 
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.ClosedChannelException;
@@ -21,6 +22,7 @@ import vmft.nbd.BlockDigest;
 import vmft.nbd.store.BlockStore;
 import vmft.nbd.store.DiskCopy;
 import vmft.replica.runtime.DiskLink;
+import vmft.volume.Layout;
 
 /**
  * A joining replica's link to its separate disk, which has to become equal to the live replica's.
@@ -34,19 +36,52 @@ import vmft.replica.runtime.DiskLink;
  */
 public final class CopyingDiskLink implements DiskLink, AutoCloseable {
   /** Small, because a request may have to wait for it. */
-  private static final int CHUNK = 1 << 20;
+  private static final int CHUNK = Layout.REGION_BYTES;
 
   private static final long TIMEOUT = TimeUnit.SECONDS.toNanos(30);
 
-  /** Opens the live replica's disk. */
+  /** Connects to the live replica's disk. */
   @FunctionalInterface
   public interface Source {
-    /** Returns a view that includes every write that its machine has seen complete. */
-    BlockStore open() throws IOException;
+    /** The copy then gets at least every write that the machine has seen complete. */
+    Copier open() throws IOException;
+  }
+
+  /** Makes parts of the replica's disk equal to the live replica's. Thread-safe. */
+  public interface Copier extends Closeable {
+    /** Names large ranges that need no copy. */
+    void findEqual(DiskCopy.Ranges found) throws IOException;
+
+    /** Needs no flush. */
+    void copy(ByteRange chunk) throws IOException;
+
+    /**
+     * For disks without checksums, which have to be read.
+     *
+     * @param view of the live replica's disk; closed with the result
+     */
+    static Copier between(BlockStore view, BlockStore own) {
+      return new Copier() {
+        @Override
+        public void findEqual(DiskCopy.Ranges found) throws IOException {
+          DiskCopy.findCommonHoles(own, view, found);
+        }
+
+        @Override
+        public void copy(ByteRange chunk) throws IOException {
+          DiskCopy.level(view, own, chunk.offset(), (int) chunk.length());
+        }
+
+        @Override
+        public void close() throws IOException {
+          view.close();
+        }
+      };
+    }
   }
 
   private final DiskLink link;
-  private final BlockStore disk;
+  private final long bytes;
   private final Source source;
   private final Consumer<String> operator;
   private volatile Listener listener;
@@ -59,12 +94,12 @@ public final class CopyingDiskLink implements DiskLink, AutoCloseable {
 
   /**
    * @param link to the replica's own disk
-   * @param disk the same disk
+   * @param bytes of that disk
    * @param operator learns in one line that the copy is complete
    */
-  public CopyingDiskLink(DiskLink link, BlockStore disk, Source source, Consumer<String> operator) {
+  public CopyingDiskLink(DiskLink link, long bytes, Source source, Consumer<String> operator) {
     this.link = link;
-    this.disk = disk;
+    this.bytes = bytes;
     this.source = source;
     this.operator = operator;
   }
@@ -120,13 +155,13 @@ public final class CopyingDiskLink implements DiskLink, AutoCloseable {
     pass.begin(ranges);
   }
 
-  /** Copies parts of the disk from one view of the live replica's. */
+  /** Copies parts of the disk from one connection to the live replica's. */
   private final class Pass {
     private final int chunkBytes;
     private final Runnable whenComplete;
     private final ExecutorService threads =
         Executors.newFixedThreadPool(CopyOrder.MAX_COPYING, Daemon.threads("disk-copy"));
-    private final CompletableFuture<BlockStore> view =
+    private final CompletableFuture<Copier> copier =
         CompletableFuture.supplyAsync(CopyingDiskLink.this::openSource, threads);
 
     /** Guarded by this object. */
@@ -139,28 +174,28 @@ public final class CopyingDiskLink implements DiskLink, AutoCloseable {
     Pass(int chunkBytes, Runnable whenComplete) {
       this.chunkBytes = chunkBytes;
       this.whenComplete = whenComplete;
-      this.order = new CopyOrder(disk.bytes(), chunkBytes, this::copyLater);
+      this.order = new CopyOrder(bytes, chunkBytes, this::copyLater);
     }
 
-    /** Most volumes are largely empty, and each chunk would cost a round trip. */
+    /** Most of a disk is equal or empty, and each chunk would cost a round trip. */
     synchronized void beginWhole() {
-      threads.execute(this::skipHoles);
+      threads.execute(this::skipEqual);
       begin(List.of(new ByteRange(0, Long.MAX_VALUE)));
     }
 
-    private void skipHoles() {
+    private void skipEqual() {
       try {
-        DiskCopy.findCommonHoles(disk, view.join(), this::skip);
+        copier.join().findEqual(this::skip);
       } catch (IOException | CompletionException e) {
         // The copy has ended, or will meet the same fault.
       }
     }
 
-    private synchronized void skip(ByteRange hole) throws IOException {
+    private synchronized void skip(ByteRange equal) throws IOException {
       if (closed.get()) {
         throw new ClosedChannelException();
       }
-      order.skip(hole);
+      order.skip(equal);
     }
 
     synchronized void begin(List<ByteRange> ranges) {
@@ -190,8 +225,7 @@ public final class CopyingDiskLink implements DiskLink, AutoCloseable {
     private void copy(int chunk) {
       try {
         long offset = (long) chunk * chunkBytes;
-        int length = (int) Math.min(chunkBytes, disk.bytes() - offset);
-        DiskCopy.level(view.join(), disk, offset, length);
+        copier.join().copy(new ByteRange(offset, Math.min(bytes, offset + chunkBytes)));
         copiedAt = System.nanoTime();
         synchronized (this) {
           order.onCopied(chunk);
@@ -220,12 +254,12 @@ public final class CopyingDiskLink implements DiskLink, AutoCloseable {
       if (!closed.getAndSet(true)) {
         threads.shutdown();
         // Closing a client takes time. The copy only read from it, so a failure loses nothing.
-        var unused = view.thenAcceptAsync(CopyingDiskLink::closeView);
+        var unused = copier.thenAcceptAsync(CopyingDiskLink::close);
       }
     }
   }
 
-  private BlockStore openSource() {
+  private Copier openSource() {
     try {
       return source.open();
     } catch (IOException e) {
@@ -263,9 +297,9 @@ public final class CopyingDiskLink implements DiskLink, AutoCloseable {
     }
   }
 
-  private static void closeView(BlockStore store) {
+  private static void close(Copier copier) {
     try {
-      store.close();
+      copier.close();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

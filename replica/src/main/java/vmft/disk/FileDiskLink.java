@@ -3,6 +3,8 @@ package vmft.disk;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
@@ -18,6 +20,7 @@ import vmft.device.disk.DiskAnswer;
 import vmft.device.disk.DiskRequest;
 import vmft.nbd.store.BlockStore;
 import vmft.replica.runtime.DiskLink;
+import vmft.volume.DamageException;
 
 /**
  * A machine's link to an image file that it changes. One thread carries out reads and changes in
@@ -30,6 +33,11 @@ import vmft.replica.runtime.DiskLink;
 public final class FileDiskLink implements DiskLink, AutoCloseable {
   /** Longer than a flush takes on a busy disk. */
   private static final long HANG_SECONDS = 10;
+
+  private static final int DAMAGE_ATTEMPTS = 2;
+
+  /** More than a guest has. */
+  private static final int MAX_OUTSTANDING = 4096;
 
   /** Runs after a flush, and before its answer. */
   @FunctionalInterface
@@ -87,6 +95,9 @@ public final class FileDiskLink implements DiskLink, AutoCloseable {
   private volatile boolean machineSaved;
   private final FailedRequests failures =
       new FailedRequests("unless a backup takes over, the guest gets I/O errors");
+
+  /** How often recent requests have met a damaged block, by their numbers. */
+  private final Map<Long, Integer> damagedRequests = new HashMap<>();
 
   /** When the last request has failed; null if none has. */
   private volatile Long failedAt;
@@ -157,11 +168,9 @@ public final class FileDiskLink implements DiskLink, AutoCloseable {
   @Override
   public void submit(DiskRequest request) {
     if (request.operation() == DiskRequest.Operation.FLUSH) {
-      afterTransfers(() -> flushes.execute(() -> answer(request)));
-    } else if (transfers.isIdle() && flushes.isIdle() && isInMemory(request)) {
-      answer(request);
-    } else {
-      transfers.execute(() -> answer(request));
+      afterTransfers(() -> flushes.execute(() -> answer(request, this::carryOut)));
+    } else if (!transfers.isIdle() || !flushes.isIdle() || !answer(request, this::tryAtOnce)) {
+      transfers.execute(() -> answer(request, this::carryOut));
     }
   }
 
@@ -173,25 +182,53 @@ public final class FileDiskLink implements DiskLink, AutoCloseable {
     }
   }
 
-  private boolean isInMemory(DiskRequest request) {
-    boolean transfer =
-        request.operation() == DiskRequest.Operation.READ
-            || request.operation() == DiskRequest.Operation.WRITE;
-    return transfer && store.isCached(request.offset(), request.length());
+  /** One way to carry out a request; it returns whether it has. */
+  @FunctionalInterface
+  private interface Attempt {
+    boolean run(DiskRequest request, byte[] data) throws IOException;
   }
 
-  private void answer(DiskRequest request) {
+  /** Returns whether the request has its answer. */
+  private boolean answer(DiskRequest request, Attempt attempt) {
     byte[] data =
         new byte[request.operation() == DiskRequest.Operation.READ ? request.length() : 0];
     try {
-      carryOut(request, data);
+      if (!attempt.run(request, data)) {
+        return false;
+      }
       failures.onSuccess(request);
       deliver(new DiskAnswer(request.number(), true, data));
+    } catch (DamageException e) {
+      onDamage(request, e);
+      deliver(DiskAnswer.failed(request.number()));
     } catch (IOException e) {
       failedAt = clock.getAsLong();
       failures.onFailure(request, String.valueOf(e.getMessage()));
       deliver(DiskAnswer.failed(request.number()));
     }
+    return true;
+  }
+
+  /**
+   * The replica leaves a damaged block like a sick disk, unless its partner lacks that block, too.
+   * A backup then repeats the request until the log says that it has failed on the primary. If that
+   * takes long, the primary had the block and has overwritten it since.
+   */
+  private synchronized void onDamage(DiskRequest request, DamageException damage) {
+    int attempts = damagedRequests.merge(request.number(), 1, Integer::sum);
+    damagedRequests.keySet().removeIf(it -> it < request.number() - MAX_OUTSTANDING);
+    if (!damage.isEverywhere() || attempts > DAMAGE_ATTEMPTS) {
+      failedAt = clock.getAsLong();
+    }
+    failures.report(damage.getMessage());
+  }
+
+  private boolean tryAtOnce(DiskRequest request, byte[] data) throws IOException {
+    return switch (request.operation()) {
+      case READ -> store.readAtOnce(request.offset(), ByteBuffer.wrap(data));
+      case WRITE -> store.writeAtOnce(request.offset(), ByteBuffer.wrap(request.data()));
+      default -> false;
+    };
   }
 
   /** The listener takes one call at a time. */
@@ -199,7 +236,7 @@ public final class FileDiskLink implements DiskLink, AutoCloseable {
     listener.onAnswer(answer);
   }
 
-  private void carryOut(DiskRequest request, byte[] data) throws IOException {
+  private boolean carryOut(DiskRequest request, byte[] data) throws IOException {
     long offset = request.offset();
     int length = request.length();
     switch (request.operation()) {
@@ -213,6 +250,7 @@ public final class FileDiskLink implements DiskLink, AutoCloseable {
       case WRITE_ZEROES -> store.writeZeroes(offset, length, false);
       case WRITE_ZEROES_AND_UNMAP -> store.writeZeroes(offset, length, true);
     }
+    return true;
   }
 
   /** Carries out what has been submitted, unless the storage hangs. */

@@ -23,6 +23,7 @@ import vmft.core.ByteRange;
 import vmft.device.disk.DiskAnswer;
 import vmft.device.disk.DiskRequest;
 import vmft.device.disk.DiskRequest.Operation;
+import vmft.disk.CopyingDiskLink.Copier;
 import vmft.nbd.store.BlockStore;
 import vmft.nbd.store.DiskCopy;
 import vmft.nbd.store.FileStore;
@@ -53,10 +54,16 @@ class CopyingDiskLinkTest {
     own = Files.write(folder.resolve("own"), old);
   }
 
-  private void connect(CopyingDiskLink.Source source) throws IOException {
+  private interface Opening {
+    BlockStore open() throws IOException;
+  }
+
+  private void connect(Opening source) throws IOException {
     FileStore store = FileStore.open(own, false);
     plain = new FileDiskLink(store);
-    link = new CopyingDiskLink(plain, store, source, line -> {});
+    link =
+        new CopyingDiskLink(
+            plain, store.bytes(), () -> Copier.between(source.open(), store), line -> {});
     link.listen(
         new DiskLink.Listener() {
           @Override

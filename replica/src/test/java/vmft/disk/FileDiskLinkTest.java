@@ -2,6 +2,7 @@ package vmft.disk;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -170,6 +171,9 @@ class FileDiskLinkTest {
               }
               if (method.getName().equals(waiting)) {
                 released.await();
+              }
+              if (method.getName().endsWith("AtOnce")) {
+                return InvocationHandler.invokeDefault(proxy, method, arguments);
               }
               return method.getName().equals("isCached") ? cached : null;
             });

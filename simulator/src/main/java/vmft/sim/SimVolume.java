@@ -4,6 +4,7 @@ import static java.nio.file.StandardOpenOption.READ;
 import static vmft.device.disk.DiskRequest.Operation.FLUSH;
 
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import vmft.device.disk.DiskAnswer;
 import vmft.device.disk.DiskRequest;
@@ -30,7 +31,7 @@ public final class SimVolume implements StoredVolume {
   public DiskAnswer answer(DiskRequest request) {
     byte[] data = new byte[0];
     switch (request.operation()) {
-      case READ -> data = read(request.offset(), request.length());
+      case READ -> data = content(request.offset(), request.length());
       case FLUSH -> storage.makeDurable(storage.mark());
       default -> write(request);
     }
@@ -85,7 +86,11 @@ public final class SimVolume implements StoredVolume {
   }
 
   @Override
-  public byte[] read(long offset, int length) {
+  public Optional<byte[]> read(long offset, int length) {
+    return Optional.of(content(offset, length));
+  }
+
+  private byte[] content(long offset, int length) {
     ByteBuffer data = ByteBuffer.allocate(length);
     for (long at = offset; at < offset + length; at += BLOCK) {
       storage.read((int) at / BLOCK).put(data);

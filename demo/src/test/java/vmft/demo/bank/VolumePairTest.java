@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -16,11 +17,15 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import vmft.cluster.FilesOfHost;
 import vmft.core.Term;
 import vmft.demo.TestCluster;
 import vmft.demo.bank.LocalBank.Replica;
 import vmft.device.disk.DiskRequest.Operation;
 import vmft.device.disk.RemoteDisk;
+import vmft.host.volume.Findings;
+import vmft.host.volume.VolumeFiles;
 import vmft.machine.MachineConfig;
 import vmft.nbd.NbdUri;
 import vmft.nbd.server.Export;
@@ -34,6 +39,7 @@ import vmft.packet.Ipv4Address;
 import vmft.protocol.ReplicaState;
 import vmft.run.DiskConnection;
 import vmft.run.Volume;
+import vmft.run.VolumeJoin;
 
 /** Machines with volumes fail over, and machines with any remote disk are saved and continued. */
 @Timeout(180)
@@ -49,8 +55,8 @@ class VolumePairTest {
 
   @BeforeEach
   void createImage() throws IOException {
-    imageA = folder.resolve("a.img");
-    imageB = folder.resolve("b.img");
+    imageA = Files.createDirectory(folder.resolve("a")).resolve("disk.img");
+    imageB = Files.createDirectory(folder.resolve("b")).resolve("disk.img");
     saved = folder.resolve("saved.vm");
     FileStore.create(imageA, 8 << 20).close();
   }
@@ -60,13 +66,19 @@ class VolumePairTest {
     bank.close();
   }
 
+  /** No host answers a repair. */
+  private static VolumeFiles files(Path image) {
+    return new VolumeFiles(image, (range, taker) -> false, Findings.NONE);
+  }
+
   private Replica open(Path image, long term) throws Exception {
-    volume = Volume.open(image, ANY_PORT, LOCAL_ONLY);
+    volume = Volume.open(files(image), term, ANY_PORT, LOCAL_ONLY);
     return bank.replica("first", volume, volume.kind(), term);
   }
 
   private Replica joining(String name, Path image) throws Exception {
-    volume = Volume.join(image, volume.uri(), volume.kind(), ANY_PORT, LOCAL_ONLY);
+    VolumeJoin.Live live = new VolumeJoin.Live(volume.uri(), Optional.of(volume::answer));
+    volume = Volume.join(files(image), live, volume.kind(), ANY_PORT, LOCAL_ONLY);
     return bank.replica(name, volume, volume.kind(), 1);
   }
 
@@ -186,6 +198,26 @@ class VolumePairTest {
     assertThat(leaving.running.awaitEnd().state()).isEqualTo(ReplicaState.HALTED);
     assertThat(bank.arbiter.winners.get(new Term("bank", 2))).doesNotStartWith(sick);
     assertThat(bank.history.acknowledgements().count()).isEqualTo(201);
+    (leaving == first ? second : first).close();
+    bank.audit(leaving == first ? imageB : imageA);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"first", "second"})
+  void replicaLeavesBlocksThatItCannotRepairAndTheGuestSeesNoError(String damaged)
+      throws Exception {
+    Replica first = open(imageA, 1).boot();
+    Replica second = joining("second", imageB).join(first);
+    bank.transfer(20);
+    Replica leaving = damaged.equals("first") ? first : second;
+
+    for (int offset = 100; offset < 8 << 20; offset += 4096) {
+      FilesOfHost.flipBit(leaving == first ? imageA : imageB, offset);
+    }
+    bank.transfer(200);
+
+    assertThat(leaving.running.awaitEnd().state()).isEqualTo(ReplicaState.HALTED);
+    assertThat(bank.arbiter.winners.get(new Term("bank", 2))).doesNotStartWith(damaged);
     (leaving == first ? second : first).close();
     bank.audit(leaving == first ? imageB : imageA);
   }

@@ -14,6 +14,7 @@ import vmft.host.adapters.ThreadLoop;
 import vmft.host.commands.Operator;
 import vmft.host.files.Blueprints;
 import vmft.host.files.MachineFolder;
+import vmft.host.files.Neighbours;
 import vmft.host.loops.ClusterClient;
 import vmft.host.loops.Context;
 import vmft.host.loops.MachineController;
@@ -107,9 +108,10 @@ public final class Agent implements MachineController.Runner {
   private synchronized ReplicaEnd runReplica(ReplicaLifecycle lifecycle)
       throws IOException, InterruptedException {
     Assignment own = assignment.withDisk(separateDisk(lifecycle.seen().blueprint()));
+    Neighbours neighbours = Neighbours.following(registry, lifecycle.seen().fleet());
     registry.keepTerms(true);
     ReplicaEnd end =
-        new ManagedReplica(loop, registry.hosts(), folder, lifecycle, own, early, rehearsed)
+        new ManagedReplica(loop, neighbours, folder, lifecycle, own, early, rehearsed)
             .runWith(run.forReplica(replicas + 1));
     registry.keepTerms(false);
     replicas++;

@@ -12,8 +12,12 @@ import vmft.core.VmftException;
 import vmft.device.disk.RemoteDisk;
 import vmft.host.files.Blueprints;
 import vmft.host.files.MachineFolder;
+import vmft.host.files.Neighbours;
+import vmft.host.loops.ClusterClient;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Copy;
+import vmft.host.records.Reach;
+import vmft.host.volume.VolumeFiles;
 import vmft.image.GuestFiles;
 import vmft.log.MachineIdentity;
 import vmft.machine.Machine;
@@ -25,11 +29,12 @@ import vmft.run.Disks;
 import vmft.run.MachineOffer;
 import vmft.run.MachineOffer.Services;
 import vmft.run.OfferedMachine;
+import vmft.run.Orders;
 import vmft.run.Ports;
 import vmft.run.PreparedMachine;
-import vmft.run.ProgressFile;
 import vmft.run.RemoteDiskArgument;
 import vmft.run.Volume;
+import vmft.run.VolumeJoin;
 import vmft.snapshot.Checkpoint;
 import vmft.store.ImageIdentity;
 import vmft.store.SnapshotFile;
@@ -52,7 +57,11 @@ record MachineAssembly(
     long term,
     String address,
     Optional<RemoteDiskArgument> ownDisk,
-    TlsSettings tls) {
+    Neighbours neighbours) {
+  private TlsSettings tls() {
+    return neighbours.tls();
+  }
+
   /**
    * A disk that is open.
    *
@@ -131,7 +140,7 @@ record MachineAssembly(
   }
 
   private OfferedMachine inFolder(MachineOffer offer) throws IOException {
-    return OfferedMachine.inFolder(offer, folder.guest(blueprint), tls);
+    return OfferedMachine.inFolder(offer, folder.guest(blueprint), tls());
   }
 
   private PreparedMachine prepare(OfferedMachine offered, Disk disk) {
@@ -146,15 +155,13 @@ record MachineAssembly(
       if (Files.size(image) < blueprint.volume().get().bytes()) {
         DurableFile.resize(image, blueprint.volume().get().bytes());
       }
-      Volume volume =
-          Volume.open(image, Ports.forService(address), tls)
-              .keep(new ProgressFile(folder.progress(blueprint, copy.get().id()), term));
+      Volume volume = Volume.open(filesOf(copy.get()), term, Ports.forService(address), tls());
       return new Disk(volume, Optional.of(volume.kind()), volume.uri().toString());
     }
     if (blueprint.hasSeparateDisks()) {
       NbdUri server = ownServer().uri();
       folder.useServer(blueprint, copy.orElseThrow().id(), server.toString());
-      DiskConnection own = DiskConnection.toSeparate(server, tls);
+      DiskConnection own = DiskConnection.toSeparate(server, tls());
       return new Disk(own, Optional.of(own.kind(RemoteDisk.Use.SEPARATE, true)), server.toString());
     }
     return shared();
@@ -165,7 +172,7 @@ record MachineAssembly(
       return new Disk(DiskAttachment.NONE, Optional.empty(), null);
     }
     RemoteDiskArgument argument = RemoteDiskArgument.parse(blueprint.sharedDisk().get());
-    DiskConnection connection = DiskConnection.toShared(argument.uri(), tls);
+    DiskConnection connection = DiskConnection.toShared(argument.uri(), tls());
     RemoteDisk kind = connection.kind(Blueprints.sharedUse(blueprint), argument.writable());
     return new Disk(connection, Optional.of(kind), blueprint.sharedDisk().get());
   }
@@ -195,18 +202,30 @@ record MachineAssembly(
       clearance.beforeWrite();
       folder.useServer(blueprint, copy.get().id(), server);
       return new Disk(
-          offer.copyOfDisk(offered.live(), ownServer(), tls), offer.separateDisk(), server);
+          offer.copyOfDisk(offered.live(), ownServer(), tls()), offer.separateDisk(), server);
     }
     Volume volume =
         Volume.join(
-                folder.volume(blueprint, copy.get().id()),
-                offer.diskFor(offered.live(), "./vmft certs"),
+                filesOf(copy.get()),
+                volumeOf(offered),
                 offer.separateDisk().get(),
                 Ports.forService(address),
-                tls)
-            .keep(new ProgressFile(folder.progress(blueprint, copy.get().id()), 0))
+                tls())
             .after(clearance);
     return new Disk(volume, offer.separateDisk(), volume.uri().toString());
+  }
+
+  private VolumeFiles filesOf(Copy copy) {
+    return neighbours.volume(MachineId.displayName(id.name()), folder.volume(blueprint, copy.id()));
+  }
+
+  private VolumeJoin.Live volumeOf(OfferedMachine offered) throws IOException {
+    Reach reach = OfferedMachine.status(offered.live(), tls(), ClusterClient.PATIENCE).reach();
+    return new VolumeJoin.Live(
+        offered.offer().diskFor(offered.live(), "./vmft certs"),
+        Optional.ofNullable(reach)
+            .map(Reach::volume)
+            .map(it -> Orders.aboutVolume(offered.live(), tls(), id, MachineOffer.SILENCE)));
   }
 
   RemoteDiskArgument ownServer() {

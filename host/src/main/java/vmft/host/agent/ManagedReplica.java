@@ -23,6 +23,7 @@ import vmft.host.decisions.NextStep.Join;
 import vmft.host.files.Blueprints;
 import vmft.host.files.Delivery;
 import vmft.host.files.MachineFolder;
+import vmft.host.files.Neighbours;
 import vmft.host.loops.ClusterClient;
 import vmft.host.loops.LocalReplica;
 import vmft.host.loops.ReplicaLifecycle;
@@ -58,6 +59,7 @@ import vmft.trace.TraceHeader;
 /** Builds and runs the real replica of a {@link ReplicaLifecycle}, on a thread outside the loop. */
 final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader {
   private final ThreadLoop loop;
+  private final Neighbours neighbours;
   private final Hosts hosts;
   private final MachineFolder folder;
   private final ReplicaLifecycle lifecycle;
@@ -86,14 +88,15 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
    */
   ManagedReplica(
       ThreadLoop loop,
-      Hosts hosts,
+      Neighbours neighbours,
       MachineFolder folder,
       ReplicaLifecycle lifecycle,
       Agent.Assignment assignment,
       EarlyRestore early,
       boolean rehearsed) {
     this.loop = loop;
-    this.hosts = hosts;
+    this.neighbours = neighbours;
+    this.hosts = neighbours.hosts();
     this.folder = folder;
     this.lifecycle = lifecycle;
     this.assignment = assignment;
@@ -137,7 +140,13 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
     long term = lifecycle.seen().machine().term() + 1;
     assembly =
         new MachineAssembly(
-            folder, blueprint, machine, term, ThisHost.address(hosts), assignment.ownDisk(), tls);
+            folder,
+            blueprint,
+            machine,
+            term,
+            ThisHost.address(hosts),
+            assignment.ownDisk(),
+            neighbours);
     try {
       lifecycle.load(this);
     } catch (IOException e) {

@@ -22,11 +22,11 @@ import vmft.host.records.Blueprint;
 import vmft.host.records.Copy;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.Records;
+import vmft.host.volume.VolumeFiles;
 import vmft.image.GuestFiles;
 import vmft.log.MachineIdentity;
 import vmft.machine.Machine;
 import vmft.nbd.store.BlockStore;
-import vmft.nbd.store.DiskCopy;
 import vmft.playback.StoredPast;
 import vmft.replica.runtime.VolumeOfStore;
 import vmft.run.GuestCache;
@@ -212,7 +212,7 @@ public final class FlightRecorder {
   }
 
   private void write(StoredPast past, Cut cut, Path file, Path image) throws IOException {
-    try (BlockStore copy = volume.isEmpty() ? null : DiskCopy.copyImage(volume.get(), image);
+    try (BlockStore copy = volume.isEmpty() ? null : new VolumeFiles(volume.get()).copyTo(image);
         Machine machine = past.machineAt(cut, Optional.ofNullable(copy).map(VolumeOfStore::new))) {
       if (machine.poweredOff()) {
         throw VmftException.badInput("%s was off at that time; choose an earlier one", name);

@@ -19,6 +19,7 @@ import vmft.host.records.Blueprint;
 import vmft.host.records.Copy;
 import vmft.host.records.Inventory;
 import vmft.host.records.VolumeSetting;
+import vmft.host.volume.VolumeFiles;
 import vmft.image.GuestFiles;
 import vmft.machine.MachineConfig;
 import vmft.nbd.store.BlockStore;
@@ -103,7 +104,9 @@ record Seeding(MachineFolder folder, TlsSettings tls, Blueprint blueprint, Sourc
       if (blueprint.hasSeparateDisks()) {
         useServer(copy, sources.ownDisk().get());
       } else {
-        createVolume(folder.volume(blueprint, copy.id()), blueprint.volume().orElseThrow());
+        Path image = folder.volume(blueprint, copy.id());
+        createVolume(image, blueprint.volume().orElseThrow());
+        new VolumeFiles(image).trust();
       }
       return copy;
     } catch (IOException | VmftException e) {

@@ -236,7 +236,10 @@ public final class Advice {
 
   /** For a host that is up. */
   public static String sickDisk(String host, HostDisk disk) {
-    return disk.describe(host) + ". That host takes replicas again once its disk works";
+    return disk.describe(host)
+        + (disk.isUnusable()
+            ? ". That host takes replicas again once its disk works"
+            : ". Replace it. That host takes replicas only if no other one does, until a week passes without repairs");
   }
 
   /** For a host that is about to leave. */

@@ -9,6 +9,7 @@ import vmft.host.records.Blueprint;
 import vmft.host.records.Description;
 import vmft.host.records.Description.Wanted;
 import vmft.host.records.Fleet;
+import vmft.host.records.HostRecord;
 import vmft.host.records.MachineRecord;
 import vmft.protocol.ReplicaState;
 
@@ -123,7 +124,10 @@ public enum Duty {
 
   /** Without a spare host the replica stays, because it still protects the machine's memory. */
   private static Duty leavingDisk(Fleet fleet, MachineRecord machine, ReplicaState state) {
-    List<String> able = fleet.candidates(machine);
+    List<String> able =
+        fleet.candidates(machine).stream()
+            .filter(it -> fleet.host(it).filter(HostRecord::takesReplicas).isPresent())
+            .toList();
     String backup = machine.backup().map(BackupRecord::host).orElse("");
     if (able.stream().allMatch(backup::equals)) {
       return CONTINUE;

@@ -61,6 +61,7 @@ public record Health(Level level, List<Gap> gaps) {
     SPARE_NETWORK(Level.NOT_PROTECTED),
     SPARE_DISK(Level.NOT_PROTECTED),
     STORE(Level.NOT_PROTECTED),
+    DAMAGE(Level.NOT_PROTECTED),
     HOST_DISK(Level.NOT_PROTECTED);
 
     private final Level level;

@@ -18,6 +18,7 @@ import vmft.host.records.MachineRecord;
 import vmft.host.records.Reach;
 import vmft.host.records.Setting;
 import vmft.host.records.StoreRecord;
+import vmft.host.records.VolumeReport;
 import vmft.nbd.NbdUri;
 import vmft.protocol.ReplicaState;
 import vmft.replica.Durability;
@@ -38,10 +39,23 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
     live.reach()
         .map(Reach::diskFault)
         .ifPresent(fault -> add(Kind.DISK, "its disk does not answer: %s", fault));
+    damage(live, machine.holder().host());
+    follower().ifPresent(it -> machine.backup().ifPresent(backup -> damage(it, backup.host())));
     machine.described().map(Description::blueprint).ifPresent(this::services);
     if (machine.described().filter(it -> it.blueprint().isDurable()).isPresent()) {
       store(live, machine.holder().host());
       follower().ifPresent(it -> machine.backup().ifPresent(backup -> store(it, backup.host())));
+    }
+  }
+
+  private void damage(Sighting replica, String host) {
+    long blocks = replica.reach().map(Reach::volume).map(VolumeReport::damagedBlocks).orElse(0L);
+    if (blocks > 0) {
+      add(
+          Kind.DAMAGE,
+          "its volume on %s has %s that no other host has provided, so the guest gets I/O errors there. If a host with a copy is down, start it; otherwise see docs/VOLUMES.md",
+          host,
+          blocks == 1 ? "a damaged block" : blocks + " damaged blocks");
     }
   }
 
@@ -112,7 +126,12 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
       return "To turn protection on: ./vmft reprotect " + machine.name();
     }
     if (status.state() != ReplicaState.UNPROTECTED) {
-      return "That needs no operator";
+      return live.reach()
+          .map(Reach::volume)
+          .map(VolumeReport::join)
+          .filter(it -> status.state() == ReplicaState.ADDING_BACKUP)
+          .map(VolumeReport.Join::sentence)
+          .orElse("That needs no operator");
     }
     if (machine.described().filter(Description::detached).isEmpty()) {
       return "To protect it, type on another host: ./vmft up " + machine.name();

@@ -11,9 +11,11 @@ import vmft.host.records.Copies;
 import vmft.host.records.Copy;
 import vmft.host.records.Description.Wanted;
 import vmft.host.records.Fleet;
+import vmft.host.records.HostDisk;
 import vmft.host.records.HostFacts;
 import vmft.host.records.HostRecord;
 import vmft.host.records.Inventory;
+import vmft.host.records.KnownCopy;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.MachineState;
 import vmft.host.records.Records.Reliance;
@@ -32,6 +34,7 @@ import vmft.replica.ReplicaStatus;
  * @param machine {@linkplain MachineRecord#watchedFor as long as this host has watched it}
  * @param live what the replica at the holder's address says, if it runs this machine
  * @param vacant for how long this host has seen the machine without a backup
+ * @param usedBytes of the running machine's volume; 0 if that is unknown
  * @param invited whether an operator has typed {@code vmft up} here, so that it needs no turn
  * @param leaving whether this host shuts down
  */
@@ -41,6 +44,7 @@ public record Placement(
     Inventory here,
     Optional<ReplicaStatus> live,
     Duration vacant,
+    long usedBytes,
     boolean invited,
     boolean leaving) {
 
@@ -55,6 +59,12 @@ public record Placement(
 
   /** The same for a replacing command, between the power-off and its boot. */
   public static final Duration REPLACEMENT = Duration.ofMinutes(1);
+
+  /** The longest wait for a host with a recent copy of the volume. */
+  public static final Duration RETURN = Duration.ofMinutes(1);
+
+  /** What a gigabit link carries. */
+  private static final long COPIED_PER_SECOND = 100 << 20;
 
   public NextStep nextStep() {
     return switch (machine.state()) {
@@ -99,7 +109,11 @@ public record Placement(
     return waitIf(machine.isWanted(Wanted.STOPPED), Reason.STOPPED)
         .or(() -> waitIf(leaving || excluded, Reason.NOT_THIS_HOST))
         .or(() -> waitIf(!invited && !machine.isDetached(), Reason.NOT_THIS_HOST))
-        .or(() -> waitIf(host.filter(HostRecord::hasSickDisk).isPresent(), Reason.SICK_DISK));
+        .or(
+            () ->
+                waitIf(
+                    host.flatMap(HostRecord::disk).filter(HostDisk::isUnusable).isPresent(),
+                    Reason.SICK_DISK));
   }
 
   /** A witness starts a machine whose data it has, because that would be stranded otherwise. */
@@ -128,11 +142,32 @@ public record Placement(
       return new Wait(Reason.NOT_THIS_HOST);
     }
     int place = fleet.candidates(machine).indexOf(here.host());
-    boolean inTurn =
-        place >= 0 && (!here.copies().isEmpty() || vacant.compareTo(JOIN.multipliedBy(place)) >= 0);
+    boolean isFavoured =
+        !here.copies().isEmpty()
+            && fleet.host(here.host()).filter(HostRecord::hasSickDisk).isEmpty();
+    Duration turn = waitForRecentCopy().plus(JOIN.multipliedBy(isFavoured ? 0 : place));
+    boolean inTurn = place >= 0 && vacant.compareTo(turn) >= 0;
     return invited || inTurn
         ? new NextStep.Join(machine.holder().address().orElseThrow())
         : new Wait(Reason.TURN);
+  }
+
+  /**
+   * The host with the most recent copy of a large volume needs only what has changed. So the others
+   * wait for it as long as their own copy would take, which at most doubles the time without a
+   * backup if that host never returns.
+   */
+  private Duration waitForRecentCopy() {
+    Duration copy = Duration.ofSeconds(Math.min(RETURN.toSeconds(), usedBytes / COPIED_PER_SECOND));
+    boolean waits =
+        machine.olderCopies().stream()
+            .findFirst()
+            .map(KnownCopy::copy)
+            .flatMap(it -> fleet.host(it.host()))
+            .filter(it -> !it.name().equals(here.host()) && !it.isDraining() && !it.hasSickDisk())
+            .filter(it -> it.silence().compareTo(copy) < 0)
+            .isPresent();
+    return waits && copy.compareTo(TURN) >= 0 ? copy : Duration.ZERO;
   }
 
   /** An operator has asked for a boot. */

@@ -5,9 +5,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -19,24 +22,38 @@ import vmft.channel.HostAndPort;
 import vmft.channel.netty.ChannelServer;
 import vmft.channel.netty.Responder;
 import vmft.control.ReplicaRequest;
+import vmft.control.ReplicaRequest.Kind;
 import vmft.core.Sha256;
 import vmft.host.loops.MachineFiles.Item;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Copy;
 import vmft.host.records.Progress;
 import vmft.host.records.Records;
+import vmft.host.volume.DamageLog;
+import vmft.host.volume.Pace;
+import vmft.host.volume.Scrubbed;
+import vmft.host.volume.VolumeFiles;
+import vmft.host.volume.VolumeQuestion;
 import vmft.json.Json;
-import vmft.tls.Hosts;
 import vmft.tls.TlsSettings;
+import vmft.volume.CheckedImage;
+import vmft.volume.CheckedImage.Observer;
+import vmft.volume.Layout;
 
 /**
  * Lets other hosts read the files of machines that do not run; {@link RemoteOriginal} is the
- * client. A question is a machine's name, a blank, and an errand with a {@link Request}.
+ * client. A question is a machine's name, a blank, and an order with a {@link Request} or a {@link
+ * VolumeQuestion}. The question {@value #FINDINGS} asks for this host's {@link DamageLog}.
  *
  * @param folders by the name of their machine
  */
-public record CopyServer(Hosts hosts, Function<String, MachineFolder> folders)
+public record CopyServer(Neighbours neighbours, Function<String, MachineFolder> folders)
     implements Responder {
+  static final String FINDINGS = "findings";
+
+  /** Of those that a host has, which include the ones that are set aside. */
+  private static final int MAX_COPIES = 4;
+
   // The names of files in a listing, and their prefixes
   static final String VOLUME = "volume";
   static final String PROGRESS = "progress";
@@ -58,8 +75,14 @@ public record CopyServer(Hosts hosts, Function<String, MachineFolder> folders)
    * @param files their sizes, by name
    * @param stamp changes when any of them does
    * @param volume its {@link Progress}, like the next one
+   * @param checksums whether the host answers a {@link VolumeQuestion}
    */
-  record Listing(Map<String, Long> files, String stamp, String volume, String store) {}
+  record Listing(
+      Map<String, Long> files, String stamp, String volume, String store, boolean checksums) {}
+
+  public CopyServer(Neighbours neighbours) {
+    this(neighbours, name -> MachineFolder.of(neighbours.hosts(), name));
+  }
 
   public ChannelServer listen(HostAndPort address, TlsSettings tls) throws IOException {
     return ChannelServer.listen(address, tls, this, Delivery::turnAway);
@@ -67,29 +90,104 @@ public record CopyServer(Hosts hosts, Function<String, MachineFolder> folders)
 
   @Override
   public InputStream to(String subject) throws IOException {
+    if (subject.equals(FINDINGS)) {
+      return new ByteArrayInputStream(DamageLog.text(neighbours.log().read()).getBytes(UTF_8));
+    }
     String[] words = subject.split(" ", 2);
-    Request request =
-        Optional.of(words[0])
+    String name = words[0];
+    ReplicaRequest order =
+        Optional.of(name)
             .filter(it -> words.length == 2 && Records.MACHINE_NAME.matcher(it).matches())
-            .flatMap(it -> ReplicaRequest.fromOrder(words[1], hosts.machine(it)))
-            .filter(it -> it.kind() == ReplicaRequest.Kind.FILES)
-            .flatMap(it -> Json.read(it.argument(), Request.class))
-            .filter(it -> it.ids != null)
+            .flatMap(it -> ReplicaRequest.fromOrder(words[1], neighbours.hosts().machine(it)))
+            .filter(it -> it.kind() == Kind.FILES || it.kind() == Kind.VOLUME)
             .orElseThrow(() -> new IOException("expected a request with the key of a machine"));
     try {
-      return answer(folders.apply(words[0]), request);
+      return order.kind() == Kind.VOLUME
+          ? new ByteArrayInputStream(answer(name, VolumeQuestion.from(order)))
+          : answer(
+              name,
+              Json.read(order.argument(), Request.class)
+                  .filter(it -> it.ids != null)
+                  .orElseThrow(() -> new IOException("expected a request for files")));
     } catch (NoSuchFileException e) {
-      throw new IOException(hosts.self() + " lacks " + e.getFile(), e);
+      throw new IOException(neighbours.hosts().self() + " lacks " + e.getFile(), e);
     }
   }
 
-  private InputStream answer(MachineFolder folder, Request request) throws IOException {
+  private byte[] answer(String name, VolumeQuestion question) throws IOException {
+    MachineFolder folder = folders.apply(name);
+    return switch (question.kind()) {
+      case BLOCKS -> blocks(folder, question.at());
+      case VERIFY_FILES -> {
+        FileScrub files = new FileScrub(neighbours, folder, neighbours.fleet().get().machine(name));
+        yield json(new Scrubbed(0, 0, files.run(Pace.FULL)));
+      }
+      case VERIFY ->
+          json(
+              new RestingVolume(folder, volume(name, question))
+                  .scrub(question.region(), Pace.FULL));
+      case SUMMARIES, DIFFERENCES -> {
+        try (CheckedImage image = volume(name, question).peek(question.key(), Observer.NONE)) {
+          yield question.answerFrom(image);
+        }
+      }
+    };
+  }
+
+  private static byte[] json(Object value) {
+    return Json.line(value).getBytes(UTF_8);
+  }
+
+  private VolumeFiles volume(String name, VolumeQuestion question) throws IOException {
+    MachineFolder folder = folders.apply(name);
+    Blueprint life = life(folder, question.life());
+    if (!has(folder, life, Item.COPY, question.copy())) {
+      throw new NoSuchFileException("that volume");
+    }
+    return neighbours.volume(name, folder.volume(life, question.copy()));
+  }
+
+  /** The asking host checks them, so it does not matter how old they are, or who uses them. */
+  private static byte[] blocks(MachineFolder folder, long offset) throws IOException {
+    ByteBuffer all = ByteBuffer.allocate(MAX_COPIES * Layout.REGION_BYTES);
+    for (Blueprint life : folder.lives()) {
+      for (String copy : folder.list(life, Item.COPY)) {
+        if (all.hasRemaining() && offset >= 0) {
+          readRegion(
+              folder.volume(life, copy), offset, all.slice(all.position(), Layout.REGION_BYTES));
+          all.position(all.position() + Layout.REGION_BYTES);
+        }
+      }
+    }
+    return Arrays.copyOf(all.array(), all.position());
+  }
+
+  /** What cannot be read stays zeros. */
+  private static void readRegion(Path image, long offset, ByteBuffer region) {
+    try (FileChannel file = FileChannel.open(image)) {
+      for (int at = 0; at < region.limit(); at += Layout.BLOCK_BYTES) {
+        try {
+          var unused = file.read(region.slice(at, Layout.BLOCK_BYTES), offset + at);
+        } catch (IOException e) {
+          // a bad sector
+        }
+      }
+    } catch (IOException e) {
+      // a copy that has just been renamed or deleted
+    }
+  }
+
+  private static Blueprint life(MachineFolder folder, String id) throws IOException {
+    return folder.lives().stream()
+        .filter(it -> it.life().equals(id))
+        .findFirst()
+        .orElseThrow(() -> new NoSuchFileException("the machine's folder"));
+  }
+
+  private InputStream answer(String name, Request request) throws IOException {
+    MachineFolder folder = folders.apply(name);
     Ids ids = request.ids;
-    Blueprint life =
-        folder.lives().stream()
-            .filter(it -> it.life().equals(ids.life))
-            .findFirst()
-            .orElseThrow(() -> new NoSuchFileException("the machine's folder"));
+    Blueprint life = life(folder, ids.life);
     Map<String, Path> paths = paths(folder, life, ids);
     Map<String, Long> sizes = new TreeMap<>();
     StringBuilder state = new StringBuilder();
@@ -105,16 +203,20 @@ public record CopyServer(Hosts hosts, Function<String, MachineFolder> folders)
               sizes,
               stamp,
               progress(folder, life, Item.COPY, ids.volume),
-              progress(folder, life, Item.STORE, ids.store));
-      return new ByteArrayInputStream(Json.line(listing).getBytes(UTF_8));
+              progress(folder, life, Item.STORE, ids.store),
+              true);
+      return new ByteArrayInputStream(json(listing));
     }
     Path file = paths.get(request.file);
     if (file == null || !stamp.equals(request.stamp)) {
       throw new IOException("the files have changed");
     }
-    return request.digests == null
-        ? Files.newInputStream(file)
-        : VolumeDelta.differences(file, request.offset, request.digests);
+    if (request.digests == null) {
+      return Files.newInputStream(file);
+    }
+    try (CheckedImage image = neighbours.volume(name, file).peek()) {
+      return VolumeDelta.differences(image, request.offset, request.digests);
+    }
   }
 
   private static String progress(MachineFolder folder, Blueprint life, Item item, String id)

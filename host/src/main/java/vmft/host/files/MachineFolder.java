@@ -3,11 +3,13 @@ package vmft.host.files;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -28,8 +30,9 @@ import vmft.host.records.Copy;
 import vmft.host.records.Inventory;
 import vmft.host.records.Progress;
 import vmft.host.records.Records;
+import vmft.host.volume.ProgressFile;
+import vmft.host.volume.VolumeFiles;
 import vmft.json.Json;
-import vmft.run.ProgressFile;
 import vmft.store.StoreEnd;
 import vmft.store.StoreException;
 import vmft.store.StoreFolder;
@@ -47,9 +50,10 @@ import vmft.tls.Hosts;
  * no-windows              since windows may have crashed a process
  * LIFE/blueprint.json     lets an operator continue a life that is set aside
  * LIFE/term               the last one that the arbiter has heard of from this host
+ * LIFE/scrubbed           empty; its time is that of the last scrub of guest and memory
  * LIFE/guest/SHA256       the guest's files
  * LIFE/copy-ID/disk.img   the volume; for a separate disk, the file "server" has its address
- * LIFE/copy-ID/progress   how far the volume has come, and its size
+ * LIFE/copy-ID/progress   how far the volume has come; {@link VolumeFiles} lists the files beside it
  * LIFE/copy-ID/memory     the id of the store or saved memory that fits the volume
  * LIFE/copy-ID/incomplete while a new backup overwrites the copy
  * LIFE/store-ID/          the store of a durable machine
@@ -144,6 +148,17 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
   @Override
   public Optional<FolderLock> lock() throws IOException {
     return FolderLock.take(path);
+  }
+
+  /** Takes the lock for a repair. The supervisor holds it for a moment in each turn. */
+  FolderLock lockIdle() throws IOException {
+    try {
+      return FolderLock.take(path, Duration.ofSeconds(2))
+          .orElseThrow(() -> new IOException("a replica uses the files; try again"));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted");
+    }
   }
 
   public Path log() {
@@ -271,7 +286,7 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
   }
 
   public Path progress(Blueprint blueprint, String copy) {
-    return copy(blueprint, copy).resolve("progress");
+    return new VolumeFiles(volume(blueprint, copy)).progress();
   }
 
   Optional<String> server(Blueprint blueprint, String copy) throws IOException {
@@ -308,7 +323,7 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
     }
     DurableFile.createFolders(copy(blueprint, id), DurableFile.PRIVATE_FOLDER);
     DurableFile.replace(copy(blueprint, id).resolve(INCOMPLETE), new byte[0]);
-    Files.deleteIfExists(progress(blueprint, id));
+    ProgressFile.reset(progress(blueprint, id));
     setMemoryOf(blueprint, id, "");
   }
 

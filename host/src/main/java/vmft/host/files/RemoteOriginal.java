@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import vmft.channel.HostAndPort;
 import vmft.channel.netty.Inquiry;
+import vmft.channel.netty.RepeatedInquiry;
 import vmft.control.ReplicaRequest;
 import vmft.core.DurableFile;
 import vmft.core.Folders;
@@ -24,6 +25,14 @@ import vmft.host.loops.Original;
 import vmft.host.records.Blueprint;
 import vmft.host.records.KeptCopy;
 import vmft.host.records.Progress;
+import vmft.host.volume.DamageLog;
+import vmft.host.volume.Findings;
+import vmft.host.volume.ProgressFile;
+import vmft.host.volume.RemoteSource;
+import vmft.host.volume.Repairs;
+import vmft.host.volume.ReplacedBlocks;
+import vmft.host.volume.VolumeFiles;
+import vmft.host.volume.VolumeQuestion;
 import vmft.json.Json;
 import vmft.nbd.store.BlockStore;
 import vmft.nbd.store.FileStore;
@@ -31,6 +40,10 @@ import vmft.run.GuestCache;
 import vmft.run.GuestFile;
 import vmft.run.MachineOffer;
 import vmft.tls.TlsSettings;
+import vmft.volume.CheckedImage;
+import vmft.volume.ImageCopy;
+import vmft.volume.OtherCopies;
+import vmft.volume.Revision;
 
 /** The files that the {@link CopyServer} of another host has listed. */
 public final class RemoteOriginal implements Original {
@@ -100,7 +113,7 @@ public final class RemoteOriginal implements Original {
     try {
       Inquiry.ask(at, tls, subject, ClusterClient.PATIENCE, MachineOffer.SILENCE, maxBytes, answer);
     } catch (IOException e) {
-      throw new IOException("cannot fetch a copy of %s: %s".formatted(machine, e.getMessage()), e);
+      throw cannotFetch(e);
     }
   }
 
@@ -147,7 +160,9 @@ public final class RemoteOriginal implements Original {
     Blueprint blueprint = own.blueprint();
     Path progress = incoming.resolve(CopyServer.PROGRESS);
     if (own.disk().isPresent() && Files.exists(progress)) {
-      DurableFile.rename(progress, folder.progress(blueprint, own.disk().get()));
+      Path present = folder.progress(blueprint, own.disk().get());
+      ProgressFile.inheritRevision(progress, present);
+      DurableFile.rename(progress, present);
     }
     if (own.savedBy().isPresent()) {
       DurableFile.rename(
@@ -159,13 +174,54 @@ public final class RemoteOriginal implements Original {
     }
   }
 
-  private void read(String name, OutputStream content) throws IOException {
+  void read(String name, OutputStream content) throws IOException {
     long bytes = listing.files().getOrDefault(name, 0L);
     ask(new Request(ids, name, listing.stamp(), 0, null), bytes, content);
   }
 
   private void level(Path image) throws IOException {
-    try (BlockStore own = FileStore.create(image, listing.files().get(CopyServer.VOLUME))) {
+    Findings findings = new DamageLog(folder.path().getParent()).of(machine);
+    VolumeFiles files = new VolumeFiles(image, OtherCopies.NONE, findings);
+    long bytes = listing.files().get(CopyServer.VOLUME);
+    if (!listing.checksums()) {
+      ProgressFile.setRevision(files.progress(), Revision.NONE);
+      levelWithDigests(image, bytes);
+      return;
+    }
+    try (ProgressFile progress = new ProgressFile(files.progress(), 0);
+        ReplacedBlocks replaced = files.replacedBlocks();
+        CheckedImage own =
+            files.open(FileStore.create(image, bytes), progress, new Repairs(Findings.NONE))) {
+      new ImageCopy(own, new RemoteSource(this::ask, () -> null), replaced).copyAll();
+    }
+  }
+
+  private byte[] ask(VolumeQuestion question) throws IOException {
+    String subject =
+        machine + " " + question.about(ids.life(), ids.volume()).toRequest().toOrder(id);
+    byte[] answer;
+    try {
+      answer =
+          RepeatedInquiry.askBytes(
+              at,
+              tls,
+              subject,
+              ClusterClient.PATIENCE,
+              MachineOffer.SILENCE,
+              VolumeQuestion.MAX_ANSWER_BYTES);
+    } catch (IOException e) {
+      throw cannotFetch(e);
+    }
+    requireRoom(answer.length);
+    return answer;
+  }
+
+  private IOException cannotFetch(IOException e) {
+    return new IOException("cannot fetch a copy of %s: %s".formatted(machine, e.getMessage()), e);
+  }
+
+  private void levelWithDigests(Path image, long bytes) throws IOException {
+    try (BlockStore own = FileStore.create(image, bytes)) {
       VolumeDelta.level(
           (offset, digests) -> {
             ByteArrayOutputStream answer = new ByteArrayOutputStream();

@@ -2,12 +2,9 @@ package vmft.host.files;
 
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
-import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.util.Arrays;
 import vmft.core.Sha256;
@@ -16,9 +13,10 @@ import vmft.nbd.store.DiskCopy;
 import vmft.nbd.store.FileStore;
 
 /**
- * Makes an image equal to one on another host, one range at a time. The request has the digests of
- * the range's chunks. The answer has a byte for each chunk, which is followed by its data if the
- * chunk differs and is not all zeros.
+ * Makes an image equal to one on another host if either host has a release without checksums. Both
+ * read all of it, one range at a time. The request has the digests of the range's chunks. The
+ * answer has a byte for each chunk, which is followed by its data if the chunk differs and is not
+ * all zeros.
  */
 final class VolumeDelta {
   private static final int CHUNK = 256 << 10;
@@ -52,33 +50,26 @@ final class VolumeDelta {
     return digest.digest();
   }
 
-  static InputStream differences(Path image, long offset, byte[] digests) throws IOException {
-    try (FileChannel file = FileChannel.open(image)) {
-      long bytes = file.size();
-      if (offset < 0 || offset >= bytes || digests.length != chunks(bytes, offset) * DIGEST) {
-        throw new IOException("expected the digests of a range of the volume");
-      }
-      ByteArrayOutputStream answer = new ByteArrayOutputStream();
-      for (int i = 0; i < chunks(bytes, offset); i++) {
-        long at = offset + (long) i * CHUNK;
-        ByteBuffer chunk = ByteBuffer.allocate(length(bytes, at));
-        while (chunk.hasRemaining()) {
-          if (file.read(chunk, at + chunk.position()) < 0) {
-            throw new EOFException("the volume has shrunk");
-          }
-        }
-        if (Arrays.equals(
-            digest(chunk.clear()), 0, DIGEST, digests, i * DIGEST, (i + 1) * DIGEST)) {
-          answer.write(SAME);
-        } else if (FileStore.isZero(chunk)) {
-          answer.write(ZEROS);
-        } else {
-          answer.write(DATA);
-          answer.write(chunk.array());
-        }
-      }
-      return new ByteArrayInputStream(answer.toByteArray());
+  static InputStream differences(BlockStore image, long offset, byte[] digests) throws IOException {
+    long bytes = image.bytes();
+    if (offset < 0 || offset >= bytes || digests.length != chunks(bytes, offset) * DIGEST) {
+      throw new IOException("expected the digests of a range of the volume");
     }
+    ByteArrayOutputStream answer = new ByteArrayOutputStream();
+    for (int i = 0; i < chunks(bytes, offset); i++) {
+      long at = offset + (long) i * CHUNK;
+      ByteBuffer chunk = ByteBuffer.allocate(length(bytes, at));
+      image.read(at, chunk);
+      if (Arrays.equals(digest(chunk.clear()), 0, DIGEST, digests, i * DIGEST, (i + 1) * DIGEST)) {
+        answer.write(SAME);
+      } else if (FileStore.isZero(chunk)) {
+        answer.write(ZEROS);
+      } else {
+        answer.write(DATA);
+        answer.write(chunk.array());
+      }
+    }
+    return new ByteArrayInputStream(answer.toByteArray());
   }
 
   private static int chunks(long bytes, long offset) {

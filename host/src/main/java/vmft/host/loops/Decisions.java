@@ -14,7 +14,9 @@ import vmft.host.records.Holder;
 import vmft.host.records.Inventory;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.Progress;
+import vmft.host.records.Reach;
 import vmft.host.records.Records.Reliance;
+import vmft.host.records.VolumeReport;
 import vmft.replica.ReplicaStatus;
 
 /** The decisions that controllers carry out. The simulator's tests override one to plant a bug. */
@@ -24,7 +26,14 @@ public interface Decisions {
   /** See {@link Placement} for the two flags. */
   default NextStep nextStep(Observation seen, Inventory local, boolean invited, boolean leaving) {
     Optional<ReplicaStatus> live = seen.holder().map(ReplicaReport::status);
-    return new Placement(seen.fleet(), seen.machine(), local, live, seen.vacant(), invited, leaving)
+    long used =
+        seen.holder()
+            .map(ReplicaReport::reach)
+            .map(Reach::volume)
+            .map(VolumeReport::usedBytes)
+            .orElse(0L);
+    return new Placement(
+            seen.fleet(), seen.machine(), local, live, seen.vacant(), used, invited, leaving)
         .nextStep();
   }
 

@@ -36,6 +36,10 @@ public record Observation(
   /** The same once every host has had its turn to become the backup. */
   Observation afterAllTurns() {
     return new Observation(
-        fleet, machine, holder, watched, Placement.JOIN.multipliedBy(fleet.hosts().size()));
+        fleet,
+        machine,
+        holder,
+        watched,
+        Placement.JOIN.multipliedBy(fleet.hosts().size()).plus(Placement.RETURN));
   }
 }

@@ -20,6 +20,8 @@ import vmft.net.Publication;
  * @param machines by name; perhaps only those that were asked for
  */
 public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines) {
+  public static final Fleet NONE = new Fleet(List.of(), Map.of());
+
   public MachineRecord machine(String name) {
     MachineRecord known = machines.get(name);
     return known != null ? known : MachineRecord.unknown(name);
@@ -80,10 +82,11 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
         host -> host.disk().flatMap(disk -> blueprint.filter(disk::isAlmostFullFor)).isPresent();
     ToLongFunction<HostRecord> free = host -> host.facts().orElseThrow().freeMiB();
     return hosts.stream()
-        .filter(host -> host.takesReplicas() && !host.name().equals(machine.holder().host()))
+        .filter(host -> host.takesReplicasInNeed() && !host.name().equals(machine.holder().host()))
         .filter(host -> free.applyAsLong(host) >= needed)
         .sorted(
-            Comparator.comparing(lacksRoom)
+            Comparator.comparing(HostRecord::hasSickDisk)
+                .thenComparing(lacksRoom)
                 .thenComparing(Comparator.comparingLong(free).reversed())
                 .thenComparingInt(host -> spread(machine.name(), host.name())))
         .map(HostRecord::name)
@@ -98,7 +101,7 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
     return host(machine.holder().host())
         .flatMap(HostRecord::disk)
         .filter(it -> machine.hasReplica())
-        .filter(it -> it.isSick() || it.roomMiB() < needed)
+        .filter(it -> it.isUnusable() || it.roomMiB() < needed)
         .map(it -> it.describe(machine.holder().host()));
   }
 

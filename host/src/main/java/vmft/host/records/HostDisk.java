@@ -9,10 +9,14 @@ import java.util.stream.Stream;
  *
  * @param name where it is mounted
  * @param roomMiB free space, rounded down so that it seldom changes
+ * @param foundMillis the time of the host's last {@link Finding}; 0 if it has none
  */
-public record HostDisk(String name, State state, long roomMiB) {
+public record HostDisk(String name, State state, long roomMiB, long foundMillis) {
   /** A host's record has room for 255 bytes. */
   private static final int MAX_NAME = 32;
+
+  /** What the time of a finding and the longest state take of that. */
+  private static final int FOUND_BYTES = 22;
 
   /** With this much room, no machine's volume or store is about to fill the disk. */
   private static final long ENOUGH_MIB = 256;
@@ -22,7 +26,10 @@ public record HostDisk(String name, State state, long roomMiB) {
     WORKS("works"),
     FULL("is full"),
     FAILS("fails or is read-only"),
-    HANGS("does not answer");
+    HANGS("does not answer"),
+
+    /** It still serves a machine that no other host could. */
+    DAMAGES("keeps damaging data");
 
     private final String text;
 
@@ -33,7 +40,18 @@ public record HostDisk(String name, State state, long roomMiB) {
 
   public HostDisk {
     name = name.replace(';', ',').replaceAll("[^ -~]", "?");
-    name = name.length() <= MAX_NAME ? name : "..." + name.substring(name.length() - MAX_NAME + 3);
+    int most = foundMillis == 0 ? MAX_NAME : MAX_NAME - FOUND_BYTES;
+    name = name.length() <= most ? name : "..." + name.substring(name.length() - most + 3);
+  }
+
+  /** Without findings. */
+  public HostDisk(String name, State state, long roomMiB) {
+    this(name, state, roomMiB, 0);
+  }
+
+  /** Whether it is sick, and cannot even serve for want of a better one. */
+  public boolean isUnusable() {
+    return isSick() && state != State.DAMAGES;
   }
 
   public boolean isSick() {
@@ -56,7 +74,8 @@ public record HostDisk(String name, State state, long roomMiB) {
     fields
         .put("disk", name)
         .put("state", state.name().toLowerCase(Locale.ROOT))
-        .put("room", roomMiB);
+        .put("room", roomMiB)
+        .put("found", foundMillis == 0 ? "" : foundMillis);
   }
 
   /** Empty for a host of an older release. An unknown state counts as a failure. */
@@ -66,7 +85,8 @@ public record HostDisk(String name, State state, long roomMiB) {
             .filter(it -> it.name().equalsIgnoreCase(fields.get("state")))
             .findFirst()
             .orElse(State.FAILS);
-    return Optional.of(new HostDisk(fields.get("disk"), state, fields.number("room")))
+    return Optional.of(
+            new HostDisk(fields.get("disk"), state, fields.number("room"), fields.number("found")))
         .filter(it -> !it.name.isEmpty());
   }
 }

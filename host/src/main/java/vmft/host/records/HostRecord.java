@@ -45,6 +45,12 @@ public record HostRecord(
 
   /** Whether it would run a new replica. */
   public boolean takesReplicas() {
-    return present().filter(it -> !it.witness() && !it.draining()).isPresent() && !hasSickDisk();
+    return takesReplicasInNeed() && !hasSickDisk();
+  }
+
+  /** The same if no other host does. A disk that damages data is better than no backup. */
+  public boolean takesReplicasInNeed() {
+    return present().filter(it -> !it.witness() && !it.draining()).isPresent()
+        && disk().filter(HostDisk::isUnusable).isEmpty();
   }
 }

@@ -11,13 +11,15 @@ import vmft.replica.Durability;
  * @param diskFault why its disk does not serve the guest; null if it does
  * @param store null unless the machine is durable
  * @param addressWarning what may keep clients from the machine's own address; null if nothing does
+ * @param volume null without one, and if its release has no checksums
  */
 public record Reach(
     boolean connected,
     List<Gateway> gateways,
     String diskFault,
     Durability.Report store,
-    String addressWarning) {
+    String addressWarning,
+    VolumeReport volume) {
   /**
    * @param fault why the host does not publish the ports for this replica; null if it does
    */
@@ -29,7 +31,7 @@ public record Reach(
 
   public Reach(
       boolean connected, List<Gateway> gateways, String diskFault, Durability.Report store) {
-    this(connected, gateways, diskFault, store, null);
+    this(connected, gateways, diskFault, store, null, null);
   }
 
   /** Without a store. */
@@ -38,7 +40,7 @@ public record Reach(
   }
 
   public Reach with(Durability.Report report) {
-    return new Reach(connected, gateways, diskFault, report, addressWarning);
+    return new Reach(connected, gateways, diskFault, report, addressWarning, volume);
   }
 
   /** The hosts through which clients reach this replica. */

@@ -133,4 +133,17 @@ class SickDiskTest {
     assertThat(status(at))
         .contains("the last report of b said that the disk /data of b does not answer");
   }
+
+  @Test
+  void diskThatDamagesDataServesOnlyForWantOfAnother() {
+    reports(at, "b", State.DAMAGES, 900);
+    assertThat(status(at)).contains("NOT PROTECTED: the disk /data of b keeps damaging data");
+    assertThat(duty(ReplicaState.BACKUP)).isEqualTo(Duty.ASK_TO_BE_DROPPED);
+    assertThat(at.fleet().candidates(at.machine())).containsExactly("c", "b");
+
+    reports(at, "c", State.DAMAGES, 900);
+    assertThat(duty(ReplicaState.BACKUP)).isEqualTo(Duty.CONTINUE);
+    assertThat(at.step(Situation.here("b")))
+        .isNotEqualTo(new NextStep.Wait(NextStep.Reason.SICK_DISK));
+  }
 }

@@ -22,11 +22,14 @@ import vmft.channel.netty.ChannelServer;
 import vmft.core.Sha256;
 import vmft.host.loops.MachineFiles.Item;
 import vmft.host.records.Blueprint;
+import vmft.host.records.Fleet;
 import vmft.host.records.KeptCopy;
 import vmft.host.records.Progress;
 import vmft.host.records.Setting;
 import vmft.host.records.Situation;
 import vmft.machine.MachineConfig;
+import vmft.nbd.store.BlockStore;
+import vmft.nbd.store.FileStore;
 import vmft.setup.Engine;
 import vmft.tls.Hosts;
 import vmft.tls.TlsSettings;
@@ -64,7 +67,9 @@ class CopyServerTest {
         Files.createDirectories(a.store(bank, "s").path()).resolve("1-0-7.log"), "log");
     b.recycleCopy(bank, Optional.empty(), "own");
     scribble(b.volume(bank, "own"), 2);
-    server = new CopyServer(hosts, name -> a).listen(new HostAndPort("127.0.0.1", 0), TLS);
+    server =
+        new CopyServer(new Neighbours(hosts, TLS, () -> Fleet.NONE), name -> a)
+            .listen(new HostAndPort("127.0.0.1", 0), TLS);
   }
 
   @AfterEach
@@ -132,5 +137,16 @@ class CopyServerTest {
     Files.writeString(a.volume(bank, volume), "half a restore");
 
     assertThatThrownBy(() -> open(hosts, volume, "s")).hasMessageContaining("complete volume");
+  }
+
+  @Test
+  void olderReleasesLevelAVolumeWithDigests() throws IOException {
+    try (BlockStore original = FileStore.open(a.volume(bank, volume), true);
+        BlockStore own = FileStore.open(b.volume(bank, "own"), false)) {
+      VolumeDelta.level(
+          (offset, digests) -> VolumeDelta.differences(original, offset, digests).readAllBytes(),
+          own);
+    }
+    assertThat(Files.mismatch(a.volume(bank, volume), b.volume(bank, "own"))).isEqualTo(-1);
   }
 }

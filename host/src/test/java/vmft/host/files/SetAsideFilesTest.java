@@ -23,8 +23,9 @@ import vmft.host.records.MachineRecord;
 import vmft.host.records.Progress;
 import vmft.host.records.Setting;
 import vmft.host.records.Situation;
+import vmft.host.volume.ProgressFile;
+import vmft.host.volume.VolumeFiles;
 import vmft.machine.MachineConfig;
-import vmft.run.ProgressFile;
 import vmft.run.Volume;
 import vmft.setup.Engine;
 import vmft.tls.TlsSettings;
@@ -97,8 +98,8 @@ class SetAsideFilesTest {
   void volumeThatIsCutShortHasNoProgressAndIsNoVolume() throws IOException {
     Path image = Files.write(folder.volume(BANK, copy), new byte[8192]);
     try (Volume volume =
-        Volume.open(image, new HostAndPort("127.0.0.1", 0), TlsSettings.LOCAL_ONLY)
-            .keep(new ProgressFile(folder.progress(BANK, copy), 0))) {
+        Volume.open(
+            new VolumeFiles(image), 0, new HostAndPort("127.0.0.1", 0), TlsSettings.LOCAL_ONLY)) {
       volume.onCurrentIn(8);
     }
     assertThat(folder.progress(BANK, Item.COPY, copy)).isEqualTo(new Progress(8, 0));

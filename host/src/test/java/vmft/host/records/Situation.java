@@ -177,7 +177,7 @@ public final class Situation {
   }
 
   public NextStep step(Inventory here, boolean invited, Optional<ReplicaStatus> holder) {
-    return new Placement(fleet(), machine(), here, holder, Duration.ZERO, invited, false)
+    return new Placement(fleet(), machine(), here, holder, Duration.ZERO, 0, invited, false)
         .nextStep();
   }
 

@@ -33,7 +33,12 @@ public final class RepeatedInquiry implements LogChannel.Listener {
   /** Replicas of 8ae2b1e2 answer one question, and log a warning about the second. */
   private static final Duration NOT_KEPT = Duration.ofMinutes(10);
 
-  private record Peer(HostAndPort replica, TlsSettings tls) {}
+  /**
+   * @param lane the id of a thread that has a connection of its own; otherwise 0
+   */
+  private record Peer(HostAndPort replica, TlsSettings tls, long lane) {}
+
+  private record Ask(String subject, Duration patience, Duration silence, int maxBytes) {}
 
   /** One wait for the next question. */
   private record Pause(RepeatedInquiry connection, long sinceNanos) {}
@@ -65,11 +70,33 @@ public final class RepeatedInquiry implements LogChannel.Listener {
    */
   public static String ask(HostAndPort replica, TlsSettings tls, String subject, Duration patience)
       throws IOException {
-    Peer peer = new Peer(replica, tls);
+    Ask ask = new Ask(subject, patience, patience, Inquiry.MAX_TEXT_BYTES);
+    return new String(ask(new Peer(replica, tls, 0), ask), UTF_8);
+  }
+
+  /**
+   * The same for threads that each ask for much data.
+   *
+   * @param patience how long to retry the connection
+   * @param silence how long to wait for the answer
+   */
+  public static byte[] askBytes(
+      HostAndPort replica,
+      TlsSettings tls,
+      String subject,
+      Duration patience,
+      Duration silence,
+      int maxBytes)
+      throws IOException {
+    Peer peer = new Peer(replica, tls, Thread.currentThread().getId());
+    return ask(peer, new Ask(subject, patience, silence, maxBytes));
+  }
+
+  private static byte[] ask(Peer peer, Ask ask) throws IOException {
     Pause kept = UNUSED.remove(peer);
     try {
       if (kept != null) {
-        return kept.connection.ask(subject, patience);
+        return kept.connection.ask(ask);
       }
     } catch (IOException e) {
       if (!(e.getCause() instanceof ExecutionException)) {
@@ -78,23 +105,23 @@ public final class RepeatedInquiry implements LogChannel.Listener {
       ANSWER_ONCE.add(peer);
       after(NOT_KEPT, () -> ANSWER_ONCE.remove(peer));
     }
-    return new RepeatedInquiry(peer).ask(subject, patience);
+    return new RepeatedInquiry(peer).ask(ask);
   }
 
-  private String ask(String subject, Duration patience) throws IOException {
-    ByteArrayOutputStream text = new ByteArrayOutputStream();
-    last = new Inquiry(text, Inquiry.MAX_TEXT_BYTES);
+  private byte[] ask(Ask ask) throws IOException {
+    ByteArrayOutputStream answer = new ByteArrayOutputStream();
+    last = new Inquiry(answer, ask.maxBytes);
     boolean kept = false;
     try {
       if (channel == null) {
-        channel = client.connect(peer.replica, 0, patience, this);
+        channel = client.connect(peer.replica, 0, ask.patience, this);
       } else if (!channel.isOpen()) {
         last.onClosed("it has closed the connection");
       }
-      channel.send(new Question(subject));
-      last.await(peer.replica, patience);
+      channel.send(new Question(ask.subject));
+      last.await(peer.replica, ask.silence);
       kept = keep();
-      return text.toString(UTF_8);
+      return answer.toByteArray();
     } finally {
       if (!kept) {
         client.close();

@@ -3,11 +3,13 @@ package vmft.replica.runtime;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.Optional;
 import vmft.device.disk.DiskRequest;
 import vmft.device.disk.DiskRequest.Operation;
 import vmft.nbd.store.BlockStore;
 import vmft.store.StoreException;
 import vmft.store.StoredVolume;
+import vmft.volume.DamageException;
 
 /** A volume, as a store uses it. */
 public record VolumeOfStore(BlockStore disk) implements StoredVolume {
@@ -24,15 +26,17 @@ public record VolumeOfStore(BlockStore disk) implements StoredVolume {
   }
 
   @Override
-  public byte[] read(long offset, int length) {
+  public Optional<byte[]> read(long offset, int length) {
     try {
       BlockStore.Extent first = disk.extents(offset, length).get(0);
       if (first.hole() && first.length() >= length) {
-        return new byte[0];
+        return Optional.of(new byte[0]);
       }
       byte[] data = new byte[length];
       disk.read(offset, ByteBuffer.wrap(data));
-      return Arrays.equals(data, new byte[length]) ? new byte[0] : data;
+      return Optional.of(Arrays.equals(data, new byte[length]) ? new byte[0] : data);
+    } catch (DamageException e) {
+      return Optional.empty();
     } catch (IOException e) {
       throw failure("read", e);
     }

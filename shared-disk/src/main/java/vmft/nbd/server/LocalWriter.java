@@ -18,10 +18,14 @@ record LocalWriter(BlockStore store, FrozenViews views) implements BlockStore {
     return store.readOnly();
   }
 
-  /** An open view saves the old content first, which may need the storage. */
   @Override
-  public boolean isCached(long offset, int length) {
-    return views.isEmpty() && store.isCached(offset, length);
+  public boolean readAtOnce(long offset, ByteBuffer into) throws IOException {
+    return store.readAtOnce(offset, into);
+  }
+
+  @Override
+  public boolean writeAtOnce(long offset, ByteBuffer from) throws IOException {
+    return views.changeWithoutViews(() -> store.writeAtOnce(offset, from));
   }
 
   @Override

@@ -128,6 +128,12 @@ public final class SparseFile implements Closeable {
         || call(what, file -> Libc.fallocate(file, keepingSize, offset, length)).isPresent();
   }
 
+  /** Asks the kernel to forget the pages of a range that the storage has. */
+  public void dropCache(long offset, long length) throws IOException {
+    var unused =
+        call("drop pages", file -> Libc.posix_fadvise(file, offset, length, Libc.FADV_DONTNEED));
+  }
+
   /** The extent at an offset within the file; empty if that is not supported. */
   public Optional<Extent> extentAt(long offset) throws IOException {
     return call("find holes", file -> extentAt(file, offset));
@@ -203,6 +209,7 @@ public final class SparseFile implements Closeable {
     static final int FALLOC_FL_KEEP_SIZE = 1;
     static final int FALLOC_FL_PUNCH_HOLE = 1 << 1;
     static final int FALLOC_FL_ZERO_RANGE = 1 << 4;
+    static final int FADV_DONTNEED = 4;
     static final int SEEK_END = 2;
     static final int SEEK_DATA = 3;
     static final int SEEK_HOLE = 4;
@@ -220,6 +227,9 @@ public final class SparseFile implements Closeable {
 
     static native int fallocate(int fd, int mode, long offset, long length)
         throws LastErrorException;
+
+    /** Returns its error, which may be ignored. */
+    static native int posix_fadvise(int fd, long offset, long length, int advice);
 
     static native long lseek(int fd, long offset, int whence) throws LastErrorException;
 

@@ -29,6 +29,27 @@ public interface BlockStore extends Closeable {
     return false;
   }
 
+  /** Like {@link #read}, unless that may block; it then returns false, and the position stays. */
+  default boolean readAtOnce(long offset, ByteBuffer into) throws IOException {
+    boolean cached = isCached(offset, into.remaining());
+    if (cached) {
+      read(offset, into);
+    }
+    return cached;
+  }
+
+  /** The same for {@link #write}. */
+  default boolean writeAtOnce(long offset, ByteBuffer from) throws IOException {
+    boolean cached = isCached(offset, from.remaining());
+    if (cached) {
+      write(offset, from);
+    }
+    return cached;
+  }
+
+  /** Lets the next read of a range come from the storage, as far as the range is durable. */
+  default void dropCache(long offset, long length) throws IOException {}
+
   /** Whether requests may block for long, because they depend on another server. */
   default boolean mayStall() {
     return true;

@@ -152,10 +152,10 @@ public final class DiskCopy {
     return copied;
   }
 
-  /** Receives holes, in ascending order. */
+  /** Receives ranges, in ascending order. */
   @FunctionalInterface
-  public interface Holes {
-    void add(ByteRange hole) throws IOException;
+  public interface Ranges {
+    void add(ByteRange range) throws IOException;
   }
 
   /**
@@ -163,12 +163,12 @@ public final class DiskCopy {
    *
    * @param other is asked only where the first disk has a hole
    */
-  public static void findCommonHoles(BlockStore one, BlockStore other, Holes found)
+  public static void findCommonHoles(BlockStore one, BlockStore other, Ranges found)
       throws IOException {
     findHoles(one, new ByteRange(0, one.bytes()), hole -> findHoles(other, hole, found));
   }
 
-  private static void findHoles(BlockStore disk, ByteRange range, Holes found) throws IOException {
+  private static void findHoles(BlockStore disk, ByteRange range, Ranges found) throws IOException {
     for (long at = range.offset(); at < range.end(); ) {
       // A server may compute so many digests for each question.
       long next = at + COMPARE_STEP;

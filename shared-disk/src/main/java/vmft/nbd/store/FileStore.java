@@ -80,6 +80,14 @@ public final class FileStore implements BlockStore {
     return open(path, readOnly, SparseFile::open);
   }
 
+  /**
+   * Opens a file for reading without locking it, so another process may change it meanwhile. A lock
+   * of this process on that file ends with the result.
+   */
+  public static FileStore peek(Path path) throws IOException {
+    return new FileStore(path, new Object(), SparseFile.open(path, true), true);
+  }
+
   /** Creates an image without data, or resizes an existing one, and opens it. */
   public static FileStore create(Path path, long bytes) throws IOException {
     if (Files.isRegularFile(path) && Files.size(path) > 0) {
@@ -154,6 +162,11 @@ public final class FileStore implements BlockStore {
   @Override
   public boolean isCached(long offset, int length) {
     return !readOnly && cached.contain(offset, length);
+  }
+
+  @Override
+  public void dropCache(long offset, long length) throws IOException {
+    file.dropCache(offset, length);
   }
 
   @Override

@@ -58,10 +58,6 @@ public final class FrozenViews {
     }
   }
 
-  public boolean isEmpty() {
-    return views.isEmpty();
-  }
-
   private void remove(View view) {
     lock.writeLock().lock();
     try {
@@ -83,6 +79,22 @@ public final class FrozenViews {
     try {
       views.forEach(view -> view.save(offset, length));
       change.run();
+    } finally {
+      lock.readLock().unlock();
+    }
+  }
+
+  /** A change that returns whether it has been made. */
+  @FunctionalInterface
+  public interface Attempt {
+    boolean run() throws IOException;
+  }
+
+  /** Returns false while a view is open, because saving the old content may need the storage. */
+  public boolean changeWithoutViews(Attempt attempt) throws IOException {
+    lock.readLock().lock();
+    try {
+      return views.isEmpty() && attempt.run();
     } finally {
       lock.readLock().unlock();
     }

@@ -1,4 +1,4 @@
-package vmft.run;
+package vmft.host.volume;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.file.StandardOpenOption.CREATE;
@@ -10,15 +10,19 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.HexFormat;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import vmft.core.DurableFile;
 import vmft.host.records.Progress;
+import vmft.volume.Revision;
 
 /**
  * The {@link Progress} of a volume, in a file beside its image. It changes after the flush that it
- * names, so it never says more than the image has. The size of the image follows after a blank.
- * Thread-safe.
+ * names, so it never says more than the image has. Thread-safe.
+ *
+ * <p>The size of the image and the {@link Revision} of its checksums follow, each after a blank.
+ * Releases without checksums leave the revision out, which shows that they have changed the image.
  */
 public final class ProgressFile implements AutoCloseable {
   /** A sync after every flush would double the time of a commit. */
@@ -37,8 +41,13 @@ public final class ProgressFile implements AutoCloseable {
   private long imageBytes;
   private long syncedAt;
 
+  /** What the file says. It stays until the volume has come further. */
+  private Progress written = Progress.NONE;
+
+  private Revision revision = Revision.NONE;
+
   /**
-   * @param term 0 while the volume is not current; nothing is written until it is
+   * @param term 0 while the volume is not current; it has no progress until it is
    */
   public ProgressFile(Path path, long term) {
     this.path = path;
@@ -66,30 +75,81 @@ public final class ProgressFile implements AutoCloseable {
     }
   }
 
+  static Revision revision(Path path) throws IOException {
+    try {
+      String[] words = words(path);
+      return words.length > 2 && words[2].matches("[0-7][0-9a-f]{15}")
+          ? new Revision(HexFormat.fromHexDigitsToLong(words[2]))
+          : Revision.NONE;
+    } catch (NoSuchFileException e) {
+      return Revision.NONE;
+    }
+  }
+
+  /** For a volume that no replica uses; durable. */
+  public static void setRevision(Path path, Revision revision) throws IOException {
+    replace(path, read(path), imageBytes(path), revision);
+  }
+
+  /** Gives a file the revision of another one. */
+  public static void inheritRevision(Path path, Path from) throws IOException {
+    setRevision(path, revision(from));
+  }
+
+  /** Makes a volume that is about to be overwritten count for nothing. It keeps its checksums. */
+  public static void reset(Path path) throws IOException {
+    if (Files.exists(path)) {
+      replace(path, Progress.NONE, 0, revision(path));
+    }
+  }
+
+  private static void replace(Path path, Progress progress, long imageBytes, Revision revision)
+      throws IOException {
+    DurableFile.replace(path, line(progress, imageBytes, revision), DurableFile.PRIVATE);
+  }
+
+  private static byte[] line(Progress progress, long imageBytes, Revision revision) {
+    String text = progress + " " + imageBytes;
+    if (!revision.equals(Revision.NONE)) {
+      text += " " + HexFormat.of().toHexDigits(revision.number());
+    }
+    return (text + " ".repeat(BYTES - 1 - text.length()) + "\n").getBytes(US_ASCII);
+  }
+
   private static String[] words(Path path) throws IOException {
     return new String(Files.readAllBytes(path), US_ASCII).strip().split(" ", -1);
   }
 
-  synchronized void setImageBytes(long bytes) {
-    imageBytes = bytes;
+  /** Precedes all changes. */
+  synchronized void load(long bytesOfImage) throws IOException {
+    imageBytes = bytesOfImage;
+    written = read(path);
+    revision = revision(path);
+  }
+
+  synchronized void onDurable(Revision latest) throws IOException {
+    revision = latest;
+    write(false);
   }
 
   /** The volume is current in this term. */
   public synchronized void onTerm(long current) throws IOException {
     term = current;
+    written = new Progress(term, count);
     write(true);
   }
 
   /** A new copy has what the guest has flushed with requests below this number. */
-  synchronized void onCopied(long requests) {
+  public synchronized void onCopied(long requests) {
     count = Math.max(count, requests);
   }
 
   /** The image has flushed for the guest's request with this number. */
-  synchronized void onFlushed(long request) throws IOException {
+  public synchronized void onFlushed(long request) throws IOException {
     if (request >= count) {
       count = request + 1;
       if (term > 0) {
+        written = new Progress(term, count);
         write(System.nanoTime() - syncedAt >= SYNC_NANOS);
       }
     }
@@ -100,8 +160,7 @@ public final class ProgressFile implements AutoCloseable {
     if (first) {
       file = FileChannel.open(path, Set.of(CREATE, WRITE), DurableFile.PRIVATE);
     }
-    String text = new Progress(term, count) + " " + imageBytes;
-    ByteBuffer line = US_ASCII.encode(text + " ".repeat(BYTES - 1 - text.length()) + "\n");
+    ByteBuffer line = ByteBuffer.wrap(line(written, imageBytes, revision));
     while (line.hasRemaining()) {
       var unused = file.write(line, line.position());
     }

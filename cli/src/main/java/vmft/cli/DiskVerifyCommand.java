@@ -1,0 +1,203 @@
+package vmft.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+import vmft.channel.HostAndPort;
+import vmft.control.Registry;
+import vmft.control.ThisHost;
+import vmft.host.files.Neighbours;
+import vmft.host.loops.MachineCommand;
+import vmft.host.records.BackupRecord;
+import vmft.host.records.Blueprint;
+import vmft.host.records.Copy;
+import vmft.host.records.Finding;
+import vmft.host.records.Fleet;
+import vmft.host.records.MachineRecord;
+import vmft.host.records.MachineState;
+import vmft.host.volume.Scrubbed;
+import vmft.host.volume.VolumeQuestion;
+import vmft.host.volume.VolumeQuestion.Kind;
+import vmft.json.Json;
+import vmft.local.LocalMachine;
+import vmft.run.Orders;
+import vmft.tls.TlsSettings;
+import vmft.volume.Layout;
+
+/** Makes the hosts of a machine scrub its files at once, one host after the other. */
+@Command(
+    name = "verify",
+    description = {
+      "Check a machine's volume, saved memory and guest on its hosts, and repair them.",
+      "",
+      "The machine runs on, or stays stopped. Hosts do the same slowly, once a day."
+    },
+    footer = {
+      "",
+      "The exit code is 1 if something stays damaged, and 4 if a host could not be checked."
+    })
+final class DiskVerifyCommand extends Subcommand {
+  /** A step takes a second, unless it repairs blocks or reads the saved memory. */
+  private static final Duration STEP = Duration.ofMinutes(5);
+
+  @Parameters(paramLabel = "NAME", description = "The machine.")
+  private String name;
+
+  @Mixin private TlsOptions tls;
+
+  private Neighbours neighbours;
+  private MachineRecord machine;
+
+  @Override
+  public Integer call() throws InterruptedException {
+    Fleet fleet = connect(ListedHosts.requireName(name));
+    machine = fleet.machine(name);
+    if (machine.described().isEmpty()) {
+      throw MachineCommand.noSuchMachine(name, fleet.names());
+    }
+    List<String> hosts =
+        hosts().stream().filter(it -> fleet.host(it).isPresent() || isLocal()).toList();
+    if (hosts.isEmpty()) {
+      println("%s has no memory and no volume on the hosts.".formatted(name));
+    }
+    ExitStatus result = ExitStatus.OK;
+    for (String host : hosts) {
+      ExitStatus status = verifyOn(host);
+      result = result == ExitStatus.FAILED || status == ExitStatus.OK ? result : status;
+    }
+    if (result == ExitStatus.FAILED) {
+      note("%s stays damaged. docs/VOLUMES.md says what you can do.".formatted(name));
+    }
+    return result.code();
+  }
+
+  private Fleet connect(String word) throws InterruptedException {
+    LocalMachine local = LocalMachine.named(word);
+    boolean isOwn = local.state().isPresent() && !ListedMachines.isListed(tls.settings(), word);
+    TlsSettings settings = isOwn ? LocalHostOptions.tlsOf(local) : tls.settings();
+    if (!isOwn && ThisHost.list(settings).isEmpty()) {
+      throw MachineCommand.noSuchMachine(
+          word, LocalMachine.all().stream().map(LocalMachine::name).toList());
+    }
+    Fleet fleet;
+    try {
+      fleet =
+          isOwn && !local.hasRunningHosts()
+              ? new Fleet(List.of(), Map.of(word, LocalHostOptions.inspect(local)))
+              : ListedHosts.with(settings, Registry::read);
+    } catch (IOException e) {
+      throw local.failure(e);
+    }
+    neighbours = new Neighbours(ThisHost.hosts(settings), settings, () -> fleet);
+    return fleet;
+  }
+
+  private boolean isLocal() {
+    return neighbours.hosts().localFolder().isPresent();
+  }
+
+  private List<String> hosts() {
+    List<String> hosts = new ArrayList<>(machine.keepers());
+    if (machine.hasReplica()) {
+      hosts.add(machine.holder().host());
+      machine.backup().ifPresent(it -> hosts.add(it.host()));
+    }
+    return hosts;
+  }
+
+  private ExitStatus verifyOn(String host) {
+    try {
+      List<Finding> known = neighbours.findings(host);
+      Scrubbed files = step(it -> askHost(host, it), VolumeQuestion.of(Kind.VERIFY_FILES, 0));
+      Optional<Scrubbed> volume = Optional.empty();
+      if (machine.has(it -> it.volume().isPresent()) && copyOn(host).isPresent()) {
+        volume = Optional.of(verifyVolume(host));
+      }
+      neighbours.findings(host).stream()
+          .filter(it -> it.machine().equals(name) && !known.contains(it))
+          .forEach(it -> println(it.sentence(host)));
+      println(summary(host, files, volume));
+      boolean intact = files.damaged() + volume.map(Scrubbed::damaged).orElse(0L) == 0;
+      return intact ? ExitStatus.OK : ExitStatus.FAILED;
+    } catch (IOException e) {
+      note("cannot verify %s on %s: %s".formatted(name, host, e.getMessage()));
+      return ExitStatus.UNREACHABLE;
+    }
+  }
+
+  private String summary(String host, Scrubbed files, Optional<Scrubbed> volume) {
+    List<String> parts = new ArrayList<>();
+    volume.ifPresent(
+        it ->
+            parts.add(
+                it.regions() == 0
+                    ? "the volume is not checked, because it gets its checksums at its next start"
+                    : "the volume " + state(it.damaged(), "block")));
+    boolean saved = machine.state() == MachineState.SAVED;
+    parts.add((saved ? "the saved machine " : "the guest ") + state(files.damaged(), "file"));
+    return "%s: %s.".formatted(host, String.join("; ", parts));
+  }
+
+  private static String state(long damaged, String unit) {
+    return damaged == 0
+        ? "is intact"
+        : "has %d DAMAGED %s%s".formatted(damaged, unit, damaged == 1 ? "" : "s");
+  }
+
+  private Scrubbed verifyVolume(String host) throws IOException {
+    Optional<HostAndPort> replica =
+        machine.holder().host().equals(host)
+            ? machine.holder().address()
+            : machine.backup().flatMap(BackupRecord::address);
+    VolumeQuestion.Asker asker =
+        replica
+            .filter(
+                it ->
+                    machine.hasReplica()
+                        && (!isLocal() || LocalMachine.named(name).hasRunningHosts()))
+            .map(
+                it ->
+                    Orders.aboutVolume(
+                        it, neighbours.tls(), neighbours.hosts().machine(name), STEP))
+            .orElse(it -> askHost(host, it));
+    try (DiskProgress progress = DiskProgress.on(err())) {
+      Scrubbed all = new Scrubbed(0, 1, 0);
+      while (!all.isLast()) {
+        Scrubbed step = step(asker, VolumeQuestion.of(Kind.VERIFY, all.next()));
+        all = new Scrubbed(step.next(), step.regions(), all.damaged() + step.damaged());
+        if (!all.isLast()) {
+          progress.at(
+              (long) all.next() * Layout.REGION_BYTES,
+              (long) all.regions() * Layout.REGION_BYTES,
+              "");
+        }
+      }
+      return all;
+    }
+  }
+
+  private static Scrubbed step(VolumeQuestion.Asker asker, VolumeQuestion question)
+      throws IOException {
+    return Json.read(new String(asker.ask(question), UTF_8), Scrubbed.class)
+        .filter(it -> it.isLast() || it.next() > question.at())
+        .orElseThrow(() -> new IOException("expected the result of a scrub"));
+  }
+
+  private Optional<Copy> copyOn(String host) {
+    return Copy.on(host, machine.currentCopies());
+  }
+
+  private byte[] askHost(String host, VolumeQuestion question) throws IOException {
+    String life = machine.blueprint().map(Blueprint::life).orElseThrow();
+    String copy = copyOn(host).map(Copy::id).orElse(null);
+    return neighbours.ask(host, name, question.about(life, copy), STEP);
+  }
+}

@@ -1,0 +1,86 @@
+package vmft.volume;
+
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.security.MessageDigest;
+import vmft.core.Sha256;
+
+/**
+ * The keyed hash of blocks: NH with words of 64 bits, as in VMAC (Krovetz, 2006).
+ *
+ * <p>Two different blocks get the same checksum under at most one of 2^61 keys. No guest learns the
+ * key or a checksum, so it cannot choose blocks that collide. SHA-256 would need no key, but takes
+ * longer than the rest of a request on processors without instructions for it.
+ */
+final class BlockHash {
+  private static final VarHandle WORDS =
+      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
+
+  private final long key;
+  private final long[] pad;
+
+  /** Subtracted from each result, so that a hole in the table describes a hole in the image. */
+  private final BlockChecksum ofZeros;
+
+  BlockHash(long key, int blockBytes) {
+    this.key = key;
+    ByteBuffer stream = ByteBuffer.allocate(blockBytes);
+    MessageDigest sha = Sha256.create();
+    for (int counter = 0; stream.hasRemaining(); counter++) {
+      stream.put(sha.digest(ByteBuffer.allocate(12).putLong(key).putInt(counter).array()));
+    }
+    pad = new long[blockBytes / Long.BYTES];
+    stream.flip().asLongBuffer().get(pad);
+    ofZeros = nh(new byte[blockBytes], 0);
+  }
+
+  long key() {
+    return key;
+  }
+
+  /**
+   * @param blocks whole ones from position 0 on, in the heap
+   */
+  BlockChecksum of(ByteBuffer blocks, int index) {
+    BlockChecksum sum = nh(blocks.array(), blocks.arrayOffset() + index * pad.length * Long.BYTES);
+    long borrow = Long.compareUnsigned(sum.low(), ofZeros.low()) < 0 ? 1 : 0;
+    return new BlockChecksum(sum.high() - ofZeros.high() - borrow, sum.low() - ofZeros.low())
+        .unproven(false);
+  }
+
+  /** The page of a region with this content. */
+  Checksums pageOf(ByteBuffer blocks) {
+    int blockBytes = pad.length * Long.BYTES;
+    Checksums page = new Checksums(blockBytes / BlockChecksum.BYTES);
+    for (int index = 0; index < blocks.limit() / blockBytes; index++) {
+      page.set(index, of(blocks, index));
+    }
+    return page;
+  }
+
+  /** It does not depend on which checksums are unproven, so that equal regions compare equal. */
+  BlockChecksum summaryOf(Checksums page) {
+    Checksums plain = new Checksums(page.count());
+    for (int index = 0; index < page.count(); index++) {
+      plain.set(index, page.get(index).unproven(false));
+    }
+    return of(ByteBuffer.wrap(plain.toBytes()), 0);
+  }
+
+  private BlockChecksum nh(byte[] data, int start) {
+    long high = 0;
+    long low = 0;
+    for (int word = 0; word < pad.length; word += 2) {
+      long first = (long) WORDS.get(data, start + word * Long.BYTES) + pad[word];
+      long second = (long) WORDS.get(data, start + (word + 1) * Long.BYTES) + pad[word + 1];
+      long product = first * second;
+      long sum = low + product;
+      long carry = ((low & product) | ((low | product) & ~sum)) >>> (Long.SIZE - 1);
+      high += Math.multiplyHigh(first, second) + carry;
+      low = sum;
+    }
+    return new BlockChecksum(high, low);
+  }
+}

@@ -1,0 +1,85 @@
+package vmft.volume;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.BitSet;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.ToLongBiFunction;
+import vmft.nbd.store.BlockStore;
+import vmft.nbd.store.FileStore;
+
+/** The summaries of all regions, in memory. Groups of empty regions take no room. */
+final class Summaries {
+  /** Odd, so that no bit of a summary is lost in the root. */
+  private static final long SPREAD = 0x9e3779b97f4a7c15L;
+
+  private final Layout layout;
+  private final NavigableMap<Integer, Checksums> groups = new TreeMap<>();
+
+  Summaries(Layout layout) {
+    this.layout = layout;
+  }
+
+  /** A page that cannot be read counts as zeros, and the {@link #root} then differs. */
+  void load(BlockStore table, int groupsInTable) {
+    for (int group = 0; group < groupsInTable; group++) {
+      ByteBuffer page = ByteBuffer.allocate(layout.blockBytes());
+      try {
+        table.read(layout.summariesAt(group), page);
+      } catch (IOException e) {
+        continue;
+      }
+      if (!FileStore.isZero(page.flip())) {
+        groups.put(group, new Checksums(page.array()));
+      }
+    }
+  }
+
+  BlockChecksum get(int region) {
+    Checksums group = groups.get(region / layout.perPage());
+    return group == null ? BlockChecksum.ZEROS : group.get(layout.indexOf(region));
+  }
+
+  void set(int region, BlockChecksum summary) {
+    if (!summary.equals(get(region))) {
+      groups
+          .computeIfAbsent(region / layout.perPage(), it -> new Checksums(layout.perPage()))
+          .set(layout.indexOf(region), summary);
+    }
+  }
+
+  /** Writes the summary of a region, without a flush. */
+  void save(int region, BlockStore table) throws IOException {
+    Checksums one = new Checksums(1);
+    one.set(0, get(region));
+    long at = layout.summariesAt(region / layout.perPage());
+    table.write(
+        at + (long) layout.indexOf(region) * BlockChecksum.BYTES, ByteBuffer.wrap(one.toBytes()));
+  }
+
+  /** Depends on each summary and its place, except in these regions. */
+  long root(BitSet without) {
+    return sum(
+        (region, summary) ->
+            without.get(region)
+                ? 0
+                : (summary.high() * SPREAD + summary.low()) * (2L * region + 1));
+  }
+
+  long regionsWithData(BitSet without) {
+    return sum(
+        (region, summary) -> without.get(region) || summary.equals(BlockChecksum.ZEROS) ? 0 : 1);
+  }
+
+  private long sum(ToLongBiFunction<Integer, BlockChecksum> term) {
+    long sum = 0;
+    for (var group : groups.entrySet()) {
+      int first = group.getKey() * layout.perPage();
+      for (int index = 0; index < Math.min(layout.perPage(), layout.regions() - first); index++) {
+        sum += term.applyAsLong(first + index, group.getValue().get(index));
+      }
+    }
+    return sum;
+  }
+}
