@@ -26,6 +26,7 @@ import vmft.sim.Waiver;
 import vmft.sim.fleet.ArbiterLoad;
 import vmft.sim.fleet.FleetSimulation;
 import vmft.sim.fleet.FleetSimulation.Focus;
+import vmft.sim.volume.VolumeSimulation;
 
 @Command(
     name = "simulate",
@@ -94,10 +95,19 @@ final class SimulateCommand implements Callable<Integer> {
       description = "Simulate a durable machine whose hosts lose power, and whose disks fail.")
   private boolean stores;
 
+  @Option(
+      names = "--volumes",
+      description = "Simulate two copies of a volume on disks that damage data.")
+  private boolean volumes;
+
   @Spec private CommandSpec spec;
 
   @Override
   public Integer call() {
+    if (volumes && (stores || fleet || which.rule != null)) {
+      throw new ParameterException(
+          spec.commandLine(), "--volumes cannot be combined with --stores, --fleet or --without");
+    }
     if (stores && (fleet || which.rule != null)) {
       throw new ParameterException(
           spec.commandLine(), "--stores cannot be combined with --fleet or --without");
@@ -126,6 +136,9 @@ final class SimulateCommand implements Callable<Integer> {
 
   private Report run(long seed, boolean tells) {
     Consumer<String> story = tells ? spec.commandLine().getOut()::println : null;
+    if (volumes) {
+      return VolumeSimulation.run(seed, story);
+    }
     return fleet || stores
         ? FleetSimulation.run(seed, fleet ? Focus.FLEET : Focus.STORES, story)
         : Simulation.run(seed, story);
@@ -149,7 +162,7 @@ final class SimulateCommand implements Callable<Integer> {
     spec.commandLine()
         .getOut()
         .printf("All seeds passed: %d..%d (%s)%n", seeds.first(), seeds.last(), progress);
-    if (fleet || stores) {
+    if (fleet || stores || volumes) {
       printWaivers(waived, seeds.last() - seeds.first() + 1);
     }
     return ExitStatus.OK.code();
@@ -160,7 +173,9 @@ final class SimulateCommand implements Callable<Integer> {
     out.println("Seeds in which a check was waived; docs/PROTOCOL.md explains each waiver:");
     for (Waiver waiver : Waiver.values()) {
       long count = waived.getOrDefault(waiver, 0L);
-      out.printf(Locale.ROOT, "  %-17s %,9d %7.3f %%%n", waiver, count, 100.0 * count / seeds);
+      if (waiver.isOfVolumes() == volumes) {
+        out.printf(Locale.ROOT, "  %-17s %,9d %7.3f %%%n", waiver, count, 100.0 * count / seeds);
+      }
     }
   }
 

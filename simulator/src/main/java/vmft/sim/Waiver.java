@@ -3,8 +3,8 @@ package vmft.sim;
 import java.util.Locale;
 
 /**
- * A reason for which the checkers of a fleet accept a broken promise. Each one is a limit of vmft,
- * and has its sentence under "Waivers" in docs/PROTOCOL.md.
+ * A reason for which the checkers accept a broken promise. Each one is a limit of vmft, and has its
+ * sentence under "Waivers" in docs/PROTOCOL.md.
  */
 public enum Waiver {
   // Data may be left behind.
@@ -28,7 +28,16 @@ public enum Waiver {
   NOT_DETACHED,
 
   // Status may be wrong.
-  STALE_STATUS;
+  STALE_STATUS,
+
+  // The guest may read a damaged block of its volume.
+  HOT_ZONE,
+  LOST_CHECKSUMS;
+
+  /** Whether it belongs to the simulation of volumes, and not to that of fleets. */
+  public boolean isOfVolumes() {
+    return this == HOT_ZONE || this == LOST_CHECKSUMS;
+  }
 
   @Override
   public String toString() {

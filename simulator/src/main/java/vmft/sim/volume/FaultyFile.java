@@ -1,0 +1,163 @@
+package vmft.sim.volume;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.IntUnaryOperator;
+import vmft.nbd.store.BlockStore;
+import vmft.nbd.store.FileStore;
+import vmft.sim.SimRandom;
+
+/** A file on a disk that tears writes in a power cut, and that can lose or misdirect one. */
+final class FaultyFile implements BlockStore {
+  /** What happens to the next write. */
+  enum Fault {
+    NONE,
+    LOST,
+    MISDIRECTED
+  }
+
+  /** A part of a write that lies in one sector. */
+  private record Unsynced(int sector, int offset, byte[] data) {}
+
+  private final SimRandom random;
+  private final IntUnaryOperator sectorBytes;
+  private final Runnable beforeAccess;
+  private final List<Unsynced> unsynced = new ArrayList<>();
+  private byte[] content;
+  private byte[] durable;
+
+  Fault next = Fault.NONE;
+  boolean syncs = true;
+  Runnable onFlush = () -> {};
+
+  /**
+   * @param sectorBytes at an offset
+   * @param beforeAccess precedes each write and flush; it may end the process
+   */
+  FaultyFile(int bytes, IntUnaryOperator sectorBytes, SimRandom random, Runnable beforeAccess) {
+    this.content = new byte[bytes];
+    this.durable = new byte[bytes];
+    this.sectorBytes = sectorBytes;
+    this.random = random;
+    this.beforeAccess = beforeAccess;
+  }
+
+  byte[] copy(long offset, long length) {
+    return Arrays.copyOfRange(content, (int) offset, (int) (offset + length));
+  }
+
+  boolean has(byte[] volume, int from, int to) {
+    return Arrays.equals(content, from, to, volume, from, to);
+  }
+
+  void flipBit(int offset) {
+    int bit = 1 << random.below(Byte.SIZE);
+    content[offset] = (byte) (content[offset] ^ bit);
+    durable[offset] = (byte) (durable[offset] ^ bit);
+  }
+
+  void replace(byte[] past) {
+    content = past.clone();
+    durable = past.clone();
+    unsynced.clear();
+  }
+
+  /** Each sector keeps its first so many writes since the last flush. */
+  void losePower() {
+    Set<Integer> ended = new HashSet<>();
+    for (Unsynced write : unsynced) {
+      if (ended.contains(write.sector) || random.chance(40)) {
+        ended.add(write.sector);
+      } else {
+        System.arraycopy(write.data, 0, durable, write.offset, write.data.length);
+      }
+    }
+    replace(durable);
+  }
+
+  @Override
+  public long bytes() {
+    return content.length;
+  }
+
+  @Override
+  public boolean readOnly() {
+    return false;
+  }
+
+  @Override
+  public boolean isCached(long offset, int length) {
+    return random.chance(70);
+  }
+
+  @Override
+  public void read(long offset, ByteBuffer into) {
+    into.put(content, (int) offset, into.remaining());
+  }
+
+  @Override
+  public void write(long offset, ByteBuffer from) {
+    beforeAccess.run();
+    byte[] data = new byte[from.remaining()];
+    from.get(data);
+    Fault fault = next;
+    next = Fault.NONE;
+    int start = (int) offset;
+    if (fault == Fault.MISDIRECTED) {
+      start = random.below(content.length - data.length + 1);
+      start -= start % sectorBytes.applyAsInt(start);
+    }
+    for (int at = start; fault != Fault.LOST && at < start + data.length; ) {
+      int size = sectorBytes.applyAsInt(at);
+      int end = Math.min(start + data.length, at - at % size + size);
+      System.arraycopy(data, at - start, content, at, end - at);
+      unsynced.add(new Unsynced(at - at % size, at, copy(at, end - at)));
+      at = end;
+    }
+  }
+
+  @Override
+  public void flush() {
+    beforeAccess.run();
+    if (syncs) {
+      unsynced.forEach(
+          it -> System.arraycopy(content, it.offset, durable, it.offset, it.data.length));
+      unsynced.clear();
+      onFlush.run();
+    }
+  }
+
+  @Override
+  public void trim(long offset, long length) {
+    writeZeroes(offset, length, true);
+  }
+
+  @Override
+  public void writeZeroes(long offset, long length, boolean mayTrim) {
+    write(offset, ByteBuffer.allocate((int) length));
+  }
+
+  /** Every sector of zeros is a hole. */
+  @Override
+  public List<Extent> extents(long offset, long length) {
+    boolean hole = isHole((int) offset);
+    int end = (int) offset;
+    while (end < offset + length && isHole(end) == hole) {
+      int size = sectorBytes.applyAsInt(end);
+      end += size - end % size;
+    }
+    return List.of(new Extent(Math.min(length, end - offset), hole));
+  }
+
+  private boolean isHole(int offset) {
+    int size = sectorBytes.applyAsInt(offset);
+    return FileStore.isZero(ByteBuffer.wrap(content, offset - offset % size, size));
+  }
+
+  @Override
+  public void close() {}
+}

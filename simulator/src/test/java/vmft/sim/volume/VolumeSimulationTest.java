@@ -1,0 +1,52 @@
+package vmft.sim.volume;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import vmft.sim.Report;
+import vmft.sim.Report.Figure;
+
+class VolumeSimulationTest {
+  private static final int SEEDS = 2000;
+
+  @Test
+  void intactBlocksAreReadAndKeptThroughAllFaults() {
+    List<Report> reports =
+        LongStream.range(0, SEEDS).mapToObj(seed -> VolumeSimulation.run(seed, null)).toList();
+    assertThat(reports.stream().filter(it -> !it.passed()).findFirst()).isEmpty();
+    for (Figure figure : List.of(Figure.FAULTS, Figure.POWER_FAILURES, Figure.BACKUPS)) {
+      assertThat(reports.stream().mapToLong(it -> it.count(figure)).sum()).isGreaterThan(SEEDS);
+    }
+    assertThat(reports.stream().filter(it -> !it.waivers().isEmpty()).count())
+        .as("seeds that a waiver has ended")
+        .isLessThan(SEEDS / 5);
+  }
+
+  @Test
+  void seedDeterminesTheRun() {
+    assertThat(VolumeSimulation.run(7, null).hash())
+        .isEqualTo(VolumeSimulation.run(7, line -> {}).hash())
+        .isNotEqualTo(VolumeSimulation.run(8, null).hash());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "SOURCE_DOES_NOT_VERIFY, the last intact copy of a block is never overwritten",
+    "DISPUTED_BLOCKS_DROPPED, the last intact copy of a block is never overwritten",
+    "CHECKSUMS_FORGOTTEN, the guest reads only what it has written",
+    "TABLE_NOT_SYNCED, damage is reported only where there is some",
+    "REVISION_FORGOTTEN, the guest gets an error only if no copy has the block"
+  })
+  void plantedBugIsFound(VolumeBug bug, String promise) {
+    assertThat(
+            LongStream.range(0, 10 * SEEDS)
+                .mapToObj(seed -> VolumeSimulation.run(seed, null, bug))
+                .filter(it -> it.violation().orElse("").startsWith(promise))
+                .findFirst())
+        .isPresent();
+  }
+}
