@@ -122,7 +122,7 @@ extra_needs() {
     "soak applications "*) echo e2fsprogs sqfstar postgresql amqp-consume mosquitto_sub ;;
     "soak machines "*) echo e2fsprogs ;;
     "soak blackout "*--without-sync*) echo cc libc ;;&
-    "soak hosts "* | "soak upgrade "* | "soak blackout "*) echo e2fsprogs postgresql ;;
+    "soak hosts "* | "soak damage "* | "soak upgrade "* | "soak blackout "*) echo e2fsprogs postgresql ;;
     "demo linux-disk "*) echo e2fsprogs cpio ;;
     "demo debian "* | "soak compilers "*) echo e2fsprogs ssh ;;
     "demo shop "*) echo e2fsprogs sqfstar skopeo umoci ;;

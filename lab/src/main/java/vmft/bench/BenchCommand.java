@@ -64,6 +64,9 @@ public final class BenchCommand implements Callable<Integer> {
     LATENCY,
     /** Time from a failure to the next answer, and to a new backup. */
     TAKEOVER,
+    /** The return of a host whose copy of a large volume has missed a few writes. */
+    JOIN,
+
     /** A complete Linux; needs a guest built by {@code vmft image linux}. */
     LINUX,
     /** The network disk of the same guest. */
@@ -112,6 +115,7 @@ public final class BenchCommand implements Callable<Integer> {
         "IDLE: traffic on the logging channel",
         "LATENCY: delay that the output rule adds",
         "TAKEOVER: time to the next answer and to a new backup",
+        "JOIN: a host returns to a volume of 1 and of 10 GiB",
         "CORNERS: rounding modes, and stores beside code",
         "PROGRAMS: real programs, compared with native code",
         "SERVICES: Redis, PostgreSQL and nginx, likewise",
@@ -244,6 +248,7 @@ public final class BenchCommand implements Callable<Integer> {
               .measure(Duration.ofSeconds(quick ? 3 : 10));
       case LATENCY -> latency(bench, 2000).measure();
       case TAKEOVER -> new TakeoverBenchmark(lineup, images.resolve("kv.elf")).measure();
+      case JOIN -> new JoinBenchmark(lineup, images.resolve("kv.elf")).measure();
       case DISK -> new DiskBenchmark(bench, linux, quick ? 1 : 4).measure();
       case VOLUME -> new VolumeBenchmark(lineup, linux, quick ? 4 : 16).measure(selected(topic));
       case COST -> CostBenchmark.measure(lineup, selected(topic), LinuxBoot.guest("linux", guest));

@@ -139,6 +139,25 @@ final class Database implements GuestService.Measured {
     query("copy (select where false) to program '%s'".formatted(command));
   }
 
+  /** Makes the guest read pgbench's tables past its cache; a failed read is repeated. */
+  void readTablesFromDisk() throws InterruptedException {
+    String files =
+        query(
+            "select string_agg(pg_relation_filepath(oid), ' ') from pg_class where relname like 'pgbench%'");
+    runInGuest(
+        "for f in %s; do dd if=$f of=/dev/null bs=1M iflag=direct || exit; done".formatted(files));
+  }
+
+  /** Runs pg_amcheck in the guest. */
+  void checkFiles(Proof proof) throws InterruptedException {
+    String said =
+        query(
+            "create temp table said (line text); copy said from program '/usr/lib/postgresql/*/bin/pg_amcheck --all --install-missing --heapallindexed 2>&1; echo exit code $?'; select string_agg(line, '; ') from said");
+    String result = said.lines().reduce("", (earlier, later) -> later);
+    proof.check(
+        result.equals("exit code 0"), "pg_amcheck finds no damage in tables and indexes", result);
+  }
+
   /** Starts clients that connect to this address, and returns when they commit. */
   Pgbench load(HostAndPort server, int count) throws IOException, InterruptedException {
     String log = "log-" + runs.size();

@@ -15,12 +15,14 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import vmft.cluster.Await;
+import vmft.cluster.FilesOfHost;
 import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
 import vmft.demo.scenario.Demo;
 import vmft.demo.scenario.FaultLoop;
 import vmft.demo.scenario.Proof;
 import vmft.demo.scenario.Screen;
+import vmft.host.commands.Checkup;
 import vmft.host.records.MachineRecord;
 import vmft.picture.PictureData.Check;
 import vmft.soak.Moments.Moment;
@@ -57,6 +59,7 @@ final class PowerCuts {
   private final Moments moments;
   private final Random random;
   private final TornLogs logs;
+  private final TornVolumes volumes;
   private final List<Double> recoveries = new ArrayList<>();
   private final Map<String, Integer> counts = new TreeMap<>();
   private int cuts;
@@ -67,6 +70,7 @@ final class PowerCuts {
     this.moments = moments;
     this.random = moments.random();
     this.logs = new TornLogs(random.nextLong());
+    this.volumes = new TornVolumes(random.nextLong());
   }
 
   /**
@@ -77,6 +81,9 @@ final class PowerCuts {
   Totals run(int times, boolean inTurn, Screen screen) throws IOException, InterruptedException {
     FaultLoop.Faults faults = round -> inTurn ? cutInTurn() : cutAtRandom(times, screen);
     Proof proof = FaultLoop.run(round -> cuts < times, service, faults, screen);
+    if (proof.passed()) {
+      checkFindings(proof);
+    }
     screen.heading("The power has failed");
     counts.forEach((name, number) -> screen.line("%5d  %s".formatted(number, name)));
     List<Double> seconds = recoveries.stream().sorted().toList();
@@ -85,6 +92,18 @@ final class PowerCuts {
     screen.conclude(
         proof, text(claim, cuts, seconds.get(0), seconds.get(count - 1), seconds.get(count / 2)));
     return new Totals(cuts, recoveries, proof.checks(), counts);
+  }
+
+  /** A scrub looks at what the guest has not read. */
+  private void checkFindings(Proof proof) throws IOException, InterruptedException {
+    for (Checkup machine : hosts.awaitProtectionOfAll()) {
+      hosts.type("a", "disk", "verify", machine.machine().name());
+    }
+    List<String> findings = new ArrayList<>();
+    for (String host : HostGroup.NAMES) {
+      new FilesOfHost(hosts, host).findings().forEach(it -> findings.add(it.sentence(host)));
+    }
+    proof.checkNo(findings, "no host took a power cut for damage", volumes.figures());
   }
 
   /** Files of stores that have lost something that was written. */
@@ -172,6 +191,7 @@ final class PowerCuts {
       TimeUnit.MILLISECONDS.sleep(atOnce || leads ? 0 : random.nextInt(MAX_GAP_MILLIS));
       Lab.run("freeze", host);
       logs.beforeCut(hosts.home(host));
+      volumes.beforeCut(hosts.home(host));
       hosts.cutPower(host);
       TimeUnit.MILLISECONDS.sleep(leads ? moment.leadMillis() : 0);
     }
@@ -182,6 +202,7 @@ final class PowerCuts {
   private void boot(String host) throws IOException, InterruptedException {
     hosts.powerOn(host);
     logs.afterBoot(hosts.home(host));
+    volumes.afterBoot(hosts.home(host));
     hosts.startService(host);
   }
 

@@ -44,6 +44,7 @@ import vmft.setup.GuestFolder;
       SoakApplicationsCommand.class,
       SoakCompilersCommand.class,
       SoakHostsCommand.class,
+      SoakDamageCommand.class,
       SoakBlackoutCommand.class,
       SoakMachinesCommand.class,
       SoakUpgradeCommand.class
