@@ -3,7 +3,6 @@ package vmft.cli;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,15 +55,9 @@ public final class ConsoleOptions {
 
   /**
    * @param stdoutTaken whether stdout carries events instead of console output
-   */
-  public Console open(TlsSettings tls, boolean stdoutTaken, EventSink events) {
-    return open(tls, stdoutTaken, events, () -> null);
-  }
-
-  /**
    * @param otherwise where to listen if no option says so; supplies null for nowhere
    */
-  Console open(
+  public Console open(
       TlsSettings tls, boolean stdoutTaken, EventSink events, Supplier<HostAndPort> otherwise) {
     ConsoleHistory history = new ConsoleHistory();
     HostAndPort wanted = listen == null ? otherwise.get() : listen;
@@ -76,7 +69,8 @@ public final class ConsoleOptions {
     }
     try {
       if (file != null) {
-        ConsoleWriter out = writer(Files.newOutputStream(file), file.toString(), events);
+        ConsoleWriter out =
+            new ConsoleWriter(Files.newOutputStream(file), file.toString(), events::note);
         return new Console(out, null, terminal(events), history, server, address);
       }
     } catch (IOException e) {
@@ -91,8 +85,8 @@ public final class ConsoleOptions {
     }
     boolean answered = terminal != null && terminal.isTerminal();
     TerminalQueries queries = answered ? null : TerminalQueries.filterForStdout();
-    return new Console(
-        writer(new Stdout(), "stdout", events), queries, terminal, history, server, address);
+    ConsoleWriter out = new ConsoleWriter(new Stdout(), "stdout", events::note);
+    return new Console(out, queries, terminal, history, server, address);
   }
 
   /** Unlike {@link System#out}, it reports errors. */
@@ -104,10 +98,6 @@ public final class ConsoleOptions {
     /** Leaves stdout open for the rest of the process. */
     @Override
     public void close() {}
-  }
-
-  private static ConsoleWriter writer(OutputStream out, String name, EventSink events) {
-    return new ConsoleWriter(out, name, events::note);
   }
 
   /** The source of input; null without {@code --interactive}. */

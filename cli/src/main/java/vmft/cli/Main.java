@@ -169,7 +169,7 @@ public final class Main implements Callable<Integer> {
   // These are classes, not lambdas, because class data sharing cannot archive a lambda that
   // implements an interface of picocli, and creating one when vmft starts is slow.
 
-  record Parser<T>(Function<String, T> parser) implements ITypeConverter<T> {
+  public record Parser<T>(Function<String, T> parser) implements ITypeConverter<T> {
     @Override
     public T convert(String text) {
       try {

@@ -12,23 +12,23 @@ import vmft.core.VmftException;
 
 /** A command with {@code --help} and {@code --version}. It returns its exit code. */
 @Command(mixinStandardHelpOptions = true)
-abstract class Subcommand implements Callable<Integer> {
-  @Spec CommandSpec spec;
+public abstract class Subcommand implements Callable<Integer> {
+  @Spec protected CommandSpec spec;
 
   /** For results. Like {@link #err}, it flushes at each {@code println} and {@code printf}. */
-  final PrintWriter out() {
+  protected final PrintWriter out() {
     return spec.commandLine().getOut();
   }
 
-  final PrintWriter err() {
+  protected final PrintWriter err() {
     return spec.commandLine().getErr();
   }
 
-  final void println(Object result) {
+  protected final void println(Object result) {
     out().println(result);
   }
 
-  final void printf(String format, Object... values) {
+  protected final void printf(String format, Object... values) {
     out().printf(format, values);
   }
 
@@ -38,11 +38,11 @@ abstract class Subcommand implements Callable<Integer> {
   }
 
   /** What the user has typed. */
-  final ParseResult typed() {
+  protected final ParseResult typed() {
     return spec.commandLine().getParseResult();
   }
 
-  final boolean isGiven(String option) {
+  protected final boolean isGiven(String option) {
     return typed().hasMatchedOption(option);
   }
 

@@ -91,13 +91,11 @@ final class UplinkOptions {
       implements AutoCloseable {
     @Override
     public void close() {
-      if (gateway != null) {
-        gateway.close();
+      try (server;
+          tap;
+          gateway) {
+        // closes them from last to first
       }
-      if (tap != null) {
-        tap.close();
-      }
-      server.close();
     }
   }
 

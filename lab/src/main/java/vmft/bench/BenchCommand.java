@@ -13,16 +13,14 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 import vmft.bench.TraceCache.Recording;
 import vmft.cli.ExitStatus;
 import vmft.cli.Ranges;
+import vmft.cli.Subcommand;
 import vmft.cluster.ClusterException;
 import vmft.core.Failure;
 import vmft.core.UserFolders;
@@ -42,9 +40,8 @@ import vmft.setup.Guests;
           + " ignores waiting, so compare it on a busy computer. A missed goal does not change the exit code.",
       "Under 'tools/lab up --fast', SERVICES, TAKEOVER, COST and the Redis of DURABLE run as on real"
           + " hosts: with TLS and published ports. docs/BENCHMARKS.md says what to expect."
-    },
-    mixinStandardHelpOptions = true)
-public final class BenchCommand implements Callable<Integer> {
+    })
+public final class BenchCommand extends Subcommand {
   /** A JVM optimizes a method after 10,000 calls, and needs seconds for that on a busy host. */
   private static final int PINGS_UNTIL_COMPILED = 15_000;
 
@@ -186,8 +183,6 @@ public final class BenchCommand implements Callable<Integer> {
   @Option(names = "--check-options", hidden = true)
   private boolean checkOptions;
 
-  @Spec private CommandSpec spec;
-
   private Path images;
   private GuestFolder linux;
 
@@ -211,13 +206,15 @@ public final class BenchCommand implements Callable<Integer> {
         measure(topic, bench);
         List<Section> measured = bench.takeSections(notes);
         sections.addAll(measured);
-        measured.forEach(this::show);
+        if (!json) {
+          measured.forEach(section -> println(section.toText()));
+        }
       }
     } catch (ClusterException | IOException e) {
       throw new VmftException(Failure.FAILED, e.getMessage(), e);
     }
     if (json) {
-      print(Json.pretty(sections));
+      println(Json.pretty(sections));
     }
     return ExitStatus.OK.code();
   }
@@ -319,10 +316,6 @@ public final class BenchCommand implements Callable<Integer> {
     }
   }
 
-  private boolean isGiven(String option) {
-    return spec.commandLine().getParseResult().hasMatchedOption(option);
-  }
-
   private void checkSelection(Set<Topic> chosen) {
     List<String> known = chosen.stream().flatMap(it -> it.parts().stream()).distinct().toList();
     for (String name : only.isEmpty() ? List.of("") : only) {
@@ -360,18 +353,6 @@ public final class BenchCommand implements Callable<Integer> {
   }
 
   private void report(String progress) {
-    spec.commandLine().getErr().println("bench: " + progress);
-    spec.commandLine().getErr().flush();
-  }
-
-  private void show(Section section) {
-    if (!json) {
-      print(section.toText());
-    }
-  }
-
-  private void print(String text) {
-    spec.commandLine().getOut().println(text);
-    spec.commandLine().getOut().flush();
+    err().println("bench: " + progress);
   }
 }

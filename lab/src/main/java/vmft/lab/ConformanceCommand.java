@@ -1,19 +1,16 @@
 package vmft.lab;
 
-import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 import vmft.api.MachineException;
 import vmft.cli.ExitStatus;
 import vmft.cli.Ranges;
+import vmft.cli.Subcommand;
 import vmft.cli.TraceFolder;
 import vmft.conformance.CountCheck;
 import vmft.conformance.TestProgram;
@@ -33,9 +30,8 @@ import vmft.setup.Engine;
     description = {
       "Run bare-metal test programs, such as riscv-tests, and print a table.",
       "The programs report through the symbol tohost. Exit code 1 if any failed."
-    },
-    mixinStandardHelpOptions = true)
-final class ConformanceCommand implements Callable<Integer> {
+    })
+final class ConformanceCommand extends Subcommand {
   @Parameters(
       arity = "1..*",
       paramLabel = "DIR|FILE",
@@ -102,21 +98,17 @@ final class ConformanceCommand implements Callable<Integer> {
   @Option(names = "--json", description = "Print the results as one JSON object on one line.")
   private boolean json;
 
-  @Spec private CommandSpec spec;
-
   @Override
   public Integer call() {
     Ranges.require("--limit", limit, 1, Long.MAX_VALUE);
     Ranges.require("--timeout", timeout, 1, Long.MAX_VALUE);
     List<TestResult> results = run();
     boolean replayed = record && TestResult.count(results, Verdict.DIVERGED) == 0;
-    PrintWriter out = spec.commandLine().getOut();
-    out.println(
+    println(
         json
             ? TestResult.json(results)
             : TestResult.summary(results)
                 + (replayed ? "; each recorded and replayed to the same digest" : ""));
-    out.flush();
     boolean allPassed = TestResult.count(results, Verdict.PASSED) == results.size();
     return (allPassed ? ExitStatus.OK : ExitStatus.FAILED).code();
   }
@@ -162,13 +154,11 @@ final class ConformanceCommand implements Callable<Integer> {
 
   private void show(String line) {
     if (!json) {
-      spec.commandLine().getOut().println(line);
-      spec.commandLine().getOut().flush();
+      println(line);
     }
   }
 
   private void reportSkipped(String reason) {
-    spec.commandLine().getErr().println("conformance: skipped: " + reason);
-    spec.commandLine().getErr().flush();
+    err().println("conformance: skipped: " + reason);
   }
 }

@@ -1,13 +1,11 @@
 package vmft.lab;
 
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 import vmft.cli.ConsoleOptions;
 import vmft.cli.ExitStatus;
 import vmft.cli.MachineOptions;
+import vmft.cli.Subcommand;
 import vmft.conformance.CountCheck;
 import vmft.event.EventSink;
 import vmft.log.MachineIdentity;
@@ -26,12 +24,10 @@ import vmft.tls.TlsSettings;
       "Check that both ways of counting instructions agree.",
       "Runs a guest until it powers off, and counts its instructions by blocks and individually.",
       "Exit code 5 if the counts differ at any log entry."
-    },
-    mixinStandardHelpOptions = true)
-final class CountCheckCommand implements Callable<Integer> {
+    })
+final class CountCheckCommand extends Subcommand {
   @Mixin private MachineOptions options;
   @Mixin private ConsoleOptions consoleOptions;
-  @Spec private CommandSpec spec;
 
   @Override
   public Integer call() throws InterruptedException {
@@ -40,12 +36,12 @@ final class CountCheckCommand implements Callable<Integer> {
     try (Machine machine = options.machine(comparison);
         DiskAttachment disk = options.disk().tell(events);
         ConsoleOptions.Console console =
-            consoleOptions.open(TlsSettings.LOCAL_ONLY, false, events)) {
+            consoleOptions.open(TlsSettings.LOCAL_ONLY, false, events, () -> null)) {
       MachineIdentity own = options.identity("count-check", machine);
       disk.begin(own);
       run(machine, own, disk.addTo(World.withoutNetwork(console)), comparison);
     }
-    spec.commandLine().getErr().println("count-check: " + comparison.verdict());
+    err().println("count-check: " + comparison.verdict());
     return (comparison.holds() ? ExitStatus.OK : ExitStatus.DIVERGED).code();
   }
 

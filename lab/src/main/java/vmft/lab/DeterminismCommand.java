@@ -24,8 +24,7 @@ import vmft.trace.TraceReader;
 /** Checks that a guest replays identically. */
 @Command(
     name = "determinism",
-    description = "Record a guest, replay it several times, and check that all runs agree.",
-    mixinStandardHelpOptions = true)
+    description = "Record a guest, replay it several times, and check that all runs agree.")
 final class DeterminismCommand extends RecordingCommand {
 
   @Option(
@@ -71,12 +70,10 @@ final class DeterminismCommand extends RecordingCommand {
     TraceStatistics recorded = TraceStatistics.of(reader, Files.size(trace));
     DeterminismReport report =
         new DeterminismReport(seed, recorded, new ReplayRuns(trace, seed).run(runs));
-    PrintWriter out = spec.commandLine().getOut();
-    (json ? List.of(report.json()) : report.table()).forEach(out::println);
-    out.flush();
+    (json ? List.of(report.json()) : report.table()).forEach(this::println);
     if (report.different().isPresent()) {
       traces.keep();
-      explain(trace, reader, report.different().get(), spec.commandLine().getErr());
+      explain(trace, reader, report.different().get(), err());
       throw difference(trace, report.different().get());
     }
     return ExitStatus.OK;

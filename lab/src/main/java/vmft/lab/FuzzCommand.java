@@ -1,14 +1,12 @@
 package vmft.lab;
 
-import java.io.PrintWriter;
-import java.util.Locale;
-import java.util.concurrent.Callable;
+import static vmft.demo.scenario.Demo.text;
+
 import java.util.concurrent.ThreadLocalRandom;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 import vmft.cli.ExitStatus;
+import vmft.cli.Subcommand;
 import vmft.fuzz.Fuzzer;
 
 @Command(
@@ -16,11 +14,8 @@ import vmft.fuzz.Fuzzer;
     description = {
       "Run random programs on all CPU engines and compare the results.",
       "Prints the first program that differs, reduced to a few instructions. Exit code 5 then."
-    },
-    mixinStandardHelpOptions = true)
-final class FuzzCommand implements Callable<Integer> {
-  @Spec private CommandSpec spec;
-
+    })
+final class FuzzCommand extends Subcommand {
   @Option(
       names = "--seed",
       paramLabel = "N",
@@ -43,23 +38,19 @@ final class FuzzCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    PrintWriter out = spec.commandLine().getOut();
     long first = seed == null ? ThreadLocalRandom.current().nextInt(1 << 30) : seed;
     try (Fuzzer fuzzer = new Fuzzer(harts)) {
       for (long next = first; fuzzer.executed() < instructions; next++) {
         String difference = fuzzer.run(next);
         if (!difference.isEmpty()) {
-          out.printf("seed %d: %s%n", next, difference);
-          out.flush();
+          printf("seed %d: %s%n", next, difference);
           return ExitStatus.DIVERGED.code();
         }
       }
-      out.printf(
-          Locale.ROOT,
-          "Identical: %,d instructions in programs from seed %d on.%n",
-          fuzzer.executed(),
-          first);
-      out.flush();
+      println(
+          text(
+              "Identical: %,d instructions in programs from seed %d on.",
+              fuzzer.executed(), first));
       return ExitStatus.OK.code();
     }
   }

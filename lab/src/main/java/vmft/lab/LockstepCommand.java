@@ -3,7 +3,6 @@ package vmft.lab;
 import static vmft.demo.scenario.Demo.text;
 
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Path;
 import picocli.CommandLine.Command;
 import vmft.cli.ExitStatus;
@@ -22,8 +21,7 @@ import vmft.trace.TraceReader;
       "Run a guest on two CPU engines and find the first instruction that differs.",
       "Records the guest with random input on one engine, and follows on the other. Prints the"
           + " registers of both if they differ. Exit code 5 then."
-    },
-    mixinStandardHelpOptions = true)
+    })
 final class LockstepCommand extends RecordingCommand {
 
   LockstepCommand() {
@@ -44,16 +42,14 @@ final class LockstepCommand extends RecordingCommand {
     try (OfflineReplay replay = new OfflineReplay(machine.start(other), reader)) {
       result = replay.run();
     }
-    PrintWriter out = spec.commandLine().getOut();
     if (result.same()) {
-      out.println(
+      println(
           text(
               "Identical: %,d instructions, compared at %,d points.",
               result.count(), result.digests()));
     } else {
-      ReplayCommand.explain(machine, other, reader, result, out);
+      ReplayCommand.explain(machine, other, reader, result, out());
     }
-    out.flush();
     return result.same() ? ExitStatus.OK : ExitStatus.DIVERGED;
   }
 }

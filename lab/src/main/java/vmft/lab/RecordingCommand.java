@@ -3,16 +3,14 @@ package vmft.lab;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 import vmft.cli.ExitStatus;
 import vmft.cli.MachineOptions;
 import vmft.cli.Ranges;
+import vmft.cli.Subcommand;
 import vmft.cli.TraceCommand;
 import vmft.cli.TraceFolder;
 import vmft.core.VmftException;
@@ -27,11 +25,10 @@ import vmft.trace.TraceHeader.Role;
 import vmft.trace.TraceReader;
 
 /** A command that records a guest with random input, and then examines the trace. */
-abstract class RecordingCommand implements Callable<Integer> {
+abstract class RecordingCommand extends Subcommand {
   static final DigestSchedule DIGESTS = DigestSchedule.growingFrom(1000);
   private static final int FULL_EACH = 16;
 
-  @Spec CommandSpec spec;
   @Mixin MachineOptions options;
 
   @Option(
@@ -63,8 +60,7 @@ abstract class RecordingCommand implements Callable<Integer> {
     try (TraceFolder traces = TraceFolder.of(folder)) {
       Path trace = traces.file("recording");
       record(options, trace, seed, digests, Duration.ofSeconds(seconds));
-      return TraceCommand.read(
-          trace, spec.commandLine().getErr(), reader -> examine(traces, trace, reader).code());
+      return TraceCommand.read(trace, err(), reader -> examine(traces, trace, reader).code());
     }
   }
 

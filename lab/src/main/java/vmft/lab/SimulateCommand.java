@@ -1,23 +1,20 @@
 package vmft.lab;
 
-import java.io.PrintWriter;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
-import picocli.CommandLine.TypeConversionException;
 import vmft.cli.ExitStatus;
+import vmft.cli.Main;
 import vmft.cli.Seeds;
+import vmft.cli.Subcommand;
 import vmft.sim.Report;
 import vmft.sim.Rule;
 import vmft.sim.Simulation;
@@ -35,9 +32,8 @@ import vmft.sim.volume.VolumeSimulation;
       "",
       "A seed determines a whole run: its faults, delays and settings. Without options,"
           + " the command runs 1000 new seeds and stops at the first failure."
-    },
-    mixinStandardHelpOptions = true)
-final class SimulateCommand implements Callable<Integer> {
+    })
+final class SimulateCommand extends Subcommand {
   private static final long DEFAULT_COUNT = 1_000;
   private static final int LOAD_MACHINES = 1_000;
   private static final int LOAD_HOSTS = 100;
@@ -45,11 +41,7 @@ final class SimulateCommand implements Callable<Integer> {
   private static final class RuleConverter implements ITypeConverter<Rule> {
     @Override
     public Rule convert(String text) {
-      try {
-        return Rule.parse(text);
-      } catch (IllegalArgumentException e) {
-        throw new TypeConversionException(e.getMessage());
-      }
+      return new Main.Parser<>(Rule::parse).convert(text);
     }
   }
 
@@ -100,8 +92,6 @@ final class SimulateCommand implements Callable<Integer> {
       description = "Simulate two copies of a volume on disks that damage data.")
   private boolean volumes;
 
-  @Spec private CommandSpec spec;
-
   @Override
   public Integer call() {
     if (volumes && (stores || fleet || which.rule != null)) {
@@ -118,11 +108,11 @@ final class SimulateCommand implements Callable<Integer> {
           fleet ? "--without cannot be combined with --fleet" : "--load needs --fleet");
     }
     if (which.load) {
-      spec.commandLine().getOut().println(ArbiterLoad.of(LOAD_MACHINES, LOAD_HOSTS));
+      println(ArbiterLoad.of(LOAD_MACHINES, LOAD_HOSTS));
       return ExitStatus.OK.code();
     }
     if (which.rule != null) {
-      spec.commandLine().getOut().println(Story.shortest(which.rule).orElseThrow());
+      println(Story.shortest(which.rule).orElseThrow());
       return ExitStatus.OK.code();
     }
     if (which.seed != null) {
@@ -135,7 +125,7 @@ final class SimulateCommand implements Callable<Integer> {
   }
 
   private Report run(long seed, boolean tells) {
-    Consumer<String> story = tells ? spec.commandLine().getOut()::println : null;
+    Consumer<String> story = tells ? this::println : null;
     if (volumes) {
       return VolumeSimulation.run(seed, story);
     }
@@ -159,9 +149,7 @@ final class SimulateCommand implements Callable<Integer> {
     if (failure.isPresent()) {
       return print(failure.get());
     }
-    spec.commandLine()
-        .getOut()
-        .printf("All seeds passed: %d..%d (%s)%n", seeds.first(), seeds.last(), progress);
+    printf("All seeds passed: %d..%d (%s)%n", seeds.first(), seeds.last(), progress);
     if (fleet || stores || volumes) {
       printWaivers(waived, seeds.last() - seeds.first() + 1);
     }
@@ -169,18 +157,17 @@ final class SimulateCommand implements Callable<Integer> {
   }
 
   private void printWaivers(Map<Waiver, Long> waived, long seeds) {
-    PrintWriter out = spec.commandLine().getOut();
-    out.println("Seeds in which a check was waived; docs/PROTOCOL.md explains each waiver:");
+    println("Seeds in which a check was waived; docs/PROTOCOL.md explains each waiver:");
     for (Waiver waiver : Waiver.values()) {
       long count = waived.getOrDefault(waiver, 0L);
       if (waiver.isOfVolumes() == volumes) {
-        out.printf(Locale.ROOT, "  %-17s %,9d %7.3f %%%n", waiver, count, 100.0 * count / seeds);
+        out().printf(Locale.ROOT, "  %-17s %,9d %7.3f %%%n", waiver, count, 100.0 * count / seeds);
       }
     }
   }
 
   private int print(Report report) {
-    spec.commandLine().getOut().println(report);
+    println(report);
     return (report.passed() ? ExitStatus.OK : ExitStatus.FAILED).code();
   }
 }

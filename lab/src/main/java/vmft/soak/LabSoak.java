@@ -4,8 +4,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.UnaryOperator;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 import vmft.cli.JavaCommand;
 import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
@@ -18,8 +16,6 @@ import vmft.demo.scenario.Demo;
 /** A soak test that builds its guests while it can reach a mirror, and then enters a lab. */
 abstract class LabSoak extends Demo {
   private static final Path HOME = Path.of(System.getenv().getOrDefault("VMFT_HOME", "."));
-
-  @Spec private CommandSpec command;
 
   /** Runs again in the lab, where it finds everything cached. */
   protected abstract void buildGuests() throws IOException, InterruptedException;
@@ -41,7 +37,7 @@ abstract class LabSoak extends Demo {
   private int repeatInLab() throws InterruptedException {
     List<String> lab =
         List.of("setpriv", "--pdeathsig", "KILL", HOME + "/tools/lab", "up", "--fast");
-    List<String> arguments = command.root().commandLine().getParseResult().originalArgs();
+    List<String> arguments = spec.root().commandLine().getParseResult().originalArgs();
     try {
       return new ProcessBuilder(Programs.concat(lab, JavaCommand.of(List.of(), arguments)))
           .inheritIO()

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import vmft.core.UserFolders;
 import vmft.core.VmftException;
 
 /** What a variable adds to the command line of a Makefile, which is hard to change. */
@@ -42,17 +43,13 @@ public final class AddedOptions {
     return Stream.concat(words.stream(), machine).toList();
   }
 
-  private static String home() {
-    return System.getenv().getOrDefault("HOME", System.getProperty("user.home"));
-  }
-
   private static List<String> words(String text) {
     List<String> words = new ArrayList<>();
     Matcher word = WORD.matcher(text);
     int end = 0;
     for (; word.find(); end = word.end()) {
       Matcher home = HOME.matcher(word.group(1));
-      String start = home.lookingAt() ? home.group(1) + home() : "";
+      String start = home.lookingAt() ? home.group(1) + UserFolders.home(System.getenv()) : "";
       String rest = word.group(1).substring(start.isEmpty() ? 0 : home.end());
       words.add(start + QUOTED.matcher(rest).replaceAll("$1$2"));
     }

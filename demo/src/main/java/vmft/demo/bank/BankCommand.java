@@ -2,17 +2,14 @@ package vmft.demo.bank;
 
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 import vmft.cli.ExitStatus;
+import vmft.cli.Subcommand;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 
@@ -25,11 +22,8 @@ import vmft.core.VmftException;
           + " The image must not be in use.",
       ""
     },
-    footer = {"", "Exit codes: 0 correct; 1 not correct; 2 not a bank's image."},
-    mixinStandardHelpOptions = true)
-public final class BankCommand implements Callable<Integer> {
-  @Spec private CommandSpec spec;
-
+    footer = {"", "Exit codes: 0 correct; 1 not correct; 2 not a bank's image."})
+public final class BankCommand extends Subcommand {
   @Parameters(index = "0", paramLabel = "IMAGE", description = "Raw disk image.")
   private Path file;
 
@@ -47,9 +41,8 @@ public final class BankCommand implements Callable<Integer> {
         history == null
             ? new Audit().examine(readImage())
             : new Audit().examine(readImage(), readHistory());
-    PrintWriter out = spec.commandLine().getOut();
-    result.findings().forEach(out::println);
-    out.println(
+    result.findings().forEach(this::println);
+    println(
         (result.passed()
                 ? "ok: the money adds up and the journal is complete"
                 : "NOT CORRECT: %d findings".formatted(result.findings().size()))

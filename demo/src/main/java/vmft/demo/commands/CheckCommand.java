@@ -2,32 +2,26 @@ package vmft.demo.commands;
 
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 import vmft.check.History;
 import vmft.check.HistoryChecker;
 import vmft.check.HistoryChecker.Finding;
 import vmft.check.HistoryFile;
 import vmft.cli.ExitStatus;
+import vmft.cli.Subcommand;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.demo.scenario.AnswerTimes;
 
 @Command(
     name = "check",
-    description = "Check a demo's client history for lost, stale or repeated answers.",
-    mixinStandardHelpOptions = true)
-final class CheckCommand implements Callable<Integer> {
-  @Spec private CommandSpec spec;
-
+    description = "Check a demo's client history for lost, stale or repeated answers.")
+final class CheckCommand extends Subcommand {
   @Parameters(
       index = "0",
       paramLabel = "HISTORY",
@@ -42,8 +36,7 @@ final class CheckCommand implements Callable<Integer> {
     history.operations().stream()
         .flatMap(operation -> operation.answer().stream())
         .forEach(answer -> answers.add(answer.answeredNanos()));
-    PrintWriter out = spec.commandLine().getOut();
-    out.printf(
+    printf(
         "%d operations, %d retries, %d unanswered, longest time without an answer: %s%n",
         history.size(),
         history.retries(),
@@ -51,9 +44,9 @@ final class CheckCommand implements Callable<Integer> {
         answers.count() < 2
             ? "unknown"
             : (long) answers.longestPauseMillis(Long.MIN_VALUE) + " ms");
-    findings.forEach(out::println);
+    findings.forEach(this::println);
     if (findings.isEmpty()) {
-      out.println("ok: linearizable; the clock never ran backwards; no token was repeated");
+      println("ok: linearizable; the clock never ran backwards; no token was repeated");
     }
     return (findings.isEmpty() ? ExitStatus.OK : ExitStatus.FAILED).code();
   }

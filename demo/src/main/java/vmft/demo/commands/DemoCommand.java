@@ -4,9 +4,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 import vmft.cli.ExitStatus;
 import vmft.cli.Ranges;
 import vmft.cli.TlsOptions;
@@ -63,8 +61,6 @@ public final class DemoCommand extends FailoverDemo {
       description =
           "Number of clients, 1 to " + KvWorkload.MAX_CLIENTS + " (default ${DEFAULT-VALUE}).")
   private int clients;
-
-  @Spec private CommandSpec spec;
 
   public DemoCommand() {
     super(8, 3600, "nothing was lost");

@@ -4,7 +4,6 @@ import static vmft.demo.scenario.Demo.text;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
@@ -13,6 +12,7 @@ import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
 import vmft.cli.ExitStatus;
 import vmft.cli.Ranges;
+import vmft.cli.Subcommand;
 import vmft.cli.TlsOptions;
 import vmft.cluster.ClusterException;
 import vmft.core.Failure;
@@ -25,9 +25,8 @@ import vmft.demo.scenario.Screen;
     name = "clients",
     description =
         "Send random requests to the guest kv, and check its answers. The guest must be fresh: the"
-            + " check does not know what others have stored.",
-    mixinStandardHelpOptions = true)
-public final class ClientsCommand implements Callable<Integer> {
+            + " check does not know what others have stored.")
+public final class ClientsCommand extends Subcommand {
   @Option(
       names = "--switch",
       paramLabel = "HOST:PORT",

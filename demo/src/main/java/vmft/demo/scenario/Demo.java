@@ -7,14 +7,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Random;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 import vmft.cli.ExitStatus;
 import vmft.cli.RunFolder;
+import vmft.cli.Subcommand;
 import vmft.cluster.ClusterException;
 import vmft.core.Failure;
 import vmft.core.VmftException;
@@ -31,9 +29,8 @@ import vmft.picture.PictureData.Machine;
       "1:not proved, or stopped by an error",
       "2:wrong usage",
       "3:the guest or its images are missing"
-    },
-    mixinStandardHelpOptions = true)
-public abstract class Demo implements Callable<Integer> {
+    })
+public abstract class Demo extends Subcommand {
   /** An outcome; {@code --json} prints it. */
   public interface Result {
     /** Whether everything that had to hold did. */
@@ -69,7 +66,6 @@ public abstract class Demo implements Callable<Integer> {
   @Option(names = "--silence-limit", paramLabel = "MS", hidden = true)
   private int silenceLimit;
 
-  @Spec private CommandSpec spec;
   private Screen screen;
   private Path folder;
   private long seed;
