@@ -23,15 +23,12 @@ record ImageSection(Value top) {
 
   Service.Source read(Value service) {
     Value platform = service.get("platform");
-    if (!platform.isMissing()
-        && !platform.text().matches("|linux(/riscv64)?")
-        && !buildsForAmd64(service)) {
-      platform.note("platform has no effect: vmft takes the image for riscv64, or else for amd64");
+    if (!platform.textOr("").matches("|linux(/riscv64)?") && !buildsForAmd64(service)) {
+      platform.ignore("vmft takes the image for riscv64, or else for amd64");
     }
     Value policy = service.get("pull_policy");
-    if (!policy.isMissing() && !policy.text().matches("always|build")) {
-      policy.note(
-          "pull_policy has no effect: each 'up' asks the registry; name a digest to keep an image");
+    if (!policy.textOr("always").matches("always|build")) {
+      policy.ignore("each 'up' asks the registry; name a digest to keep an image");
     }
     Value image = service.get("image");
     if (!service.get("build").isMissing()) {
@@ -52,8 +49,7 @@ record ImageSection(Value top) {
 
   /** A Dockerfile may download programs for amd64, whatever its base image offers. */
   private static boolean buildsForAmd64(Value service) {
-    return !service.get("build").isMissing()
-        && service.get("platform").map(Value::text).orElse("").matches(AMD64);
+    return !service.get("build").isMissing() && service.get("platform").textOr("").matches(AMD64);
   }
 
   private Service.Build build(Value service) {
@@ -66,7 +62,7 @@ record ImageSection(Value top) {
     Optional<String> inline = build.get("dockerfile_inline").map(Value::text);
     String steps = inline.orElse("");
     if (inline.isEmpty()) {
-      String name = build.get("dockerfile").map(Value::text).orElse("Dockerfile");
+      String name = build.get("dockerfile").textOr("Dockerfile");
       Path file = section.checked(() -> Path.of(context).resolve(name).normalize());
       if (!context.matches(URL) && !Files.isRegularFile(file)) {
         throw section.refuse("there is no file %s", file);
@@ -144,9 +140,7 @@ record ImageSection(Value top) {
             "sbom",
             "isolation",
             "ulimits")) {
-      if (!build.get(key).isMissing()) {
-        build.get(key).note("%s has no effect: vmft builds one image, for this machine", key);
-      }
+      build.get(key).ignore("vmft builds one image, for this machine");
     }
     for (String key : List.of("privileged", "entitlements", "ssh")) {
       Value right = build.get(key);
@@ -168,8 +162,8 @@ record ImageSection(Value top) {
   }
 
   private String secret(Value use) {
-    String name = (use.isText() ? use : use.get("source")).text();
-    String id = use.isText() ? name : use.get("target").map(Value::text).orElse(name);
+    String name = use.orKey("source").text();
+    String id = use.isText() ? name : use.get("target").textOr(name);
     Value secret = top.get("secrets").get(name);
     if (secret.isMissing()) {
       throw use.refuse("the top section 'secrets' lacks %s", name);

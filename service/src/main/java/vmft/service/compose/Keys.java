@@ -90,9 +90,7 @@ final class Keys {
         "rollback_config");
     for (String key :
         List.of("mode", "endpoint_mode", "placement", "update_config", "rollback_config")) {
-      if (!deploy.get(key).isMissing()) {
-        deploy.get(key).note("%s has no effect: it is for Swarm", key);
-      }
+      deploy.get(key).ignore("it is for Swarm");
     }
   }
 }

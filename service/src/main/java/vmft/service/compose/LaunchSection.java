@@ -55,9 +55,8 @@ final class LaunchSection {
   }
 
   private static Map<String, String> envFile(Value entry, Variables variables) {
-    Value options =
-        entry.isText() ? entry.with(null) : entry.withOnly("path", "required", "format");
-    Path file = (entry.isText() ? entry : entry.get("path")).file();
+    Value options = entry.options("path", "required", "format");
+    Path file = entry.orKey("path").file();
     options.get("format").requireMissingOr("raw", "delete this line for the usual format");
     if (Files.notExists(file)) {
       if (options.get("required").flag(true)) {

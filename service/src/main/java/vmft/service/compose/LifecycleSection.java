@@ -57,7 +57,7 @@ final class LifecycleSection {
     Value policy = service.get("deploy").get("restart_policy");
     Value restart =
         policy.isMissing() ? service.get("restart") : policy.withLiteral(restartOf(policy));
-    String word = restart.map(Value::text).orElse("");
+    String word = restart.textOr("");
     return new Lifecycle(
         dependencies,
         restart.read(it -> restart(it, word), Restart.DEFAULT),
@@ -74,7 +74,7 @@ final class LifecycleSection {
   /** {@code restart: true} needs nothing: a new version of one service restarts all. */
   private static Dependency dependency(String name, Value how) {
     how.withOnly("condition", "restart", "required");
-    String condition = how.get("condition").map(Value::text).orElse("service_started");
+    String condition = how.get("condition").textOr("service_started");
     if (!CONDITIONS.containsKey(condition)) {
       how.get("condition")
           .report("expected one of %s", String.join(", ", new TreeSet<>(CONDITIONS.keySet())));
@@ -106,7 +106,7 @@ final class LifecycleSection {
   /** In the words of the key {@code restart}. Compose ignores the delay and the window, too. */
   private static String restartOf(Value policy) {
     policy.withOnly("condition", "max_attempts", "delay", "window");
-    String condition = policy.get("condition").map(Value::text).orElse("any");
+    String condition = policy.get("condition").textOr("any");
     return switch (condition) {
       case "any" -> "always";
       case "none" -> "no";

@@ -110,7 +110,7 @@ record MountsSection(Value top, String service) {
     Value source = mount.get("source");
     Value bind =
         mount.get("bind").withOnly("create_host_path", "selinux", "propagation", "recursive");
-    if (!bind.get("propagation").map(Value::text).orElse("private").matches("r?private")) {
+    if (!bind.get("propagation").textOr("private").matches("r?private")) {
       noteOfPropagation(bind.get("propagation"));
     }
     Value volume = mount.get("volume").withOnly("nocopy", "labels", "subpath");
@@ -153,20 +153,20 @@ record MountsSection(Value top, String service) {
     }
     volume.get("driver").requireMissingOr("local", "it is kept on the hosts of both replicas");
     Value options = volume.get("driver_opts");
-    if (options.get("o").map(Value::text).orElse("").matches("(.*,)?r?bind(,.*)?")) {
+    if (options.get("o").textOr("").matches("(.*,)?r?bind(,.*)?")) {
       return bind(
           options.get("device").withLiteral(options.get("device").text() + part),
           target,
           readOnly,
           true);
     }
-    if (options.get("type").map(Value::text).orElse("").equals("tmpfs")) {
+    if (options.get("type").textOr("").equals("tmpfs")) {
       options.note("the volume %s is not in memory, but on the machine's volume", name);
     } else if (!options.entries().isEmpty()) {
       throw options.refuse(
           "the machine mounts no file system of its hosts or of a server; delete this key to keep the files on its volume");
     }
-    String own = volume.get("name").map(Value::text).orElse(name);
+    String own = volume.get("name").textOr(name);
     if (!own.matches("\\w[\\w.-]{0,200}")) {
       throw volume.refuse("expected a name of letters, digits and _.- but found '%s'", own);
     }
@@ -225,18 +225,13 @@ record MountsSection(Value top, String service) {
   }
 
   private static Mount device(Value entry) {
-    String[] parts =
-        (entry.isText() ? entry : entry.withOnly("source", "target", "permissions").get("source"))
-            .text()
-            .split(":", -1);
+    Value options = entry.options("source", "target", "permissions");
+    String[] parts = entry.orKey("source").text().split(":", -1);
     if (!Mount.Device.exists(parts[0])) {
       throw entry.refuse("the machine moves between hosts, so it cannot use their %s", parts[0]);
     }
     String target = parts.length > 1 && parts[1].startsWith("/") ? parts[1] : parts[0];
-    return new Mount.Device(
-        target(
-            entry, entry.isText() ? target : entry.get("target").map(Value::text).orElse(target)),
-        parts[0]);
+    return new Mount.Device(target(entry, options.get("target").textOr(target)), parts[0]);
   }
 
   private static Mount inMemory(Value mount) {
@@ -263,12 +258,9 @@ record MountsSection(Value top, String service) {
    * @param folder of a target that names none
    */
   private Mount file(Value entry, String section, String folder) {
-    Value use =
-        entry.isText()
-            ? entry.with(null)
-            : entry.withOnly("source", "target", "uid", "gid", "mode");
-    String name = (entry.isText() ? entry : entry.get("source")).text();
-    String named = use.get("target").map(Value::text).orElse(name);
+    Value use = entry.options("source", "target", "uid", "gid", "mode");
+    String name = entry.orKey("source").text();
+    String named = use.get("target").textOr(name);
     String target = target(entry, named.startsWith("/") ? named : folder + named);
     Value file = top.get(section).entries().get(name);
     if (file == null) {

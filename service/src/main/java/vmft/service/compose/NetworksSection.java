@@ -80,7 +80,7 @@ final class NetworksSection {
 
   /** Empty for the usual one. A container of this file is named by its service. */
   private String modeOf(Value place) {
-    String mode = place.map(Value::text).orElse("").replaceFirst("^(bridge|default)$", "");
+    String mode = place.textOr("").replaceFirst("^(bridge|default)$", "");
     if (!mode.startsWith("container:")) {
       return mode;
     }
@@ -155,7 +155,7 @@ final class NetworksSection {
                 "enable_ipv6",
                 "attachable",
                 "labels");
-    if (!network.get("driver").map(Value::text).orElse("").matches("|bridge|overlay|default")) {
+    if (!network.get("driver").textOr("").matches("|bridge|overlay|default")) {
       network
           .get("driver")
           .report(
@@ -171,17 +171,8 @@ final class NetworksSection {
     if (network.get("enable_ipv6").flag(false) || !network.get("enable_ipv4").flag(true)) {
       network.note("the services have only IPv4");
     }
-    if (!network.get("driver_opts").isMissing()) {
-      network
-          .get("driver_opts")
-          .note("driver_opts has no effect: the network is inside the machine");
-    }
-    if (!network.get("ipam").isMissing()) {
-      network
-          .get("ipam")
-          .note(
-              "ipam has no effect: a service without 'ipv4_address' has an address in 10.0.3.0/24");
-    }
+    network.get("driver_opts").ignore("the network is inside the machine");
+    network.get("ipam").ignore("a service without 'ipv4_address' has an address in 10.0.3.0/24");
     return network.get("name").map(it -> "=" + it.text()).orElse(name);
   }
 

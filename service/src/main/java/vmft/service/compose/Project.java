@@ -97,10 +97,9 @@ final class Project {
     }
     Value reference = service.get("extends");
     follow(reference);
-    Value name =
-        reference.isText() ? reference : reference.withOnly("service", "file").get("service");
-    Value other =
-        reference.isText() ? file : reference.get("file").map(this::extendedFile).orElse(file);
+    Value options = reference.options("service", "file");
+    Value name = reference.orKey("service");
+    Value other = options.get("file").map(this::extendedFile).orElse(file);
     Value base = other.get("services").entries().get(name.text());
     if (base == null) {
       throw name.refuse("there is no service %s", name.text());
@@ -126,11 +125,8 @@ final class Project {
     Value all = file.with(null);
     for (Value entry : Merge.settled(file.get("include")).list()) {
       follow(entry);
-      Value options =
-          entry.isText()
-              ? entry.with(null)
-              : entry.withOnly("path", "env_file", "project_directory");
-      List<Value> names = (entry.isText() ? entry : entry.get("path")).oneOrList();
+      Value options = entry.options("path", "env_file", "project_directory");
+      List<Value> names = entry.orKey("path").oneOrList();
       if (names.isEmpty()) {
         throw entry.refuse("expected a 'path'");
       }

@@ -50,7 +50,7 @@ final class SandboxSection {
    */
   static Sandbox read(Value service, boolean lendsMemory) {
     Value runtime = service.get("runtime");
-    if (!runtime.isMissing() && !runtime.text().matches("|runc|crun")) {
+    if (!runtime.textOr("").matches("|runc|crun")) {
       runtime.report(
           "the machine runs its containers with crun, and has no device of its hosts; delete this key");
     }
@@ -64,7 +64,7 @@ final class SandboxSection {
     if (terminal) {
       service.get("tty").note("the input stays open, but is no terminal; ./vmft exec has one");
     }
-    String ipc = service.get("ipc").map(Value::text).orElse("");
+    String ipc = service.get("ipc").textOr("");
     if (!ipc.matches("|none|private|shareable|host|service:.+")) {
       service
           .get("ipc")
@@ -122,7 +122,7 @@ final class SandboxSection {
   }
 
   private static boolean sharesProcesses(Value pid) {
-    String mode = pid.map(Value::text).orElse("");
+    String mode = pid.textOr("");
     if (mode.equals("host")) {
       pid.note("the service sees the processes of the machine, not those of its hosts");
     } else if (!mode.isEmpty()) {
@@ -140,7 +140,7 @@ final class SandboxSection {
               long most = name.equals("nofile") ? Sandbox.MAX_OPEN_FILES : -1;
               long soft =
                   ulimit(limit.isText() ? limit : limit.withOnly("soft", "hard").get("soft"), most);
-              long hard = ulimit(limit.isText() ? limit : limit.get("hard"), most);
+              long hard = ulimit(limit.orKey("hard"), most);
               if (!name.matches(ULIMITS)) {
                 limit.report("expected one of %s", ULIMITS.replace("|", ", "));
               } else if (Long.compareUnsigned(soft, hard) > 0) {

@@ -86,6 +86,13 @@ record Value(String line, String path, Content content, Scope scope) {
     }
   }
 
+  /** Tells the operator why the key of this value has no effect, if the file has it. */
+  void ignore(String why) {
+    if (!isMissing()) {
+      note("%s has no effect: %s", path.substring(path.lastIndexOf('.') + 1), why);
+    }
+  }
+
   /** Refuses the file later, together with its other mistakes. */
   void report(String problem, Object... values) {
     scope.refusals().add(refuse(problem, values));
@@ -198,6 +205,10 @@ record Value(String line, String path, Content content, Scope scope) {
     return checked(() -> variables().replaceIn(scalar.text));
   }
 
+  String textOr(String otherwise) {
+    return isMissing() ? otherwise : text();
+  }
+
   /** Empty for an empty text, too. */
   Optional<String> text(UnaryOperator<String> check) {
     return read(
@@ -279,6 +290,16 @@ record Value(String line, String path, Content content, Scope scope) {
     return this;
   }
 
+  /** The long form of what is a text or has these keys. A text has none of them. */
+  Value options(String... keys) {
+    return isText() ? with(null) : withOnly(keys);
+  }
+
+  /** This text, or in the long form the value of a key. */
+  Value orKey(String key) {
+    return isText() ? this : get(key);
+  }
+
   /** Refuses another text than the one that means what vmft does. */
   void requireMissingOr(String only, String advice) {
     if (!isMissing() && !text().equals(only)) {
@@ -287,7 +308,7 @@ record Value(String line, String path, Content content, Scope scope) {
   }
 
   boolean flag(boolean otherwise) {
-    String word = map(Value::text).orElse(String.valueOf(otherwise)).toLowerCase(Locale.ROOT);
+    String word = textOr(String.valueOf(otherwise)).toLowerCase(Locale.ROOT);
     if (!word.matches("true|yes|y|on|false|no|n|off")) {
       report("expected true or false, found '%s'", word);
     }
@@ -296,7 +317,7 @@ record Value(String line, String path, Content content, Scope scope) {
 
   /** 0 if the value is missing. */
   long number(long least, long most) {
-    String digits = map(Value::text).orElse("0");
+    String digits = textOr("0");
     if (!isMissing()
         && (!digits.matches("-?\\d{1,18}")
             || Long.parseLong(digits) < least
