@@ -83,10 +83,7 @@ final class WarmUpHost {
   }
 
   private static Thread start(String... args) {
-    Thread thread =
-        Daemon.threads(args[0]).newThread(() -> Main.commandLineFor(args).execute(args));
-    thread.start();
-    return thread;
+    return Daemon.start(args[0], () -> Main.commandLineFor(args).execute(args));
   }
 
   private static void stop(Thread command) throws InterruptedException {

@@ -8,15 +8,19 @@ public final class Daemon {
 
   /** Makes the threads of an executor. */
   public static ThreadFactory threads(String name) {
-    return task -> {
-      Thread thread = new Thread(task, name);
-      thread.setDaemon(true);
-      return thread;
-    };
+    return task -> unstarted(name, task);
+  }
+
+  public static Thread unstarted(String name, Runnable task) {
+    Thread thread = new Thread(task, name);
+    thread.setDaemon(true);
+    return thread;
   }
 
   /** Runs a task on a thread of its own. */
-  public static void start(String name, Runnable task) {
-    threads(name).newThread(task).start();
+  public static Thread start(String name, Runnable task) {
+    Thread thread = unstarted(name, task);
+    thread.start();
+    return thread;
   }
 }

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import vmft.core.Sha256;
 import vmft.engine.AddressRange;
 import vmft.image.GuestImage.Boot;
 import vmft.image.GuestImage.Segment;
@@ -137,7 +138,7 @@ final class GuestAssembly {
   void deviceTree(String file, byte[] bytes) throws BadImageException {
     checkDeviceTree(file, bytes);
     deviceTree = ByteBuffer.wrap(bytes).asReadOnlyBuffer();
-    digests.put("device-tree", GuestImage.digest(bytes));
+    digests.put("device-tree", Sha256.of(bytes));
   }
 
   /** Checks the header (Devicetree Specification 0.4, chapter 5). */

@@ -6,7 +6,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import vmft.core.FileDigest;
@@ -119,7 +118,7 @@ public record GuestImage(
 
   record Content(ByteBuffer bytes, String sha256) {
     Content(byte[] file) {
-      this(ByteBuffer.wrap(file), digest(file));
+      this(ByteBuffer.wrap(file), Sha256.of(file));
     }
   }
 
@@ -172,9 +171,5 @@ public record GuestImage(
       String reason = e instanceof AccessDeniedException ? "no permission" : e.toString();
       throw new BadImageException(name, "expected a readable file, found: " + reason);
     }
-  }
-
-  static String digest(byte[] file) {
-    return HexFormat.of().formatHex(Sha256.create().digest(file));
   }
 }

@@ -1,10 +1,9 @@
 package vmft.trace;
 
 import java.io.IOException;
-import java.nio.file.AccessDeniedException;
-import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import vmft.core.FileProblem;
 
 /** A trace file cannot be read or written. The message is one line that names the file. */
 public final class TraceException extends IOException {
@@ -16,15 +15,6 @@ public final class TraceException extends IOException {
 
   /** Describes an I/O error without repeating the file name. */
   public static String reason(IOException e) {
-    if (e instanceof NoSuchFileException) {
-      return "no such file or folder";
-    }
-    if (e instanceof AccessDeniedException) {
-      return "permission denied";
-    }
-    if (e instanceof FileSystemException failure && failure.getReason() != null) {
-      return failure.getReason();
-    }
-    return String.valueOf(e.getMessage());
+    return e instanceof NoSuchFileException ? "no such file or folder" : FileProblem.of(e);
   }
 }

@@ -14,6 +14,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import vmft.core.Daemon;
 import vmft.core.DurableFile;
 import vmft.log.EntryEncoder;
 import vmft.log.LogEntry;
@@ -60,12 +61,11 @@ public final class TraceWriter implements AutoCloseable {
   private long fileSize;
 
   private final Consumer<String> onFailure;
-  private final Thread thread = new Thread(this::run, "trace-writer");
+  private final Thread thread = Daemon.unstarted("trace-writer", this::run);
 
   private TraceWriter(WritableByteChannel file, Consumer<String> onFailure) {
     this.file = file;
     this.onFailure = onFailure;
-    thread.setDaemon(true);
   }
 
   /**

@@ -3,7 +3,6 @@ package vmft.service;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import vmft.core.Sha256;
 
@@ -28,7 +27,7 @@ public final class Names {
 
   /** 32 hexadecimal digits. */
   public static String digest(String text) {
-    return HexFormat.of().formatHex(Sha256.create().digest(text.getBytes(UTF_8)), 0, 16);
+    return Sha256.of(text.getBytes(UTF_8)).substring(0, 32);
   }
 
   /** A text from an image or a registry, fit for a terminal. */

@@ -2,7 +2,6 @@ package vmft.tas;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.util.HexFormat;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -24,7 +23,7 @@ public final class Texts {
   private Texts() {}
 
   public static String digest(String text) {
-    return HexFormat.of().formatHex(Sha256.create().digest(text.getBytes(UTF_8)), 0, DIGEST_BYTES);
+    return Sha256.of(text.getBytes(UTF_8)).substring(0, 2 * DIGEST_BYTES);
   }
 
   /** The digest of the text that a claimant names. */

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.util.function.Consumer;
+import vmft.core.Daemon;
 import vmft.trace.TraceException;
 
 /**
@@ -23,7 +24,7 @@ public final class ConsoleWriter {
   private final OutputStream out;
   private final String name;
   private final Consumer<String> notes;
-  private final Thread thread = new Thread(this::run, "console-output");
+  private final Thread thread = Daemon.unstarted("console-output", this::run);
 
   // Guarded by this object's monitor.
   private final ByteArrayOutputStream waiting = new ByteArrayOutputStream();
@@ -40,7 +41,6 @@ public final class ConsoleWriter {
     this.out = out;
     this.name = name;
     this.notes = notes;
-    thread.setDaemon(true);
     thread.start();
   }
 

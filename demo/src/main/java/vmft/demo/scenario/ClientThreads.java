@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import vmft.cluster.ClusterException;
+import vmft.core.Daemon;
 
 /**
  * Client threads that each send one request after another until they are stopped, or until their
@@ -42,8 +43,7 @@ public final class ClientThreads implements AutoCloseable {
 
   /** Starts a client that sends at most so many requests a second. */
   public void start(int requestsPerSecond, Requester requester) {
-    Thread thread = new Thread(() -> work(requestsPerSecond, requester), "client");
-    thread.setDaemon(true);
+    Thread thread = Daemon.unstarted("client", () -> work(requestsPerSecond, requester));
     thread.setUncaughtExceptionHandler((which, thrown) -> failure = thrown);
     threads.add(thread);
     thread.start();

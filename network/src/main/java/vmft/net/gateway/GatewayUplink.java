@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import vmft.core.Daemon;
 import vmft.net.Publication;
 import vmft.net.netty.SwitchServer;
 
@@ -28,7 +29,7 @@ public final class GatewayUplink implements AutoCloseable {
   private final Consumer<String> notes;
   private final SwitchServer.LocalPort port;
   private final CountDownLatch closed = new CountDownLatch(1);
-  private final Thread thread = new Thread(this::run, "gateway");
+  private final Thread thread;
   private volatile Gateway gateway;
 
   /** Null while the gateway works. */
@@ -65,8 +66,7 @@ public final class GatewayUplink implements AutoCloseable {
       gateway.close();
       throw e;
     }
-    thread.setDaemon(true);
-    thread.start();
+    thread = Daemon.start("gateway", this::run);
   }
 
   private Gateway newGateway() throws IOException {

@@ -11,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import vmft.core.Daemon;
 import vmft.core.Term;
 import vmft.net.address.IpAddress;
 import vmft.net.address.Refusals;
@@ -65,20 +66,13 @@ public final class AddressPort implements FrameSink, AutoCloseable {
     }
     try {
       AddressPort port = new AddressPort(guest, addresses, frames);
-      port.start("address-watch", port::watch);
-      port.start("address-tick", port::tickAndTeach);
-      port.firewalls.forEach(it -> port.start("address-ping", it));
+      port.threads.add(Daemon.start("address-watch", port::watch));
+      port.threads.add(Daemon.start("address-tick", port::tickAndTeach));
+      port.firewalls.forEach(it -> port.threads.add(Daemon.start("address-ping", it)));
       return port;
     } catch (IllegalArgumentException | LastErrorException e) {
       throw new IOException("--address: " + e.getMessage(), e);
     }
-  }
-
-  private void start(String name, Runnable work) {
-    Thread thread = new Thread(work, name);
-    thread.setDaemon(true);
-    threads.add(thread);
-    thread.start();
   }
 
   private static long now() {

@@ -8,6 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import vmft.core.Daemon;
 import vmft.packet.CableFault;
 import vmft.packet.CableFault.Kind;
 import vmft.packet.FrameSink;
@@ -35,8 +36,7 @@ public final class BridgePort implements FrameSink, AutoCloseable {
     this.tap = tap;
     fault = notForwarding(); // until the first check
     neighbours = new NeighbourCheck(bridge.device());
-    watch = new Thread(this::watch, "bridge-" + bridge.name());
-    watch.setDaemon(true);
+    watch = Daemon.unstarted("bridge-" + bridge.name(), this::watch);
   }
 
   /**

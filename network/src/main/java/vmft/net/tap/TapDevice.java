@@ -4,6 +4,7 @@ import com.sun.jna.LastErrorException;
 import com.sun.jna.Memory;
 import java.util.Set;
 import java.util.function.Consumer;
+import vmft.core.Daemon;
 import vmft.net.address.Offloads;
 import vmft.packet.EthernetFrame;
 
@@ -107,9 +108,7 @@ final class TapDevice implements AutoCloseable {
 
     Receiver(String name, int source, Consumer<byte[]> frames, Consumer<String> failed) {
       this.source = source;
-      thread = new Thread(() -> read(frames, failed), name);
-      thread.setDaemon(true);
-      thread.start();
+      thread = Daemon.start(name, () -> read(frames, failed));
     }
 
     private void read(Consumer<byte[]> frames, Consumer<String> failed) {

@@ -9,8 +9,8 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import vmft.core.FileProblem;
 import vmft.core.VmftException;
-import vmft.service.FileProblem;
 
 /** Files that people type, whatever their editor has made of them. */
 final class TextFile {

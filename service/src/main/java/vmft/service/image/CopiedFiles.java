@@ -16,8 +16,8 @@ import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.commons.io.IOUtils;
+import vmft.core.FileProblem;
 import vmft.core.VmftException;
-import vmft.service.FileProblem;
 import vmft.service.Names;
 import vmft.service.Progress;
 

@@ -9,16 +9,15 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import vmft.core.DurableFile;
 import vmft.core.Failure;
+import vmft.core.FileProblem;
 import vmft.core.Sha256;
 import vmft.core.VmftException;
 import vmft.json.Json;
-import vmft.service.FileProblem;
 import vmft.service.Names;
 import vmft.service.Processor;
 import vmft.service.Progress;
@@ -118,7 +117,7 @@ public record ImageStore(Path folder, Path work, Progress progress) {
               .formatted(name, Names.printable(e.getMessage())));
       return before.get();
     }
-    String digest = "sha256:" + HexFormat.of().formatHex(Sha256.create().digest(manifest));
+    String digest = "sha256:" + Sha256.of(manifest);
     if (!reference.digest().orElse(digest).equals(digest)) { // 'inspect --raw' does not check it
       throw new IOException("its registry has sent another image, with the digest " + digest);
     }

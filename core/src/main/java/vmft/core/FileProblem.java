@@ -1,4 +1,4 @@
-package vmft.service;
+package vmft.core;
 
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
