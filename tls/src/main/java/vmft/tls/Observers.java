@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertPathValidator;
+import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.PKIXParameters;
@@ -23,28 +24,18 @@ import javax.net.ssl.X509TrustManager;
  * People who may watch consoles, and nothing else. Their certificates are valid for one purpose of
  * our own. Ordinary TLS servers, including Raft's, therefore refuse them. This trust manager, for
  * consoles, admits every certificate of a trusted authority.
+ *
+ * @param hosts knows the authorities
  */
-final class Observers implements X509TrustManager {
+record Observers(X509TrustManager hosts) implements X509TrustManager {
   /** The purpose, made from a random UUID as ITU-T X.667 describes. */
   static final String PURPOSE = "2.25.26432948208244645345709194024261876561";
-
-  private final X509TrustManager hosts;
-
-  /**
-   * @param hosts knows the authorities
-   */
-  Observers(X509TrustManager hosts) {
-    this.hosts = hosts;
-  }
 
   /** Whether the other end of an authenticated connection is an observer. */
   static boolean isOne(Channel connection) {
     SslHandler tls = connection.pipeline().get(SslHandler.class);
     try {
-      return tls != null
-          && tls.engine().getSession().getPeerCertificates()[0] instanceof X509Certificate peer
-          && peer.getExtendedKeyUsage() != null
-          && peer.getExtendedKeyUsage().contains(PURPOSE);
+      return tls != null && hasPurpose(tls.engine().getSession().getPeerCertificates()[0]);
     } catch (SSLPeerUnverifiedException | CertificateException e) {
       throw new IllegalStateException(e); // the handshake has checked the certificate
     }
@@ -53,13 +44,16 @@ final class Observers implements X509TrustManager {
   /** Whether a certificate in a PEM file is an observer's. */
   static boolean owns(Path certificate) throws IOException {
     try (InputStream in = Files.newInputStream(certificate)) {
-      return CertificateFactory.getInstance("X.509").generateCertificate(in)
-              instanceof X509Certificate owner
-          && owner.getExtendedKeyUsage() != null
-          && owner.getExtendedKeyUsage().contains(PURPOSE);
+      return hasPurpose(CertificateFactory.getInstance("X.509").generateCertificate(in));
     } catch (CertificateException e) {
       throw new IOException(certificate + ": " + e.getMessage(), e);
     }
+  }
+
+  private static boolean hasPurpose(Certificate certificate) throws CertificateException {
+    return certificate instanceof X509Certificate x509
+        && x509.getExtendedKeyUsage() != null
+        && x509.getExtendedKeyUsage().contains(PURPOSE);
   }
 
   @Override

@@ -10,15 +10,7 @@ import vmft.tls.Sockets;
 import vmft.tls.TlsSettings;
 
 /** A small host connected to the switch, for clients and demos. Thread-safe. */
-public final class AttachedHost implements AutoCloseable {
-  private final HostStack stack;
-  private final SwitchClient cable;
-
-  private AttachedHost(HostStack stack, SwitchClient cable) {
-    this.stack = stack;
-    this.cable = cable;
-  }
-
+public record AttachedHost(HostStack stack, SwitchClient cable) implements AutoCloseable {
   /**
    * Connects a new host and waits for the switch.
    *
@@ -41,10 +33,6 @@ public final class AttachedHost implements AutoCloseable {
               .formatted(Sockets.format(switchAddress), timeout.toMillis()));
     }
     return new AttachedHost(stack, cable);
-  }
-
-  public HostStack stack() {
-    return stack;
   }
 
   @Override

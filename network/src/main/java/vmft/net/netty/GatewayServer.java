@@ -14,7 +14,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import vmft.core.MachineId;
 import vmft.core.Term;
@@ -56,20 +55,8 @@ public final class GatewayServer implements AutoCloseable {
    * @throws IOException with one line if the address cannot be used
    */
   public GatewayServer(InetSocketAddress address, TlsSettings tls) throws IOException {
-    Consumer<Channel> encryption = tls.accepting(address);
     listener =
-        Sockets.bind(
-            Sockets.server(
-                thread,
-                newcomers,
-                connection -> {
-                  encryption.accept(connection);
-                  Sockets.limitQueue(connection, SwitchServer.QUEUE_BYTES);
-                  connection
-                      .pipeline()
-                      .addLast(Sockets.fewerFlushes(), SwitchServer.frameCodec(), new Doorway());
-                }),
-            address);
+        SwitchServer.listen(thread, newcomers, address, tls.accepting(address), Doorway::new);
   }
 
   public int port() {

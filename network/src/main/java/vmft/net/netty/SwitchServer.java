@@ -1,6 +1,7 @@
 package vmft.net.netty;
 
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.SimpleChannelInboundHandler;
@@ -16,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import vmft.net.SwitchCore;
@@ -98,19 +100,24 @@ public final class SwitchServer implements AutoCloseable {
       throws IOException {
     this.thread = Sockets.thread("switch");
     this.captureDirectory = captureDirectory;
-    this.listener =
-        Sockets.bind(
-            Sockets.server(
-                thread,
-                newcomers,
-                connection -> {
-                  encryption.accept(connection);
-                  Sockets.limitQueue(connection, QUEUE_BYTES);
-                  connection
-                      .pipeline()
-                      .addLast(Sockets.fewerFlushes(), frameCodec(), new TcpPort());
-                }),
-            address);
+    this.listener = listen(thread, newcomers, address, encryption, TcpPort::new);
+  }
+
+  /** Accepts connections that carry frames, and gives each a new handler. */
+  static Channel listen(
+      EventLoopGroup thread,
+      Newcomers newcomers,
+      InetSocketAddress address,
+      Consumer<Channel> encryption,
+      Supplier<ChannelHandler> handlers)
+      throws IOException {
+    Consumer<Channel> accept =
+        connection -> {
+          encryption.accept(connection);
+          Sockets.limitQueue(connection, QUEUE_BYTES);
+          connection.pipeline().addLast(Sockets.fewerFlushes(), frameCodec(), handlers.get());
+        };
+    return Sockets.bind(Sockets.server(thread, newcomers, accept), address);
   }
 
   /** A switch that gets its connections from {@link #adopt}. */
@@ -339,12 +346,6 @@ public final class SwitchServer implements AutoCloseable {
       super(byte[].class);
     }
 
-    private Optional<Port> open(Channel channel) {
-      newcomers.admit(channel);
-      String remote = Sockets.format((InetSocketAddress) channel.remoteAddress());
-      return SwitchServer.this.open(remote, new Port.Connection(channel));
-    }
-
     @Override
     public void channelActive(ChannelHandlerContext context) {
       if (ports.size() < PORTS_FOR_SILENT_HOSTS) {
@@ -353,7 +354,10 @@ public final class SwitchServer implements AutoCloseable {
     }
 
     private void plugIn(ChannelHandlerContext context) {
-      port = open(context.channel()).orElse(null);
+      Channel channel = context.channel();
+      newcomers.admit(channel);
+      String remote = Sockets.format((InetSocketAddress) channel.remoteAddress());
+      port = open(remote, new Port.Connection(channel)).orElse(null);
       if (port == null) {
         refuse(context, "all " + MAX_PORTS + " ports are in use");
       }
