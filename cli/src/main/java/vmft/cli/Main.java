@@ -18,11 +18,13 @@ import picocli.CommandLine.Help;
 import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.IHelpSectionRenderer;
 import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 import vmft.channel.HostAndPort;
+import vmft.core.Version;
 import vmft.engine.jit.WindowRules;
 import vmft.host.ExportArgument;
 import vmft.host.records.TimeSpan;
@@ -34,7 +36,7 @@ import vmft.playback.Moment;
 import vmft.tas.raft.ArbiterGroup;
 
 /** The {@code vmft} command. The launcher prints the same help text before vmft is built. */
-@Command(name = "vmft", mixinStandardHelpOptions = true, versionProvider = VersionText.class)
+@Command(name = "vmft", mixinStandardHelpOptions = true, versionProvider = Main.VersionText.class)
 public final class Main implements Callable<Integer> {
   private static final Map<String, Class<?>> COMMANDS =
       Map.ofEntries(
@@ -209,5 +211,18 @@ public final class Main implements Callable<Integer> {
   public Integer call() {
     spec.commandLine().usage(spec.commandLine().getErr());
     return ExitStatus.USAGE.code();
+  }
+
+  /** Prints the version and the JVM, for bug reports. */
+  static final class VersionText implements IVersionProvider {
+    @Override
+    public String[] getVersion() {
+      return new String[] {
+        "vmft " + Version.ofTheBuild(),
+        "Java %s on %s %s"
+            .formatted(
+                Runtime.version(), System.getProperty("os.name"), System.getProperty("os.arch"))
+      };
+    }
   }
 }

@@ -12,7 +12,7 @@ import vmft.machine.Machine;
 import vmft.machine.MachineCheckpoint;
 
 /** Finds the last stop before a position, by replaying from one checkpoint after the other. */
-final class BackwardSearch {
+record BackwardSearch(Playhead head, Machine machine, DebugStops until) {
   /** Stops between two checkpoints that cost less than a second pass. */
   private static final int FEW = 1000;
 
@@ -22,16 +22,6 @@ final class BackwardSearch {
    */
   record Hit(Position at, int hart, Watchpoint watched) {
     private static final Hit MANY = new Hit(null, -1, null);
-  }
-
-  private final Playhead head;
-  private final Machine machine;
-  private final DebugStops until;
-
-  BackwardSearch(Playhead head, Machine machine, DebugStops until) {
-    this.head = head;
-    this.machine = machine;
-    this.until = until;
   }
 
   /**

@@ -12,15 +12,7 @@ import vmft.machine.GuestAddresses;
 import vmft.machine.Machine;
 
 /** A guest's memory and devices by the addresses that a debugger names. */
-final class GdbMemory {
-  private final Machine machine;
-  private final long satp;
-
-  private GdbMemory(Machine machine, long satp) {
-    this.machine = machine;
-    this.satp = satp;
-  }
-
+record GdbMemory(Machine machine, long satp) {
   static GdbMemory physical(Machine machine) {
     return new GdbMemory(machine, 0);
   }

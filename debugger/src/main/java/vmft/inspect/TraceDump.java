@@ -34,14 +34,11 @@ import vmft.trace.TraceHeader;
 import vmft.trace.TraceReader;
 
 /** Prints the entries of a trace: in columns for people, or as one JSON object per line. */
-public final class TraceDump {
+public record TraceDump(PrintWriter out, boolean json) {
   private static final String COLUMNS = "%10s %16s  %-9s  %s";
 
   /** Longer random data is cut in the columns. */
   private static final int MAX_RANDOM_BYTES = 16;
-
-  private final PrintWriter out;
-  private final boolean json;
 
   /**
    * Selects entries.
@@ -51,11 +48,6 @@ public final class TraceDump {
    * @param types all types if empty
    */
   public record Filter(long from, long to, Set<EntryType> types) {}
-
-  public TraceDump(PrintWriter out, boolean json) {
-    this.out = out;
-    this.json = json;
-  }
 
   /**
    * Prints header, entries and ending. Stops early when the output is closed, as by {@code head}.

@@ -11,7 +11,7 @@ import vmft.image.GuestImage.Segment;
  * A Linux kernel {@code Image} for RISC-V. The kernel's Documentation/arch/riscv/boot-image-header
  * describes the header.
  */
-final class LinuxKernel {
+record LinuxKernel(String name, ByteBuffer file) {
   private static final int LOAD_OFFSET = 0x08;
   private static final int MEMORY_BYTES = 0x10;
   private static final int FLAGS = 0x18;
@@ -29,12 +29,8 @@ final class LinuxKernel {
   private static final int PE_HEADER_BYTES = 24;
   private static final int PE_SECTION_BYTES = 40;
 
-  private final String name;
-  private final ByteBuffer file;
-
-  LinuxKernel(String name, ByteBuffer file) {
-    this.name = name;
-    this.file = file.duplicate().order(ByteOrder.LITTLE_ENDIAN);
+  LinuxKernel {
+    file = file.duplicate().order(ByteOrder.LITTLE_ENDIAN);
   }
 
   static boolean isLinux(ByteBuffer file) {

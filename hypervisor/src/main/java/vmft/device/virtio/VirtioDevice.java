@@ -478,17 +478,12 @@ public abstract class VirtioDevice implements Device {
     queues.forEach(queue -> queue.restore(in));
   }
 
-  /** A transport without a device: a driver that probes it finds device ID 0 (§4.2.3.1). */
-  public static final class EmptySlot implements Device {
-    private final boolean legacy;
-
-    /**
-     * @param legacy see {@link Slot}
-     */
-    public EmptySlot(boolean legacy) {
-      this.legacy = legacy;
-    }
-
+  /**
+   * A transport without a device: a driver that probes it finds device ID 0 (§4.2.3.1).
+   *
+   * @param legacy see {@link Slot}
+   */
+  public record EmptySlot(boolean legacy) implements Device {
     @Override
     public long read(int offset, int size) {
       if (size != 4) {

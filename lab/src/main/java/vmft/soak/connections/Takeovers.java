@@ -17,7 +17,7 @@ import vmft.host.commands.Checkup;
  * Takes all machines through an outage together: frames are lost, the live replicas are killed, and
  * their backups are frozen for a while. The hosts stay, and with them the published ports.
  */
-final class Takeovers {
+record Takeovers(HostGroup hosts, Phase phase, Random random) {
   /** Every steady stream sends something in this time. */
   private static final int LOSS_MILLIS = SteadyStreams.INTERVAL_MILLIS + 100;
 
@@ -28,16 +28,6 @@ final class Takeovers {
    * @param pauseMillis for each steady stream, its wait for data after that
    */
   record Round(int plannedSeconds, long outageMillis, Map<String, Long> pauseMillis) {}
-
-  private final HostGroup hosts;
-  private final Phase phase;
-  private final Random random;
-
-  Takeovers(HostGroup hosts, Phase phase, Random random) {
-    this.hosts = hosts;
-    this.phase = phase;
-    this.random = random;
-  }
 
   /** Returns when every machine is protected again. */
   Round takeOver(int seconds) throws IOException, InterruptedException {
