@@ -189,8 +189,6 @@ final class CopyCommand extends Subcommand {
 
   /** The guest has said why it has failed. */
   private static final class Refused extends IOException {
-    private static final long serialVersionUID = 1L;
-
     Refused(String why) {
       super(why);
     }

@@ -90,8 +90,6 @@ public final class StderrLog implements SLF4JServiceProvider, ILoggerFactory {
   }
 
   private static final class StderrLogger extends LegacyAbstractLogger {
-    private static final long serialVersionUID = 1;
-
     private final int threshold;
 
     StderrLogger(String name) {

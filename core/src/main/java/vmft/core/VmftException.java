@@ -5,8 +5,6 @@ package vmft.core;
  * expected and what to do.
  */
 public final class VmftException extends RuntimeException {
-  private static final long serialVersionUID = 1L;
-
   private final Failure failure;
 
   public VmftException(Failure failure, String message) {

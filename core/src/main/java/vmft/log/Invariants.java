@@ -27,8 +27,6 @@ public final class Invariants {
 
   /** A bug in vmft. */
   public static final class InvariantViolation extends AssertionError {
-    private static final long serialVersionUID = 1L;
-
     private InvariantViolation(String message) {
       super(message);
     }

@@ -5,8 +5,6 @@ package vmft.log;
  * what was found. The receiver must discard the whole frame or block.
  */
 public class MalformedDataException extends Exception {
-  private static final long serialVersionUID = 1L;
-
   public MalformedDataException(String message) {
     super(message);
   }

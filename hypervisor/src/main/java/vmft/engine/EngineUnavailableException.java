@@ -2,8 +2,6 @@ package vmft.engine;
 
 /** The engine cannot run on this host. The message is one line and tells the user what to do. */
 public final class EngineUnavailableException extends RuntimeException {
-  private static final long serialVersionUID = 1L;
-
   public EngineUnavailableException(String message) {
     super(message);
   }

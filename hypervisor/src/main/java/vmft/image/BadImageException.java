@@ -2,8 +2,6 @@ package vmft.image;
 
 /** A guest or disk image is unusable. The message is one line for the user. */
 public final class BadImageException extends Exception {
-  private static final long serialVersionUID = 1L;
-
   private BadImageException(String message) {
     super(message);
   }

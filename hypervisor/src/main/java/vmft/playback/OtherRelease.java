@@ -13,8 +13,6 @@ import vmft.trace.TraceHeader;
  * results on this one.
  */
 public final class OtherRelease extends RuntimeException {
-  private static final long serialVersionUID = 1L;
-
   /** The releases whose traces do not name them, by the version of the machine. */
   private static final Map<String, String> UNNAMED =
       Map.of(

@@ -7,8 +7,6 @@ import java.util.Optional;
  * message is one line with what the log has and what the machine did.
  */
 public final class DivergenceException extends RuntimeException {
-  private static final long serialVersionUID = 1L;
-
   private final long count;
   private final transient Output output;
 

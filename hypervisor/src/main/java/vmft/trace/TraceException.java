@@ -7,8 +7,6 @@ import vmft.core.FileProblem;
 
 /** A trace file cannot be read or written. The message is one line that names the file. */
 public final class TraceException extends IOException {
-  private static final long serialVersionUID = 1L;
-
   TraceException(Path file, String problem) {
     super("trace " + file + ": " + problem);
   }

@@ -36,8 +36,6 @@ public final class MessageCodec {
 
   /** The peer speaks another protocol version. It gets a {@link Refusal} with this message. */
   public static final class UnsupportedVersionException extends MalformedDataException {
-    private static final long serialVersionUID = 1L;
-
     UnsupportedVersionException(int found) {
       super(
           String.format(

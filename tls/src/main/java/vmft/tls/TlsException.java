@@ -5,8 +5,6 @@ package vmft.tls;
  * user.
  */
 public final class TlsException extends IllegalArgumentException {
-  private static final long serialVersionUID = 1L;
-
   public TlsException(String message, Throwable cause) {
     super(message, cause);
   }

@@ -55,8 +55,6 @@ public record BankImage(
 
   /** An image does not belong to a bank. The message is one line for the user. */
   public static final class NotABankException extends Exception {
-    private static final long serialVersionUID = 1L;
-
     NotABankException(String message) {
       super(message);
     }

@@ -2,8 +2,6 @@ package vmft.engine.jit;
 
 /** A synchronous exception of the guest. The instruction that raises it does not retire. */
 final class Trap extends RuntimeException {
-  private static final long serialVersionUID = 1L;
-
   static final int ILLEGAL = 2;
   static final int BREAKPOINT = 3;
   static final int MISALIGNED_LOAD = 4;

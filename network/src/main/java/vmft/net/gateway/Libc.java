@@ -36,8 +36,6 @@ final class Libc {
 
   /** A system call has failed. */
   static final class CallFailed extends IOException {
-    private static final long serialVersionUID = 1;
-
     final int errno;
 
     CallFailed(int errno) {

@@ -57,8 +57,6 @@ public record DebianParts(Path runtime, Optional<Path> layer) {
 
   /** The launcher has failed, and has said why. */
   public static final class Explained extends RuntimeException {
-    private static final long serialVersionUID = 1L;
-
     private final int exitCode;
 
     Explained(int exitCode) {

@@ -25,8 +25,6 @@ record Skopeo(Reference image, Processor processor, Path work) {
 
   /** The registry has not answered. */
   static final class Unreachable extends IOException {
-    private static final long serialVersionUID = 1L;
-
     Unreachable(String why) {
       super("cannot reach its registry: " + why);
     }
