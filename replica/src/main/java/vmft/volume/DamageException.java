@@ -4,8 +4,6 @@ import java.io.IOException;
 
 /** A request needs a block that is damaged, and that no other copy has provided. */
 public final class DamageException extends IOException {
-  private static final long serialVersionUID = 1L;
-
   private final boolean everywhere;
 
   DamageException(long offset, boolean everywhere) {
