@@ -330,4 +330,20 @@ class VolumeTest {
     assertThatThrownBy(() -> new VolumeFiles(image).copyTo(folder.resolve("copy")))
         .hasMessageContaining("at byte 3145728 is damaged");
   }
+
+  @Test
+  void imageAndTableFromThePastAreNoticed() throws Exception {
+    createChecksums(image);
+    Path table = image.resolveSibling("checksums");
+    byte[] past = Files.readAllBytes(table);
+    try (Volume volume = open(image, LOCAL_ONLY)) {
+      assertThat(ask(volume, write(2))).isEqualTo(true);
+      assertThat(new VolumeFiles(image).hasTableFromThePast()).isFalse();
+    }
+
+    Files.write(table, past);
+    assertThat(new VolumeFiles(image).hasTableFromThePast()).isTrue();
+    Files.delete(table);
+    assertThat(new VolumeFiles(image).hasTableFromThePast()).isFalse();
+  }
 }

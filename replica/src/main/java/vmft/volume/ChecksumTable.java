@@ -52,6 +52,10 @@ final class ChecksumTable {
   private BitSet hot;
   private BitSet unhashed;
   private boolean unproven;
+
+  /** Regions that were holes when this process gave an unproven image its checksums. */
+  private BitSet unprovenHoles = new BitSet();
+
   private long revision;
 
   /** Since the last {@link #beginCooling}. */
@@ -130,6 +134,9 @@ final class ChecksumTable {
     unreadable.clear();
     unhashed = image.regionsWithData();
     hot = layout.zonesOf(unhashed);
+    unprovenHoles = new BitSet();
+    unprovenHoles.set(0, doubtful ? layout.regions() : 0);
+    unprovenHoles.andNot(unhashed);
     if (!isReadOnly()) {
       image.file().flush(); // its holes must stay holes
       // An old header must not outlive the pages that it describes.
@@ -215,6 +222,10 @@ final class ChecksumTable {
     Checksums page = new Checksums(layout.perPage());
     if (!summaries.get(region).equals(BlockChecksum.ZEROS)) {
       page = readPage(region).orElse(page);
+    } else if (unprovenHoles.get(region)) {
+      for (int index = 0; index < layout.blocksIn(region); index++) {
+        page.set(index, BlockChecksum.ZEROS.unproven(true));
+      }
     }
     return fits(region, page) ? page : rebuildPage(region, page);
   }
@@ -322,6 +333,7 @@ final class ChecksumTable {
     touched.set(zone);
     unsaved.set(region);
     unreadable.clear(region);
+    unprovenHoles.clear(region);
     return page;
   }
 

@@ -1,5 +1,7 @@
 package vmft.volume;
 
+import vmft.nbd.store.BlockStore;
+
 /**
  * What a third file remembers of a volume's table, so that a table from the past does not condemn
  * intact blocks.
@@ -19,6 +21,17 @@ public record Revision(long number) {
   /** Where a new table begins to count. */
   static long first(long random) {
     return (random >>> 2) + 1;
+  }
+
+  /**
+   * Whether a table is one that this revision has followed. Its image may then come from the past,
+   * too, and nothing could tell.
+   */
+  public boolean isLaterThan(BlockStore table) {
+    return number > 0
+        && TableHeader.read(table)
+            .filter(it -> it.revision() < number && number - it.revision() < MAX_LAG)
+            .isPresent();
   }
 
   boolean allows(long ofTable) {

@@ -129,7 +129,7 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
       return live.reach()
           .map(Reach::volume)
           .map(VolumeReport::join)
-          .filter(it -> status.state() == ReplicaState.ADDING_BACKUP)
+          .filter(it -> status.state() == ReplicaState.ADDING_BACKUP && it.totalBytes() > 0)
           .map(VolumeReport.Join::sentence)
           .orElse("That needs no operator");
     }

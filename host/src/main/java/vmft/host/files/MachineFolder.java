@@ -330,13 +330,14 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
   @Override
   public boolean isIncomplete(Blueprint blueprint, Copy copy) throws IOException {
     return Files.exists(copy(blueprint, copy.id()).resolve(INCOMPLETE))
-        || isTruncated(blueprint, copy.id());
+        || isHalfRestored(blueprint, copy.id());
   }
 
-  /** As by a restore that was interrupted. */
-  private boolean isTruncated(Blueprint blueprint, String copy) throws IOException {
-    return volume(blueprint, copy).toFile().length()
-        < ProgressFile.imageBytes(progress(blueprint, copy));
+  /** The restore was interrupted, or has brought back only some of the files. */
+  private boolean isHalfRestored(Blueprint blueprint, String copy) throws IOException {
+    Path image = volume(blueprint, copy);
+    return image.toFile().length() < ProgressFile.imageBytes(progress(blueprint, copy))
+        || new VolumeFiles(image).hasTableFromThePast();
   }
 
   @Override
@@ -410,7 +411,7 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
   @Override
   public Progress progress(Blueprint blueprint, Item item, String id) throws IOException {
     if (item == Item.COPY) {
-      return isTruncated(blueprint, id)
+      return isHalfRestored(blueprint, id)
           ? Progress.NONE
           : ProgressFile.read(progress(blueprint, id));
     }

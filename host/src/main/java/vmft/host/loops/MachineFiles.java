@@ -200,7 +200,7 @@ public interface MachineFiles {
     Copy copy = new Copy(host(), local.copies().iterator().next());
     if (isIncomplete(blueprint, copy)) {
       throw VmftException.badInput(
-          "this host was still copying the disk, or its file is cut short; use another host, or restore the disk from a backup. The copy is in %s. To give it up and boot with an empty disk, add --discard-disk %s",
+          "this host was still copying the disk, or its files are cut short or partly restored; use another host, or restore the disk from a backup. The copy is in %s. To give it up and boot with an empty disk, add --discard-disk %s",
           location(blueprint, Item.COPY, copy.id()), host());
     }
     return copy;

@@ -171,6 +171,16 @@ public record VolumeFiles(Path image, OtherCopies others, Findings findings) {
     return replaced ? Revision.FRESH : ProgressFile.revision(progress());
   }
 
+  /** Whether the table, and perhaps the image, have been restored without the other files. */
+  public boolean hasTableFromThePast() throws IOException {
+    Revision last = revision(); // first, because a replica may write both files meanwhile
+    try (BlockStore table = FileStore.peek(table())) {
+      return last.isLaterThan(table);
+    } catch (NoSuchFileException e) {
+      return false;
+    }
+  }
+
   /** How long after the files beside it the image has last changed; negative if before them. */
   Duration changedAfterTable() throws IOException {
     FileTime changed = (FileTime) Files.getAttribute(image, "unix:ctime");

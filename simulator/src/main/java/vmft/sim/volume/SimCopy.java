@@ -1,5 +1,6 @@
 package vmft.sim.volume;
 
+import java.util.Arrays;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -58,6 +59,7 @@ final class SimCopy implements CheckedImage.Observer, ImageCopy.Keeper {
 
   int imageFaults;
   int tableFaults;
+  int opensSinceTableFault;
 
   /** Repairs and damage that the image has reported. */
   int reports;
@@ -93,11 +95,16 @@ final class SimCopy implements CheckedImage.Observer, ImageCopy.Keeper {
     hasPower = true;
     coolings = 0;
     endedHot = true;
+    opensSinceTableFault += tableFaults;
     Revision last = bug == VolumeBug.CHECKSUMS_FORGOTTEN ? Revision.FRESH : revision;
     checked =
         CheckedImage.open(
             new CheckedImage.Parts(layout, image, table, others, this), last, random::nextLong);
     durableRevision = revision;
+  }
+
+  boolean hasTableFromThePast() {
+    return revision.isLaterThan(table);
   }
 
   void hashAll() throws IOException {
@@ -139,15 +146,22 @@ final class SimCopy implements CheckedImage.Observer, ImageCopy.Keeper {
     }
   }
 
-  /** The guest has written these sectors, or its write may have reached them. */
-  void onWritten(int offset, byte[] data, boolean completely) {
-    byte[] next = written.clone();
-    System.arraycopy(data, 0, next, offset, data.length);
+  void onWritten(int offset, byte[] data) {
     unflushed.add(written.clone());
-    if (completely) {
-      written = next;
-    } else {
-      acceptWhereFound(next);
+    System.arraycopy(data, 0, written, offset, data.length);
+  }
+
+  /**
+   * The process has ended within a write, which has reached only some of its sectors.
+   *
+   * @param before the image
+   */
+  void onInterrupted(int offset, byte[] data, byte[] before) {
+    for (int at = offset; at < offset + data.length; at += SECTOR) {
+      byte[] sector = Arrays.copyOfRange(data, at - offset, at - offset + SECTOR);
+      if (!image.has(before, at, at + SECTOR) && Arrays.equals(image.copy(at, SECTOR), sector)) {
+        onWritten(at, sector);
+      }
     }
   }
 
@@ -161,7 +175,12 @@ final class SimCopy implements CheckedImage.Observer, ImageCopy.Keeper {
 
   /** Whether faults have struck both the checksums and something that could replace them. */
   boolean mayHaveLostChecksums() {
-    return tableFaults > 1 || (tableFaults == 1 && (imageFaults > 0 || lostRevision));
+    return hasHadTwoFaultsOfChecksums() || (tableFaults > 0 && imageFaults > 0);
+  }
+
+  /** A power cut that loses the latest revision counts as one, once the table has had a fault. */
+  boolean hasHadTwoFaultsOfChecksums() {
+    return tableFaults > 1 || (tableFaults == 1 && lostRevision);
   }
 
   /** Whether the image has a block as a volume has it. */

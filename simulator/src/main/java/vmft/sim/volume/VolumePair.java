@@ -105,9 +105,9 @@ final class VolumePair {
         });
   }
 
-  /** The machine starts from one of its current copies. */
+  /** The machine starts from a current copy. An operator accepts one that is partly restored. */
   void start() throws IOException {
-    if (otherIsCurrent && random.chance(50)) {
+    if (otherIsCurrent && !other.hasTableFromThePast() && (live.hasTableFromThePast() || random.chance(50))) {
       swap();
     }
     otherIsCurrent = false;
@@ -162,9 +162,9 @@ final class VolumePair {
     }
   }
 
-  /** A write that is interrupted may have changed any of its sectors. */
   private void write(SimCopy copy, Request request) throws IOException {
     copy.coolings = 0;
+    byte[] before = copy.image.copy(0, layout.bytes());
     ByteBuffer data = ByteBuffer.wrap(request.data);
     try {
       if (data.equals(ByteBuffer.allocate(request.length))) {
@@ -173,10 +173,10 @@ final class VolumePair {
         copy.checked.write(request.offset, data);
       }
     } catch (SimCopy.Killed e) {
-      copy.onWritten(request.offset, request.data, false);
+      copy.onInterrupted(request.offset, request.data, before);
       throw e;
     }
-    copy.onWritten(request.offset, request.data, true);
+    copy.onWritten(request.offset, request.data);
   }
 
   /** Checks that a step overwrites no intact block. Faults that wait for a write are exempt. */

@@ -164,7 +164,13 @@ public final class VolumeSimulation {
 
   private void disturb(SimCopy some) throws IOException {
     switch (random.below(6)) {
-      case 0 -> pair.stop();
+      case 0 -> {
+        pair.stop();
+        // Only a start reads the headers and summaries.
+        for (int faults = random.below(3); faults > 0; faults--) {
+          damage(pair.live);
+        }
+      }
       case 1 -> {
         if (pair.handOver()) {
           log.count(Figure.TAKEOVERS);
@@ -212,7 +218,10 @@ public final class VolumeSimulation {
     copy.imageFaults += ofTable ? 0 : 1;
     String name = "%s: the %s ".formatted(copy, ofTable ? "table" : "image");
     int kind = random.below(5);
-    if (kind == 0 && past.containsKey(file)) {
+    if (ofTable && copy.checked == null && kind == 1) {
+      tell(name + "is missing, as after an older release");
+      file.replace(new byte[(int) file.bytes()]);
+    } else if ((kind == 0 || (kind == 2 && copy.checked == null)) && past.containsKey(file)) {
       tell(name + "is replaced by an earlier one");
       file.replace(past.get(file));
     } else if (kind == 1 || kind == 2) {
