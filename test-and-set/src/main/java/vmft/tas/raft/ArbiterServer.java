@@ -185,6 +185,7 @@ public final class ArbiterServer implements AutoCloseable {
                 group, member, tls, server, storage, rivals, notes, changes, ready, removed);
     if (membership != null) {
       repeat(membership::check);
+      repeat(new PeerAddresses(server)::check);
       repeat(new Sweeper(server, group, tls, limits.textGrace())::check);
     }
   }

@@ -1,0 +1,58 @@
+package vmft.tas.raft;
+
+import java.io.IOException;
+import java.lang.reflect.Field;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.RaftServerRpcWithProxy;
+import org.apache.ratis.util.PeerProxyMap;
+import org.apache.ratis.util.ProtoUtils;
+
+/**
+ * Lets a server reach a member that has moved. Ratis keeps the first address of each id for good,
+ * and has no method that changes it. {@link #check} runs periodically.
+ */
+record PeerAddresses(RaftServer server) {
+  void check() throws IOException {
+    for (RaftGroupId group : server.getGroupIds()) {
+      RaftServer.Division own = server.getDivision(group);
+      List<RaftPeer> peers = new ArrayList<>(own.getRaftConf().getCurrentPeers());
+      if (own.getInfo().isLeader()) { // it also writes to a host that is being added
+        own.getInfo()
+            .getRoleInfoProto()
+            .getLeaderInfo()
+            .getFollowerInfoList()
+            .forEach(follower -> peers.add(ProtoUtils.toRaftPeer(follower.getId())));
+      }
+      peers.forEach(this::follow);
+    }
+  }
+
+  private void follow(RaftPeer peer) {
+    PeerProxyMap<?> proxies = ((RaftServerRpcWithProxy<?, ?>) server.getServerRpc()).getProxies();
+    synchronized (field(proxies, "resetLock")) {
+      Map<?, ?> known = (Map<?, ?>) field(proxies, "peers");
+      Object entry = known.get(peer.getId());
+      if (entry != null
+          && !((RaftPeer) field(entry, "peer")).getAddress().equals(peer.getAddress())) {
+        proxies.resetProxy(peer.getId());
+        known.remove(peer.getId());
+        proxies.addRaftPeers(List.of(peer));
+      }
+    }
+  }
+
+  private static Object field(Object owner, String name) {
+    try {
+      Field field = owner.getClass().getDeclaredField(name);
+      field.setAccessible(true);
+      return field.get(owner);
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("this release of Ratis lacks a field: name=" + name, e);
+    }
+  }
+}
