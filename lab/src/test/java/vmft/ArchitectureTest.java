@@ -134,7 +134,7 @@ final class ArchitectureTest {
   static final ArchRule checkersOfTheFleetCallNoDecision =
       noClasses()
           .that()
-          .haveNameMatching("vmft.sim.fleet.(Truth|ConfirmedData|Inspector|DiskSurvey)")
+          .haveNameMatching("vmft.sim.fleet.(Truth|ConfirmedData|Inspector|DiskSurvey|Node)")
           .should()
           .dependOnClassesThat(
               resideInAnyPackage("vmft.host.decisions", "vmft.tas..")

@@ -158,6 +158,7 @@ final class HostCommand extends Subcommand {
                 new HostDrain(registry.hosts()).cancel();
                 return registry.hosts().self() + " takes replicas again.";
               }
+              HostService.refuseClone(registry);
               HostDrain.run(registry, this::println);
               return registry.hosts().self() + " has no replicas.";
             });

@@ -17,6 +17,7 @@ import vmft.core.MachineId;
 import vmft.core.Spelling;
 import vmft.core.VmftException;
 import vmft.event.EventSink;
+import vmft.host.HostService;
 import vmft.host.commands.Operator;
 import vmft.host.commands.Outcome;
 import vmft.host.commands.ServiceOperator;
@@ -107,6 +108,7 @@ abstract class LifecycleCommand extends Subcommand {
     @Override
     String change(Registry registry, String machine, Consumer<String> notes)
         throws IOException, InterruptedException {
+      HostService.refuseClone(registry);
       MachineRecord now = registry.readMachine(machine);
       if (powersOff) {
         now.blueprint().ifPresent(it -> requireServices(now, it));

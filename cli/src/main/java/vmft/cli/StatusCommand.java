@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -22,19 +23,24 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import vmft.control.ControlSocket;
 import vmft.control.MachineReport;
+import vmft.control.Registry;
 import vmft.control.ReplicaReport;
 import vmft.control.ReplicaRequest;
+import vmft.control.ThisHost;
+import vmft.core.Daemon;
 import vmft.core.Failure;
 import vmft.core.MachineId;
 import vmft.core.VmftException;
 import vmft.host.commands.Checkup;
 import vmft.host.decisions.Advice;
 import vmft.host.decisions.Health;
+import vmft.host.decisions.Identity;
 import vmft.host.decisions.Keepers;
 import vmft.host.files.MachineFolder;
 import vmft.host.files.SetAsideCopy;
 import vmft.host.records.Fleet;
 import vmft.host.records.HostDisk;
+import vmft.host.records.HostFacts;
 import vmft.host.records.HostRecord;
 import vmft.host.records.Setting;
 import vmft.json.Json;
@@ -72,6 +78,8 @@ final class StatusCommand extends Subcommand {
   @Override
   public Integer call() throws InterruptedException {
     List<ReplicaReport> here = findAll(spec);
+    CompletableFuture<Optional<String>> doubt =
+        CompletableFuture.supplyAsync(this::doubtAboutHost, it -> Daemon.start("identity", it));
     ListedMachines listed = ListedMachines.ask(tls.settings(), name);
     List<LocalMachine> own = ownMachines();
     List<ListedMachines> lists = new ArrayList<>(List.of(listed));
@@ -128,14 +136,35 @@ final class StatusCommand extends Subcommand {
         print(machine, logRates);
       }
     }
+    if (listed.hosts().isPresent()) {
+      doubt.join().ifPresent(it -> printf("WARNING: %s.%n", it));
+    }
     if (listed.fleet().isPresent()) {
       printHosts(listed.hosts().orElseThrow(), listed.fleet().get());
     }
     return ExitStatus.OK.code();
   }
 
+  /** Asked apart from the records, which a clone cannot read while its real host leads. */
+  private Optional<String> doubtAboutHost() {
+    Optional<Hosts> hosts = ThisHost.list(tls.settings());
+    if (json || hosts.isEmpty()) {
+      return Optional.empty();
+    }
+    try (Registry registry = new Registry(hosts.get(), tls.settings())) {
+      return Optional.of(registry.identity())
+          .filter(it -> it == Identity.CLONE || it == Identity.UNREACHED)
+          .map(it -> it.obstacle(hosts.get().self()));
+    }
+  }
+
   private void printHosts(Hosts hosts, Fleet fleet) {
     for (HostRecord host : fleet.hosts()) {
+      if (host.present().filter(HostFacts::hasClone).isPresent()) {
+        printf(
+            "WARNING: host %s exists twice. Its clone starts nothing; the log of %1$s says where it runs.%n",
+            host.name());
+      }
       host.disk()
           .filter(HostDisk::isSick)
           .ifPresent(it -> printf("WARNING: %s.%n", Advice.sickDisk(host.name(), it)));

@@ -55,6 +55,7 @@ final class WarmUpHost {
                 Duration.ZERO,
                 line -> {},
                 members -> {})) {
+      voter.admit(true);
       for (int term = 1; term <= 2; term++) {
         Thread up = start("up", GUEST, "--durable", "--console=/dev/null");
         long end = System.nanoTime() + PATIENCE.toNanos();

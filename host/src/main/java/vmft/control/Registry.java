@@ -13,12 +13,14 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import vmft.host.decisions.Advice;
+import vmft.host.decisions.Identity;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Fleet;
 import vmft.host.records.HostRecord;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.Records;
 import vmft.host.records.Records.Write;
+import vmft.tas.Reached;
 import vmft.tas.TestAndSet.Verdict;
 import vmft.tas.TestAndSet.Winner;
 import vmft.tas.raft.ArbiterGroup;
@@ -146,6 +148,16 @@ public final class Registry implements AutoCloseable {
             .map(HostRecord::name)
             .collect(Collectors.toSet()),
         VOTE);
+  }
+
+  /** See {@link RaftTestAndSet#callBack}. The hosts of one computer need not ask. */
+  public List<Reached> callBack() {
+    return hosts.localFolder().isPresent() ? List.of() : arbiter.callBack(hosts.self());
+  }
+
+  /** What the other hosts take this computer for now. */
+  public Identity identity() {
+    return Identity.UNCONFIRMED.after(callBack());
   }
 
   /** Reads records without interpreting them; otherwise like {@link #read()}. */

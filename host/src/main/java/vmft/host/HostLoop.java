@@ -21,12 +21,14 @@ import vmft.core.Daemon;
 import vmft.host.adapters.RemoteCluster;
 import vmft.host.adapters.ThreadLoop;
 import vmft.host.commands.HostDrain;
+import vmft.host.decisions.Identity;
 import vmft.host.files.CopyServer;
 import vmft.host.files.MachineFolder;
 import vmft.host.files.Neighbours;
 import vmft.host.files.SetAsideCopy;
 import vmft.host.loops.Context;
 import vmft.host.loops.HostController;
+import vmft.host.loops.IdentityCheck;
 import vmft.host.loops.Promise;
 import vmft.host.loops.Supervisor;
 import vmft.host.records.Fleet;
@@ -68,6 +70,9 @@ final class HostLoop implements HostController.Host, AutoCloseable {
 
   /** Null before the first read. */
   private volatile Fleet latest;
+
+  /** Switches write records, so a clone has none. */
+  private volatile boolean isHost;
 
   private volatile Runnable onChange = () -> {};
 
@@ -144,9 +149,12 @@ final class HostLoop implements HostController.Host, AutoCloseable {
           Supervisor supervisor =
               new Supervisor(new RemoteCluster(limited, registry).context(notes), processes);
           Context context = new RemoteCluster(loop, registry).context(notes);
-          HostController controller = new HostController(context, this, supervisor);
+          IdentityCheck identity = new IdentityCheck(context);
+          HostController controller =
+              new HostController(context, this, supervisor, identity::isHost);
           loop.after(Duration.ZERO, controller::poll);
           onChange = () -> loop.after(Duration.ZERO, controller::onChange);
+          loop.after(Duration.ZERO, () -> identity.watch(this::onIdentity));
           loop.await(Promise<Void>::new);
         } catch (IOException | RuntimeException | AssertionError e) {
           notes.accept("WARNING: this host restarts its supervisor after an error: " + e);
@@ -156,6 +164,12 @@ final class HostLoop implements HostController.Host, AutoCloseable {
     } catch (InterruptedException e) {
       // closed
     }
+  }
+
+  private void onIdentity(Identity identity) {
+    isHost = identity.acts(false);
+    arbiter.admit(identity.joinsArbiter());
+    onNewFacts();
   }
 
   /** Reports this host's facts without waiting for the next turn. */
@@ -175,7 +189,8 @@ final class HostLoop implements HostController.Host, AutoCloseable {
         Optional.of(disk.disk()),
         arbiter.fault().isPresent(),
         files.map(ChannelServer::port).orElse(0),
-        HostNetwork.mayShareCard() ? OwnAddress.Support.YES : OwnAddress.Support.LACKS_RIGHTS);
+        HostNetwork.mayShareCard() ? OwnAddress.Support.YES : OwnAddress.Support.LACKS_RIGHTS,
+        arbiter.hasClone());
   }
 
   private synchronized long setAside() {
@@ -214,7 +229,7 @@ final class HostLoop implements HostController.Host, AutoCloseable {
       while (true) {
         Fleet fleet = unpublished.take();
         try {
-          if (switches.isPresent()) {
+          if (switches.isPresent() && isHost) {
             switches.get().serve(fleet);
           }
         } catch (IOException e) {

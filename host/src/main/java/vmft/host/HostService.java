@@ -17,6 +17,7 @@ import vmft.core.VmftException;
 import vmft.event.EventSink;
 import vmft.host.commands.HostDrain;
 import vmft.host.decisions.Advice;
+import vmft.host.decisions.Identity;
 import vmft.host.decisions.Keepers;
 import vmft.host.files.FolderLock;
 import vmft.host.files.MachineFolder;
@@ -119,17 +120,8 @@ public record HostService(
   }
 
   private void serve(Hosts hosts, TlsSettings settings, EventSink sink) throws Exception {
-    ArbiterGroup cluster = ArbiterGroup.of(hosts);
     try (Registry registry = new Registry(hosts, settings);
-        HostArbiter arbiter =
-            new HostArbiter(
-                cluster,
-                settings,
-                hosts.self(),
-                directory,
-                silenceLimit,
-                sink::note,
-                members -> save(members, settings, sink));
+        HostArbiter arbiter = startArbiter(registry, sink);
         AutoCloseable watch = alarms.start(settings, Optional.of(registry), sink);
         HostLoop loop = new HostLoop(registry, this, arbiter, sink::note);
         AutoCloseable server = disks.isEmpty() ? () -> {} : serveDisks(hosts, settings, sink)) {
@@ -143,6 +135,29 @@ public record HostService(
         sink.note("WARNING: with two hosts, machines stop when either dies. Add a third one.");
       }
       awaitEnd(arbiter, hosts.self(), sink);
+    }
+  }
+
+  private HostArbiter startArbiter(Registry registry, EventSink sink) throws IOException {
+    try {
+      return new HostArbiter(
+          ArbiterGroup.of(registry.hosts()),
+          registry.tls(),
+          registry.hosts().self(),
+          directory,
+          silenceLimit,
+          sink::note,
+          members -> save(members, registry.tls(), sink));
+    } catch (ArbiterServer.StartException e) {
+      refuseClone(registry); // it cannot listen if its name leads to the real host
+      throw e;
+    }
+  }
+
+  /** Refuses a command if the other hosts reach another computer at this host's address. */
+  public static void refuseClone(Registry registry) {
+    if (registry.identity() == Identity.CLONE) {
+      throw VmftException.badInput(Identity.CLONE.obstacle(registry.hosts().self()));
     }
   }
 
@@ -187,6 +202,10 @@ public record HostService(
    */
   private static List<String> refuseIfBusy(String name, Hosts hosts, TlsSettings tls) {
     try (Registry registry = new Registry(hosts, tls)) {
+      Identity identity = registry.identity();
+      if (identity != Identity.UNCONFIRMED && !identity.acts(true)) {
+        throw VmftException.badInput(identity.obstacle(hosts.self()));
+      }
       Fleet fleet = registry.read(Duration.ofSeconds(5));
       List<String> machines = fleet.machinesOn(name);
       if (!machines.isEmpty() && registry.voting(fleet).contains(name)) {

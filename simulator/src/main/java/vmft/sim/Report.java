@@ -67,6 +67,10 @@ public record Report(
     DAMAGE_FOUND,
     /** Arbiters that began anew after the loss of the majority. */
     FOUNDINGS,
+    /** Clones of hosts that have booted. */
+    CLONES,
+    /** Hosts that got a new address. */
+    MOVES,
     /** Drains that ended with an empty host. */
     DRAINS,
     /** Guests that a command told to power off, for a stop or a replacement. */

@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.ssl.KeyManagerFactory;
@@ -207,6 +208,19 @@ final class Credentials {
   }
 
   final class Trust extends X509ExtendedTrustManager {
+    private final BooleanSupplier connects;
+
+    Trust(BooleanSupplier connects) {
+      this.connects = connects;
+    }
+
+    private X509ExtendedTrustManager ofServers() throws CertificateException {
+      if (!connects.getAsBoolean()) {
+        throw new CertificateException("this process may not connect now");
+      }
+      return renewed().trust();
+    }
+
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
         throws CertificateException {
@@ -228,19 +242,19 @@ final class Credentials {
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
         throws CertificateException {
-      renewed().trust().checkServerTrusted(chain, type, engine);
+      ofServers().checkServerTrusted(chain, type, engine);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
         throws CertificateException {
-      renewed().trust().checkServerTrusted(chain, type, socket);
+      ofServers().checkServerTrusted(chain, type, socket);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type)
         throws CertificateException {
-      renewed().trust().checkServerTrusted(chain, type);
+      ofServers().checkServerTrusted(chain, type);
     }
 
     @Override

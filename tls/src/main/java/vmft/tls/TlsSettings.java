@@ -20,6 +20,7 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLParameters;
@@ -355,7 +356,12 @@ public final class TlsSettings {
 
   /** Accepts certificates of the present authorities. */
   public X509TrustManager trust() {
-    return credentials().new Trust();
+    return trust(() -> true);
+  }
+
+  /** The same, but connections to servers fail while a condition is false. Clients are accepted. */
+  public X509TrustManager trust(BooleanSupplier connects) {
+    return credentials().new Trust(connects);
   }
 
   private synchronized Credentials credentials() {

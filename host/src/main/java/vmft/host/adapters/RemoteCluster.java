@@ -2,6 +2,7 @@ package vmft.host.adapters;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import vmft.channel.HostAndPort;
@@ -23,6 +24,7 @@ import vmft.host.records.Records;
 import vmft.host.records.Records.Write;
 import vmft.run.OfferedMachine;
 import vmft.run.Orders;
+import vmft.tas.Reached;
 import vmft.tas.TestAndSet.Verdict;
 
 /** The real arbiter and the real replicas. Each request is a job of the loop. */
@@ -58,6 +60,11 @@ public record RemoteCluster(EventLoop loop, Registry registry) implements Cluste
   @Override
   public String newId() {
     return MachineFolder.newId();
+  }
+
+  @Override
+  public Promise<List<Reached>> callBack() {
+    return loop.call(registry::callBack);
   }
 
   @Override

@@ -2,6 +2,7 @@
  * Pure functions from the records to what happens next.
  *
  * <ul>
+ *   <li>{@link vmft.host.decisions.Identity}: a process runs on its host, or on a clone.
  *   <li>{@link vmft.host.decisions.Placement}: a host without a replica starts, joins or waits.
  *   <li>{@link vmft.host.decisions.Duty}: a replica continues, hands over or saves its machine.
  *   <li>{@link vmft.host.decisions.Keepers}: which hosts keep a machine that does not run.

@@ -1,6 +1,7 @@
 package vmft.host.loops;
 
 import java.time.Duration;
+import java.util.List;
 import vmft.channel.HostAndPort;
 import vmft.control.Registry;
 import vmft.control.ReplicaReport;
@@ -10,6 +11,7 @@ import vmft.host.records.Fleet;
 import vmft.host.records.KeptCopy;
 import vmft.host.records.Records;
 import vmft.host.records.Records.Write;
+import vmft.tas.Reached;
 import vmft.tas.TestAndSet.Verdict;
 
 /**
@@ -27,6 +29,9 @@ public interface ClusterClient {
 
   /** A unique id for a claim. */
   String newId();
+
+  /** Asks every other host whom it reaches at this host's address. It needs no majority. */
+  Promise<List<Reached>> callBack();
 
   /** Reads all hosts and machines. */
   Promise<Fleet> read();

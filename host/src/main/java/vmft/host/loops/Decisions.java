@@ -1,9 +1,11 @@
 package vmft.host.loops;
 
+import java.util.List;
 import java.util.Optional;
 import vmft.control.ReplicaReport;
 import vmft.host.decisions.Change;
 import vmft.host.decisions.Duty;
+import vmft.host.decisions.Identity;
 import vmft.host.decisions.NextStep;
 import vmft.host.decisions.Placement;
 import vmft.host.decisions.Retention;
@@ -18,10 +20,15 @@ import vmft.host.records.Reach;
 import vmft.host.records.Records.Reliance;
 import vmft.host.records.VolumeReport;
 import vmft.replica.ReplicaStatus;
+import vmft.tas.Reached;
 
 /** The decisions that controllers carry out. The simulator's tests override one to plant a bug. */
 public interface Decisions {
   Decisions REAL = new Decisions() {};
+
+  default Identity identity(Identity before, List<Reached> answers) {
+    return before.after(answers);
+  }
 
   /** See {@link Placement} for the two flags. */
   default NextStep nextStep(Observation seen, Inventory local, boolean invited, boolean leaving) {

@@ -3,6 +3,7 @@ package vmft.host.loops;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import vmft.host.records.Fleet;
 import vmft.host.records.HostFacts;
 import vmft.host.records.HostRecord;
@@ -26,6 +27,7 @@ public final class HostController {
   private final EventLoop loop;
   private final Host host;
   private final Supervisor supervisor;
+  private final BooleanSupplier isHost;
   private final Notes faults;
   private long renewedAt;
 
@@ -35,7 +37,11 @@ public final class HostController {
   /** Whether the arbiter has changed since the last turn began. */
   private boolean changed;
 
-  public HostController(Context context, Host host, Supervisor supervisor) {
+  /**
+   * @param isHost whether the others reach this process; see {@link IdentityCheck}
+   */
+  public HostController(Context context, Host host, Supervisor supervisor, BooleanSupplier isHost) {
+    this.isHost = isHost;
     this.context = context;
     this.loop = context.loop();
     this.host = host;
@@ -75,6 +81,11 @@ public final class HostController {
   }
 
   private Promise<Void> onRead(Fleet fleet, long began, long ended) {
+    if (!isHost.getAsBoolean()) {
+      host.publish(
+          fleet); // no replica connects to a clone, and a real host's clients need not wait
+      return Promise.done();
+    }
     return renew(fleet, began)
         .map(
             renewed -> {

@@ -67,6 +67,7 @@ public final class MachineCommand {
 
   private final Inputs inputs;
   private final Observer observer;
+  private final IdentityCheck identity;
   private final Notes notes;
 
   /** The life that {@link #recover} has given the files. */
@@ -85,6 +86,7 @@ public final class MachineCommand {
     this.files = files;
     this.inputs = inputs;
     this.observer = new Observer(context, name, false);
+    this.identity = new IdentityCheck(context);
     this.notes = context.notes();
     this.answeredAt = loop.now();
   }
@@ -113,7 +115,12 @@ public final class MachineCommand {
   }
 
   Promise<Observation> observe(boolean allMachines) {
-    return observer.observe(allMachines, ClusterClient.PATIENCE);
+    return unlessClone(observer.observe(allMachines, ClusterClient.PATIENCE));
+  }
+
+  /** Wraps each read that a change may follow. */
+  <T> Promise<T> unlessClone(Promise<T> read) {
+    return identity.guard(read, true);
   }
 
   private Promise<Optional<Change>> tryUp(

@@ -81,6 +81,7 @@ public final class MachineController {
   private final Runner runner;
   private final boolean invited;
   private final Observer observer;
+  private final IdentityCheck identity;
   private final Notes notes;
 
   /** Null until this process has it. */
@@ -110,6 +111,7 @@ public final class MachineController {
     this.runner = runner;
     this.invited = invited;
     this.observer = new Observer(context, name, true);
+    this.identity = new IdentityCheck(context);
     this.notes = context.notes();
   }
 
@@ -158,8 +160,8 @@ public final class MachineController {
   private Promise<Optional<Exit>> takeStep() {
     // Right after a failure, the address may be that of the dead host, so this waits less.
     Duration patience = poll.multipliedBy(ClusterClient.PATIENCE.toSeconds());
-    return observer
-        .observe(false, patience)
+    return identity
+        .guard(observer.observe(false, patience), invited)
         .then(seen -> loop.call(() -> inventory(seen)).then(local -> decide(seen, local)))
         .recover(this::onFailure);
   }

@@ -162,7 +162,10 @@ public final class ServiceCommand {
   public Promise<Boolean> powerOff() {
     Poll poll = new Poll(context);
     return Promise.repeat(
-        () -> context.cluster().read(name).then(it -> awaitOff(it.machine(name), poll)));
+        () ->
+            command
+                .unlessClone(context.cluster().read(name))
+                .then(it -> awaitOff(it.machine(name), poll)));
   }
 
   private Promise<Optional<Boolean>> awaitOff(MachineRecord machine, Poll poll) {

@@ -18,6 +18,7 @@ import vmft.channel.HostAndPort;
  * @param filesPort where it offers the files of machines that do not run, beside its gateway; 0 if
  *     it neither offers nor fetches any
  * @param addresses whether its replicas can have an address without a bridge
+ * @param hasClone whether another computer runs under its name
  */
 public record HostFacts(
     boolean votes,
@@ -29,7 +30,8 @@ public record HostFacts(
     Optional<HostDisk> disk,
     boolean arbiterDiskSick,
     int filesPort,
-    OwnAddress.Support addresses) {
+    OwnAddress.Support addresses,
+    boolean hasClone) {
   /** How often a host repeats its record. */
   public static final Duration PERIOD = Duration.ofSeconds(2);
 
@@ -48,6 +50,7 @@ public record HostFacts(
             .put("gateway", gateway.map(HostAndPort::toString).orElse(""))
             .put("aside", setAside == 0 ? "" : setAside)
             .put("arbiter", arbiterDiskSick ? "sick" : "")
+            .put("clone", hasClone ? 1 : "")
             .put("files", filesPort == 0 ? "" : filesPort)
             .put(
                 "addresses",
@@ -76,6 +79,7 @@ public record HostFacts(
           case "yes" -> OwnAddress.Support.YES;
           case "" -> OwnAddress.Support.OLD_RELEASE;
           default -> OwnAddress.Support.LACKS_RIGHTS;
-        });
+        },
+        fields.number("clone") > 0);
   }
 }

@@ -28,7 +28,17 @@ class SickDiskTest {
     Optional<HostDisk> disk = Optional.of(new HostDisk("/data", state, roomMiB));
     HostFacts facts =
         new HostFacts(
-            true, false, false, 1024, Optional.empty(), 0, disk, false, 0, OwnAddress.Support.YES);
+            true,
+            false,
+            false,
+            1024,
+            Optional.empty(),
+            0,
+            disk,
+            false,
+            0,
+            OwnAddress.Support.YES,
+            false);
     at.write(at.records.host(at.fleet().host(host).orElseThrow(), facts));
   }
 

@@ -46,7 +46,8 @@ class HostControllerTest {
       new HostController(
           context,
           fake(HostController.Host.class, method -> null),
-          new Supervisor(context, fake(Supervisor.Host.class, processors -> 1)));
+          new Supervisor(context, fake(Supervisor.Host.class, processors -> 1)),
+          () -> true);
 
   private static <T> T fake(Class<T> port, Function<String, Object> answers) {
     return port.cast(

@@ -131,7 +131,8 @@ public final class Situation {
         Optional.empty(),
         false,
         gateway.isEmpty() ? 0 : 7500,
-        OwnAddress.Support.YES);
+        OwnAddress.Support.YES,
+        false);
   }
 
   public static HostAndPort at(String host) {

@@ -168,6 +168,7 @@ final class CommandProcess extends Task implements MachineCommand.Inputs, Servic
 
   @Override
   public void stopServices() throws IOException {
+    node.requireReal("stops services");
     world.replicas(folder.location()).stream()
         .filter(it -> it.state.isLive() && it.answers(node))
         .findFirst()

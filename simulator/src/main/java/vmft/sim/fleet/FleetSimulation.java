@@ -24,6 +24,7 @@ public final class FleetSimulation {
   private final HostFaults faults;
   private final Operators operators;
   private final Inspector inspector;
+  private final Clones clones;
 
   private final Focus focus;
 
@@ -53,6 +54,7 @@ public final class FleetSimulation {
     int machines = focus == Focus.STORES ? 1 : 1 + random.below(3);
     operators = new Operators(world, List.of("bank", "kv", "shop").subList(0, machines));
     inspector = new Inspector(world);
+    clones = new Clones(world, faults, operators, new SimRandom(SimRandom.mix(~seed)));
   }
 
   /**
@@ -82,6 +84,7 @@ public final class FleetSimulation {
     inspector.watch();
     world.runFor(3 * SECOND);
     operators.createAll(focus == Focus.STORES ? 100 : 15);
+    clones.plan();
     world.arbiter.lostAnswers = random.chance(50) ? 0 : random.below(12);
     world.runFor(random.between(0, 12 * SECOND));
     int commands = focus == Focus.STORES ? 10 : 20 + random.below(60);
@@ -114,6 +117,7 @@ public final class FleetSimulation {
     if (advised) {
       await(RECOVERY, inspector::unrecovered);
     }
+    await(RECOVERY, clones::absent);
   }
 
   private void await(long patience, Supplier<Optional<String>> obstacle) {

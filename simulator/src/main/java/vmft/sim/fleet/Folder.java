@@ -146,7 +146,11 @@ final class Folder implements MachineFiles {
 
   /** What a backup of the host has. */
   Folder copy(World into) {
-    Folder copy = new Folder(into, node, into.truth(truth.name));
+    return copy(into, node);
+  }
+
+  Folder copy(World into, Node on) {
+    Folder copy = new Folder(into, on, into.truth(truth.name));
     lives.forEach((name, life) -> copy.lives.put(name, life.copy()));
     copy.exists = exists;
     copy.hasLog = hasLog;

@@ -7,7 +7,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import vmft.channel.HostAndPort;
+import vmft.host.decisions.Identity;
+import vmft.host.loops.Context;
+import vmft.host.loops.EventLoop;
 import vmft.host.loops.HostController;
+import vmft.host.loops.IdentityCheck;
+import vmft.host.loops.Promise;
 import vmft.host.loops.Supervisor;
 import vmft.host.records.Fleet;
 import vmft.host.records.HostDisk;
@@ -37,9 +42,42 @@ final class HostProcess extends Task implements HostController.Host, Supervisor.
     node.service = this;
     node.draining = false;
     after(0, () -> Supervisor.prepareRecoveries(this));
+    IdentityCheck identity =
+        new IdentityCheck(new Context(new Punctual(), this, world.bugs, this::say));
+    after(0, () -> identity.watch(this::onIdentity));
     after(
         Duration.ZERO,
-        () -> new HostController(context, this, new Supervisor(context, this)).poll());
+        () ->
+            new HostController(context, this, new Supervisor(context, this), identity::isHost)
+                .poll());
+  }
+
+  /** Raft is a model, in which a host gets its new address as soon as it asks. */
+  private void onIdentity(Identity identity) {
+    if (identity.joinsArbiter()) {
+      node.requireReal("stands for election");
+      node.hasMoved = false;
+    }
+  }
+
+  /**
+   * This process's loop without late timers, so that it draws none of the world's random numbers.
+   */
+  private final class Punctual implements EventLoop {
+    @Override
+    public long now() {
+      return world.now();
+    }
+
+    @Override
+    public void after(Duration delay, Runnable step) {
+      HostProcess.this.after(delay.toNanos(), step);
+    }
+
+    @Override
+    public <T> Promise<T> call(Job<T> job) {
+      return HostProcess.this.call(job);
+    }
   }
 
   @Override
@@ -72,7 +110,8 @@ final class HostProcess extends Task implements HostController.Host, Supervisor.
         Optional.of(disk),
         false,
         node.witness ? 0 : 7500,
-        OwnAddress.Support.YES);
+        OwnAddress.Support.YES,
+        false);
   }
 
   @Override

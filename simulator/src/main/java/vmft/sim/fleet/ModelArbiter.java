@@ -122,6 +122,10 @@ final class ModelArbiter {
     onMembersChanged();
   }
 
+  List<String> members() {
+    return members.stream().map(Hosts.Host::name).toList();
+  }
+
   private long clock() {
     return world.now() - clockBack;
   }
@@ -285,6 +289,8 @@ final class ModelArbiter {
       writer.after(retryPause(), retry);
       return;
     }
+    writer.node.requireReal("makes a claim");
+    writer.hasClaimed = true;
     claims++;
     TermTable asked = table;
     boolean admitted = table.admits(write.term(), write.conditions());

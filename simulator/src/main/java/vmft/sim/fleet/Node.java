@@ -10,9 +10,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import vmft.host.records.HostDisk;
+import vmft.sim.Violation;
 
 /** A host: its processes, its files, and what has befallen it. */
 final class Node {
+  static final String CLONE = "a clone starts nothing, wins no term and changes no record";
+
   /** Unwinds the step that was running when a fault struck. */
   static final class Crash extends Error {
     private static final long serialVersionUID = 1L;
@@ -58,6 +61,15 @@ final class Node {
   Map<String, Folder> unmounted;
 
   boolean wasRestored;
+
+  /** A clone has the name and the files of a host, and is none of {@link World#nodes}. */
+  boolean isClone;
+
+  /** Whether its requests come from the host's address. Those of a clone do if they share a NAT. */
+  boolean sendsFromAddress = true;
+
+  /** Whether the other hosts still list its former address. */
+  boolean hasMoved;
 
   // Its disk
   HostDisk.State sickness = HostDisk.State.WORKS;
@@ -112,6 +124,11 @@ final class Node {
         && now < sickUntil + 3 * SECOND;
   }
 
+  /** Precedes all that only a real host may do. */
+  void requireReal(String deed) {
+    Violation.unless(!isClone, CLONE, () -> this + " " + deed);
+  }
+
   /** Precedes each change of a file. */
   void onDiskAccess() {
     if (fuse > 0 && --fuse == 0) {
@@ -130,6 +147,6 @@ final class Node {
 
   @Override
   public String toString() {
-    return name;
+    return isClone ? "clone-of-" + name : name;
   }
 }

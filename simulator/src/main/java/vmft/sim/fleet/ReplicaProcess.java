@@ -70,6 +70,7 @@ final class ReplicaProcess extends Task implements MachineController.Runner, Sup
   @Override
   public Promise<ReplicaEnd> run(ReplicaLifecycle lifecycle) {
     world.tell(this, lifecycle.step());
+    node.requireReal("starts a replica");
     boolean durable = lifecycle.store().isPresent();
     return (durable ? new DurableReplica(this, lifecycle) : new ModelReplica(this, lifecycle))
         .run();

@@ -5,6 +5,8 @@ import static vmft.sim.EventQueue.SECOND;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.Predicate;
@@ -22,6 +24,7 @@ import vmft.host.records.Fleet;
 import vmft.host.records.KeptCopy;
 import vmft.host.records.Records;
 import vmft.host.records.Records.Write;
+import vmft.tas.Reached;
 import vmft.tas.TestAndSet.Verdict;
 
 /**
@@ -39,6 +42,9 @@ abstract class Task implements EventLoop, ClusterClient {
   OptionalInt exitCode = OptionalInt.empty();
 
   long frozenUntil;
+
+  /** Whether the arbiter has received a claim from it. */
+  boolean hasClaimed;
 
   Task(World world, Node node) {
     this.world = world;
@@ -167,6 +173,34 @@ abstract class Task implements EventLoop, ClusterClient {
   }
 
   @Override
+  public final Promise<List<Reached>> callBack() {
+    List<Reached> answers = new ArrayList<>();
+    for (String other : world.arbiter.members()) {
+      if (!other.equals(node.name)) {
+        answers.add(world.node(other).map(this::reachedBy).orElse(Reached.SILENT));
+      }
+    }
+    if (node.isClone && answers.isEmpty()) {
+      answers.add(Reached.SILENT); // its list still has the hosts that were given up
+    }
+    return Promise.of(answers);
+  }
+
+  private Reached reachedBy(Node other) {
+    if (!other.votes() || !node.reaches(other)) {
+      return Reached.SILENT;
+    }
+    if (node.hasMoved) {
+      return node.votes() ? Reached.NEW_ADDRESS : Reached.NOBODY;
+    }
+    return world
+        .node(node.name)
+        .filter(host -> !host.hasMoved && host.votes() && other.reaches(host))
+        .map(host -> host == node ? Reached.HERE : Reached.ELSEWHERE)
+        .orElse(node.sendsFromAddress ? Reached.SAME_SOURCE : Reached.NOBODY);
+  }
+
+  @Override
   public final Promise<Fleet> read() {
     world.arbiter.fullReads++;
     return world.arbiter.read(this);
@@ -187,6 +221,7 @@ abstract class Task implements EventLoop, ClusterClient {
 
   @Override
   public final Promise<Void> store(Blueprint blueprint) {
+    node.requireReal("stores a blueprint");
     world.arbiter.store(blueprint);
     return Promise.done();
   }

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import vmft.host.decisions.Change;
 import vmft.host.decisions.Duty;
 import vmft.host.decisions.Health;
+import vmft.host.decisions.Identity;
 import vmft.host.decisions.NextStep;
 import vmft.host.decisions.NextStep.Reason;
 import vmft.host.decisions.Transition;
@@ -37,6 +38,7 @@ import vmft.net.Publication;
 import vmft.sim.Report;
 import vmft.sim.Waiver;
 import vmft.sim.fleet.FleetSimulation.Focus;
+import vmft.tas.Reached;
 
 /** The real decisions pass, and every checker finds a bug that is planted in them. */
 class FleetSimulationTest {
@@ -56,6 +58,8 @@ class FleetSimulationTest {
     assertThat(reports).filteredOn(it -> !it.passed()).isEmpty();
     assertThat(reports).anyMatch(it -> it.count(Report.Figure.DRAINS) > 0);
     assertThat(reports).anyMatch(it -> it.count(Report.Figure.SERVICE_STOPS) > 0);
+    assertThat(reports).anyMatch(it -> it.count(Report.Figure.CLONES) > 0);
+    assertThat(reports).anyMatch(it -> it.count(Report.Figure.MOVES) > 0);
     for (Waiver waiver : Waiver.values()) {
       long waived = reports.stream().filter(it -> it.waivers().contains(waiver)).count();
       assertThat(100 * waived / SEEDS).as("percent with %s", waiver).isLessThan(limitOf(waiver));
@@ -196,6 +200,31 @@ class FleetSimulationTest {
                 new Health.Evidence(seen.fleet(), true, all, seen.holder(), seen.backup()));
           }
         });
+  }
+
+  /** Takes one identity for another. */
+  private static Bugs mistaking(Identity right, Identity wrong) {
+    return new Bugs() {
+      @Override
+      public Identity identity(Identity before, List<Reached> answers) {
+        return before.after(answers) == right ? wrong : before.after(answers);
+      }
+    };
+  }
+
+  @Test
+  void findsCloneThatStandsInWhileItsHostIsDown() {
+    assertFinds(Node.CLONE, mistaking(Identity.UNREACHED, Identity.HOST));
+  }
+
+  @Test
+  void findsCommandThatWorksOnAClone() {
+    assertFinds(Node.CLONE, mistaking(Identity.CLONE, Identity.PRESUMED));
+  }
+
+  @Test
+  void findsMovedHostThatNeverReturns() {
+    assertFinds(Inspector.RECOVERY, mistaking(Identity.MOVED, Identity.UNREACHED));
   }
 
   @Test

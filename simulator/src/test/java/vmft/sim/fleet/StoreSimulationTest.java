@@ -43,6 +43,8 @@ class StoreSimulationTest {
             Figure.TAKEOVERS,
             Figure.BACKUPS,
             Figure.FOUNDINGS,
+            Figure.CLONES,
+            Figure.MOVES,
             Figure.ADVICE)) {
       assertThat(reports).as(figure.toString()).anyMatch(it -> it.count(figure) > 0);
     }

@@ -14,6 +14,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
@@ -35,6 +36,7 @@ public final class ArbiterServer implements AutoCloseable {
 
   private final Member member;
   private final StorageDirectory storage;
+  private final Callbacks callbacks;
   private final Requests requests;
   private final SharedPort port;
   private final RaftServer server;
@@ -77,7 +79,15 @@ public final class ArbiterServer implements AutoCloseable {
       ArbiterGroup group, TlsSettings tls, String id, Path directory, LogLimits limits)
       throws StartException {
     return new ArbiterServer(
-        group, tls, id, directory, limits, RaftSettings.LEADER_SILENCE, line -> {}, members -> {});
+        group,
+        tls,
+        id,
+        directory,
+        limits,
+        RaftSettings.LEADER_SILENCE,
+        () -> true,
+        line -> {},
+        members -> {});
   }
 
   /** Starts the replica of this host in a cluster; see {@link HostArbiter}. */
@@ -87,11 +97,12 @@ public final class ArbiterServer implements AutoCloseable {
       String id,
       Path directory,
       Duration silence,
+      BooleanSupplier admitted,
       Consumer<String> notes,
       Consumer<ArbiterGroup> changes)
       throws StartException {
     return new ArbiterServer(
-        cluster, tls, id, directory, LogLimits.DEFAULT, silence, notes, changes);
+        cluster, tls, id, directory, LogLimits.DEFAULT, silence, admitted, notes, changes);
   }
 
   /**
@@ -112,10 +123,11 @@ public final class ArbiterServer implements AutoCloseable {
       Path directory,
       LogLimits limits,
       Duration silence,
+      BooleanSupplier admitted,
       Consumer<String> notes,
       Consumer<ArbiterGroup> changes)
       throws StartException {
-    Parameters parameters = RaftSettings.encryption(group, tls);
+    Parameters parameters = RaftSettings.encryption(group, tls, admitted);
     SslContext encryption = RaftSettings.encryptionOfFrames(group, tls);
     member =
         group
@@ -127,7 +139,8 @@ public final class ArbiterServer implements AutoCloseable {
                             .formatted(id, group.names())));
     requireFreePort(member);
     storage = openStorage(directory, member, group);
-    requests = new Requests(group, tls);
+    callbacks = new Callbacks(group, member, tls, notes);
+    requests = new Requests(group, tls, callbacks);
     port = new SharedPort(encryption, requests);
     Rivals rivals = new Rivals(group, member, tls, storage);
     GrpcConfigKeys.Server.setServicesCustomizer(
@@ -182,7 +195,8 @@ public final class ArbiterServer implements AutoCloseable {
         group.cluster().isEmpty()
             ? null
             : new Membership(
-                group, member, tls, server, storage, rivals, notes, changes, ready, removed);
+                group, member, tls, server, storage, rivals, admitted, notes, changes, ready,
+                removed);
     if (membership != null) {
       repeat(membership::check);
       repeat(new PeerAddresses(server)::check);
@@ -283,6 +297,10 @@ public final class ArbiterServer implements AutoCloseable {
   /** Whether the group of its cluster counts on this replica. */
   boolean isMember() {
     return membership.hasJoined();
+  }
+
+  boolean hasClone() {
+    return callbacks.hasClone();
   }
 
   /** Of the last log entry that this replica of a cluster has applied; -1 without a group. */

@@ -57,6 +57,12 @@ record Frame(int id, byte code, UUID group, byte[] body) {
     /** Milliseconds u16, then the question of a {@link Mirror}; see {@link Watchers}. */
     static final byte WATCH = 6;
 
+    /** Asks whom the server reaches at the client's address; see {@link Callbacks}. */
+    static final byte CALL_BACK = 7;
+
+    /** That call. */
+    static final byte IDENTIFY = 8;
+
     private Kind() {}
   }
 

@@ -50,6 +50,7 @@ public final class HostArbiter implements AutoCloseable {
   private volatile ArbiterGroup cluster;
   private volatile ArbiterServer server;
   private volatile Optional<String> fault = Optional.empty();
+  private volatile boolean admitted;
   private boolean closed;
   private long applied;
 
@@ -83,7 +84,9 @@ public final class HostArbiter implements AutoCloseable {
 
   private synchronized void start() throws StartException {
     if (!closed) {
-      server = ArbiterServer.join(cluster, tls, id, directory, silence, notes, this::onChange);
+      server =
+          ArbiterServer.join(
+              cluster, tls, id, directory, silence, () -> admitted, notes, this::onChange);
       var unused = server.removed().thenAccept(removed::complete);
     }
   }
@@ -173,6 +176,20 @@ public final class HostArbiter implements AutoCloseable {
       fault = Optional.of(found);
       notes.accept("WARNING: %s does not vote: %s. It retries every second.".formatted(id, found));
     }
+  }
+
+  /**
+   * Says whether this process may speak for its host. At first it may not, because it could be a
+   * clone: it answers the hosts that reach it, but neither stands for election nor asks to be
+   * added.
+   */
+  public void admit(boolean speaks) {
+    admitted = speaks;
+  }
+
+  /** Whether another computer has lately asked under this host's name. */
+  public boolean hasClone() {
+    return server.hasClone();
   }
 
   /** Why this host has stopped voting, in a phrase that names the folder; empty if it has not. */

@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.ratis.protocol.ClientId;
@@ -71,6 +72,7 @@ final class Membership {
   private final RaftServer server;
   private final StorageDirectory storage;
   private final Rivals rivals;
+  private final BooleanSupplier admitted;
   private final Consumer<String> notes;
   private final Consumer<ArbiterGroup> changes;
   private final CompletableFuture<Void> ready;
@@ -99,6 +101,7 @@ final class Membership {
 
   /**
    * @param listed the hosts to ask
+   * @param admitted see {@link HostArbiter#admit}
    * @param notes receives a line when this replica has to wait
    * @param changes receives the members whenever they have changed
    * @param ready completes when this replica is a member and has all claims
@@ -111,6 +114,7 @@ final class Membership {
       RaftServer server,
       StorageDirectory storage,
       Rivals rivals,
+      BooleanSupplier admitted,
       Consumer<String> notes,
       Consumer<ArbiterGroup> changes,
       CompletableFuture<Void> ready,
@@ -122,6 +126,7 @@ final class Membership {
     this.server = server;
     this.storage = storage;
     this.rivals = rivals;
+    this.admitted = admitted;
     this.notes = notes;
     this.changes = changes;
     this.ready = ready;
@@ -353,6 +358,9 @@ final class Membership {
             List.of());
       }
       return;
+    }
+    if (!admitted.getAsBoolean()) {
+      return; // a clone would remove the real host
     }
     List<RaftPeer> members = new ArrayList<>(leader.peers());
     if (known) {

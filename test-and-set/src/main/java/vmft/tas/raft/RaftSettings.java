@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import javax.net.ssl.SSLException;
@@ -146,13 +147,21 @@ final class RaftSettings {
   }
 
   static Parameters encryption(ArbiterGroup group, TlsSettings tls) {
+    return encryption(group, tls, () -> true);
+  }
+
+  /**
+   * @param connects whether a server may open connections now. Without them it answers and votes,
+   *     but cannot stand for election. Ratis's own pause starts too late, and strands a candidate.
+   */
+  static Parameters encryption(ArbiterGroup group, TlsSettings tls, BooleanSupplier connects) {
     Parameters parameters = new Parameters();
     if (group.isProtectedBy(tls)) {
       GrpcConfigKeys.TLS.setConf(
           parameters,
           GrpcTlsConfig.newBuilder()
               .setKeyManager(tls.keys())
-              .setTrustManager(tls.trust())
+              .setTrustManager(tls.trust(connects))
               .setMutualTls(true)
               .setSslProvider(provider())
               .build());

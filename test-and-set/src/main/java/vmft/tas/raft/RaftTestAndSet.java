@@ -27,6 +27,7 @@ import org.slf4j.LoggerFactory;
 import vmft.core.Daemon;
 import vmft.core.Term;
 import vmft.tas.Condition;
+import vmft.tas.Reached;
 import vmft.tas.TestAndSet;
 import vmft.tas.raft.ArbiterGroup.Member;
 import vmft.tas.raft.Command.MalformedCommandException;
@@ -62,6 +63,9 @@ public final class RaftTestAndSet implements TestAndSet {
 
   /** How often a client reads the list of hosts of its cluster again, while it is in use. */
   private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** How long the other hosts have to contradict one that has reached this computer. */
+  private static final long OBJECTION_MILLIS = 100;
 
   /** A process reads a few ranges again and again, and the parts of each blueprint once. */
   private static final int MAX_MIRRORS = 64;
@@ -332,6 +336,44 @@ public final class RaftTestAndSet implements TestAndSet {
       }
     }
     return false;
+  }
+
+  /**
+   * Asks every other host whom it reaches at this host's address; see {@link Callbacks}. Blocks for
+   * some seconds if none answers.
+   *
+   * @return empty if the list has no other host, or lacks this one
+   */
+  public List<Reached> callBack(String id) {
+    Servers servers = replicas;
+    Optional<Member> self = servers.group().member(id);
+    if (self.isEmpty()) {
+      return List.of();
+    }
+    CompletableFuture<Void> enough = new CompletableFuture<>();
+    Map<Member, CompletableFuture<Reached>> answers = new HashMap<>();
+    for (Member other : servers.group().without(id).members()) {
+      answers.put(other, servers.callBack(other, self.get()));
+      var unused = answers.get(other).thenAccept(first -> limitWait(enough, first));
+    }
+    CompletableFuture<?> all =
+        CompletableFuture.allOf(answers.values().toArray(CompletableFuture<?>[]::new));
+    CompletableFuture.anyOf(all, enough).join();
+    // A host that is connected but late still waits for an answer at the address.
+    return answers.entrySet().stream()
+        .map(
+            it ->
+                it.getValue()
+                    .getNow(servers.isConnectedTo(it.getKey()) ? Reached.NOBODY : Reached.SILENT))
+        .toList();
+  }
+
+  /** A dead host must not delay every start. */
+  private static void limitWait(CompletableFuture<Void> enough, Reached answer) {
+    if (answer != Reached.SILENT) {
+      long millis = answer == Reached.HERE ? OBJECTION_MILLIS : REQUEST_TIMEOUT.toMillis();
+      var unused = enough.completeOnTimeout(null, millis, TimeUnit.MILLISECONDS);
+    }
   }
 
   /** Answers pending requests with {@code UNKNOWN} or {@code false}. */

@@ -1,6 +1,7 @@
 package vmft.tas.raft;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.UUID;
@@ -9,7 +10,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.function.Function;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientReply;
@@ -30,7 +30,7 @@ import vmft.tls.TlsSettings;
  * the log entry of a request that changes no claim. A fixed group logs everything, because no
  * {@link HostArbiter} watches its disks. Thread-safe.
  */
-final class Requests implements Function<Frame, CompletionStage<Frame>>, AutoCloseable {
+final class Requests implements AutoCloseable {
   private static final byte[] NOTHING = {};
 
   /** Ratis blocks while it holds its lock, so the threads of the connections must not call it. */
@@ -40,13 +40,16 @@ final class Requests implements Function<Frame, CompletionStage<Frame>>, AutoClo
   private final ClientId clientId = ClientId.randomId();
   private final byte[] probe = Command.Probe.create().encodeRequest();
 
+  private final Callbacks callbacks;
+
   /** Null in a fixed group. */
   private final RollCall rollCall;
 
   /** Null until it has started. */
   private volatile RaftServer server;
 
-  Requests(ArbiterGroup group, TlsSettings tls) {
+  Requests(ArbiterGroup group, TlsSettings tls, Callbacks callbacks) {
+    this.callbacks = callbacks;
     rollCall = group.cluster().isPresent() ? new RollCall(group, tls) : null;
   }
 
@@ -55,23 +58,26 @@ final class Requests implements Function<Frame, CompletionStage<Frame>>, AutoClo
   }
 
   /** Throws once this server is closed. */
-  @Override
-  public CompletionStage<Frame> apply(Frame request) {
-    return CompletableFuture.supplyAsync(() -> answer(request), threads).thenCompose(it -> it);
+  CompletionStage<Frame> apply(Frame request, InetAddress source) {
+    return CompletableFuture.supplyAsync(() -> answer(request, source), threads)
+        .thenCompose(it -> it);
   }
 
-  private CompletionStage<Frame> answer(Frame request) {
+  private CompletionStage<Frame> answer(Frame request, InetAddress source) {
     RaftGroupId group = group();
     UUID own = group == null ? Frame.NO_GROUP : group.getUuid();
     CompletionStage<byte[]> answer;
     try {
-      if (group == null) {
+      if (rollCall != null
+          && (request.code() == Kind.CALL_BACK || request.code() == Kind.IDENTIFY)) {
+        answer = callbacks.answer(request, source);
+      } else if (group == null) {
         throw new IOException("it has not joined the other hosts yet");
-      }
-      if (request.code() != Kind.GROUP && !request.group().equals(own)) {
+      } else if (request.code() != Kind.GROUP && !request.group().equals(own)) {
         throw new IOException("it belongs to another group");
+      } else {
+        answer = answer(server.getDivision(group), request.code(), request.body());
       }
-      answer = answer(server.getDivision(group), request.code(), request.body());
     } catch (IOException | MalformedCommandException | SecurityException e) {
       answer = CompletableFuture.failedStage(e);
     }
@@ -208,6 +214,7 @@ final class Requests implements Function<Frame, CompletionStage<Frame>>, AutoClo
   @Override
   public void close() {
     threads.shutdown();
+    callbacks.close();
     if (rollCall != null) {
       rollCall.close();
     }

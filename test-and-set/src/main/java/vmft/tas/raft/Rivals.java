@@ -63,7 +63,7 @@ final class Rivals {
   byte[] answer(ByteBuffer question, boolean hasMachines)
       throws IOException, MalformedCommandException {
     Standing.decodeQuestion(question)
-        .filter(caller -> cluster.cluster().equals(Optional.of(caller.cluster())))
+        .filter(caller -> cluster.cluster().equals(Optional.of(caller.id())))
         .ifPresent(caller -> meet(caller.host()));
     return new Standing(cluster.cluster().orElseThrow(), hasMachines, storage.setAside()).encode();
   }

@@ -19,6 +19,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import vmft.core.Daemon;
 import vmft.tas.Condition;
+import vmft.tas.Reached;
 import vmft.tas.raft.ArbiterGroup.Member;
 import vmft.tas.raft.Command.MalformedCommandException;
 import vmft.tas.raft.Frame.Kind;
@@ -174,6 +175,24 @@ final class Servers implements AutoCloseable {
           }
         },
         ratis -> ratis.standing(server, raftGroup));
+  }
+
+  /** Asks whom a server reaches at this host's address. It neither blocks nor fails. */
+  CompletableFuture<Reached> callBack(Member server, Member self) {
+    byte[] question = Callbacks.question(self);
+    Duration held = Callbacks.TIMEOUT.multipliedBy(2);
+    try {
+      return connectionUnlessOld(server)
+          .map(it -> it.send(Kind.CALL_BACK, Frame.NO_GROUP, question, held))
+          .map(it -> it.handle(Callbacks::outcome))
+          .orElseGet(() -> CompletableFuture.completedFuture(Reached.UNKNOWN));
+    } catch (IOException e) {
+      return CompletableFuture.completedFuture(Reached.SILENT);
+    }
+  }
+
+  synchronized boolean isConnectedTo(Member server) {
+    return connections.containsKey(server) && connections.get(server).isOpen();
   }
 
   private <T> T call(Member server, Call<ServerConnection, T> direct, Call<OldServers, T> otherwise)

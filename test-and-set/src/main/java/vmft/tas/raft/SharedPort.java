@@ -153,7 +153,11 @@ final class SharedPort implements ServerInterceptor, AutoCloseable {
       if (encryption != null) {
         connection.pipeline().addLast(encryption.newHandler(connection.alloc()));
       }
-      connection.pipeline().addLast(new ClientConnection(requests, () -> newcomers.admit(client)));
+      connection
+          .pipeline()
+          .addLast(
+              new ClientConnection(
+                  it -> requests.apply(it, client.getAddress()), () -> newcomers.admit(client)));
     }
 
     /** gRPC adds its handlers in a task of the connection's thread, so the bytes follow in one. */

@@ -27,14 +27,18 @@ record Standing(UUID cluster, boolean hasMachines, List<UUID> setAside) {
   private static final byte VERSION = 1;
   private static final int ID_BYTES = 16;
 
-  /** A host of another Raft group, which the asked one may not have on its list. */
-  record Caller(UUID cluster, Member host) {}
+  /**
+   * The asking host, which the asked one may not have on its list.
+   *
+   * @param id of its cluster; for {@link Callbacks}, of its computer
+   */
+  record Caller(UUID id, Member host) {}
 
   static byte[] question(Optional<Caller> caller) {
     ByteBuffer out = ByteBuffer.allocate(1 + ID_BYTES + Command.MAX_BYTES).put(VERSION);
     caller.ifPresent(
         it -> {
-          putId(out, it.cluster());
+          putId(out, it.id());
           Command.putName(out, "host", it.host().id(), 1);
           Command.putName(out, "host", it.host().host(), 1);
           out.putShort((short) it.host().port());

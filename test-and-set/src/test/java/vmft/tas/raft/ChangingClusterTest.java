@@ -91,6 +91,7 @@ class ChangingClusterTest {
               Duration.ZERO,
               notes::add,
               members -> save(members, tls)));
+      running.get(name).admit(true);
     }
   }
 

@@ -106,7 +106,8 @@ final class EncryptedGroupTest {
     ArbiterGroup cluster = ArbiterGroup.of(Hosts.create("a", List.of(host)));
     Path data = folder.resolve("cluster");
     try (ArbiterServer alone =
-        ArbiterServer.join(cluster, own, "a", data, Duration.ZERO, it -> {}, it -> {})) {
+        ArbiterServer.join(
+            cluster, own, "a", data, Duration.ZERO, () -> true, it -> {}, it -> {})) {
       assertThat(alone.awaitReady(LONG)).isTrue();
       for (TlsSettings tls : List.of(TlsSettings.INSECURE, stranger, observer)) {
         assertThat(ask(cluster, tls)).isEmpty();
@@ -122,7 +123,8 @@ final class EncryptedGroupTest {
     ArbiterGroup cluster = ArbiterGroup.of(Hosts.create("a", List.of(host)));
     Path data = folder.resolve("renewed");
     try (ArbiterServer alone =
-        ArbiterServer.join(cluster, renewing, "a", data, Duration.ZERO, it -> {}, it -> {})) {
+        ArbiterServer.join(
+            cluster, renewing, "a", data, Duration.ZERO, () -> true, it -> {}, it -> {})) {
       assertThat(alone.awaitReady(LONG)).isTrue();
       assertThat(ask(cluster, own)).isEmpty();
       assertThatThrownBy(() -> askAsClient(cluster, own)).isInstanceOf(IOException.class);
@@ -144,7 +146,8 @@ final class EncryptedGroupTest {
     ArbiterGroup cluster = ArbiterGroup.of(Hosts.create("a", List.of(host)));
     Path data = folder.resolve("misnamed");
     try (ArbiterServer alone =
-        ArbiterServer.join(cluster, replicaHost, "a", data, Duration.ZERO, it -> {}, it -> {})) {
+        ArbiterServer.join(
+            cluster, replicaHost, "a", data, Duration.ZERO, () -> true, it -> {}, it -> {})) {
       assertThatThrownBy(() -> askAsClient(cluster, own)).hasMessageContaining("127.0.0.2");
     }
   }

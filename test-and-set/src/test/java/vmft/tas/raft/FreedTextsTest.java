@@ -139,7 +139,8 @@ class FreedTextsTest {
     LogLimits limits = new LogLimits(1024, 1 << 20, Duration.ofSeconds(1));
     Path data = folder.resolve("data");
     try (ArbiterServer server =
-            new ArbiterServer(cluster, tls, "a", data, limits, Duration.ZERO, it -> {}, it -> {});
+            new ArbiterServer(
+                cluster, tls, "a", data, limits, Duration.ZERO, () -> true, it -> {}, it -> {});
         RaftTestAndSet client = new RaftTestAndSet(cluster, tls)) {
       assertThat(server.awaitReady(Duration.ofSeconds(60))).isTrue();
       describe(client, 1, "o");

@@ -64,7 +64,8 @@ class QuietClusterTest {
       String id = host.name();
       running.put(
           id,
-          ArbiterServer.join(cluster, tls, id, folder.resolve(id), SILENCE, it -> {}, it -> {}));
+          ArbiterServer.join(
+              cluster, tls, id, folder.resolve(id), SILENCE, () -> true, it -> {}, it -> {}));
     }
     for (ArbiterServer server : running.values()) {
       assertThat(server.awaitReady(LONG)).isTrue();
