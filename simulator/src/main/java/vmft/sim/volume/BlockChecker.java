@@ -105,7 +105,8 @@ final class BlockChecker {
     if (block >= 0) {
       boolean twice = copies.stream().anyMatch(SimCopy::hasHadTwoFaultsOfChecksums);
       // Only the process that has given an image its checksums knows which holes are unproven.
-      boolean hole = live.has(new byte[live.written.length], block) && live.opensSinceTableFault > 1;
+      boolean hole =
+          live.has(new byte[live.written.length], block) && live.opensSinceTableFault > 1;
       excuse(hashedDamaged.get(block), twice || hole);
       throw new Violation(
           "the last intact copy of a block is never overwritten", "block " + block + " is gone");

@@ -1,9 +1,9 @@
 package vmft.sim.volume;
 
-import java.util.Arrays;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import vmft.sim.SimRandom;
 import vmft.volume.CheckedImage;

@@ -107,7 +107,9 @@ final class VolumePair {
 
   /** The machine starts from a current copy. An operator accepts one that is partly restored. */
   void start() throws IOException {
-    if (otherIsCurrent && !other.hasTableFromThePast() && (live.hasTableFromThePast() || random.chance(50))) {
+    if (otherIsCurrent
+        && !other.hasTableFromThePast()
+        && (live.hasTableFromThePast() || random.chance(50))) {
       swap();
     }
     otherIsCurrent = false;
