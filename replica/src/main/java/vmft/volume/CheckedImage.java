@@ -1,5 +1,6 @@
 package vmft.volume;
 
+import java.util.concurrent.atomic.AtomicLong;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -65,7 +66,7 @@ public final class CheckedImage implements BlockStore {
   /** The blocks that are known to be damaged, by region. */
   private final NavigableMap<Integer, BitSet> damage = new TreeMap<>();
 
-  private volatile long damagedBlocks;
+  private final AtomicLong damagedBlocks = new AtomicLong();
   private boolean hadTable;
   private volatile boolean closed;
 
@@ -109,7 +110,7 @@ public final class CheckedImage implements BlockStore {
 
   /** Those that have been found, and are still damaged. It never blocks. */
   public long damagedBlocks() {
-    return damagedBlocks;
+    return damagedBlocks.get();
   }
 
   public List<Integer> damagedRegions() throws IOException {
@@ -345,7 +346,7 @@ public final class CheckedImage implements BlockStore {
     BitSet blocks = damage.computeIfAbsent(layout.regionOf(block), it -> new BitSet());
     if (blocks.get(layout.indexOf(block)) != damaged) {
       blocks.set(layout.indexOf(block), damaged);
-      damagedBlocks = damagedBlocks + (damaged ? 1 : -1); // under the lock
+      damagedBlocks.addAndGet(damaged ? 1 : -1);
       if (damaged) {
         parts.observer.onDamage(block * layout.blockBytes());
       }
@@ -497,7 +498,7 @@ public final class CheckedImage implements BlockStore {
             if (key != table.hash().key()) {
               table.restart(key, table.revision(), false);
               damage.clear();
-              damagedBlocks = 0;
+              damagedBlocks.set(0);
             }
             return null;
           });

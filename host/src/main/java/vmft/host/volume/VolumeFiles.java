@@ -1,5 +1,6 @@
 package vmft.host.volume;
 
+import java.nio.file.NoSuchFileException;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
