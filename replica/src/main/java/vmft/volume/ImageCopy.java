@@ -153,7 +153,9 @@ public final class ImageCopy {
           continue;
         }
         if (!checksum.matches(BlockChecksum.ZEROS)) {
-          answer.get(theirs.data.array(), index * layout.blockBytes(), layout.blockBytes());
+          byte[] content = new byte[layout.blockBytes()];
+          answer.get(content);
+          theirs.block(index).put(content);
         }
         if (kind != Kind.OTHER.ordinal() || !hash.of(theirs.data, index).matches(checksum)) {
           throw new IOException(

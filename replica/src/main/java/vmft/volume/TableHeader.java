@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Optional;
 import vmft.core.Checksum;
@@ -64,6 +63,6 @@ record TableHeader(long revision, long key, long bytes, long root, boolean unpro
   }
 
   private static int crc(ByteBuffer header) {
-    return Checksum.of(Arrays.copyOf(header.array(), CRC_AT));
+    return Checksum.of(header.duplicate().clear().limit(CRC_AT));
   }
 }

@@ -213,7 +213,9 @@ final class SimCopy implements CheckedImage.Observer, ImageCopy.Keeper {
   @Override
   public void keep(long offset, ByteBuffer block) {
     if (bug != VolumeBug.DISPUTED_BLOCKS_DROPPED) {
-      replaced.add(block.array().clone());
+      byte[] content = new byte[block.remaining()];
+      block.duplicate().get(content);
+      replaced.add(content);
     }
   }
 
