@@ -246,7 +246,7 @@ final class LocalBank implements AutoCloseable {
 
     @Override
     public boolean isSick() {
-      return sick;
+      return sick || link.isSick();
     }
 
     @Override
