@@ -23,7 +23,6 @@ import vmft.nbd.client.ExportInfo;
 import vmft.nbd.client.netty.NbdClient;
 import vmft.nbd.store.BlockStore;
 import vmft.nbd.store.DiskCopy;
-import vmft.nbd.store.FileStore;
 import vmft.nbd.wire.ChunkPayload.Extent;
 import vmft.run.Disks;
 
@@ -98,14 +97,35 @@ final class DiskCommand extends Subcommand {
       @Parameters(
               index = "1",
               paramLabel = "TO",
-              description = DISK + " Overwritten; a missing file is created.")
+              description = DISK + " A file is replaced only when the copy is complete.")
           String to,
       @Option(names = "--verify", description = "Compare both disks afterwards.") boolean verify,
       @Mixin DiskClientOptions options) {
     List<String> contexts = List.of(Extent.ALLOCATION);
-    try (BlockStore source = options.openSource(from, contexts);
-        BlockStore target = openOrCreate(to, source.bytes(), options, contexts);
-        DiskProgress progress = DiskProgress.on(err())) {
+    try (BlockStore source = options.openSource(from, contexts)) {
+      if (NbdUri.looksLikeOne(to) || !NewImage.isPossible(Path.of(to))) {
+        try (BlockStore target = options.openTarget(to, contexts)) {
+          copy(source, target, verify);
+        }
+      } else {
+        try (NewImage target = Disks.open(() -> NewImage.create(Path.of(to), source.bytes()))) {
+          copy(source, target.store(), verify);
+          target.finish();
+        }
+      }
+      return ExitStatus.OK.code();
+    } catch (IOException e) {
+      boolean ofMachine = !NbdUri.looksLikeOne(from) && Files.notExists(Path.of(from));
+      String advice =
+          ofMachine && String.valueOf(e.getMessage()).contains("EIO")
+              ? "; the volume may be damaged, so type ./vmft disk verify " + from
+              : "";
+      throw new VmftException(Failure.FAILED, e.getMessage() + advice, e);
+    }
+  }
+
+  private void copy(BlockStore source, BlockStore target, boolean verify) throws IOException {
+    try (DiskProgress progress = DiskProgress.on(err())) {
       long start = System.nanoTime();
       DiskCopy.copy(source, target, progress);
       progress.close();
@@ -116,17 +136,7 @@ final class DiskCommand extends Subcommand {
       if (verify) {
         verify(source, target, progress);
       }
-      return ExitStatus.OK.code();
-    } catch (IOException e) {
-      throw new VmftException(Failure.FAILED, e.getMessage(), e);
     }
-  }
-
-  private static BlockStore openOrCreate(
-      String disk, long bytes, DiskClientOptions options, List<String> contexts) {
-    return NbdUri.looksLikeOne(disk) || Files.exists(Path.of(disk))
-        ? options.openTarget(disk, contexts)
-        : Disks.open(() -> FileStore.create(Path.of(disk), bytes));
   }
 
   private void verify(BlockStore source, BlockStore target, DiskProgress progress)

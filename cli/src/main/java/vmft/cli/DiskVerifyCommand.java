@@ -73,6 +73,9 @@ final class DiskVerifyCommand extends Subcommand {
       ExitStatus status = verifyOn(host);
       result = result == ExitStatus.FAILED || status == ExitStatus.OK ? result : status;
     }
+    if (machine.currentCopies().size() == 1 && machine.has(it -> it.volume().isPresent())) {
+      println("No other host has a current copy of the volume.");
+    }
     if (result == ExitStatus.FAILED) {
       note("%s stays damaged. docs/VOLUMES.md says what you can do.".formatted(name));
     }
@@ -126,7 +129,8 @@ final class DiskVerifyCommand extends Subcommand {
           .forEach(it -> println(it.sentence(host)));
       println(summary(host, files, volume));
       boolean intact = files.damaged() + volume.map(Scrubbed::damaged).orElse(0L) == 0;
-      return intact ? ExitStatus.OK : ExitStatus.FAILED;
+      boolean checked = volume.filter(it -> it.regions() == 0).isEmpty();
+      return !intact ? ExitStatus.FAILED : checked ? ExitStatus.OK : ExitStatus.UNREACHABLE;
     } catch (IOException e) {
       note("cannot verify %s on %s: %s".formatted(name, host, e.getMessage()));
       return ExitStatus.UNREACHABLE;
@@ -139,7 +143,7 @@ final class DiskVerifyCommand extends Subcommand {
         it ->
             parts.add(
                 it.regions() == 0
-                    ? "the volume is not checked, because it gets its checksums at its next start"
+                    ? "the volume is NOT CHECKED, because its image is new or was changed by hand; its next start takes it as it is"
                     : "the volume " + state(it.damaged(), "block")));
     boolean saved = machine.state() == MachineState.SAVED;
     parts.add((saved ? "the saved machine " : "the guest ") + state(files.damaged(), "file"));

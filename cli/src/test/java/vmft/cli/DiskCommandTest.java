@@ -6,6 +6,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -39,6 +40,20 @@ final class DiskCommandTest {
     assertThat(run(ExitStatus.OK, "disk", "copy", image.toString(), copy.toString(), "--verify"))
         .contains("copied 3000 kB", "verified: both disks have the digest");
     assertThat(copy).hasSameBinaryContentAs(image);
+  }
+
+  @Test
+  void copyReplacesTheFileBehindALinkAndKeepsItsPermissions() throws Exception {
+    Files.write(copy, new byte[3_000_000]);
+    Files.setPosixFilePermissions(copy, PosixFilePermissions.fromString("rw-r-----"));
+    Path link = Files.createSymbolicLink(folder.resolve("latest"), copy);
+
+    run(ExitStatus.OK, "disk", "copy", image.toString(), link.toString());
+
+    assertThat(copy).hasSameBinaryContentAs(image);
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(copy)))
+        .isEqualTo("rw-r-----");
+    assertThat(folder.toFile().list()).containsOnly("disk.img", "copy.img", "latest");
   }
 
   @Test

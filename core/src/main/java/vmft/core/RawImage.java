@@ -92,6 +92,20 @@ public final class RawImage {
     }
   }
 
+  /**
+   * Renames an image durably, together with its mark.
+   *
+   * @param to no symbolic link
+   */
+  public static void rename(Path from, Path to) throws IOException {
+    Path mark = markOf(from);
+    if (Files.exists(mark)) {
+      DurableFile.replace(to.resolveSibling(to.getFileName() + MARK_SUFFIX), new byte[0]);
+    }
+    DurableFile.rename(from, to);
+    Files.deleteIfExists(mark);
+  }
+
   private static Optional<Container> containerOf(ByteBuffer header) {
     String text = StandardCharsets.ISO_8859_1.decode(header.clear()).toString();
     return CONTAINERS.stream().filter(it -> text.startsWith(it.signature, it.offset)).findFirst();

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import vmft.core.DurableFile;
+import vmft.core.RawImage;
 import vmft.core.VmftException;
 import vmft.host.files.MachineFolder;
 import vmft.host.records.Blueprint;
@@ -13,6 +14,7 @@ import vmft.host.records.Copy;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.MachineState;
 import vmft.host.records.VolumeSetting;
+import vmft.host.volume.ProvidedImage;
 import vmft.host.volume.VolumeFiles;
 import vmft.nbd.store.BlockStore;
 import vmft.nbd.store.FileStore;
@@ -108,7 +110,7 @@ public record LocalVolume(LocalMachine machine) {
     Path current = onlyCopy(record).orElseThrow(this::conflict);
     try (FileStore locked = FileStore.open(image(), false)) {
       new VolumeFiles(current).trust();
-      DurableFile.rename(image(), current);
+      RawImage.rename(image(), current);
       DurableFile.syncName(image());
     }
     Files.deleteIfExists(machine.path().resolve("volume.img.fence"));
@@ -129,6 +131,9 @@ public record LocalVolume(LocalMachine machine) {
     if (exists() && onlyCopy(record).isPresent()) {
       long bytes = blueprint(record).volume().orElseThrow().bytes();
       if (Files.size(image()) < bytes) {
+        try (BlockStore file = FileStore.peek(image())) {
+          ProvidedImage.requireWhole(image(), file);
+        }
         DurableFile.resize(image(), bytes);
       }
     }

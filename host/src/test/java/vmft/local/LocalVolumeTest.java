@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -92,6 +94,17 @@ class LocalVolumeTest {
     volume.fit(record(OFF_ON_B));
 
     assertThat(volume.image()).hasSize(16 << 20);
+  }
+
+  @Test
+  void interruptedRestoreIsRefused() throws IOException {
+    ByteBuffer start = ByteBuffer.allocate(4096).order(ByteOrder.LITTLE_ENDIAN);
+    start.putInt(1024 + 4, 16 << 10).putChar(1024 + 56, (char) 0xef53); // 16 MiB of ext4
+    Files.write(volume.image(), start.array());
+
+    assertThatThrownBy(() -> volume.fit(record(OFF_ON_B))).hasMessageContaining("is cut short");
+
+    assertThat(volume.image()).hasSize(4096);
   }
 
   @Test

@@ -1,8 +1,6 @@
 package vmft.host.commands;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -19,6 +17,7 @@ import vmft.host.records.Blueprint;
 import vmft.host.records.Copy;
 import vmft.host.records.Inventory;
 import vmft.host.records.VolumeSetting;
+import vmft.host.volume.ProvidedImage;
 import vmft.host.volume.VolumeFiles;
 import vmft.image.GuestFiles;
 import vmft.machine.MachineConfig;
@@ -35,8 +34,6 @@ import vmft.trace.TraceException;
 
 /** Puts on this host what a boot needs: the guest's files and the first copy of the disk. */
 record Seeding(MachineFolder folder, TlsSettings tls, Blueprint blueprint, Sources sources) {
-  private static final int EXT4_SUPERBLOCK = 1024;
-  private static final int EXT4_MAGIC = 0xef53;
 
   /**
    * @return the copy that becomes current; empty if the current ones stay
@@ -140,30 +137,10 @@ record Seeding(MachineFolder folder, TlsSettings tls, Blueprint blueprint, Sourc
             "%s has %d bytes, more than the volume %s; give --volume a larger size",
             sources.volumeContent(), content.bytes(), volume);
       }
-      long needed = ext4Bytes(content);
-      if (needed > content.bytes()) {
-        throw VmftException.badInput(
-            "%s is cut short: its file system has %d bytes, the file only %d. Use a complete backup; to try this one anyway: truncate --size %2$d %1$s",
-            sources.volumeContent(), needed, content.bytes());
-      }
+      ProvidedImage.requireWhole(sources.volumeContent(), content);
       try (BlockStore copy = FileStore.create(image, content.bytes())) {
         DiskCopy.copy(content, copy, DiskCopy.Progress.NONE);
       }
     }
-  }
-
-  /**
-   * The size that the superblock of an ext4 image states, up to 2^32 blocks; 0 for other content.
-   */
-  private static long ext4Bytes(BlockStore image) throws IOException {
-    ByteBuffer block = ByteBuffer.allocate(64).order(ByteOrder.LITTLE_ENDIAN);
-    if (image.bytes() >= EXT4_SUPERBLOCK + block.capacity()) {
-      image.read(EXT4_SUPERBLOCK, block);
-    }
-    long blocks = Integer.toUnsignedLong(block.getInt(4));
-    int logKiB = block.getInt(24);
-    return block.getChar(56) == EXT4_MAGIC && logKiB >= 0 && logKiB <= 6
-        ? blocks << (10 + logKiB)
-        : 0;
   }
 }

@@ -1,0 +1,86 @@
+package vmft.cli;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFileAttributes;
+import vmft.core.DurableFile;
+import vmft.core.RawImage;
+import vmft.nbd.store.BlockStore;
+import vmft.nbd.store.FileStore;
+
+/** An image that gets its name only once it is complete, so a failed backup keeps the last one. */
+final class NewImage implements Closeable {
+  private final Path file;
+  private final Path unfinished;
+
+  /** Holds the lock of the image that is replaced; null if there is none. */
+  private FileStore old;
+
+  private FileStore store;
+
+  private NewImage(Path file) {
+    this.file = file;
+    this.unfinished = file.resolveSibling(file.getFileName() + DurableFile.UNFINISHED);
+  }
+
+  /** Whether a new file can take this name. */
+  static boolean isPossible(Path path) throws IOException {
+    return !Files.exists(path)
+        || (Files.isRegularFile(path) && Files.isWritable(path.toRealPath().getParent()));
+  }
+
+  /**
+   * @param bytes the size, unless the file exists
+   */
+  static NewImage create(Path path, long bytes) throws IOException {
+    boolean exists = Files.exists(path);
+    NewImage image = new NewImage(exists ? path.toRealPath() : path);
+    try {
+      image.old = exists ? FileStore.open(path, false) : null;
+      image.store = FileStore.create(image.unfinished, exists ? image.old.bytes() : bytes);
+      if (exists) {
+        image.inheritAccess();
+      }
+      return image;
+    } catch (IOException e) {
+      image.close();
+      throw e;
+    }
+  }
+
+  private void inheritAccess() throws IOException {
+    PosixFileAttributes wanted = Files.readAttributes(file, PosixFileAttributes.class);
+    PosixFileAttributeView own =
+        Files.getFileAttributeView(unfinished, PosixFileAttributeView.class);
+    own.setPermissions(wanted.permissions());
+    try {
+      own.setGroup(wanted.group());
+      own.setOwner(wanted.owner());
+    } catch (FileSystemException e) {
+      // only root may give a file away
+    }
+  }
+
+  BlockStore store() {
+    return store;
+  }
+
+  /** Follows a flush of the store. */
+  void finish() throws IOException {
+    RawImage.rename(unfinished, file);
+  }
+
+  @Override
+  public void close() throws IOException {
+    try (FileStore first = old;
+        FileStore second = store) {
+      if (store != null) {
+        Files.deleteIfExists(unfinished);
+      }
+    }
+  }
+}
