@@ -25,6 +25,7 @@ import vmft.nbd.store.BlockStore;
 import vmft.nbd.store.DiskCopy;
 import vmft.nbd.wire.ChunkPayload.Extent;
 import vmft.run.Disks;
+import vmft.volume.CheckedImage;
 
 /** Commands for disks outside the replicas. */
 @Command(
@@ -103,6 +104,9 @@ final class DiskCommand extends Subcommand {
       @Mixin DiskClientOptions options) {
     List<String> contexts = List.of(Extent.ALLOCATION);
     try (BlockStore source = options.openSource(from, contexts)) {
+      if (source instanceof CheckedImage volume && !volume.hadTable()) {
+        note("this copy of the volume has no checksums, so damage to it would go unnoticed");
+      }
       if (NbdUri.looksLikeOne(to) || !NewImage.isPossible(Path.of(to))) {
         try (BlockStore target = options.openTarget(to, contexts)) {
           copy(source, target, verify);

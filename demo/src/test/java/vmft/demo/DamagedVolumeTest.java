@@ -152,8 +152,11 @@ class DamagedVolumeTest {
     assertThat(verified.exitCode()).as(verified.text()).isOne();
     assertThat(verified.text()).contains("has 1 DAMAGED block");
     assertThat(hosts.type("c", "status")).contains("NOT PROTECTED", "has a damaged block");
-    assertThat(attempt("disk", "copy", "bank", folder.resolve("copy.img").toString()).exitCode())
-        .isOne();
+    Path lastBackup = folder.resolve("older.img");
+    Programs.Outcome copied = attempt("disk", "copy", "bank", lastBackup.toString());
+    assertThat(copied.exitCode()).isOne();
+    assertThat(copied.text()).contains("disk verify bank");
+    assertThat(Arrays.equals(Files.readAllBytes(lastBackup), content)).isTrue();
 
     flipBit(both.get(0).volume(machine), 60 * MIB);
     hosts.type("c", "disk", "verify", "bank");

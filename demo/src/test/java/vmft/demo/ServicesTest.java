@@ -8,6 +8,7 @@ import java.io.InputStream;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
@@ -178,6 +179,7 @@ class ServicesTest {
       assertThat(output("exec", "compose-test", "--machine", "--", "sh", "-c", COPY_WITHOUT_ROOM))
           .contains("needs room")
           .endsWith("\nkept\n");
+      deletedDataGivesItsRoomBack();
 
       type(
           "exec",
@@ -195,6 +197,25 @@ class ServicesTest {
       up.signal("TERM");
       assertThat(up.await()).as(up.err()).isZero();
       assertThat(up.out()).containsSubsequence("sick | good bye", "leaving", "service web exited");
+    }
+  }
+
+  private void deletedDataGivesItsRoomBack() throws Exception {
+    String fill = "head -c 6M /dev/urandom >/volume/large; sync";
+    type("exec", "compose-test", "--machine", "--", "sh", "-c", fill);
+    long full = usedKibOfImages().get(0);
+    type("exec", "compose-test", "--machine", "--", "sh", "-c", "rm /volume/large; sync");
+    TestCluster.await(
+        "both images shrink",
+        () -> usedKibOfImages().stream().filter(used -> used < full - 5 * 1024).count() == 2);
+  }
+
+  private List<Long> usedKibOfImages() {
+    try {
+      shell("find state -name disk.img -exec du -k {} + | cut -f 1");
+      return Files.readAllLines(folder.resolve("shell.log")).stream().map(Long::valueOf).toList();
+    } catch (Exception e) {
+      throw new AssertionError(e);
     }
   }
 

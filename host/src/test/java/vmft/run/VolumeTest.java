@@ -1,5 +1,6 @@
 package vmft.run;
 
+import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static vmft.tls.TlsSettings.LOCAL_ONLY;
@@ -329,6 +330,16 @@ class VolumeTest {
 
     assertThatThrownBy(() -> new VolumeFiles(image).copyTo(folder.resolve("copy")))
         .hasMessageContaining("at byte 3145728 is damaged");
+  }
+
+  @Test
+  void scrubRefusesAnImageThatHasLostItsName() throws Exception {
+    try (Volume volume = open(image, LOCAL_ONLY)) {
+      Files.move(Files.createFile(folder.resolve("other")), image, REPLACE_EXISTING);
+
+      assertThatThrownBy(() -> volume.answer(VolumeQuestion.of(VolumeQuestion.Kind.VERIFY, 0)))
+          .hasMessageContaining("was deleted or replaced");
+    }
   }
 
   @Test

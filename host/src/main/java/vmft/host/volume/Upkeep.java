@@ -1,6 +1,7 @@
 package vmft.host.volume;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -30,6 +31,7 @@ public final class Upkeep implements AutoCloseable {
   private static final long URGENT_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private final VolumeFiles files;
+  private final Object inode;
   private final CheckedImage image;
   private final Repairs repairs;
   private final CountDownLatch closed = new CountDownLatch(1);
@@ -41,7 +43,8 @@ public final class Upkeep implements AutoCloseable {
 
   private volatile long urgentFrom = System.nanoTime();
 
-  private Upkeep(VolumeFiles files, CheckedImage image, Repairs repairs) {
+  private Upkeep(VolumeFiles files, Object inode, CheckedImage image, Repairs repairs) {
+    this.inode = inode;
     this.files = files;
     this.image = image;
     this.repairs = repairs;
@@ -56,7 +59,7 @@ public final class Upkeep implements AutoCloseable {
       throws IOException {
     Repairs repairs = new Repairs(files.findings());
     Duration later = files.changedAfterTable();
-    Upkeep upkeep = new Upkeep(files, files.open(file, progress, repairs), repairs);
+    Upkeep upkeep = new Upkeep(files, files.inode(), files.open(file, progress, repairs), repairs);
     files.onOwned();
     // Another program may have put the image there. A replica that was killed has written it last.
     Duration explained = upkeep.image.hasUnhashedRegions() ? Duration.ofMinutes(1) : Duration.ZERO;
@@ -163,6 +166,11 @@ public final class Upkeep implements AutoCloseable {
 
   /** One step of a scrub that an operator has asked for. */
   public Scrubbed verify(int firstRegion) throws IOException {
+    if (Files.notExists(files.image()) || !files.inode().equals(inode)) {
+      throw new IOException(
+          "%s was deleted or replaced while its replica uses it. Make a backup with ./vmft disk copy; then stop the machine, and verify it again"
+              .formatted(files.image()));
+    }
     Scrubbed step = Scrubbed.from(firstRegion, image, Pace.FULL);
     repairs.report(image);
     if (step.isLast()) {

@@ -224,6 +224,10 @@ public record VolumeFiles(Path image, OtherCopies others, Findings findings) {
 
   private String identity() throws IOException {
     BasicFileAttributes is = Files.readAttributes(image, BasicFileAttributes.class);
-    return is.lastModifiedTime() + " " + is.size() + " " + Files.getAttribute(image, "unix:ino");
+    return is.lastModifiedTime() + " " + is.size() + " " + inode();
+  }
+
+  Object inode() throws IOException {
+    return Files.getAttribute(image, "unix:ino");
   }
 }
