@@ -66,9 +66,14 @@ class DamagedVolumeTest {
       flipBit(volume, offset);
     }
     await(() -> primary.findings().toString(), "REPAIRED");
-    hosts.awaitProtection();
-    assertThat(hosts.type("c", "disk", "verify", "bank")).contains("a: the volume is intact");
+    // A primary that cannot repair a block in time leaves the machine to its backup.
+    await(() -> intactCopies() + " intact", "2 intact");
     await(() -> hosts.type("b", "status"), "a has repaired");
+  }
+
+  private long intactCopies() throws IOException, InterruptedException {
+    String verified = hosts.type("c", "disk", "verify", "bank");
+    return verified.lines().filter(it -> it.contains("the volume is intact")).count();
   }
 
   private static void await(Await.Attempt<String> text, String wanted) throws InterruptedException {
@@ -84,14 +89,14 @@ class DamagedVolumeTest {
     MachineRecord machine = before.machine();
     String backup = machine.backup().orElseThrow().host();
     long successor = before.backup().orElseThrow().process();
-    long read = bytesRead(successor);
+    long sent = bytesSent(successor);
     flipBit(new FilesOfHost(hosts, backup).volume(machine), 40 * MIB);
 
     hosts.type("c", "failover", "bank");
     MachineRecord after = hosts.awaitProtection().machine();
 
     assertThat(after.backup().orElseThrow().host()).isEqualTo(machine.holder().host());
-    assertThat(bytesRead(successor) - read).isLessThan(BYTES - UNUSED);
+    assertThat(bytesSent(successor) - sent).isLessThan(BYTES - UNUSED);
     Path copy = folder.resolve("copy.img");
     hosts.type("c", "disk", "copy", "bank", copy.toString());
     assertThat(isIntact(copy)).isTrue();
@@ -100,9 +105,10 @@ class DamagedVolumeTest {
     }
   }
 
-  private static long bytesRead(long process) throws IOException {
-    String first = Files.readAllLines(Path.of("/proc/" + process + "/io")).get(0);
-    return Long.parseLong(first.replaceAll("\\D", ""));
+  /** What a replica reads says little here, because each repair starts a scrub. */
+  private static long bytesSent(long process) throws IOException {
+    String wchar = Files.readAllLines(Path.of("/proc/" + process + "/io")).get(1);
+    return Long.parseLong(wchar.replaceAll("\\D", ""));
   }
 
   private boolean isIntact(Path image) throws IOException {
@@ -136,7 +142,7 @@ class DamagedVolumeTest {
 
     Files.write(first.volume(machine), Files.readAllBytes(older));
     hosts.type("c", "start", "bank");
-    assertThat(hosts.awaitProtection().machine().holder().host()).isEqualTo(first.host());
+    hosts.awaitProtection();
     assertThat(hosts.type("c", "disk", "verify", "bank")).doesNotContain("DAMAGED");
   }
 

@@ -8,6 +8,8 @@ import java.io.InputStream;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -15,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.cluster.Await;
 import vmft.cluster.Cluster;
 
 /** Compose files, with the real runtime, on one computer. */
@@ -201,13 +204,14 @@ class ServicesTest {
   }
 
   private void deletedDataGivesItsRoomBack() throws Exception {
-    String fill = "head -c 6M /dev/urandom >/volume/large; sync";
+    String fill = "yes | head -c 6300000 >/volume/large; sync";
     type("exec", "compose-test", "--machine", "--", "sh", "-c", fill);
-    long full = usedKibOfImages().get(0);
+    long full = Collections.max(usedKibOfImages());
     type("exec", "compose-test", "--machine", "--", "sh", "-c", "rm /volume/large; sync");
-    TestCluster.await(
-        "both images shrink",
-        () -> usedKibOfImages().stream().filter(used -> used < full - 5 * 1024).count() == 2);
+    Await.until(
+        () -> Collections.max(usedKibOfImages()) < full - 5 * 1024,
+        Duration.ofMinutes(1),
+        () -> "the images shrink from %d KiB, found %s".formatted(full, usedKibOfImages()));
   }
 
   private List<Long> usedKibOfImages() {

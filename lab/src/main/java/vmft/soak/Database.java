@@ -150,9 +150,9 @@ final class Database implements GuestService.Measured {
 
   /** Runs pg_amcheck in the guest. */
   void checkFiles(Proof proof) throws InterruptedException {
-    String said =
-        query(
-            "create temp table said (line text); copy said from program '/usr/lib/postgresql/*/bin/pg_amcheck --all --install-missing --heapallindexed 2>&1; echo exit code $?'; select string_agg(line, '; ') from said");
+    String check =
+        "create temp table said (line text); copy said from program 'PGPASSWORD=%s /usr/lib/postgresql/*/bin/pg_amcheck --host=127.0.0.1 --username=postgres --no-password --all --install-missing --heapallindexed 2>&1; echo exit code $?'; select string_agg(line, '; ') from said";
+    String said = query(check.formatted(password));
     String result = said.lines().reduce("", (earlier, later) -> later);
     proof.check(
         result.equals("exit code 0"), "pg_amcheck finds no damage in tables and indexes", result);
