@@ -49,40 +49,6 @@ unpack_translator() {
   dpkg-deb --fsys-tarfile "$1" | tar -x --no-same-owner -C "$2" --strip-components=3 ./usr/bin/qemu-x86_64
 }
 
-# build_layer REFRESH PACKAGE...
-build_layer() {
-  local file refresh=$1
-  shift
-  IMAGE_KIND=linux IMAGE_PACKAGES=("$@")
-  file=$(cache_dir)/services/layers/$({ printf '%s\n' "$@" | sort -u && echo "$IMAGE_ARCH" && cat "$RUNTIME/parts.sh"; } | sha256sum | cut -c 1-32).tar
-  if [[ -n $refresh || ! -e $file ]]; then
-    ensure "${IMAGE_NEEDS[@]}"
-    lock_images
-    (make_layer "$file")
-  fi
-  touch "$file" # it is in use
-  echo "$file"
-}
-
-make_layer() {
-  local work log
-  umask 022
-  [[ $IMAGE_ARCH == riscv64 ]] || IMAGE_CACHE=$(image_cache)/$IMAGE_ARCH TOOL_PACKAGES=()
-  mkdir -p "$(image_cache)"
-  work=$(mktemp -d "$(image_cache)/work.XXXXXX") log=$(image_cache)/tree.log
-  remove_at_exit "$work"
-  fetch_image_packages "${IMAGE_PACKAGES[@]}"
-  cp "$PLAN.asked" "$PLAN" # without the kernel and the tools
-  say "unpacking $(wc -l <"$PLAN") packages"
-  make_skeleton "$work/tree"
-  rmdir "$work/tree/data"
-  [[ $IMAGE_ARCH != amd64 ]] || ln -s usr/lib64 "$work/tree/lib64"
-  run_logged "$log" unpack_packages "$work/tree" || fail_for_step "unpack the packages" "$log"
-  add_accounts "$work/tree/etc"
-  add_authorities "$work/tree"
-  pack_layer "$work" "$1"
-}
-
 # pack_layer WORK FILE: of WORK/tree.
 pack_layer() {
   local work=$1 log
@@ -90,14 +56,6 @@ pack_layer() {
   mkdir -p "${2%/*}"
   run_logged "$log" tar --create --file="$work/layer" --directory="$work/tree" --sort=name --owner=0 --group=0 --numeric-owner \
     --mtime=@1 . && sync "$work/layer" && mv "$work/layer" "$2" || fail_for_step "pack the packages" "$log"
-}
-
-# What the install script of ca-certificates would do.
-add_authorities() {
-  local from=$1/usr/share/ca-certificates/mozilla
-  [[ -d $from ]] || return 0
-  mkdir -p "$1/etc/ssl/certs"
-  find "$from" -name '*.crt' -print0 | LC_ALL=C sort -z | xargs -0 cat >"$1/etc/ssl/certs/ca-certificates.crt"
 }
 
 # add_runtime_files TREE

@@ -189,7 +189,7 @@ ensure_guest() {
 
 source_image_parts() {
   local part
-  for part in "$LINUX"/{packages,tree,pack,native}.sh "$DEBIAN/disk.sh" "$RUNTIME/parts.sh"; do
+  for part in "$LINUX"/{packages,tree,pack,native}.sh "$DEBIAN/disk.sh" "$RUNTIME"/{parts,layer}.sh; do
     # shellcheck source=/dev/null
     source "$part"
   done
