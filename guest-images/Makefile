@@ -128,6 +128,7 @@ $(BUILD)/SHA256SUMS: $(images)
 # Programs for Linux guests. 'vmft image linux' builds its own copy; this build only finds errors early.
 linux-programs:
 	@$(MAKE) --no-print-directory -s -C linux/programs CROSS=$(CROSS) BUILD=$(abspath $(BUILD))/linux-programs
+	@$(MAKE) --no-print-directory -s -C runtime/programs CROSS=$(CROSS) BUILD=$(abspath $(BUILD))/runtime-programs
 
 clean:
 	rm -rf $(BUILD)

@@ -18,6 +18,7 @@ pack_image() {
   [[ $IMAGE_KIND != debian ]] || make_disk "$work"
   write_properties >"$guest/guest.properties"
   (cd "$guest" && sha256sum Image initramfs.cpio guest.properties >SHA256SUMS)
+  [[ $IMAGE_KIND != runtime ]] || (cd "$guest" && sha256sum runtime.tar first-modules/* >>SHA256SUMS)
   chmod -R u=rwX,go=rX "$guest"
 }
 
@@ -74,5 +75,8 @@ TEXT
 kernel_arguments() {
   local arguments="console=ttyS0 earlycon=sbi no4lvl nokaslr rdinit=/init cryptomgr.notests=1$ROOT_TYPE"
   [[ $IMAGE_SERVICE == none ]] || arguments+=" vmft.service=$IMAGE_SERVICE"
+  # The runtime has a random device, so it skips the test of the processor's jitter, a third of the kernel's boot. iomem: its
+  # supervisor writes to the UART.
+  [[ $IMAGE_KIND != runtime ]] || arguments+=" initcall_blacklist=jent_mod_init iomem=relaxed"
   echo "$arguments"
 }

@@ -19,8 +19,8 @@ lay_out_image() {
   take_kernel "$tree" "$kernel"
   take_volume_files "$tree"
   add_own_files "$tree"
+  run_logged "$log" build_programs "$LINUX/programs" "$tree/usr/share/vmft" || fail_for_step "build the guest's programs" "$log"
   [[ $IMAGE_KIND != runtime ]] || add_runtime_files "$tree"
-  run_logged "$log" build_programs "$tree/usr/share/vmft" || fail_for_step "build the guest's programs" "$log"
 }
 
 # fail_for_step WHAT LOG
@@ -122,10 +122,11 @@ take_kernel() {
       check_built_in "$tree" "$module"
     fi
   done < <(wanted_modules)
+  [[ $IMAGE_KIND != runtime ]] || offer_modules "$tree/kernel" "$tree/usr/lib/modules"
   rm -rf "$tree/kernel"
 }
 
-# Prints the module's file name in the image. The runtime deletes its modules once they are loaded, so they cost no memory.
+# Prints the module's file name in the image. The runtime's modules are on a disk, so they cost no memory.
 add_module() {
   local file=$1 folder=$2 stage=$3
   if [[ ($stage == boot || $IMAGE_KIND == runtime) && $file == *.xz ]]; then
@@ -176,12 +177,12 @@ add_accounts() {
   [[ -e $etc/group ]] || printf 'root:x:0:\nnogroup:x:65534:\n' >"$etc/group"
 }
 
-# Test programs, see programs/.
+# build_programs SOURCES FOLDER
 build_programs() {
-  local objects=$1.objects
-  if [[ -d $LINUX/programs/built ]]; then # a package has them
-    install -m 755 "$LINUX"/programs/built/* "$1"
+  local objects=$2.objects
+  if [[ -d $1/built ]]; then # a package has them
+    install -m 755 "$1"/built/* "$2"
     return
   fi
-  make -C "$LINUX/programs" BUILD="$objects" TO="$1" install && rm -r "$objects"
+  make -C "$1" BUILD="$objects" TO="$2" install && rm -r "$objects"
 }

@@ -2,10 +2,18 @@
 # Builds what a guest with services needs of Debian: the runtime, which is a small Linux guest that runs containers, the
 # translator for amd64, and a layer with the packages of a service. The Java module 'service' makes the guest of them.
 
+# shellcheck source=offered-modules.sh
+source "$RUNTIME/offered-modules.sh"
+
 # Of these and their dependencies, the runtime has only RUNTIME_FILES.
-RUNTIME_PACKAGES=(crun catatonit nftables util-linux)
-RUNTIME_FILES=(usr/bin/{crun,catatonit,flock} usr/sbin/nft
-  'usr/lib/*/lib'{m,cap,seccomp,systemd,yajl,nftables,nftnl,mnl,xtables,jansson,gmp,edit,tinfo,bsd,md}'.so.*')
+RUNTIME_PACKAGES=(crun catatonit nftables dnsmasq-base)
+RUNTIME_FILES=(usr/bin/{crun,catatonit} usr/sbin/{nft,dnsmasq}
+  'usr/lib/*/lib'{m,cap,seccomp,systemd,yajl,nftables,nftnl,mnl,xtables,jansson,gmp,edit,tinfo,bsd,md}'.so.*'
+  'usr/lib/*/lib'{dbus-1,idn2,unistring,netfilter_conntrack,nfnetlink,nettle,hogweed}'.so.*')
+# What is on the container disk, so that a boot reads only what it uses.
+ON_DISK=(usr/bin/{crun,catatonit} usr/sbin usr/lib/{modules,riscv64-linux-gnu})
+# The modules that reach that disk.
+FIRST_MODULES=(virtio_mmio virtio_blk squashfs)
 
 # build_parts_of_service [--amd64] [--refresh] [--package NAME]...: prints the folder of the runtime, then the file of the layer.
 # With --amd64, the folder has translator.tar, and the packages are for that processor.
@@ -40,7 +48,7 @@ make_translator() {
   fetch_image_packages qemu-user
   deb=$(package_file qemu-user "$(sed -n 's/^qemu-user //p' "$PLAN")")
   say "unpacking the translator for amd64"
-  install -D -m 644 "$IMAGE_FOLDER/binfmt_misc.ko" "$work/tree/binfmt_misc.ko"
+  mkdir "$work/tree"
   run_logged "$log" unpack_translator "$deb" "$work/tree" || fail_for_step "unpack the translator" "$log"
   pack_layer "$work" "$IMAGE_FOLDER/translator.tar"
 }
@@ -60,10 +68,28 @@ pack_layer() {
 
 # add_runtime_files TREE
 add_runtime_files() {
-  install -m 755 "$RUNTIME"/{supervise,request,copy} "$1/usr/lib/vmft/"
-  install -m 644 "$RUNTIME"/{container,data,routing} "$1/usr/lib/vmft/"
-  rm -r "$1/usr/lib/vmft/services" "$1/usr/lib/vmft/modules-translator"
-  # Only guests with the translator get its module.
-  mkdir "$1/../guest"
-  mv "$1/lib/modules/binfmt_misc.ko" "$1/../guest/"
+  local log
+  log=$(image_cache)/tree.log
+  install -m 755 "$RUNTIME"/{prepare,request,copy,power-off} "$1/usr/lib/vmft/"
+  install -m 644 "$RUNTIME"/{boot,container,data,names,names.nft,routing} "$1/usr/lib/vmft/"
+  run_logged "$log" build_programs "$RUNTIME/programs" "$1/usr/lib/vmft" || fail_for_step "build the supervisor" "$log"
+  rm -r "$1/usr/lib/vmft/services"
+  find "$1/usr/share/vmft" -mindepth 1 ! -name follow-clock -delete
+  mkdir "$1"/{images,volume}
+  split_runtime "$1" "${1%/*}"
+}
+
+# split_runtime TREE WORK: leaves the initramfs in the tree. vmft.service.guest.RuntimeFolder takes the other parts.
+split_runtime() {
+  local module path
+  mkdir -p "$2/guest/first-modules" "$2"/disk/tree/usr/{bin,lib}
+  for module in "${FIRST_MODULES[@]}"; do
+    [[ ! -e $1/lib/modules/$module.ko ]] || mv "$1/lib/modules/$module.ko" "$2/guest/first-modules/" # or it is built in
+    sed -i "/^$module.ko\$/d" "$1"/usr/lib/vmft/modules-*
+  done
+  for path in "${ON_DISK[@]}"; do
+    mv "$1/$path" "$2/disk/tree/$path"
+    ln -s "/runtime/$path" "$1/$path"
+  done
+  pack_layer "$2/disk" "$2/guest/runtime.tar"
 }

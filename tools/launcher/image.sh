@@ -317,7 +317,7 @@ image_inputs() {
   {
     printf '%s\n' "$LINUX_SUITE" "$IMAGE_NAME" "$IMAGE_SERVICE" "$IMAGE_MEMORY" "$IMAGE_SIZE" "$IMAGE_KEYS" "${IMAGE_PACKAGES[@]}"
     [[ $IMAGE_KIND != debian ]] || { sha256sum "$DEBIAN"/* && own_files_inputs; }
-    [[ $IMAGE_KIND != runtime ]] || (cd "$RUNTIME" && sha256sum ./*)
+    [[ $IMAGE_KIND != runtime ]] || (cd "$RUNTIME" && find . -type f -print0 | LC_ALL=C sort -z | xargs -0 sha256sum)
     cd "$LINUX" && find . -type f ! -name '*.md' ! -name compare-with-qemu -print0 | LC_ALL=C sort -z | xargs -0 sha256sum
   } | sha256sum | cut -c 1-64
 }

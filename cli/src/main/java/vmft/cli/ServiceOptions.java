@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -162,10 +163,12 @@ final class ServiceOptions {
     ServiceGuest.requireMemory(
         spec.commandLine().getParseResult().matchedOptionValue("--memory", null));
     Path folder = UserFolders.cache(System.getenv()).resolve("services");
-    Progress progress = new Screen(spec.commandLine().getErr());
+    Screen progress = new Screen(spec.commandLine().getErr());
     Application application = application(progress);
     try (BuildCache cache = new BuildCache(folder, progress)) {
-      return new GuestBuilder(cache, progress).build(name, application, defaults, refresh);
+      Path guest = new GuestBuilder(cache, progress).build(name, application, defaults, refresh);
+      progress.finish();
+      return guest;
     } catch (IOException e) {
       throw new VmftException(
           Failure.FAILED,
@@ -307,12 +310,23 @@ final class ServiceOptions {
 
   private static final class Screen implements Progress {
     private final PrintWriter out;
+    private final long began = System.nanoTime();
 
     /** Null until packing begins. */
     private DiskProgress bar;
 
     Screen(PrintWriter out) {
       this.out = out;
+    }
+
+    void finish() {
+      if (bar != null) {
+        note(
+            String.format(
+                Locale.ROOT,
+                "The guest is built after %.1f s.",
+                (System.nanoTime() - began) / 1e9));
+      }
     }
 
     @Override

@@ -14,6 +14,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -74,7 +76,7 @@ class ServicesTest {
         pc:
           <<: *service
           image: ./images:pc
-          command: ["echo $$(busybox uname -m) $$(wget -qO- web); exec sleep 9999"]
+          command: ["echo $$(busybox uname -m) $$(wget -qO- web) $$DOTNET_GCHeapHardLimitPercent; exec sleep 9999"]
           depends_on: {web: {condition: service_healthy}}
       configs:
         text: {content: inline}
@@ -99,6 +101,13 @@ class ServicesTest {
       """
       umoci config --image images:box --tag pc --architecture amd64
       umoci raw add-layer --image images:pc "$("$0" image --parts --amd64 --package busybox-static | tail -n 1)"
+      """;
+
+  private static final String TOOLS_IMAGE =
+      """
+      umoci init --layout images && umoci new --image images:tools && umoci config --image images:tools --architecture riscv64
+      umoci raw add-layer --image images:tools \\
+        "$("$0" image --parts --package busybox-static --package nginx --package iptables --package dnsmasq-base | tail -n 1)"
       """;
 
   private static final String SANDBOX =
@@ -127,6 +136,14 @@ class ServicesTest {
       tar -cf - -C /run 0 | /usr/lib/vmft/copy in '' /note note 2>&1; rm fill; head -c 9 note
       """;
 
+  /** Each probe has a port of its own, so the machine tracks more than its table is made for. */
+  private static final String MANY_CONNECTIONS =
+      """
+      buckets=/proc/sys/net/netfilter/nf_conntrack_buckets
+      echo 512 >$buckets; traceroute -n -m 1 -q 600 127.0.0.1 >/dev/null
+      timeout 60 sh -c "while grep -qx 512 $buckets; do sleep 0.2; done" && echo grown
+      """;
+
   @TempDir private Path folder;
 
   @Test
@@ -149,7 +166,7 @@ class ServicesTest {
       awaitOutput(up, "service sick is unhealthy");
       awaitOutput(up, "sick | 65534 /old red shown");
       awaitOutput(up, "side | local welcome");
-      awaitOutput(up, "pc | x86_64 welcome");
+      awaitOutput(up, "pc | x86_64 welcome 4b");
       assertThat(up.err()).contains("Service pc is translated from amd64");
       assertThat(get(port)).isEqualTo("welcome");
       TestCluster.await(
@@ -178,6 +195,8 @@ class ServicesTest {
               "shown");
       assertThat(output("exec", "compose-test", "--machine", "--", "sh", "-c", MIGRATION))
           .endsWith("\n. ./added ./changed ./emptied ./kept new\n");
+      assertThat(output("exec", "compose-test", "--machine", "--", "sh", "-c", MANY_CONNECTIONS))
+          .isEqualTo("grown\n");
       copiesInAndOut();
       assertThat(output("exec", "compose-test", "--machine", "--", "sh", "-c", COPY_WITHOUT_ROOM))
           .contains("needs room")
@@ -264,6 +283,45 @@ class ServicesTest {
             "migrate | /files: before new renamed /old: shown",
             "migrate | moved",
             "late | forgotten");
+  }
+
+  @Test
+  void containersGetNamesAndModulesAndOutliveFloodsAndLeaks() throws Exception {
+    shell(TOOLS_IMAGE + "cp \"${0%/*}\"/demo/src/test/resources/needs/* .");
+    try (UserCommand run =
+        start(
+            "run",
+            "needs-test",
+            "-f",
+            "compose.yaml",
+            "--memory",
+            "192",
+            "--volume",
+            "/volume:32M")) {
+      awaitOutput(run, "service app exited");
+      assertThat(run.await()).isEqualTo(137);
+      assertThat(run.out().lines().filter(it -> !it.startsWith("flood | ")))
+          .containsSubsequence(
+              "client | proxied hello",
+              "client | forwarded 192.0.2.7",
+              "vpn | own files: nameserver 127.0.0.11.",
+              "vmft: service limited ran out of memory; raise its limit in the Compose file",
+              "vmft: service leak ran out of memory; give the machine more with --memory",
+              "last | neighbour says hello");
+      assertThat(run.out().lines().filter(it -> it.startsWith("flood | ")).toList())
+          .isEqualTo(
+              Stream.concat(
+                      IntStream.rangeClosed(1, 56_000).mapToObj(Integer::toString),
+                      Stream.of("x".repeat(40_000)))
+                  .map(it -> "flood | " + it)
+                  .toList());
+    }
+  }
+
+  @Test
+  @Tag("campaign")
+  void machineOfTheLastReleaseRunsOnAndKeepsItsDataThroughUpAndRollback() throws Exception {
+    shell(IMAGE + "bash \"${0%/*}/demo/src/test/resources/upgrade-services.sh\" \"$0\"");
   }
 
   /** A service whose dependency has failed ends the run. */

@@ -36,6 +36,9 @@ public final class Mailbox {
 
   private long reportedAt;
 
+  /** When a service last changed its state. */
+  private long changedAt;
+
   private record Arrival(ByteArrayOutputStream parts, CompletableFuture<byte[]> answer) {}
 
   /**
@@ -91,8 +94,13 @@ public final class Mailbox {
   private synchronized void receive(MailFrame frame) {
     Arrival arrival = waiting.get(frame.id());
     if (frame.id() == MailFrame.REPORT && completes(nextReport, frame)) {
+      byte[] last = report;
       report = nextReport.toByteArray();
       reportedAt = System.nanoTime();
+      if (last == null || !ServicesReport.haveSameServices(last, report)) {
+        changedAt = reportedAt;
+        notifyAll();
+      }
       nextReport.reset();
     } else if (arrival != null && completes(arrival.parts, frame)) {
       arrival.answer.complete(arrival.parts.toByteArray());
@@ -114,8 +122,24 @@ public final class Mailbox {
         .flatMap(it -> ServicesReport.parse(it, Duration.ofNanos(System.nanoTime() - reportedAt)));
   }
 
+  private synchronized boolean awaitStart(StartWatch watch) throws InterruptedException {
+    long deadline = System.nanoTime() + StartWatch.LIMIT.toNanos();
+    while (services().flatMap(ServicesReport::problem).isEmpty()) {
+      long now = System.nanoTime();
+      long untilSteady =
+          services().filter(it -> it.pending().isEmpty()).isPresent()
+              ? TimeUnit.MILLISECONDS.toNanos(watch.steadyMillis()) - (now - changedAt)
+              : Long.MAX_VALUE;
+      if (untilSteady <= 0 || deadline - now <= 0) {
+        return untilSteady <= 0;
+      }
+      TimeUnit.NANOSECONDS.timedWait(this, Math.min(untilSteady, deadline - now));
+    }
+    return false;
+  }
+
   /**
-   * Sends a request to the guest, and waits for its answer.
+   * Sends a request to the guest, and waits for its answer. It answers a {@link StartWatch} itself.
    *
    * @throws IOException with one line if none arrives; the request may have taken effect
    */
@@ -129,6 +153,10 @@ public final class Mailbox {
       waiting.put(id, arrival);
     }
     try {
+      Optional<StartWatch> watch = StartWatch.parse(request);
+      if (watch.isPresent()) {
+        return StartWatch.answer(awaitStart(watch.get()));
+      }
       guest.accept(MailFrame.toGuest(id, request));
       return arrival.answer.get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException e) {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -15,7 +16,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * What a guest says about its services and its volume, once a second.
+ * What a guest says about its services and its volume, at each change and periodically.
  *
  * @param ageMillis since the replica got it
  */
@@ -94,6 +95,12 @@ public record ServicesReport(
             .map(it -> new Service(it.group(1), it.group(2), Objects.toString(it.group(3), "")))
             .toList();
     return Optional.of(new ServicesReport(age.toMillis(), size, free, services));
+  }
+
+  /** Compares two messages, except for their figures about the volume. */
+  static boolean haveSameServices(byte[] one, byte[] other) {
+    int start = Math.min(2 * Long.BYTES, Math.min(one.length, other.length));
+    return Arrays.equals(one, start, one.length, other, start, other.length);
   }
 
   public boolean isStale() {

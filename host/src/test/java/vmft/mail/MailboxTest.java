@@ -9,6 +9,7 @@ import java.nio.ByteOrder;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -60,6 +61,34 @@ class MailboxTest {
             "service web is RESTARTING: it exited?[2J",
             "its service has completed",
             "its volume is FULL; to enlarge it, repeat ./vmft up with a larger --volume");
+  }
+
+  @Test
+  void watchEndsWithTheReportThatAllServicesRun() throws Exception {
+    card.send(fromGuest(MailFrame.REPORT, false, report(1, "db running\nweb waiting\n")));
+    FutureTask<Optional<String>> pending =
+        new FutureTask<>(
+            () -> {
+              boolean started = false;
+              while (!started) {
+                started = new StartWatch(1).await(mailbox::exchange);
+              }
+              return mailbox.services().orElseThrow().pending();
+            });
+    Daemon.start("watch", pending);
+    assertThat(new StartWatch(0).await(mailbox::exchange)).isFalse();
+    card.send(fromGuest(MailFrame.REPORT, false, report(2, "db running\nweb healthy\n")));
+
+    assertThat(pending.get()).isEmpty();
+    assertThat(guest).isEmpty();
+  }
+
+  @Test
+  void watchTakesNeitherAProblemNorAFreshStartForSteady() throws Exception {
+    card.send(fromGuest(MailFrame.REPORT, false, report(1, "db restarting\n")));
+    assertThat(new StartWatch(0).await(mailbox::exchange)).isFalse();
+    card.send(fromGuest(MailFrame.REPORT, false, report(1, "db running restart 1\n")));
+    assertThat(new StartWatch(Long.MAX_VALUE).await(mailbox::exchange)).isFalse();
   }
 
   @Test

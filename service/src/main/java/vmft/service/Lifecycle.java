@@ -34,6 +34,16 @@ public record Lifecycle(
           List.of(),
           List.of());
 
+  /** Linux numbers them from 1. */
+  private static final List<String> SIGNALS =
+      List.of(
+          ("HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM STKFLT CHLD CONT"
+                  + " STOP TSTP TTIN TTOU URG XCPU XFSZ VTALRM PROF WINCH IO PWR")
+              .split(" "));
+
+  private static final int RTMIN = 34;
+  private static final int RTMAX = 64;
+
   /** Whether a service that has ended starts again. */
   public enum Restart {
     /** After a failure, except in {@code vmft run}. */
@@ -86,5 +96,16 @@ public record Lifecycle(
           "expected a signal such as SIGINT, found '" + signal + "'");
     }
     return "SIG" + name;
+  }
+
+  /** Returns Linux's number for a result of {@link #requireSignal}. */
+  public static int numberOf(String signal) {
+    String name = signal.replaceFirst("^SIG", "");
+    if (name.startsWith("RT")) {
+      String offset = name.substring("RTMIN".length());
+      return (name.startsWith("RTMIN") ? RTMIN : RTMAX)
+          + (offset.isEmpty() ? 0 : Integer.parseInt(offset));
+    }
+    return SIGNALS.contains(name) ? 1 + SIGNALS.indexOf(name) : Integer.parseInt(name);
   }
 }

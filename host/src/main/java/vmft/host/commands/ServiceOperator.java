@@ -1,8 +1,10 @@
 package vmft.host.commands;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -25,6 +27,7 @@ import vmft.host.records.Fleet;
 import vmft.host.records.Inventory;
 import vmft.host.records.MachineRecord;
 import vmft.mail.GuestCommand;
+import vmft.mail.StartWatch;
 import vmft.run.GuestFile;
 import vmft.tls.Hosts;
 
@@ -40,7 +43,12 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
     // The hosts of one computer end with their machine.
     boolean hostsStay = registry.hosts().localFolder().isEmpty();
     try {
-      return run(sources, it -> it.makeWayFor(request, hostsStay));
+      long began = System.nanoTime();
+      UpRequest next = run(sources, it -> it.makeWayFor(request, hostsStay));
+      if (!next.equals(request)) {
+        noteTime("is ready to boot again after", began);
+      }
+      return next;
     } catch (IOException e) {
       throw new VmftException(
           Failure.UNREACHABLE, "%s was not replaced: %s".formatted(name, e.getMessage()), e);
@@ -58,10 +66,30 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
    * @throws VmftException if a service fails
    */
   public void awaitServices(boolean isUpdate) throws IOException, InterruptedException {
-    ServiceCommand.Started started = run(Operator.Sources.NONE, it -> it.awaitServices(isUpdate));
+    long began = System.nanoTime();
+    ServiceCommand.Started started =
+        run(Operator.Sources.NONE, it -> it.awaitServices(isUpdate, this::awaitSteady));
     if (started.problem().isPresent()) {
       throw failure(started.problem().get(), started.machine(), isUpdate);
     }
+    if (started.machine().has(Blueprint::hasServices)) {
+      noteTime("runs its services after another", began);
+    }
+  }
+
+  /** After a failure, the command's own looks at the machine decide. */
+  private boolean awaitSteady(Duration time) {
+    try {
+      return registry.readMachine(name).has(Blueprint::hasServices)
+          && new StartWatch(time.toMillis()).await(new ListedRoute(registry, name));
+    } catch (IOException | VmftException e) {
+      return false;
+    }
+  }
+
+  private void noteTime(String step, long began) {
+    progress.accept(
+        String.format(Locale.ROOT, "%s %s %.1f s.", name, step, (System.nanoTime() - began) / 1e9));
   }
 
   private <T> T run(Operator.Sources sources, Function<ServiceCommand, Promise<T>> verb)

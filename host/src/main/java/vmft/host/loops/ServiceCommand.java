@@ -201,17 +201,35 @@ public final class ServiceCommand {
    */
   public record Started(MachineRecord machine, Optional<String> problem) {}
 
+  /** Blocks until the live replica has news of the services, for at most some seconds. */
+  @FunctionalInterface
+  public interface Watch {
+    /** Returns whether all services have run unchanged for this long. */
+    boolean awaitSteady(Duration time);
+  }
+
   /**
    * Waits until the services have started, or one of them fails.
    *
    * @param isUpdate whether they replace others. They are then watched for longer.
    */
-  public Promise<Started> awaitServices(boolean isUpdate) {
+  public Promise<Started> awaitServices(boolean isUpdate, Watch watch) {
     Poll poll = new Poll(context);
     Poll running = new Poll(context);
     Duration settled = isUpdate ? UPDATE_SETTLED : SETTLED;
     return Promise.repeat(
-        () -> command.observe(false).then(it -> awaitStart(it, poll, running, settled)));
+        () ->
+            context
+                .loop()
+                .call(() -> watch.awaitSteady(settled))
+                .then(
+                    steady ->
+                        command
+                            .observe(false)
+                            .then(
+                                it ->
+                                    awaitStart(
+                                        it, poll, running, steady ? Duration.ZERO : settled))));
   }
 
   /**

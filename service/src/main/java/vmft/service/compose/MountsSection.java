@@ -173,12 +173,16 @@ record MountsSection(Value top, String service) {
     return new Mount.Volume(target, own + part, readOnly, filled && part.isEmpty());
   }
 
-  /** Empty for a time zone that this host lacks. */
+  /** Empty for a time zone that this host lacks, and for its kernel's modules. */
   private Optional<Mount> ofHost(
       Value source, String target, boolean readOnly, boolean mayBeMissing) {
     String path = source.file().toString();
     if (Mount.Device.exists(path)) {
       return Optional.of(new Mount.Device(target, path));
+    }
+    if (path.matches("(/usr)?/lib/modules")) {
+      source.note("the machine loads its own kernel modules when a service needs them");
+      return Optional.empty();
     }
     if (path.matches(TIME_ZONE) && Files.notExists(source.file())) {
       source.note("this host has no %s, so the image's stays", path);

@@ -171,10 +171,12 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
       throws IOException, InterruptedException {
     ContainerDisk disk = new ContainerDisk();
     String hostname = name.substring(0, Math.min(name.length(), 63));
-    byte[] settings =
-        archive(
-            hostname,
-            new Settings(hostname, application, images, disk, progress).files(translator));
+    RuntimeFolder parts = new RuntimeFolder(runtime);
+    Map<String, byte[]> files = new TreeMap<>(parts.firstModules());
+    new Settings(hostname, application, images, disk, progress)
+        .files(parts.layer(), translator)
+        .forEach((path, text) -> files.put("services/" + path, text.getBytes(UTF_8)));
+    byte[] settings = archive(hostname, files);
     String properties = properties(application, images, runtime, defaults);
     String key =
         Names.digest(
@@ -227,18 +229,15 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
   }
 
   /** Linux unpacks one archive after the other. */
-  private static byte[] archive(String hostname, Map<String, String> services) throws IOException {
-    Map<String, String> entries = new TreeMap<>(Map.of("etc/hostname", hostname + "\n"));
-    services.forEach(
-        (path, text) -> {
-          entries.put("services/" + path, text);
-          entries.put(("services/" + path).replaceFirst("/[^/]*$", ""), null);
-        });
+  private static byte[] archive(String hostname, Map<String, byte[]> files) throws IOException {
+    Map<String, byte[]> entries = new TreeMap<>(files);
+    files.keySet().forEach(path -> entries.put(path.replaceFirst("/[^/]*$", ""), null));
+    entries.put("etc/hostname", (hostname + "\n").getBytes(UTF_8));
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (CpioArchiveOutputStream cpio =
         new CpioArchiveOutputStream(bytes, CpioConstants.FORMAT_NEW)) {
-      for (Map.Entry<String, String> each : entries.entrySet()) {
-        byte[] content = Objects.toString(each.getValue(), "").getBytes(UTF_8);
+      for (Map.Entry<String, byte[]> each : entries.entrySet()) {
+        byte[] content = Objects.requireNonNullElse(each.getValue(), new byte[0]);
         CpioArchiveEntry entry =
             new CpioArchiveEntry(CpioConstants.FORMAT_NEW, each.getKey(), content.length);
         entry.setMode(

@@ -3,7 +3,9 @@ package vmft.service.guest;
 import static vmft.service.Networking.ROUTER;
 
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -68,16 +70,25 @@ record Routes(Application application) {
     if (!namesOf(owner, owner).contains(hostname)) {
       lines.add(own + " " + hostname);
     }
+    neighbours(owner)
+        .forEach(
+            (other, names) -> lines.add(addresses(other).get(0) + " " + String.join(" ", names)));
+    return String.join("\n", lines) + "\n";
+  }
+
+  /** The services that share a network with this one, and their names there. */
+  Map<Service, List<String>> neighbours(Service owner) {
+    Map<Service, List<String>> neighbours = new LinkedHashMap<>();
     for (Service other : application.services()) {
       List<String> names = new ArrayList<>(namesOf(other, owner));
       if (!names.isEmpty()) {
         owner.networking().links().entrySet().stream()
             .filter(it -> it.getValue().equals(other.name()) && !names.contains(it.getKey()))
             .forEach(it -> names.add(it.getKey()));
-        lines.add(addresses(other).get(0) + " " + String.join(" ", names));
+        neighbours.put(other, names);
       }
     }
-    return String.join("\n", lines) + "\n";
+    return neighbours;
   }
 
   /** Empty if the two share no network. */
@@ -176,7 +187,8 @@ record Routes(Application application) {
         .formatted(published(addressOf), separations());
   }
 
-  private List<Service> cabled() {
+  /** Those with a network of their own. */
+  List<Service> cabled() {
     return application.services().stream()
         .filter(it -> owner(it).equals(it) && !it.networking().ofMachine())
         .toList();

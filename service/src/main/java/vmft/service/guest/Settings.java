@@ -5,27 +5,22 @@ import static vmft.service.guest.Shell.function;
 import static vmft.service.guest.Shell.variable;
 
 import java.math.BigInteger;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import vmft.core.VmftException;
 import vmft.json.Json;
 import vmft.service.Application;
-import vmft.service.HealthCheck;
 import vmft.service.Launch;
 import vmft.service.Lifecycle;
 import vmft.service.Mount;
 import vmft.service.Names;
 import vmft.service.Networking;
-import vmft.service.Processor;
 import vmft.service.Progress;
 import vmft.service.Sandbox;
 import vmft.service.Service;
@@ -43,16 +38,6 @@ final class Settings {
 
   /** busybox's programs. */
   private static final String TOOLS = "/run/tools";
-
-  /** How much longer than on a host a service may take to start, or a check to answer. */
-  private static final int SLOWDOWN = 10;
-
-  private static final int TRANSLATED_SLOWDOWN = 100;
-
-  /** Less than {@code up} waits for the services. */
-  private static final Duration MAX_START = Duration.ofMinutes(8);
-
-  private static final Duration MAX_CHECK = Duration.ofMinutes(1);
 
   private final String machine;
   private final Application application;
@@ -86,7 +71,7 @@ final class Settings {
    * @param translator empty unless an image needs it
    * @throws VmftException if a service could not start
    */
-  Map<String, String> files(Optional<Layer> translator) {
+  Map<String, String> files(Layer runtime, Optional<Layer> translator) {
     Map<String, String> files = new TreeMap<>();
     Set<String> modules = new TreeSet<>();
     for (Service service : application.services()) {
@@ -96,9 +81,13 @@ final class Settings {
       files.put(folder + "settings", variables(service, image) + functions(service));
       files.put(folder + "hosts", routes.hosts(service, hostname(service)));
       files.put(folder + "hostname", hostname(service) + "\n");
-      List<String> resolver = routes.owner(service).networking().resolver();
-      if (!resolver.isEmpty()) {
-        files.put(folder + "resolv.conf", String.join("\n", resolver) + "\n");
+      files.put(
+          folder + "resolv.conf",
+          routes.owner(service).networking().resolver().stream()
+              .map(it -> it + "\n")
+              .collect(Collectors.joining()));
+      if (routes.cabled().contains(service)) {
+        files.put(folder + "dnsmasq.conf", new NameServer(routes, service).settings());
       }
       for (Mount mount : service.mounts()) {
         if (mount instanceof Mount.Text text) {
@@ -115,7 +104,9 @@ final class Settings {
                 application.services().stream().map(Service::name).collect(Collectors.joining(" ")))
             + variable("modules", String.join(" ", modules))
             + variable("translator", translator.map(it -> "/images/" + disk.add(it)).orElse(""))
-            + function("import_all", mounts.imports()));
+            + function("import_all", mounts.imports())
+            + variable("runtime", "/images/" + disk.add(runtime)));
+    files.put(".plan", new Plan(application, images).words());
     if (application.routed()) {
       files.put(".routes", routes.rules());
       files.put(".routes6", routes.ipv6Rules());
@@ -191,6 +182,11 @@ final class Settings {
     if (!routes.addresses(service).isEmpty() || service.launch().hostname().isPresent()) {
       environment.put("HOSTNAME", hostname(service));
     }
+    // Without a limit, .NET reserves 256 GiB of addresses on amd64, which is all that a process
+    // has.
+    if (images.get(service.name()).isTranslated()) {
+      environment.put("DOTNET_GCHeapHardLimitPercent", Integer.toHexString(75));
+    }
     images.get(service.name()).config().environment().stream()
         .map(it -> it.split("=", 2))
         .filter(it -> it.length == 2)
@@ -208,23 +204,12 @@ final class Settings {
             .toArray());
   }
 
-  private static String folder(Launch launch, Image.Config config) {
+  static String folder(Launch launch, Image.Config config) {
     return launch.folder().or(config::folder).orElse("/");
-  }
-
-  private HealthCheck health(Service service) {
-    return service
-        .lifecycle()
-        .health()
-        .or(images.get(service.name()).config().health())
-        .or(HealthCheck.NONE);
   }
 
   private String variables(Service service, Image image) {
     Launch launch = service.launch();
-    Lifecycle lifecycle = service.lifecycle();
-    HealthCheck health = health(service);
-    int slowdown = image.isTranslated() ? TRANSLATED_SLOWDOWN : SLOWDOWN;
     Sandbox sandbox = service.sandbox();
     boolean isImage = !(service.source() instanceof Service.Packages);
     return variable("layers", layers(image, isImage))
@@ -233,7 +218,6 @@ final class Settings {
             isImage
                 ? Names.digest(image.layers().stream().map(Layer::key).toList().toString())
                 : "packages")
-        + variable("remark", image.isTranslated() ? Processor.TRANSLATED : "")
         + variable("user", launch.user().or(image.config()::user).orElse("0"))
         + variable("folder", folder(launch, image.config()))
         + variable("version", isImage && application.routed() ? version(service) : "")
@@ -253,16 +237,7 @@ final class Settings {
         + variable("network", "/run/services/%s/network".formatted(routes.owner(service).name()))
         + variable("cable", routes.cable(service))
         + variable("router", Networking.ROUTER)
-        + variable("restart", word(lifecycle.restart()))
-        + variable("max_restarts", lifecycle.maxRestarts())
-        + variable(
-            "stop_signal", lifecycle.stopSignal().or(image.config()::stopSignal).orElse("SIGTERM"))
-        + variable("stop_seconds", wholeSeconds(lifecycle.stopTime()))
-        + variable("retries", health.command().isEmpty() ? "" : health.retries())
-        + variable("interval", seconds(health.interval()))
-        + variable("timeout", wholeSeconds(stretched(health.timeout(), slowdown, MAX_CHECK)))
-        + variable("start_period", wholeSeconds(startPeriod(health, slowdown)))
-        + variable("start_interval", seconds(startInterval(health)));
+        + variable("stop_seconds", Plan.stopSeconds(service));
   }
 
   /**
@@ -300,34 +275,6 @@ final class Settings {
     return Names.digest(Json.line(settings));
   }
 
-  /** Checks are written for native speed. Until the first one has passed, failures count later. */
-  private static Duration startPeriod(HealthCheck health, int slowdown) {
-    Duration checks =
-        shorter(health.interval(), MAX_START)
-            .multipliedBy(Math.min(health.retries(), MAX_START.toSeconds()));
-    return longer(
-        health.startPeriod(),
-        shorter(health.startPeriod().plus(checks).multipliedBy(slowdown), MAX_START));
-  }
-
-  private static Duration startInterval(HealthCheck health) {
-    return health.startPeriod().isZero()
-        ? shorter(health.interval(), health.startInterval())
-        : health.startInterval();
-  }
-
-  private static Duration stretched(Duration time, int slowdown, Duration most) {
-    return longer(time, shorter(time.multipliedBy(slowdown), most));
-  }
-
-  private static Duration shorter(Duration one, Duration other) {
-    return one.compareTo(other) < 0 ? one : other;
-  }
-
-  private static Duration longer(Duration one, Duration other) {
-    return one.compareTo(other) < 0 ? other : one;
-  }
-
   /**
    * The highest first. overlayfs refuses a layer twice; the higher one hides all of the lower one.
    */
@@ -341,17 +288,12 @@ final class Settings {
   }
 
   private String functions(Service service) {
-    List<String> probe = health(service).command();
     Lifecycle lifecycle = service.lifecycle();
     return function("add_mounts", mounts.of(service))
         + function(
             "set_limits",
             service.sandbox().cgroup().entrySet().stream()
                 .map(it -> call("limit", it.getKey(), it.getValue())))
-        + function("await_dependencies", lifecycle.dependencies().stream().map(this::dependency))
-        + function(
-            "check_health",
-            Stream.of(call("probe", probe.toArray())).filter(it -> !probe.isEmpty()))
         + function(
             "after_start",
             lifecycle.afterStart().stream().map(it -> hook("post_start", it, service)))
@@ -365,37 +307,5 @@ final class Settings {
     environment.putAll(hook.environment());
     return call("hook", key, hook.user().orElse(""), hook.folder().orElse(""), options(environment))
         + call("", hook.command().toArray());
-  }
-
-  private String dependency(Lifecycle.Dependency dependency) {
-    Service other = application.service(dependency.service());
-    if (dependency.condition() == Lifecycle.Condition.HEALTHY
-        && health(other).command().isEmpty()) {
-      throw VmftException.badInput(
-          "%s: %s has no health check, so it never becomes healthy; give it a 'healthcheck'",
-          dependency.origin(), other.name());
-    }
-    if (dependency.condition() == Lifecycle.Condition.COMPLETED
-        && other.lifecycle().restart() == Lifecycle.Restart.ALWAYS) {
-      throw VmftException.badInput(
-          "%s: %s always restarts, so it never completes; change its 'restart'",
-          dependency.origin(), other.name());
-    }
-    return call(
-        dependency.required() ? "depends_on" : "prefers",
-        dependency.service(),
-        word(dependency.condition()));
-  }
-
-  private static String word(Enum<?> value) {
-    return value.name().toLowerCase(Locale.ROOT).replace('_', '-');
-  }
-
-  private static String seconds(Duration time) {
-    return String.format(Locale.ROOT, "%.1f", Math.max(0.1, time.toMillis() / 1e3));
-  }
-
-  private static long wholeSeconds(Duration time) {
-    return time.plusMillis(999).toSeconds();
   }
 }

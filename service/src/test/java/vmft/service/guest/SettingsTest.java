@@ -14,6 +14,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -63,7 +65,7 @@ final class SettingsTest {
       images.put(service.name(), new Image("digest", Processor.RISCV64, layers, config));
     }
     return new Settings("shop", application, images, new ContainerDisk(), line -> {})
-        .files(Optional.empty());
+        .files(new Layer("runtime", folder), Optional.empty());
   }
 
   private Map<String, String> web(String keys) throws IOException {
@@ -72,6 +74,15 @@ final class SettingsTest {
 
   private static JsonNode process(Map<String, String> files) {
     return Json.read("{" + files.get("web/process") + "}", JsonNode.class).orElseThrow();
+  }
+
+  /** The values of some keys for the supervisor. */
+  private static String plan(Map<String, String> files, String keys) {
+    return Stream.of(files.get(".plan").split("\0"))
+        .map(it -> it.split("=", 2))
+        .filter(it -> it[0].matches(keys))
+        .map(it -> "[" + it[1] + "]")
+        .collect(Collectors.joining());
   }
 
   /** Runs a line after the settings. What they call prints its arguments. */
@@ -83,8 +94,6 @@ final class SettingsTest {
         bound() { show bound "$@"; }
         import() { show "$@"; echo; }
         in_memory() { show in_memory "$@"; }
-        depends_on() { show "$@"; }
-        probe() { show "$@"; }
         """;
     Path file = Files.writeString(folder.resolve("script"), script + settings + line);
     Process shell = new ProcessBuilder("sh", file.toString()).redirectErrorStream(true).start();
@@ -120,7 +129,7 @@ final class SettingsTest {
 
   @Test
   void serviceWinsOverItsImage() throws Exception {
-    String line = "show $user $folder $stop_signal $interval $retries; check_health";
+    String line = "show $user $folder";
     Map<String, String> own =
         web(
             """
@@ -131,14 +140,14 @@ final class SettingsTest {
             healthcheck: {interval: 500ms}
             """);
 
-    assertThat(shell(web("").get("web/settings"), line))
-        .isEqualTo("[70][/srv][SIGINT][2.0][4][ready]");
-    assertThat(shell(own.get("web/settings"), line))
-        .isEqualTo("[anna][/app][SIGQUIT][0.5][4][ready]");
+    assertThat(shell(web("").get("web/settings"), line)).isEqualTo("[70][/srv]");
+    assertThat(plan(web(""), "stop_signal|retries|interval|check"))
+        .isEqualTo("[2][4][2000][ready]");
+    assertThat(shell(own.get("web/settings"), line)).isEqualTo("[anna][/app]");
+    assertThat(plan(own, "stop_signal|retries|interval|check")).isEqualTo("[3][4][500][ready]");
     assertThat(process(own).path("env"))
         .hasToString("[\"A=image\",\"B=own\",\"HOSTNAME=web\",\"PATH=/own\"]");
-    assertThat(shell(web("healthcheck: {disable: true}").get("web/settings"), "check_health"))
-        .isEmpty();
+    assertThat(plan(web("healthcheck: {disable: true}"), "check")).isEmpty();
   }
 
   @Test
@@ -149,7 +158,8 @@ final class SettingsTest {
         web("environment: {A: %s}\ncommand: [%1$s]\nhealthcheck: {test: %1$s}".formatted(written));
 
     assertThat(process(files).at("/args/1").asText()).isEqualTo(text);
-    assertThat(shell(files.get("web/settings"), "check_health; eval \"show $environment\""))
+    assertThat(
+            plan(files, "check") + shell(files.get("web/settings"), "eval \"show $environment\""))
         .startsWith("[/bin/sh][-c][%s][--env=A=%1$s]".formatted(text));
   }
 
@@ -214,16 +224,13 @@ final class SettingsTest {
       delimiter = '|',
       textBlock =
           """
-          {interval: 1s, retries: 2, timeout: 1s}           | [20][1.0][10]
-          {interval: 10s, retries: 3, start_period: 10s}    | [400][5.0][60]
-          {interval: 1m, timeout: 2m}                       | [480][5.0][120]
-          {start_period: 1h}                                | [3600][5.0][60]
+          {interval: 1s, retries: 2, timeout: 1s}           | [20000][1000][10000]
+          {interval: 10s, retries: 3, start_period: 10s}    | [400000][5000][60000]
+          {interval: 1m, timeout: 2m}                       | [480000][5000][120000]
+          {start_period: 1h}                                | [3600000][5000][60000]
           """)
   void checkForNativeSpeedGetsMoreTime(String check, String times) throws Exception {
-    assertThat(
-            shell(
-                web("healthcheck: " + check).get("web/settings"),
-                "show $start_period $start_interval $timeout"))
+    assertThat(plan(web("healthcheck: " + check), "start_period|start_interval|timeout"))
         .isEqualTo(times);
   }
 
@@ -246,6 +253,11 @@ final class SettingsTest {
     assertThat(shell(files.get("side/settings"), "show $addresses $network; add_mounts"))
         .isEqualTo(
             "[10.0.3.3][/run/services/app/network][volume][/data][ro][db%data][nocopy][volume][/more][ro][db%more][nocopy]");
+    assertThat(files).doesNotContainKeys("home/dnsmasq.conf", "side/dnsmasq.conf");
+    assertThat(files.get("app/dnsmasq.conf")).contains("host-record=sql,172.20.0.5\n");
+    assertThat(files.get("db/dnsmasq.conf")).endsWith("no-resolv\n");
+    assertThat(web("dns: [127.0.0.11, 192.0.2.1]").get("web/dnsmasq.conf"))
+        .endsWith("no-resolv\nserver=192.0.2.1\n");
     assertThat(files.get("home/settings")).contains("\naddresses=''\n");
     assertThat(files.get(".routes"))
         .contains(
@@ -268,11 +280,8 @@ final class SettingsTest {
         .hasMessageContaining(":3: services.web.depends_on.db: db has no health check");
     assertThatThrownBy(() -> files(compose.formatted("completed_successfully"), BARE))
         .hasMessageContaining(":3: services.web.depends_on.db: db always restarts");
-    assertThat(
-            shell(
-                files(compose.formatted("healthy"), FULL).get("web/settings"),
-                "await_dependencies"))
-        .isEqualTo("[db][healthy]");
+    assertThat(plan(files(compose.formatted("healthy"), FULL), "requires"))
+        .isEqualTo("[healthy db]");
   }
 
   @Test
@@ -289,6 +298,9 @@ final class SettingsTest {
             FULL);
 
     assertThat(files.get("proxy/hosts")).endsWith("localhost\n10.0.3.2 app api\n10.0.3.4 proxy\n");
+    assertThat(files.get("proxy/dnsmasq.conf"))
+        .contains("host-record=api,10.0.3.2\n")
+        .doesNotContain("db", "no-resolv");
     assertThat(files.get("db/hosts")).endsWith("localhost\n10.0.3.2 app\n10.0.3.3 db\n");
     assertThat(files.get(".routes").lines().map(String::strip))
         .filteredOn(it -> it.startsWith("iifname service"))
@@ -317,7 +329,7 @@ final class SettingsTest {
                 Map.of(Application.ONLY, new Image("digest", Processor.RISCV64, List.of(), FULL)),
                 new ContainerDisk(),
                 line -> {})
-            .files(Optional.empty());
+            .files(new Layer("runtime", folder), Optional.empty());
 
     assertThat(files).doesNotContainKey(".routes");
     assertThat(files.get("main/settings")).contains("\naddresses=''\n");

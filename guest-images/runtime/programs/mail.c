@@ -1,54 +1,23 @@
-// The guest's end of the mailbox: reports the state of the services to the live replica, and runs commands for
-// 'vmft exec' and 'vmft stop'. docs/WIRE.md has the messages. Every request may be repeated, so a takeover loses nothing.
+// The guest's end of the mailbox: runs commands for 'vmft exec' and 'vmft stop'. docs/WIRE.md has the messages. Every request may
+// be repeated, so a takeover loses nothing.
 
-#include "io.h"
+#include "mailbox.h"
 
-enum {
-  SYS_dup3 = 24,
-  SYS_fcntl = 25,
-  SYS_ioctl = 29,
-  SYS_statfs = 43,
-  SYS_pipe2 = 59,
-  SYS_ppoll = 73,
-  SYS_clock_gettime = 113,
-  SYS_kill = 129,
-  SYS_rt_sigprocmask = 135,
-  SYS_setsid = 157,
-  SYS_socket = 198,
-  SYS_bind = 200,
-  SYS_execve = 221,
-  SYS_pidfd_open = 434,
-};
-enum { O_NOCTTY = 0400, O_NONBLOCK = 04000, O_CLOEXEC = 02000000, F_SETFL = 4, F_DUPFD_CLOEXEC = 1030 };
-enum { TIOCSCTTY = 0x540e, TIOCSWINSZ = 0x5414, TIOCSPTLCK = 0x40045431, TIOCGPTPEER = 0x5441, SIOCGIFINDEX = 0x8933 };
-enum { SIGHUP = 1, SIGPIPE = 13, SIG_SETMASK = 2, WNOHANG = 1, EAGAIN = 11, POLLIN = 1 };
-enum { AF_PACKET = 17, SOCK_RAW = 3, CLOCK_MONOTONIC = 1 };
+enum { TIOCSCTTY = 0x540e, TIOCSWINSZ = 0x5414, TIOCSPTLCK = 0x40045431, TIOCGPTPEER = 0x5441 };
 
 enum { START = 1, WRITE, READ, CLOSE };
 enum { DONE, UNKNOWN_COMMAND, BUSY };
 enum { STDOUT = 1, STDERR, EXIT };
 
 enum {
-  ETHER_TYPE = 0xb588, // 0x88b5 in network order
-  PART_BYTES = 1400,
   MAX_DATA_BYTES = 16 << 10,
   OUTPUT_BYTES = 60 << 10,
   RECORD_HEADER_BYTES = 3,
   MAX_COMMANDS = 16,
   MAX_ARGUMENTS = 4096,
-  // A read without output is answered with the next report. A client that has died has its command ended.
-  REPORT_MILLIS = 1000,
+  // A read without output is answered after a while. A client that has died has its command ended.
+  ANSWER_MILLIS = 1000,
   ABANDONED_MILLIS = 120000,
-};
-
-static const uint8_t MAILBOX[6] = {0x02, 'v', 'm', 'f', 't', 0};
-
-struct __attribute__((packed)) header {
-  uint8_t to[6], from[6];
-  uint16_t type;
-  uint64_t id; // 0 for a report
-  uint16_t length;
-  uint8_t more;
 };
 
 struct __attribute__((packed)) message {
@@ -73,78 +42,12 @@ static struct command {
 
 static int card;
 
-static long call(long number, long a, long b, long c) {
-  return system_call(number, a, b, c, 0, 0, 0);
-}
-
-// Forwards, so the ranges may overlap if 'to' comes first.
-static void copy(void *to, const void *from, size_t bytes) {
-  for (size_t i = 0; i < bytes; i++) ((volatile char *)to)[i] = ((const char *)from)[i];
-}
-
-static void close_if_open(int *file) {
-  if (*file > 0) call(SYS_close, *file, 0, 0);
-  *file = 0;
-}
-
-static long now_millis(void) {
-  long time[2];
-  call(SYS_clock_gettime, CLOCK_MONOTONIC, (long)time, 0);
-  return time[0] * 1000 + time[1] / 1000000;
-}
-
-static void send(uint64_t id, const char *bytes, size_t length) {
-  static struct __attribute__((packed)) {
-    struct header header;
-    char part[PART_BYTES];
-  } frame;
-  copy(frame.header.to, MAILBOX, sizeof MAILBOX);
-  frame.header.type = ETHER_TYPE;
-  frame.header.id = id;
-  do {
-    size_t part = length < PART_BYTES ? length : PART_BYTES;
-    frame.header.length = part;
-    frame.header.more = part < length;
-    copy(frame.part, bytes, part);
-    // The rest would have a gap. The client repeats a request without a complete answer.
-    if (call(SYS_write, card, (long)&frame, sizeof frame.header + part) < 0) return;
-    bytes += part;
-    length -= part;
-  } while (length > 0);
-}
-
 static void answer(uint64_t id, int result, uint64_t offset, const char *data, size_t length) {
   static struct message message;
   message.kind = result;
   message.offset = offset;
   copy(message.data, data, length);
-  send(id, (char *)&message, MESSAGE_HEADER_BYTES + length);
-}
-
-// The size of the volume, its free bytes, and the lines that the supervisor has written.
-static void report(void) {
-  static struct {
-    uint64_t bytes, free_bytes;
-    char lines[8192];
-  } state;
-  static struct {
-    uint64_t type, block_bytes, blocks, free_blocks, available_blocks, files, free_files, rest[8];
-  } volume;
-  if (call(SYS_statfs, (long)"/volume", (long)&volume, 0) == 0) {
-    state.bytes = volume.blocks * volume.block_bytes;
-    state.free_bytes = volume.free_files == 0 ? 0 : volume.available_blocks * volume.block_bytes;
-  }
-  long file = call(SYS_openat, AT_FDCWD, (long)"/run/report", O_RDONLY);
-  if (file < 0) return;
-  long length = call(SYS_read, file, (long)state.lines, sizeof state.lines);
-  call(SYS_close, file, 0, 0);
-  if (length > 0) send(0, (char *)&state, sizeof state - sizeof state.lines + length);
-}
-
-// --- Commands ---
-
-static void block_signals(uint64_t set) {
-  system_call(SYS_rt_sigprocmask, SIG_SETMASK, (long)&set, 0, sizeof set, 0, 0);
+  send_mail(card, id, (char *)&message, MESSAGE_HEADER_BYTES + length);
 }
 
 // Creates the command's three streams, and returns their other ends in 'theirs'.
@@ -259,8 +162,7 @@ static void collect_output(struct command *command) {
     }
   }
   if (command->has_exited && !command->is_complete && room_of(command) > 0) {
-    int signal = command->status & 0x7f;
-    command->output[command->output_bytes + RECORD_HEADER_BYTES] = signal ? 128 + signal : command->status >> 8;
+    command->output[command->output_bytes + RECORD_HEADER_BYTES] = command->status;
     add_record(command, EXIT, 1);
     command->is_complete = 1;
   }
@@ -314,7 +216,7 @@ static void receive(void) {
 
 static void reap(void) {
   int status;
-  for (long process; (process = call(SYS_wait4, -1, (long)&status, WNOHANG)) > 0;) {
+  for (long process; (process = reap_child(&status)) > 0;) {
     for (struct command *command = commands; command < commands + MAX_COMMANDS; command++) {
       if (command->process != process || command->has_exited) continue;
       command->has_exited = 1;
@@ -325,12 +227,8 @@ static void reap(void) {
 }
 
 // Returns whether a frame has arrived.
-static int wait_for_work(long millis) {
-  static struct {
-    int file;
-    short events, found;
-  } files[1 + 3 * MAX_COMMANDS];
-  long time[2] = {millis / 1000, millis % 1000 * 1000000};
+static int wait_for_work(long deadline) {
+  static struct awaited files[1 + 3 * MAX_COMMANDS];
   int count = 0;
   files[count++].file = card;
   for (struct command *command = commands; command < commands + MAX_COMMANDS; command++) {
@@ -340,41 +238,25 @@ static int wait_for_work(long millis) {
     }
   }
   for (int i = 0; i < count; i++) files[i].events = POLLIN;
-  return call(SYS_ppoll, (long)files, count, (long)time) > 0 && files[0].found;
-}
-
-static void open_card(void) {
-  static struct {
-    char name[16];
-    int index, rest[5];
-  } interface = {.name = "eth0"};
-  static struct {
-    uint16_t family, type;
-    int index, rest[3];
-  } address = {.family = AF_PACKET, .type = ETHER_TYPE};
-  card = checked("socket", call(SYS_socket, AF_PACKET, SOCK_RAW | O_CLOEXEC, 0));
-  checked("eth0", call(SYS_ioctl, card, SIOCGIFINDEX, (long)&interface));
-  address.index = interface.index;
-  checked("bind", call(SYS_bind, card, (long)&address, sizeof address));
+  await_files(files, count, deadline);
+  return files[0].found;
 }
 
 int main(void) {
-  block_signals(1 << (SIGPIPE - 1));
-  open_card();
-  for (long report_at = 0;;) {
-    long now = now_millis();
-    int is_due = now >= report_at;
-    if (is_due) {
-      report();
-      report_at = now + REPORT_MILLIS;
-    }
+  block_signals(SIGNAL_BIT(SIGPIPE));
+  card = checked("eth0", open_card(true));
+  for (long answer_at = 0;;) {
+    long now = now_millis(), deadline = NEVER;
+    int is_due = now >= answer_at;
+    if (is_due) answer_at = now + ANSWER_MILLIS;
     reap();
     for (struct command *command = commands; command < commands + MAX_COMMANDS; command++) {
       if (command->id == 0) continue;
+      deadline = answer_at;
       collect_output(command);
       if (is_due || command->output_bytes > 0) answer_reader(command);
       if (now - command->heard_at > ABANDONED_MILLIS) forget(command);
     }
-    if (wait_for_work(report_at - now)) receive();
+    if (wait_for_work(deadline)) receive();
   }
 }

@@ -1,0 +1,81 @@
+#include "container.h"
+
+#define CRUN "/usr/bin/crun", "--cgroup-manager=disabled"
+
+// Only a service with limits has a cgroup.
+static void enter_cgroup(const struct settings *settings) {
+  write_text(in_cgroup(settings->name, "cgroup.procs"), "0");
+}
+
+// crun ends once the container runs. Its first process then becomes a child of the supervisor.
+static void run(struct container *container) {
+  const struct settings *settings = container->settings;
+  int output = open_output(&container->output, container->label);
+  watch_pressure(&container->pressure, settings->name);
+  if (fork_job(&container->launch)) {
+    char bundle[256];
+    FORMAT(bundle, "%s", in_bundle(settings->name, ""));
+    enter_cgroup(settings);
+    redirect(settings->open_input ? open_path(in_bundle(settings->name, "input"), O_RDWR) : 0, output);
+    become(COMMAND(CRUN, "run", "--detach", "--bundle", bundle, "--pid-file", in_bundle(settings->name, "pid"), settings->name));
+  }
+  close_if_open(&output);
+  container->has_run = true;
+}
+
+void launch_container(struct container *container) {
+  if (container->has_run) start_job(&container->deletion, COMMAND(CRUN, "delete", "--force", container->settings->name));
+  else run(container);
+}
+
+// crun passes SIGTERM on to the check.
+void check_container(struct container *container) {
+  const struct settings *settings = container->settings;
+  if (!fork_job(&container->check)) return;
+  const char *start[] = {CRUN, "exec", "--cwd", settings->folder, settings->name};
+  size_t count = sizeof start / sizeof *start;
+  const char *command[count + settings->check_words + 1], *word = settings->check;
+  copy(command, start, sizeof start);
+  for (int i = 0; i < settings->check_words; i++, word += length_of(word) + 1) command[count++] = after(word, "check=");
+  command[count] = NULL;
+  write_text("/proc/self/oom_score_adj", "0");
+  enter_cgroup(settings);
+  redirect(0, 0);
+  become(command);
+}
+
+static void begin_ending(struct container *container, int status) {
+  const char *name = container->settings->name;
+  container->is_ending = true;
+  container->status = status;
+  call(SYS_unlinkat, AT_FDCWD, (long)in_bundle(name, "pid"), 0);
+  if (container->settings->shares_processes) write_text(in_cgroup(name, "cgroup.kill"), "1");
+  signal_job(&container->check, SIGKILL);
+  container->check = (struct job){0};
+  end_output(&container->output);
+}
+
+bool next_event(struct container *container, struct event *event) {
+  take_end(&container->post_start); // it reports its own failure
+  if (take_end(&container->deletion)) run(container);
+  if (take_end(&container->first_process)) begin_ending(container, container->first_process.status);
+  if (container->launch.status != 0 && take_end(&container->launch)) begin_ending(container, container->launch.status);
+
+  if (take_end(&container->launch)) {
+    adopt(&container->first_process, leading_number(read_text(in_bundle(container->settings->name, "pid"))));
+    event->kind = LAUNCHED;
+  } else if (take_end(&container->check)) {
+    event->kind = CHECKED;
+    event->status = container->check.status;
+  } else if (take_end(&container->pre_stop)) {
+    event->kind = PRE_STOP_ENDED;
+  } else if (container->is_ending && !container->output.pipe) {
+    container->is_ending = false;
+    event->kind = ENDED;
+    event->status = container->status;
+    event->shortage = shortage_since_start(&container->pressure);
+  } else {
+    return false;
+  }
+  return true;
+}

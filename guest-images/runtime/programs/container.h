@@ -1,0 +1,21 @@
+// Carries out the decisions about one container, with crun. The script 'prepare' has made its bundle.
+#pragma once
+
+#include "job.h"
+#include "output.h"
+#include "pressure.h"
+
+struct container {
+  const struct settings *settings;
+  const char *label; // see output
+  struct job deletion, launch, first_process, check, post_start, pre_stop;
+  struct output output;
+  struct pressure pressure;
+  bool has_run, is_ending;
+  int status;
+};
+
+void launch_container(struct container *container);
+void check_container(struct container *container);
+// Fills in the next thing that has happened to it. Returns false if there is none.
+bool next_event(struct container *container, struct event *event);

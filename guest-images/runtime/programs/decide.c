@@ -1,0 +1,248 @@
+#include "decide.h"
+
+enum {
+  SECOND = 1000,
+  PREPARE_AGAIN = 2 * SECOND, // a full volume can get room again
+  STABLE = 10 * SECOND,       // the pause before a restart doubles while a service ends sooner
+  MAX_PAUSE_SECONDS = 30,
+  UNKILLABLE = 10 * SECOND, // a process that waits for a dead disk must not keep the machine on
+  KILL = 9,
+  TERMINATE = 15,
+};
+
+// One service during one step.
+struct turn {
+  struct machine *machine;
+  int index;
+  struct service *service;
+  const struct settings *settings;
+  long now;
+  struct actions *actions;
+};
+
+static struct turn turn_of(struct machine *machine, int index, long now, struct actions *actions) {
+  return (struct turn){machine, index, &machine->services[index], &machine->plan.services[index], now, actions};
+}
+
+static struct action *act(const struct turn *turn, enum action_kind kind, int number) {
+  struct action *action = &turn->actions->list[turn->actions->count++];
+  action->kind = kind;
+  action->service = turn->index;
+  action->number = number;
+  return action;
+}
+
+// Says something about the service, whose name comes first.
+#define TELL(turn, ...) FORMAT(act(turn, SAY, 0)->text, __VA_ARGS__)
+
+static void finish(const struct turn *turn) {
+  turn->service->phase = OVER;
+  TELL(turn, "%s", turn->service->ending[0] ? turn->service->ending : "stopped");
+}
+
+// --- Starting ---
+
+static void on_prepared(const struct turn *turn, const char *problem) {
+  struct service *service = turn->service;
+  bool has_told = service->ending[0];
+  turn->machine->preparing = false;
+  turn->machine->prepare_at = turn->now + PREPARE_AGAIN;
+  if (service->phase != UNPREPARED) return;
+  service->status = problem != NULL;
+  if (!problem) {
+    service->phase = WAITING;
+    service->ending[0] = 0;
+    return;
+  }
+  FORMAT(service->ending, "cannot start: %s", problem);
+  if (turn->machine->once) finish(turn);
+  else if (!has_told) TELL(turn, "%s", service->ending);
+}
+
+static void launch(const struct turn *turn) {
+  turn->service->phase = LAUNCHING;
+  turn->service->began = turn->now;
+  act(turn, LAUNCH, 0);
+}
+
+static bool is_met(enum condition condition, const struct service *other) {
+  if (condition == IS_HEALTHY) return other->phase == RUNNING && other->health.verdict == HEALTHY;
+  if (condition == IS_COMPLETED) return other->phase == OVER && other->status == 0;
+  return other->phase == RUNNING || other->ending[0];
+}
+
+static void await_dependencies(const struct turn *turn) {
+  struct service *service = turn->service;
+  for (; service->dependencies_met < turn->settings->dependency_count; service->dependencies_met++) {
+    const struct dependency *dependency = &turn->settings->dependencies[service->dependencies_met];
+    const struct service *other = &turn->machine->services[dependency->service];
+    if (is_met(dependency->condition, other)) continue;
+    if (other->phase != OVER) return;
+    if (!dependency->required) continue;
+    FORMAT(service->ending, "cannot start: it waits for %s to be %s, but that has ended",
+           turn->machine->plan.services[dependency->service].name, CONDITIONS[dependency->condition]);
+    service->status = 1;
+    finish(turn);
+    return;
+  }
+  launch(turn);
+}
+
+static void on_launched(const struct turn *turn) {
+  if (turn->service->phase != LAUNCHING) return;
+  turn->service->phase = RUNNING;
+  turn->service->stop = NOT_STOPPING; // a stop begins anew, because no signal has reached it
+  begin_health(&turn->service->health, turn->settings, turn->now);
+  if (turn->settings->has_post_start) act(turn, POST_START, 0);
+}
+
+// --- Running ---
+
+static void on_checked(const struct turn *turn, bool passed) {
+  if (turn->service->phase != RUNNING || !judge_check(&turn->service->health, turn->settings, passed, turn->now)) return;
+  if (turn->service->health.verdict == HEALTHY) TELL(turn, "is healthy");
+  else TELL(turn, "is unhealthy: its health check has failed %d times", (int)turn->settings->retries);
+}
+
+static void watch_health(const struct turn *turn) {
+  struct health *health = &turn->service->health;
+  if (turn->now < health->due) return;
+  advance_check(health, turn->settings, turn->now);
+  if (health->check == CHECK_RUNS) act(turn, CHECK, 0);
+  else act(turn, SIGNAL_CHECK, health->check == CHECK_IS_LATE ? TERMINATE : KILL);
+}
+
+static bool restarts(const struct turn *turn) {
+  bool failed = turn->service->status != 0;
+  long most = turn->settings->max_restarts;
+  if (turn->machine->stopping) return false;
+  switch (turn->settings->restart) {
+    case RESTART_ALWAYS: return true;
+    case RESTART_ON_FAILURE: return failed && (most == 0 || turn->service->restarts < most);
+    case RESTART_DEFAULT: return failed && !turn->machine->once;
+    default: return false;
+  }
+}
+
+static void on_ended(const struct turn *turn, int status, enum shortage shortage) {
+  struct service *service = turn->service;
+  if (service->phase == OVER) return;
+  service->status = status;
+  if (status != 128 + KILL || shortage == NO_SHORTAGE || service->stop == KILLED) FORMAT(service->ending, "exited with %d", status);
+  else if (shortage == OF_LIMIT) FORMAT(service->ending, "ran out of memory; raise its limit in the Compose file");
+  else FORMAT(service->ending, "ran out of memory; give the machine more with --memory");
+  if (!restarts(turn)) {
+    finish(turn);
+    return;
+  }
+  int pause = service->restarts == 0 || turn->now - service->began >= STABLE ? 1 : 2 * service->pause_seconds;
+  service->pause_seconds = pause < MAX_PAUSE_SECONDS ? pause : MAX_PAUSE_SECONDS;
+  service->phase = PAUSING;
+  service->due = turn->now + service->pause_seconds * SECOND;
+  TELL(turn, "%s; restarting it in %d s", service->ending, service->pause_seconds);
+}
+
+static void keep_running(const struct turn *turn) {
+  struct machine *machine = turn->machine;
+  struct service *service = turn->service;
+  if (service->phase == UNPREPARED && !machine->preparing && turn->now >= machine->prepare_at) {
+    machine->preparing = true;
+    act(turn, PREPARE, 0);
+  } else if (service->phase == WAITING) {
+    await_dependencies(turn);
+  } else if (service->phase == RUNNING) {
+    watch_health(turn);
+  } else if (service->phase == PAUSING && turn->now >= service->due) {
+    service->restarts++;
+    launch(turn);
+  }
+}
+
+// --- Stopping ---
+
+static void send_stop_signal(const struct turn *turn) {
+  turn->service->stop = SIGNALLED;
+  turn->service->due = turn->now + turn->settings->stop_time;
+  if (turn->service->phase == RUNNING) act(turn, SIGNAL, turn->settings->stop_signal);
+}
+
+static void stop(const struct turn *turn) {
+  struct service *service = turn->service;
+  if (service->phase != RUNNING && service->phase != LAUNCHING) {
+    finish(turn);
+  } else if (service->stop == NOT_STOPPING && service->phase == RUNNING && turn->settings->has_pre_stop) {
+    service->stop = IN_PRE_STOP;
+    service->due = NEVER; // each hook has its own timeout
+    act(turn, PRE_STOP, 0);
+  } else if (service->stop == NOT_STOPPING) {
+    send_stop_signal(turn);
+  } else if (turn->now >= service->due && service->stop == SIGNALLED) {
+    service->stop = KILLED;
+    service->due = turn->now + UNKILLABLE;
+    TELL(turn, "has not ended %d s after %s; killing it", (int)(turn->settings->stop_time / SECOND), turn->settings->stop_signal_name);
+    act(turn, SIGNAL, KILL);
+  } else if (turn->now >= service->due) {
+    FORMAT(service->ending, "does not end");
+    service->status = 1;
+    finish(turn);
+  }
+}
+
+// --- The machine ---
+
+static void take(const struct turn *turn, const struct event *event) {
+  switch (event->kind) {
+    case TIME: break;
+    case STOP: turn->machine->stopping = true; break;
+    case VOLUME_FAILED: turn->machine->volume_failed = true; break;
+    case PREPARED: on_prepared(turn, event->problem); break;
+    case LAUNCHED: on_launched(turn); break;
+    case ENDED: on_ended(turn, event->status, event->shortage); break;
+    case CHECKED: on_checked(turn, event->status == 0); break;
+    case PRE_STOP_ENDED: send_stop_signal(turn); break;
+  }
+}
+
+static void power_off_if_over(const struct turn *turn) {
+  struct machine *machine = turn->machine;
+  int highest = 0;
+  for (int i = 0; i < machine->plan.count; i++) {
+    if (machine->services[i].phase != OVER) return;
+    if (machine->services[i].status > highest) highest = machine->services[i].status;
+  }
+  machine->off = true;
+  act(turn, POWER_OFF, machine->stopping ? 0 : highest);
+}
+
+void step(struct machine *machine, const struct event *event, struct actions *actions) {
+  actions->count = 0;
+  if (machine->off) return;
+  struct turn turn = turn_of(machine, event->service, event->now, actions);
+  take(&turn, event);
+  if (machine->stopping) { // one at a time, in the opposite order
+    for (int i = machine->plan.count - 1; i >= 0; i--) {
+      turn = turn_of(machine, i, event->now, actions);
+      if (turn.service->phase != OVER) stop(&turn);
+      if (turn.service->phase != OVER) break;
+    }
+  } else {
+    for (int i = 0; i < machine->plan.count; i++) {
+      turn = turn_of(machine, i, event->now, actions);
+      keep_running(&turn);
+    }
+  }
+  if (machine->stopping || machine->once) power_off_if_over(&turn);
+}
+
+static long deadline_of(const struct machine *machine, const struct service *service) {
+  if (machine->stopping) return service->phase != OVER && service->stop != NOT_STOPPING ? service->due : NEVER;
+  if (service->phase == UNPREPARED) return machine->preparing ? NEVER : machine->prepare_at;
+  if (service->phase == RUNNING) return service->health.due;
+  return service->phase == PAUSING ? service->due : NEVER;
+}
+
+long next_deadline(const struct machine *machine) {
+  long first = NEVER;
+  for (int i = 0; i < machine->plan.count; i++) first = earlier(first, deadline_of(machine, &machine->services[i]));
+  return first;
+}

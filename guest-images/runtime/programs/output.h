@@ -1,0 +1,24 @@
+// Passes the output of containers to the console. Nothing is dropped, and the services take turns.
+#pragma once
+
+#include "system.h"
+
+struct output {
+  int pipe;          // 0 when it is closed
+  const char *label; // begins each line; NULL passes the bytes on as they come
+  long left;         // bytes to show; unlimited until the container has ended
+  long rests_until;  // lines gather in the pipe meanwhile, so that a service does not wake the supervisor for each
+  size_t held;
+  char line[16 << 10];
+};
+
+// Returns the container's end of a new pipe, or an error.
+int open_output(struct output *output, const char *label);
+// Shows one portion. It closes the pipe after the last one.
+void show_output(struct output *output, long now);
+// Makes the output end with what the pipe has. A process that has outlived its container could keep the pipe open.
+void end_output(struct output *output);
+
+// Writes a line of the supervisor.
+void say(const char *text);
+void say_about(const char *service, const char *text);

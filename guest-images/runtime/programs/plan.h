@@ -1,0 +1,41 @@
+// What the supervisor is told about the services. vmft.service.guest.Plan writes it: words KEY=VALUE, each ending with 0.
+#pragma once
+
+#include "text.h"
+
+enum { MAX_SERVICES = 16 };
+
+enum restart { RESTART_DEFAULT, RESTART_NO, RESTART_ON_FAILURE, RESTART_ALWAYS };
+enum condition { IS_STARTED, IS_HEALTHY, IS_COMPLETED };
+extern const char *const CONDITIONS[];
+
+struct dependency {
+  int service;
+  enum condition condition;
+  bool required; // otherwise the service starts even if the other one fails
+};
+
+// Times are in milliseconds.
+struct settings {
+  const char *name, *remark, *folder, *stop_signal_name;
+  struct dependency dependencies[MAX_SERVICES];
+  int dependency_count;
+  enum restart restart;
+  long max_restarts; // 0 for no limit
+  long stop_signal, stop_time;
+  bool open_input, shares_processes, has_post_start, has_pre_stop;
+  const char *check; // the first of the words check=ARGUMENT; NULL without a health check
+  int check_words;
+  long retries, interval, timeout, start_period, start_interval;
+};
+
+// Each service comes after those that it depends on.
+struct plan {
+  struct settings services[MAX_SERVICES];
+  int count;
+};
+
+// Fills a zeroed plan, which then points into the words. Returns the first word that it does not understand, or NULL.
+const char *read_plan(struct plan *plan, const char *words, size_t bytes);
+// Returns -1 for an unknown name.
+int find_service(const struct plan *plan, const char *name);
