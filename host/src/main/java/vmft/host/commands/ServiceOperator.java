@@ -51,7 +51,9 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
       return next;
     } catch (IOException e) {
       throw new VmftException(
-          Failure.UNREACHABLE, "%s was not replaced: %s".formatted(name, e.getMessage()), e);
+          Failure.UNREACHABLE,
+          "%s was not started or replaced: %s".formatted(name, e.getMessage()),
+          e);
     }
   }
 

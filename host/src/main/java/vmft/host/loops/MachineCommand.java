@@ -105,13 +105,15 @@ public final class MachineCommand {
         () ->
             observe(true)
                 .then(seen -> tryUp(seen, typed, waitsForGuest))
-                .recover(
-                    e ->
-                        e instanceof IOException
-                                && (waitsForGuest
-                                    || loop.since(answeredAt).compareTo(MAJORITY) <= 0)
-                            ? pause(e.getMessage())
-                            : Promise.failed(e)));
+                .recover(e -> awaitMajority(e, waitsForGuest)));
+  }
+
+  /** Pauses after a failure of the arbiter, so that the step is repeated. */
+  <T> Promise<Optional<T>> awaitMajority(Exception e, boolean withoutLimit) {
+    return e instanceof IOException
+            && (withoutLimit || loop.since(answeredAt).compareTo(MAJORITY) <= 0)
+        ? pause(e.getMessage())
+        : Promise.failed(e);
   }
 
   Promise<Observation> observe(boolean allMachines) {

@@ -73,11 +73,21 @@ public final class ServiceCommand {
   public Promise<UpRequest> makeWayFor(UpRequest request, boolean hostsStay) {
     Poll poll = new Poll(context);
     return Promise.repeat(
-            () -> command.observe(true).then(seen -> awaitAnswer(seen, request, poll)))
+            () ->
+                command
+                    .observe(true)
+                    .handle(
+                        seen -> awaitAnswer(seen, request, poll),
+                        e -> {
+                          poll.restart();
+                          return hostsStay
+                              ? command.<Observation>awaitMajority(e, !request.detach())
+                              : Promise.<Optional<Observation>>failed(e);
+                        }))
         .handle(
             seen -> decide(seen, request, hostsStay),
-            // The up that follows waits for a majority.
-            e -> e instanceof IOException ? Promise.of(request) : Promise.failed(e));
+            // Hosts that end with their machine may be gone, and then nothing is in the way.
+            e -> e instanceof IOException && !hostsStay ? Promise.of(request) : Promise.failed(e));
   }
 
   private Promise<Optional<Observation>> awaitAnswer(

@@ -353,6 +353,23 @@ class RecoveryStoriesTest {
   }
 
   @Test
+  void replacementWaitsForAMajority() {
+    protect(SERVICES, Bugs.NONE);
+    primary.guest = "g2";
+    backup.cutPower();
+    spare.cutPower();
+
+    Task update = operators.update(primary, NAME);
+    world.runFor(40 * SECOND);
+    faults.start(backup);
+    faults.start(spare);
+    await(() -> !update.isAlive());
+    awaitProtection();
+
+    assertThat(Folder.guestOf(truth.holder.blueprint)).isEqualTo("g2");
+  }
+
+  @Test
   void hostsBootTheOldVersionOnceAndKeepItsVolume() {
     protect(SERVICES, Bugs.NONE);
     Blueprint old = truth.description.blueprint();
