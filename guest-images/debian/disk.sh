@@ -50,7 +50,7 @@ write_settings() {
   local etc=$1/etc
   mkdir -p "$etc"/systemd/{network,system.conf.d} "$etc/apt/sources.list.d" "$1/usr/lib/vmft" "$1/root/.ssh"
   chmod 700 "$1/root" "$1/root/.ssh"
-  cp "$DEBIAN/configure" "$1/usr/lib/vmft/"
+  cp "$DEBIAN"/{configure,install-scripts} "$1/usr/lib/vmft/"
   echo "$IMAGE_NAME" >"$etc/hostname"
   printf '127.0.0.1 localhost\n127.0.1.1 %s\n::1 localhost\n' "$IMAGE_NAME" >"$etc/hosts"
   echo 'nameserver 10.0.2.3' >"$etc/resolv.conf"

@@ -9,6 +9,8 @@ IMAGE_ARCH=riscv64
 VOLUME_PACKAGE=e2fsprogs
 # Further packages of that kind.
 TOOL_PACKAGES=()
+# Added to the packages that are asked for, unless they conflict with them.
+OPTIONAL_PACKAGES=()
 
 # busybox_for PACKAGE...: the static busybox starts faster, but it prefers its own programs to those of packages, whatever the PATH says.
 busybox_for() {
@@ -80,9 +82,12 @@ fetch_resolved() {
 resolve_packages() {
   local plan=$1
   shift
+  if ((${#OPTIONAL_PACKAGES[@]} > 0)) && simulate_install "${OPTIONAL_PACKAGES[@]}" "$@" &>/dev/null; then
+    set -- "${OPTIONAL_PACKAGES[@]}" "$@"
+  fi
   simulate_install "$@" >"$plan.asked" || return
   {
-    resolve_kernel && simulate_install "$@" "$VOLUME_PACKAGE" "${TOOL_PACKAGES[@]}"
+    resolve_kernel && cat "$plan.asked" && simulate_install "$@" "$VOLUME_PACKAGE" "${TOOL_PACKAGES[@]}"
   } >"$plan.new" && LC_ALL=C sort -u "$plan.new" >"$plan"
 }
 

@@ -1,24 +1,106 @@
 # shellcheck shell=bash disable=SC2034  # image.sh and the scripts in ../linux read the variables
-# Builds the layer with the packages of a service.
+# Builds a layer with packages: installed for a service, or only unpacked, as the base of container images in demos and tests.
 
-# build_layer REFRESH PACKAGE...
+# Install scripts rely on these without naming them.
+INSTALL_PACKAGES=('?essential' mawk mount)
+# They create the users and folders that packages declare. apt's own choice would be all of systemd.
+SYSTEMD_STAND_INS=(systemd-standalone-sysusers systemd-standalone-tmpfiles)
+# Both disks of the installation are sparse. A guest has at most 24 GiB of files.
+INSTALL_DISK_SIZE=24G
+
+# build_layer REFRESH PACKAGE...: prints its file.
 build_layer() {
-  local file refresh=$1
-  shift
+  cached_layer make_layer "$IMAGE_ARCH" "$@"
+}
+
+# build_installed_layer REFRESH PACKAGE...: every service gets busybox, which alone needs no installation.
+build_installed_layer() {
+  if [[ ${*:2} =~ ^busybox(-static)?$ ]]; then
+    build_layer "$@"
+  else
+    cached_layer install_layer "$(cat "$DEBIAN"/{unpack,install-scripts,make-layer,adopt})" "$@"
+  fi
+}
+
+# cached_layer MAKER INPUTS REFRESH PACKAGE...
+cached_layer() {
+  local file maker=$1 inputs=$2 refresh=$3
+  shift 3
   IMAGE_KIND=linux IMAGE_PACKAGES=("$@")
-  file=$(cache_dir)/services/layers/$({ printf '%s\n' "$@" | sort -u && echo "$IMAGE_ARCH" && cat "$RUNTIME/layer.sh"; } | sha256sum | cut -c 1-32).tar
+  file=$(cache_dir)/services/layers/$({ printf '%s\n' "$@" | LC_ALL=C sort -u && echo "$inputs" && cat "$RUNTIME/layer.sh"; } | sha256sum | cut -c 1-32).tar
   if [[ -n $refresh || ! -e $file ]]; then
     ensure "${IMAGE_NEEDS[@]}"
-    lock_images
-    (make_layer "$file")
+    exec 9<&- # the maker takes the lock itself
+    ("$maker" "$file")
   fi
   touch "$file" # it is in use
   echo "$file"
 }
 
+# --- Installed ---
+
+# install_layer FILE: this computer unpacks the packages. A machine without a network runs their scripts, and writes the layer.
+install_layer() {
+  local work installer log=${1%.tar}.log
+  umask 022
+  ensure fakeroot e2fsprogs
+  # When vmft itself asks for the layer, its classes must not be rebuilt under it.
+  [[ -n ${VMFT_CLASSPATH-} ]] || { prepare_command run && export_java_command run; }
+  lock_images
+  work=$(mktemp -d "$(image_cache)/work.XXXXXX")
+  remove_at_exit "$work"
+  unpack_for_installation "$work" "$log"
+  installer=$(build_installer)
+  flock -u 9 # the rest needs no downloads, so others may build
+  say "running the packages' install scripts in a machine (up to a few minutes, once)"
+  truncate -s "$INSTALL_DISK_SIZE" "$work/layer"
+  PROGRESS='^[0-9]+ of ' run_logged "$log" run_installer "$installer" "$work" && grep -q '^vmft: ended with 0 ' "$log" ||
+    fail_with_log 3 "an install script has failed; such scripts have no network and no systemd" "$log" '^E:|^tar:|[Ee]rror|ERROR|: line '
+  truncate -s "$(sed -n 's/^Total bytes written: \([0-9]*\).*/\1/p' "$log" | tail -n 1)" "$work/layer"
+  sync "$work/layer"
+  mv "$work/layer" "$1"
+}
+
+# unpack_for_installation WORK LOG: creates WORK/disk.img.
+unpack_for_installation() {
+  local name version debs=() own=$1/settings/usr/lib/vmft
+  OPTIONAL_PACKAGES=("${SYSTEMD_STAND_INS[@]}")
+  fetch_image_packages "${INSTALL_PACKAGES[@]}" "${IMAGE_PACKAGES[@]}"
+  OPTIONAL_PACKAGES=()
+  while read -r name version; do
+    debs+=("$(package_file "$name" "$version")")
+  done <"$PLAN.asked"
+  say "unpacking ${#debs[@]} packages"
+  install -D -t "$own" "$DEBIAN"/{install-scripts,make-layer,adopt}
+  printf '%s\n' "${IMAGE_PACKAGES[@]}" >"$own/named"
+  PROGRESS='^Unpacking|^creating' run_logged "$2" fakeroot "$DEBIAN/unpack" "$1/disk.img" "$INSTALL_DISK_SIZE" "$1/settings" '' "${debs[@]}" ||
+    fail_for_step "unpack the packages" "$2"
+}
+
+# Prints the folder of a plain Linux guest.
+build_installer() (
+  set -e # a command substitution has turned it off
+  choose_image linux --name installer
+  IMAGE_FOLDER=$(cache_dir)/services/runtimes/$IMAGE_INPUTS
+  if image_is_wanted; then make_image; fi
+  touch "$IMAGE_FOLDER" # it is in use
+  echo "$IMAGE_FOLDER"
+)
+
+# run_installer GUEST WORK
+run_installer() {
+  # shellcheck disable=SC2086  # options are words
+  "${JAVA_HOME:+$JAVA_HOME/bin/}java" ${VMFT_JAVA_OPTS-} -cp "$VMFT_CLASSPATH" vmft.cli.Main run --kernel "$1/Image" \
+    --initrd "$1/initramfs.cpio" --memory 1024 --no-reboot --disk "$2/disk.img,mode=rw" --add-disk "$2/layer,mode=rw" \
+    --append "$(sed -n 's/^append=//p' "$1/guest.properties") quiet panic=-1 vmft.run=\"chroot /data /usr/lib/vmft/make-layer\""
+}
+
+# --- Only unpacked ---
+
 make_layer() {
   local work log
   umask 022
+  lock_images
   [[ $IMAGE_ARCH == riscv64 ]] || IMAGE_CACHE=$(image_cache)/$IMAGE_ARCH TOOL_PACKAGES=()
   mkdir -p "$(image_cache)"
   work=$(mktemp -d "$(image_cache)/work.XXXXXX") log=$(image_cache)/tree.log

@@ -15,10 +15,11 @@ ON_DISK=(usr/bin/{crun,catatonit} usr/sbin usr/lib/{modules,riscv64-linux-gnu})
 # The modules that reach that disk.
 FIRST_MODULES=(virtio_mmio virtio_blk squashfs)
 
-# build_parts_of_service [--amd64] [--refresh] [--package NAME]...: prints the folder of the runtime, then the file of the layer.
+# build_parts_of_service [--install | --amd64] [--refresh] [--package NAME]...: prints the folder of the runtime, then the file of the layer.
 # With --amd64, the folder has translator.tar, and the packages are for that processor.
 build_parts_of_service() {
-  local packages refresh processor=riscv64
+  local packages refresh processor=riscv64 builder=build_layer
+  if [[ ${1-} == --install ]]; then builder=build_installed_layer && shift; fi
   if [[ ${1-} == --amd64 ]]; then processor=amd64 && shift; fi
   choose_image linux --name layer --service none "$@"
   packages=("${IMAGE_PACKAGES[@]}") refresh=$IMAGE_REFRESH
@@ -36,7 +37,7 @@ build_parts_of_service() {
   IMAGE_ARCH=$processor
   touch "$IMAGE_FOLDER" # it is in use
   echo "$IMAGE_FOLDER"
-  ((${#packages[@]} == 0)) || build_layer "$refresh" "${packages[@]}"
+  ((${#packages[@]} == 0)) || "$builder" "$refresh" "${packages[@]}"
 }
 
 # QEMU is one static program, so it needs nothing of an image. box64 would bring the guest's libraries into the container.

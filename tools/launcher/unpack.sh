@@ -33,7 +33,7 @@ unpack_tool() {
   (
     umask 022
     remove_at_exit "$work"
-    run_logged "$folder.log" unpack_packages "$work" "$(packages_of "$1")" ||
+    run_logged "$folder.log" unpack_for_host "$work" "$(packages_of "$1")" ||
       fail_with_log 3 "cannot download $(packages_of "$1")" "$folder.log" '^[EW]:'
     wrap_programs "$1" "$work/tool"
     move_into_place "$work/tool" "$folder"
@@ -41,8 +41,8 @@ unpack_tool() {
   use_unpacked "$1"
 }
 
-# unpack_packages WORK PACKAGE: apt uses the system's sources and knows what is installed, but writes only to WORK.
-unpack_packages() {
+# unpack_for_host WORK PACKAGE: apt uses the system's sources and knows what is installed, but writes only to WORK.
+unpack_for_host() {
   local work=$1 deb
   local apt=(apt-get -q -o Dir::State::Lists="$work/lists" -o Dir::State::extended_states="$work/states" -o Dir::Cache="$work"
     -o Dir::Cache::archives="$work/archives" -o Debug::NoLocking=true -o APT::Sandbox::User="$(id -un)" -o Acquire::Languages=none)

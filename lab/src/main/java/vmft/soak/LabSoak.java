@@ -15,7 +15,7 @@ import vmft.demo.scenario.Demo;
 
 /** A soak test that builds its guests while it can reach a mirror, and then enters a lab. */
 abstract class LabSoak extends Demo {
-  private static final Path HOME = Path.of(System.getenv().getOrDefault("VMFT_HOME", "."));
+  static final Path HOME = Path.of(System.getenv().getOrDefault("VMFT_HOME", "."));
 
   /** Runs again in the lab, where it finds everything cached. */
   protected abstract void buildGuests() throws IOException, InterruptedException;
@@ -46,6 +46,13 @@ abstract class LabSoak extends Demo {
     } catch (IOException e) {
       throw new VmftException(Failure.MISSING, "cannot start tools/lab: " + e.getMessage(), e);
     }
+  }
+
+  /** Caches what {@code up} needs for these options {@code --package=NAME}. */
+  static void installPackages(List<String> options) throws IOException, InterruptedException {
+    List<String> install =
+        List.of(HOME + "/vmft", "image", "--parts", "--install", "--package=busybox");
+    Programs.output(new ProcessBuilder(Programs.concat(install, options)));
   }
 
   /** This release's launcher, which builds guests. */

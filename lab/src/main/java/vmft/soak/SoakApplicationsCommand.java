@@ -32,7 +32,7 @@ import vmft.picture.PictureData.Check;
 public final class SoakApplicationsCommand extends LabSoak {
   private static final String BROKERS_ADDRESS = "10.77.0.51";
   private static final List<String> PACKAGES =
-      List.of("--package=busybox", "--package=mosquitto", "--package=rabbitmq-server");
+      List.of("--package=mosquitto", "--package=rabbitmq-server");
 
   @Option(
       names = "--times",
@@ -50,9 +50,7 @@ public final class SoakApplicationsCommand extends LabSoak {
 
   @Override
   protected void buildGuests() throws IOException, InterruptedException {
-    Programs.output(
-        new ProcessBuilder(
-            launcher().apply(Programs.concat(List.of("image", "--parts"), PACKAGES))));
+    installPackages(PACKAGES);
   }
 
   @Override

@@ -14,7 +14,7 @@ import vmft.core.VmftException;
  * What the launcher builds from Debian's packages; see {@code guest-images/runtime/parts.sh}.
  *
  * @param runtime the folder of a small Linux guest that runs containers
- * @param layer the packages of a service; empty if it names none
+ * @param layer the installed packages of a service; empty if it names none
  */
 public record DebianParts(Path runtime, Optional<Path> layer) {
   /**
@@ -32,9 +32,7 @@ public record DebianParts(Path runtime, Optional<Path> layer) {
     }
     List<String> line =
         new ArrayList<>(List.of(Path.of(home, "vmft").toString(), "image", "--parts"));
-    if (translator) {
-      line.add("--amd64");
-    }
+    line.add(translator ? "--amd64" : "--install");
     packages.forEach(name -> line.add("--package=" + name));
     if (refresh) {
       line.add("--refresh");
