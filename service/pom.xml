@@ -34,4 +34,18 @@
       <artifactId>vmft-testing</artifactId>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <environmentVariables>
+            <!-- Reproducible builds export it, and packing must work there, too. -->
+            <SOURCE_DATE_EPOCH>5</SOURCE_DATE_EPOCH>
+          </environmentVariables>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
 </project>

@@ -39,6 +39,7 @@ why() {
     pyflakes3) echo "Pyflakes: checks the Python scripts" ;;
     amqp-consume) echo "AMQP tools: clients of RabbitMQ" ;;
     mosquitto_sub) echo "Mosquitto's clients: hold MQTT connections" ;;
+    buildah) echo "Buildah: builds container images in tests" ;;
     dtc) echo "device tree compiler: checks the device trees that vmft generates" ;;
     shellcheck) echo "ShellCheck: checks the shell scripts" ;;
     asciidoctor) echo "Asciidoctor: writes the man pages of a package" ;;
@@ -69,7 +70,7 @@ packages_of() {
     sqfstar) echo squashfs-tools ;;
     amqp-consume) echo amqp-tools ;;
     mosquitto_sub) echo mosquitto-clients ;;
-    skopeo | umoci | docker-registry | python3 | pyflakes3) echo "$1" ;;
+    buildah | skopeo | umoci | docker-registry | python3 | pyflakes3) echo "$1" ;;
     dpkg | cpio | fakeroot | passt | e2fsprogs | nbdkit | fio | gdb-multiarch | postgresql | shellcheck | asciidoctor | zip) echo "$1" ;;
   esac
 }

@@ -89,6 +89,7 @@ test_one() {
   # Tests that need a Linux guest say so when they are skipped.
   if (cd "$VMFT_HOME" && xargs grep -q 'see ./vmft image linux' <<<"$files"); then ensure_test_guest; fi
   if (cd "$VMFT_HOME" && xargs grep -qF '@Tag(' <<<"$files"); then ensure_test_tools; fi
+  if on_debian && [[ $class == BuildahTest ]]; then ensure buildah; fi
   prepare_tests
   export_test_command "$modules"
   maven --no-transfer-progress -Dvmft.quick -pl "$modules" -am -Dsurefire.failIfNoSpecifiedTests=false -Dtest.without=none \
@@ -102,7 +103,7 @@ test_one() {
 ensure_test_tools() {
   on_debian || return 0
   ensure passt e2fsprogs nbdinfo nbdkit qemu-io fio wirefilter ip dtc chromedriver gdb-multiarch postgresql sqfstar skopeo umoci \
-    docker-registry ssh python3
+    docker-registry ssh python3 fakeroot mosquitto_sub
 }
 
 prepare_tests() {
@@ -163,6 +164,6 @@ check_scripts() (
 # The shell scripts in the current folder and below it, by their name or their first line.
 shell_scripts() {
   # shellcheck disable=SC2016  # a program for awk
-  find . \( -name .git -o -name target -o -path ./guest-images/build -o -path ./runs \) -prune -o -type f -size -1000k -print0 |
+  find . \( -name .git -o -name target -o -name node_modules -o -path ./guest-images/build -o -path ./runs \) -prune -o -type f -size -1000k -print0 |
     LC_ALL=C xargs -0 awk 'FILENAME ~ /\.(ba)?sh$/ || /^#!.*[\/ ](ba|da|a)?sh( |$)/ || /^# shellcheck shell=/ { print FILENAME } { nextfile }'
 }

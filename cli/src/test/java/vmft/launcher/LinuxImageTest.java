@@ -406,6 +406,8 @@ class LinuxImageTest {
             "sqfstar",
             "skopeo",
             "umoci",
+            "fakeroot",
+            "mosquitto_sub",
             "docker-registry",
             "ssh",
             "python3",

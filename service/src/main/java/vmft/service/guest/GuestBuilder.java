@@ -136,16 +136,12 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
     }
     refusals.requireNone(progress);
     ImageBuilder builder =
-        new ImageBuilder(
-            cache.folder().resolve("built"),
-            cache.work(),
-            Objects.toString(System.getenv("PATH"), ""),
-            progress);
+        new ImageBuilder(cache.folder().resolve("built"), cache.work(), System.getenv(), progress);
     Map<Service.Build, Image> built = new HashMap<>();
     for (Service service : application.services()) {
       if (service.source() instanceof Service.Build build) {
         if (!built.containsKey(build)) {
-          built.put(build, store.fetch(builder.build(build)));
+          built.put(build, builder.build(build, store));
         }
         images.put(service.name(), built.get(build));
       }

@@ -43,7 +43,7 @@ public final class ContainerDisk {
           .formatted(MAX_ENTRIES, MAX_NAME_BYTES >> 20);
 
   /** Part of the key, so that a release that packs differently packs again. */
-  private static final int FORMAT = 3;
+  private static final int FORMAT = 4;
 
   // The layout of squashfs.
   private static final int SUPERBLOCK_BYTES = 96;
@@ -78,33 +78,33 @@ public final class ContainerDisk {
    */
   public void write(Path file, Progress progress) throws IOException, InterruptedException {
     Path log = file.resolveSibling(file.getFileName() + ".log");
-    Process packer =
-        Tools.start(
-            new ProcessBuilder(
-                    "sqfstar",
-                    "-noI",
-                    "-noD",
-                    "-noF",
-                    "-noX",
-                    "-no-fragments",
-                    "-no-duplicates",
-                    "-exit-on-error",
-                    "-quiet",
-                    "-no-progress",
-                    "-mem",
-                    "128M",
-                    "-mkfs-time",
-                    "0",
-                    "-root-mode",
-                    "755",
-                    "-root-uid",
-                    "0",
-                    "-root-gid",
-                    "0",
-                    file.toString())
-                .redirectErrorStream(true)
-                .redirectOutput(log.toFile()),
-            "squashfs-tools");
+    ProcessBuilder sqfstar =
+        new ProcessBuilder(
+                "sqfstar",
+                "-noI",
+                "-noD",
+                "-noF",
+                "-noX",
+                "-no-fragments",
+                "-no-duplicates",
+                "-exit-on-error",
+                "-quiet",
+                "-no-progress",
+                "-mem",
+                "128M",
+                "-mkfs-time",
+                "0",
+                "-root-mode",
+                "755",
+                "-root-uid",
+                "0",
+                "-root-gid",
+                "0",
+                file.toString())
+            .redirectErrorStream(true)
+            .redirectOutput(log.toFile());
+    sqfstar.environment().remove("SOURCE_DATE_EPOCH"); // it would refuse -mkfs-time
+    Process packer = Tools.start(sqfstar, "squashfs-tools");
     try {
       OutputStream pipe = new BufferedOutputStream(packer.getOutputStream(), 1 << 16);
       try {
@@ -160,6 +160,8 @@ public final class ContainerDisk {
     } finally {
       progress.packed(total, total);
     }
+    // sqfstar exits after the first of the two closing blocks. A pipe takes both in one write.
+    out.flush();
     tar.finish();
   }
 

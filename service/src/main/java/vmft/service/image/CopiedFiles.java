@@ -11,6 +11,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
@@ -129,7 +130,12 @@ public final class CopiedFiles implements Part {
           folder.addSymbolicLink(
               entry.name, entry.attributes, Files.readSymbolicLink(entry.path).toString());
         } else {
-          folder.addFile(entry.name, entry.attributes, entry.is.size(), out -> copy(entry, out));
+          folder.addFile(
+              entry.name,
+              entry.attributes,
+              Optional.empty(),
+              entry.is.size(),
+              out -> copy(entry, out));
           read.accept(entry.is.size());
         }
       } catch (IOException e) {

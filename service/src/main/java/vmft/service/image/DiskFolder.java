@@ -3,9 +3,11 @@ package vmft.service.image;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
+import java.util.Base64;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -68,10 +70,18 @@ public final class DiskFolder {
   /**
    * @param content writes exactly so many bytes
    */
-  void addFile(String name, Attributes attributes, long bytes, DurableFile.Content content)
+  void addFile(
+      String name,
+      Attributes attributes,
+      Optional<byte[]> capabilities,
+      long bytes,
+      DurableFile.Content content)
       throws IOException {
     TarArchiveEntry entry = newFile(name, TarConstants.LF_NORMAL, attributes, bytes);
     entry.setSize(bytes);
+    capabilities
+        .map(Base64.getEncoder().withoutPadding()::encodeToString)
+        .ifPresent(it -> entry.addPaxHeader("LIBARCHIVE.xattr.security.capability", it));
     tar.putArchiveEntry(entry);
     content.writeTo(tar);
     tar.closeArchiveEntry();

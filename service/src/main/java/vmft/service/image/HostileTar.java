@@ -1,9 +1,11 @@
 package vmft.service.image;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.github.luben.zstd.ZstdInputStream;
 import java.io.BufferedInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
@@ -11,11 +13,14 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
+import java.util.Optional;
 import java.util.function.LongConsumer;
+import java.util.regex.Pattern;
 import java.util.zip.GZIPInputStream;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
 import org.apache.commons.io.input.ProxyInputStream;
+import org.apache.commons.io.input.TeeInputStream;
 
 /** Reads a tar file, plain or compressed with gzip or zstd, with bounded memory. */
 final class HostileTar implements Closeable {
@@ -30,6 +35,13 @@ final class HostileTar implements Closeable {
   private static final String HUGE_HEADERS =
       "expected headers of at most %d bytes, found more".formatted(MAX_HEADER_BYTES);
 
+  /** Versions 2 and 3 of the attribute: flags, the version, and four masks. */
+  private static final Pattern CAPABILITIES =
+      Pattern.compile(
+          "\\d SCHILY\\.xattr\\.security\\.capability=([\\x00\\x01]\\x00\\x00)[\\x02\\x03](.{16})",
+          Pattern.DOTALL);
+
+  private final Headers headers = new Headers();
   private final Counting plain;
   private final TarArchiveInputStream tar;
   private long budget;
@@ -39,7 +51,7 @@ final class HostileTar implements Closeable {
   private long claimedBytes;
 
   private HostileTar(InputStream uncompressed) {
-    plain = new Counting(uncompressed, this::spend);
+    plain = new Counting(new TeeInputStream(uncompressed, headers), this::spend);
     tar = new TarArchiveInputStream(plain, UTF_8.name());
   }
 
@@ -96,7 +108,10 @@ final class HostileTar implements Closeable {
         copyTo(OutputStream.nullOutputStream());
       }
       budget = MAX_HEADER_BYTES;
+      headers.reset();
+      headers.isOpen = true;
       TarArchiveEntry entry = nextHeader();
+      headers.isOpen = false;
       budget = Long.MAX_VALUE;
       if (entry != null) {
         check(entry);
@@ -146,6 +161,25 @@ final class HostileTar implements Closeable {
     }
   }
 
+  /**
+   * The file capabilities of the present entry, in version 2, which holds in any user namespace.
+   */
+  Optional<byte[]> capabilities() {
+    if (tar.getCurrentEntry().getExtraPaxHeader("SCHILY.xattr.security.capability") == null) {
+      return Optional.empty();
+    }
+    return CAPABILITIES
+        .matcher(headers.toString(ISO_8859_1))
+        .results()
+        .findFirst()
+        .map(it -> (it.group(1) + "\2" + it.group(2)).getBytes(ISO_8859_1));
+  }
+
+  /** The rest of the present entry. Do not close it. */
+  InputStream content() {
+    return tar;
+  }
+
   /** Copies the rest of the present entry. */
   void copyTo(OutputStream out) throws IOException {
     tar.transferTo(out);
@@ -154,6 +188,27 @@ final class HostileTar implements Closeable {
   @Override
   public void close() throws IOException {
     tar.close();
+  }
+
+  /**
+   * The bytes before an entry. The library decodes attributes as UTF-8, which spoils binary ones.
+   */
+  private static final class Headers extends ByteArrayOutputStream {
+    private boolean isOpen;
+
+    @Override
+    public synchronized void write(int value) {
+      if (isOpen) {
+        super.write(value);
+      }
+    }
+
+    @Override
+    public synchronized void write(byte[] bytes, int offset, int length) {
+      if (isOpen) {
+        super.write(bytes, offset, length);
+      }
+    }
   }
 
   private interface Counter {

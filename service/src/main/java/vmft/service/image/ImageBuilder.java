@@ -5,11 +5,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -28,14 +31,24 @@ import vmft.service.Service;
  *
  * @param folder keeps the archive of each image
  * @param work for temporary files, on the same file system
- * @param searchPath as in the variable {@code PATH}
+ * @param environment of the tool, which its {@code PATH} finds
  */
-public record ImageBuilder(Path folder, Path work, String searchPath, Progress progress) {
+public record ImageBuilder(
+    Path folder, Path work, Map<String, String> environment, Progress progress) {
   private static final List<String> TOOLS = List.of("buildah", "podman", "docker");
+
+  /** Lines about a base image. A RUN may print any error of the network, too. */
+  private static final Pattern PULL =
+      Pattern.compile(
+          "creating build container|initializing source|resolve source metadata|^toomanyrequests|^received unexpected HTTP|^(Get|Head) \"http");
 
   /** The tools have one exit code for all failures, so their words must tell. */
   private enum Symptom {
-    NO_BASE("creating build container|no match for platform|no matching manifest"),
+    /** Also a base image that only this host has, for its own processor. */
+    NO_BASE(
+        "no image found in (manifest list|image index)|no match for platform|no matching manifest"
+            + "|creating build container.*(image not known|docker://localhost/|resource is denied)"),
+    NO_IDS("insufficient UIDs or GIDs|newuidmap|no subuid ranges"),
     /** Only a warning, but the result has the name of the wrong processor. */
     OTHER_BASE("does not match the expected platform|was pulled with platform"),
     NO_EMULATOR("xec format error"),
@@ -49,9 +62,13 @@ public record ImageBuilder(Path folder, Path work, String searchPath, Progress p
     }
   }
 
-  private record Outcome(boolean failed, Set<Symptom> symptoms) {
+  private record Outcome(boolean failed, Set<Symptom> symptoms, Optional<RegistryTrouble> trouble) {
     boolean failedWith(Symptom symptom) {
       return failed && symptoms.contains(symptom);
+    }
+
+    boolean lacksBase() {
+      return failedWith(Symptom.NO_BASE) || symptoms.contains(Symptom.OTHER_BASE);
     }
 
     String advice(Processor processor) {
@@ -62,6 +79,9 @@ public record ImageBuilder(Path folder, Path work, String searchPath, Progress p
         return "RUN needs an emulator for %s on this host: sudo apt-get install qemu-user-static"
             .formatted(processor.architecture());
       }
+      if (failedWith(Symptom.NO_IDS)) {
+        return "without root it needs the package uidmap, and a range for this user in /etc/subuid and /etc/subgid";
+      }
       return "see its output above"
           + (processor == Processor.AMD64
               ? ""
@@ -70,26 +90,47 @@ public record ImageBuilder(Path folder, Path work, String searchPath, Progress p
   }
 
   /**
-   * @return the archive, which is as hostile as any other
+   * Builds for amd64 if the base image has no riscv64 that the machine can run.
+   *
    * @throws VmftException with one line, after the output of a tool that has failed
    */
-  public Service.Container build(Service.Build build) throws InterruptedException {
+  public Image build(Service.Build build, ImageStore store) throws InterruptedException {
+    Image image = store.fetch(archive(build, build.processor()));
+    try {
+      if (store.missingFor(image).isEmpty()) {
+        return image;
+      }
+      progress.note("Building for amd64 instead");
+      return store.fetch(archive(build, Processor.AMD64));
+    } catch (IOException e) {
+      throw failure(build, e);
+    }
+  }
+
+  /** The archive is as hostile as any other. */
+  Service.Container archive(Service.Build build, Processor processor) throws InterruptedException {
     Path tool = tool(build);
     progress.note(
         "Building %s with %s".formatted(Names.printable(build.context()), tool.getFileName()));
     try {
       return new Service.Container(
-          "docker-archive:" + saved(tool, built(tool, build, build.processor(), false)),
+          "docker-archive:" + saved(tool, built(tool, build, processor, false)),
           folder,
           build.origin());
     } catch (IOException e) {
-      throw new VmftException(
-          Failure.FAILED, "%s: %s".formatted(build.origin(), FileProblem.of(e)), e);
+      throw failure(build, e);
     }
   }
 
+  private static VmftException failure(Service.Build build, IOException e) {
+    return new VmftException(
+        e instanceof RegistryTrouble ? Failure.UNREACHABLE : Failure.FAILED,
+        "%s: %s".formatted(build.origin(), FileProblem.of(e)),
+        e);
+  }
+
   private Stream<Path> installed(String program) {
-    return Stream.of(searchPath.split(File.pathSeparator, -1))
+    return Stream.of(environment.getOrDefault("PATH", "").split(File.pathSeparator, -1))
         .map(it -> Path.of(it, program))
         .filter(it -> it.isAbsolute() && Files.isExecutable(it));
   }
@@ -117,18 +158,19 @@ public record ImageBuilder(Path folder, Path work, String searchPath, Progress p
     if (withRunc) {
       arguments.add("--runtime=runc");
     }
-    // The format of OCI has no health check.
-    arguments.addAll(
-        tool.endsWith("docker") ? List.of("--load") : List.of("--layers", "--format=docker"));
+    if (!tool.endsWith("docker")) {
+      arguments.addAll(List.of("--layers", "--format=docker")); // OCI's has no health check
+    } else if (hasBuildx(tool)) {
+      arguments.add("--load");
+    }
     arguments.addAll(build.options());
     if (build.dockerfile().isPresent()) {
       arguments.add(
           "--file=" + Files.writeString(own.resolve("Dockerfile"), build.dockerfile().get()));
     }
     arguments.add(build.context());
-    Outcome outcome = run(tool, arguments);
-    if (processor == Processor.RISCV64
-        && (outcome.failedWith(Symptom.NO_BASE) || outcome.symptoms.contains(Symptom.OTHER_BASE))) {
+    Outcome outcome = runDespiteTrouble(tool, arguments);
+    if (processor == Processor.RISCV64 && outcome.lacksBase()) {
       progress.note("Found no base image for riscv64; building for amd64");
       return built(tool, build, Processor.AMD64, withRunc);
     }
@@ -150,6 +192,51 @@ public record ImageBuilder(Path folder, Path work, String searchPath, Progress p
     return id;
   }
 
+  private boolean hasBuildx(Path docker) throws IOException {
+    try (InputStream help = start(docker, List.of("build", "--help")).getInputStream()) {
+      return new String(help.readAllBytes(), UTF_8).contains("--load");
+    }
+  }
+
+  /** Docker prefers the base images that it has; the others are told to when all attempts fail. */
+  private Outcome runDespiteTrouble(Path tool, List<String> arguments)
+      throws IOException, InterruptedException {
+    try {
+      return RegistryTrouble.retry(
+          () -> {
+            Outcome outcome = run(tool, arguments);
+            if (outcome.failed
+                && outcome.trouble.isPresent()
+                && !outcome.failedWith(Symptom.NO_BASE)) {
+              throw outcome.trouble.get();
+            }
+            return outcome;
+          });
+    } catch (RegistryTrouble e) {
+      if (tool.endsWith("docker")) {
+        throw e;
+      }
+      List<String> offline = new ArrayList<>(arguments);
+      offline.remove("--pull");
+      offline.add(1, "--pull-never");
+      Outcome outcome = run(tool, offline);
+      if (outcome.lacksBase()) {
+        throw e;
+      }
+      progress.note(
+          "WARNING: %s. Using the base image that was fetched before".formatted(e.getMessage()));
+      return outcome;
+    }
+  }
+
+  private Process start(Path tool, List<String> arguments) throws IOException {
+    ProcessBuilder program =
+        new ProcessBuilder(Stream.concat(Stream.of(tool.toString()), arguments.stream()).toList());
+    program.environment().putAll(environment);
+    ToolSettings.resolveShortNames(program.environment(), work);
+    return program.redirectErrorStream(true).start();
+  }
+
   private Path saved(Path tool, String id) throws IOException, InterruptedException {
     Path archive = DurableFile.createFolders(folder).resolve(id);
     if (!archive.toFile().setLastModified(System.currentTimeMillis())) {
@@ -169,16 +256,17 @@ public record ImageBuilder(Path folder, Path work, String searchPath, Progress p
 
   /** Shows the tool's output, because a build can take long. */
   private Outcome run(Path tool, List<String> arguments) throws IOException, InterruptedException {
-    Process process =
-        new ProcessBuilder(Stream.concat(Stream.of(tool.toString()), arguments.stream()).toList())
-            .redirectErrorStream(true)
-            .start();
+    Process process = start(tool, arguments);
     try {
       process.getOutputStream().close();
       Set<Symptom> symptoms = EnumSet.noneOf(Symptom.class);
+      Optional<RegistryTrouble> trouble = Optional.empty();
       try (BufferedReader output = process.inputReader(UTF_8)) {
         for (String line = output.readLine(); line != null; line = output.readLine()) {
           progress.note("  " + Names.printable(line));
+          if (PULL.matcher(line).find()) {
+            trouble = RegistryTrouble.in(line);
+          }
           for (Symptom symptom : Symptom.values()) {
             if (symptom.words.matcher(line).find()) {
               symptoms.add(symptom);
@@ -186,7 +274,7 @@ public record ImageBuilder(Path folder, Path work, String searchPath, Progress p
           }
         }
       }
-      return new Outcome(process.waitFor() != 0, symptoms);
+      return new Outcome(process.waitFor() != 0, symptoms, trouble);
     } finally {
       process.destroy();
     }

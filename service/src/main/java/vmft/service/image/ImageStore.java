@@ -39,8 +39,9 @@ public record ImageStore(Path folder, Path work, Progress progress) {
 
   /**
    * @param processor null in records of release 8ae2b1e2
+   * @param missing the instructions that its image for riscv64 needs in vain; mostly null
    */
-  private record Known(JsonNode config, List<String> layers, Processor processor) {}
+  private record Known(JsonNode config, List<String> layers, Processor processor, String missing) {}
 
   /**
    * Asks where the image is for its present digest, and fetches what is missing.
@@ -50,15 +51,26 @@ public record ImageStore(Path folder, Path work, Progress progress) {
   public Image fetch(Service.Container wanted) throws InterruptedException {
     String what = "%s: %s: ".formatted(wanted.origin(), Names.printable(wanted.reference()));
     try {
-      return fetch(Reference.parse(wanted.reference(), wanted.folder()), wanted.reference());
+      Image image = fetch(Reference.parse(wanted.reference(), wanted.folder()), wanted.reference());
+      String line =
+          image.isTranslated()
+              ? "%sfor riscv64 it needs %s, which the machine lacks; using its image for amd64"
+              : "WARNING: %sit needs %s, which the machine lacks, so expect 'Illegal instruction'; use an image for RV64GC or amd64";
+      missingFor(image).ifPresent(it -> progress.note(line.formatted(what, it)));
+      return image;
     } catch (IOException e) {
       throw new VmftException(
-          e instanceof Skopeo.Unreachable ? Failure.UNREACHABLE : Failure.BAD_INPUT,
+          e instanceof RegistryTrouble ? Failure.UNREACHABLE : Failure.BAD_INPUT,
           what + Names.printable(FileProblem.of(e)),
           e);
     } catch (IllegalArgumentException e) {
       throw new VmftException(Failure.BAD_INPUT, what + Names.printable(e.getMessage()), e);
     }
+  }
+
+  /** See {@link MissingInstructions}. */
+  Optional<String> missingFor(Image fetched) throws IOException {
+    return read(fetched.digest()).map(Known::missing);
   }
 
   private Image fetch(Reference reference, String name) throws IOException, InterruptedException {
@@ -101,14 +113,15 @@ public record ImageStore(Path folder, Path work, Progress progress) {
 
   /**
    * @param last gets the digest
-   * @param before serves if the registry does not answer
+   * @param before serves if the registry is in trouble
    */
   private Image refresh(Reference reference, String name, Path last, Optional<Image> before)
       throws IOException, InterruptedException {
-    byte[] manifest;
     try {
-      manifest = skopeo(reference, Processor.RISCV64).manifest();
-    } catch (Skopeo.Unreachable e) {
+      Image image = RegistryTrouble.retry(() -> present(reference, name));
+      DurableFile.replace(last, image.digest().getBytes(UTF_8));
+      return image;
+    } catch (RegistryTrouble e) {
       if (before.isEmpty()) {
         throw e;
       }
@@ -117,14 +130,18 @@ public record ImageStore(Path folder, Path work, Progress progress) {
               .formatted(name, Names.printable(e.getMessage())));
       return before.get();
     }
+  }
+
+  private Image present(Reference reference, String name) throws IOException, InterruptedException {
+    byte[] manifest = skopeo(reference, Processor.RISCV64).manifest();
     String digest = "sha256:" + Sha256.of(manifest);
     if (!reference.digest().orElse(digest).equals(digest)) { // 'inspect --raw' does not check it
       throw new IOException("its registry has sent another image, with the digest " + digest);
     }
     if (known(digest).isEmpty()) {
-      download(reference.pinned(digest), name, json(manifest), digest);
+      Known image = downloadBest(reference.pinned(digest), name, json(manifest));
+      DurableFile.replace(recordOf(digest), Json.line(image).getBytes(UTF_8));
     }
-    DurableFile.replace(last, digest.getBytes(UTF_8));
     return known(digest).orElseThrow(() -> new IOException("skopeo has not stored all its layers"));
   }
 
@@ -132,12 +149,22 @@ public record ImageStore(Path folder, Path work, Progress progress) {
     return new Skopeo(reference, processor, Files.createTempDirectory(work, "skopeo"));
   }
 
-  private void download(Reference reference, String name, JsonNode manifest, String digest)
+  private Known downloadBest(Reference reference, String name, JsonNode manifest)
       throws IOException, InterruptedException {
-    Processor ofIndex = choose(manifest.path("manifests").findValues("platform"));
+    List<JsonNode> platforms = manifest.path("manifests").findValues("platform");
+    Known first = download(reference, name, choose(platforms));
+    if (first.missing == null || !namesOf(platforms).contains(Processor.AMD64.platform())) {
+      return first;
+    }
+    Known second = download(reference, name, Processor.AMD64);
+    return new Known(second.config, second.layers, second.processor, first.missing);
+  }
+
+  private Known download(Reference reference, String name, Processor ofIndex)
+      throws IOException, InterruptedException {
     JsonNode configuration = json(skopeo(reference, ofIndex).configuration());
     Processor processor = choose(List.of(configuration));
-    var unused = Image.Config.of(configuration.path("config"));
+    Image.Config config = Image.Config.of(configuration.path("config"));
     int count = configuration.path("rootfs").path("diff_ids").size();
     if (count > Image.MAX_LAYERS) {
       throw new IOException(
@@ -150,28 +177,37 @@ public record ImageStore(Path folder, Path work, Progress progress) {
         json(
             Files.readAllBytes(
                 blob(json(Files.readAllBytes(index)).at("/manifests/0/digest").asText())));
-    List<String> layers = new ArrayList<>();
+    List<Layer> layers = new ArrayList<>();
     for (JsonNode layer : copied.path("layers")) {
-      layers.add(layer.path("digest").asText());
-      DurableFile.adopt(blob(layer.path("digest").asText()));
+      String digest = layer.path("digest").asText();
+      layers.add(new Layer(digest, blob(digest)));
+      DurableFile.adopt(blob(digest));
     }
     if (layers.size() != count) {
       throw new IOException(
           "its configuration names %d layers, but it has %d".formatted(count, layers.size()));
     }
-    DurableFile.replace(
-        recordOf(digest),
-        Json.line(new Known(configuration.path("config"), layers, processor)).getBytes(UTF_8));
+    return new Known(
+        configuration.path("config"),
+        layers.stream().map(Layer::key).toList(),
+        processor,
+        processor == Processor.RISCV64
+            ? MissingInstructions.of(layers, config).orElse(null)
+            : null);
   }
 
-  /** An index need not name platforms. Attestations have the platform {@code unknown}. */
+  /** Attestations have the platform {@code unknown}. */
+  private static List<String> namesOf(List<JsonNode> platforms) {
+    return platforms.stream()
+        .map(it -> it.path("os").asText() + "/" + it.path("architecture").asText())
+        .filter(it -> !it.startsWith("unknown/"))
+        .distinct()
+        .toList();
+  }
+
+  /** An index need not name platforms. */
   private static Processor choose(List<JsonNode> platforms) throws IOException {
-    List<String> names =
-        platforms.stream()
-            .map(it -> it.path("os").asText() + "/" + it.path("architecture").asText())
-            .filter(it -> !it.startsWith("unknown/"))
-            .distinct()
-            .toList();
+    List<String> names = namesOf(platforms);
     for (Processor processor : Processor.values()) {
       if (platforms.isEmpty() || names.contains(processor.platform())) {
         return processor;
@@ -198,12 +234,15 @@ public record ImageStore(Path folder, Path work, Progress progress) {
     return folder.resolve("images").resolve(blob(digest).getFileName());
   }
 
+  private Optional<Known> read(String digest) throws IOException {
+    return Files.exists(recordOf(digest))
+        ? Json.read(Files.readString(recordOf(digest)), Known.class)
+        : Optional.empty();
+  }
+
   /** Empty unless all its layers are here. They count as used. */
   private Optional<Image> known(String digest) throws IOException {
-    Optional<Known> known =
-        Files.exists(recordOf(digest))
-            ? Json.read(Files.readString(recordOf(digest)), Known.class)
-            : Optional.empty();
+    Optional<Known> known = read(digest);
     List<Layer> layers = new ArrayList<>();
     for (String layer : known.map(Known::layers).orElse(List.of())) {
       if (!blob(layer).toFile().setLastModified(System.currentTimeMillis())) {

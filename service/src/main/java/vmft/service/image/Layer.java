@@ -10,7 +10,8 @@ import vmft.service.Names;
 
 /**
  * A layer of an image: a tar file in which names that begin with {@code .wh.} delete files of lower
- * layers. Its device files and extended attributes are left out.
+ * layers. Its device files are left out, and so are extended attributes other than file
+ * capabilities.
  */
 public record Layer(String key, Path file) implements Part {
   private static final String WHITEOUT = ".wh.";
@@ -63,7 +64,7 @@ public record Layer(String key, Path file) implements Part {
     } else if (entry.isFIFO()) {
       folder.addPipe(path, attributes);
     } else if (!entry.isCharacterDevice() && !entry.isBlockDevice()) {
-      folder.addFile(path, attributes, entry.getRealSize(), tar::copyTo);
+      folder.addFile(path, attributes, tar.capabilities(), entry.getRealSize(), tar::copyTo);
     }
   }
 }

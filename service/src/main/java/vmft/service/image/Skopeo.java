@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import vmft.service.Processor;
@@ -22,13 +23,6 @@ record Skopeo(Reference image, Processor processor, Path work) {
   private static final Duration SILENCE = Duration.ofMinutes(2);
   private static final int MAX_JSON_BYTES = 4 << 20;
   private static final long POLL_MILLIS = 200;
-
-  /** The registry has not answered. */
-  static final class Unreachable extends IOException {
-    Unreachable(String why) {
-      super("cannot reach its registry: " + why);
-    }
-  }
 
   /** The manifest or index, byte for byte. */
   byte[] manifest() throws IOException, InterruptedException {
@@ -70,7 +64,6 @@ record Skopeo(Reference image, Processor processor, Path work) {
         new ArrayList<>(
             List.of(
                 "copy",
-                "--retry-times=2",
                 "--remove-signatures",
                 "--dest-oci-accept-uncompressed-layers",
                 "--dest-shared-blob-dir=" + blobs,
@@ -94,10 +87,10 @@ record Skopeo(Reference image, Processor processor, Path work) {
                 "--tmpdir=" + work));
     line.addAll(arguments);
     Path errors = work.resolve("errors");
-    Process skopeo =
-        Tools.start(
-            new ProcessBuilder(line).redirectOutput(output).redirectError(errors.toFile()),
-            "skopeo");
+    ProcessBuilder program =
+        new ProcessBuilder(line).redirectOutput(output).redirectError(errors.toFile());
+    ToolSettings.findLogins(program.environment(), work);
+    Process skopeo = Tools.start(program, "skopeo");
     try {
       skopeo.getOutputStream().close();
       await(skopeo);
@@ -125,7 +118,8 @@ record Skopeo(Reference image, Processor processor, Path work) {
       changedAt = bytes == before ? changedAt : System.nanoTime();
       before = bytes;
       if (image.isInRegistry() && System.nanoTime() - changedAt > SILENCE.toNanos()) {
-        throw new Unreachable("it has been silent for %d minutes".formatted(SILENCE.toMinutes()));
+        throw new RegistryTrouble(
+            "it has been silent for %d minutes".formatted(SILENCE.toMinutes()), true);
       }
     }
   }
@@ -136,7 +130,7 @@ record Skopeo(Reference image, Processor processor, Path work) {
     return inside == null ? file.length() : Stream.of(inside).mapToLong(Skopeo::bytesIn).sum();
   }
 
-  private static IOException explain(String line) {
+  private IOException explain(String line) {
     String text =
         line.replaceFirst(".*level=fatal msg=\"(.*)\"$", "$1")
             .replace("\\\"", "'")
@@ -150,8 +144,9 @@ record Skopeo(Reference image, Processor processor, Path work) {
         "(?i).*(manifest unknown|name unknown|no descriptor found|tag .* not found).*")) {
       return new IOException("there is no such image; check its name and tag");
     }
-    if (text.matches("(?i).*(pinging container registry|dial tcp|timeout|connection re).*")) {
-      return new Unreachable(text.replaceFirst(".*: ", ""));
+    Optional<RegistryTrouble> trouble = RegistryTrouble.in(text);
+    if (image.isInRegistry() && trouble.isPresent()) {
+      return trouble.get();
     }
     if (text.matches("(?i).*(more than one image|Unexpected tar manifest).*")) {
       return new IOException("it has several images; append :TAG to choose one");

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.github.luben.zstd.Zstd;
+import java.io.BufferedOutputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -111,6 +113,34 @@ final class ContainerDiskTest {
     assertThat(run("unsquashfs", "-lls", "-UTC", disk.toString()))
         .contains("2001-09-09 01:46 squashfs-root/0/bin/su");
     assertThat(content(disk, "0/bin/su")).isEqualTo("program");
+  }
+
+  @Test
+  void keepsFileCapabilitiesThatAreNoText() throws Exception {
+    String value = "\1\0\0\2\300\n\377" + "\0".repeat(13);
+    byte[] header = ("57 SCHILY.xattr.security.capability=" + value + "\n").getBytes(ISO_8859_1);
+    Path disk =
+        pack(
+            new Tar()
+                .file("before", "x")
+                .add("pax", TarConstants.LF_PAX_EXTENDED_HEADER_LC, header, entry -> {})
+                .file("ping", "x"));
+
+    assertThat(Files.readString(disk, ISO_8859_1)).contains("capability\24\0\0\0" + value);
+  }
+
+  /** Otherwise sqfstar may exit between them, and break the pipe. */
+  @Test
+  void closingBlocksAreAWriteOfTheirOwn() throws Exception {
+    ContainerDisk disk = new ContainerDisk();
+    disk.add(new Layer("a", Files.write(folder.resolve("a"), new Tar().file("a", "x").bytes())));
+    ByteArrayOutputStream pipe = new ByteArrayOutputStream();
+    BufferedOutputStream buffer = new BufferedOutputStream(pipe);
+    disk.writeTar(buffer, (path, bytes) -> {}, line -> {});
+    pipe.reset();
+    buffer.close();
+
+    assertThat(pipe.toByteArray()).isEqualTo(new byte[2 * Tar.BLOCK]);
   }
 
   @Test

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,10 +44,15 @@ final class ImageBuilderTest {
   }
 
   private Service.Container build() throws InterruptedException {
-    return new ImageBuilder(folder.resolve("built"), folder, folder.toString(), notes::add)
-        .build(
+    return new ImageBuilder(
+            folder.resolve("built"),
+            folder,
+            Map.of("PATH", folder.toString(), "HOME", folder.toString()),
+            notes::add)
+        .archive(
             new Service.Build(
-                "/app", Optional.empty(), List.of("--target=small"), Processor.RISCV64, "here"));
+                "/app", Optional.empty(), List.of("--target=small"), Processor.RISCV64, "here"),
+            Processor.RISCV64);
   }
 
   @ParameterizedTest
@@ -78,6 +84,42 @@ final class ImageBuilderTest {
         .last()
         .asString()
         .contains("--platform=linux/amd64");
+  }
+
+  @Test
+  void troubleOfTheRegistryNeverSelectsAmd64() throws Exception {
+    install(
+        "buildah",
+        """
+        case $* in *--pull-never*) why='image not known' ;; *) why=toomanyrequests ;; esac
+        echo "Error: creating build container: $why"; exit 125
+        """);
+
+    assertThatThrownBy(this::build).hasMessageContaining("rate limit");
+    assertThat(notes).noneMatch(it -> it.contains("amd64"));
+  }
+
+  @Test
+  void onlyBuildxIsToldToLoad() throws Exception {
+    install("docker", TOOL);
+    build();
+    assertThat(notes).noneMatch(it -> it.contains("--load"));
+
+    install("docker", "[ $2 != --help ] || echo '  --load  Shorthand'\n" + TOOL);
+    build();
+    assertThat(notes).anyMatch(it -> it.contains(" --load --target"));
+  }
+
+  @Test
+  void shortNamesMeanDockerHubBesideTheSettingsOfTheHost() throws Exception {
+    Files.writeString(
+        Files.createDirectories(folder.resolve(".config/containers")).resolve("registries.conf"),
+        "[[registry]]\n");
+    install("podman", "/bin/cat $CONTAINERS_REGISTRIES_CONF\n" + TOOL);
+    build();
+
+    assertThat(notes)
+        .containsSequence("  unqualified-search-registries = [\"docker.io\"]", "  [[registry]]");
   }
 
   @Test

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -20,6 +21,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.service.HealthCheck;
@@ -224,6 +227,94 @@ final class ImageStoreTest {
         .hasMessageContaining("cannot reach its registry")
         .isInstanceOfSatisfying(
             VmftException.class, it -> assertThat(it.failure()).isEqualTo(Failure.UNREACHABLE));
+  }
+
+  @Test
+  void outlastsShortTroubleAndTakesZstdWithAToken() throws Exception {
+    try (RegistryGate gate = new RegistryGate(registry)) {
+      String tag =
+          gate.put(
+              "hub",
+              TinyImage.index(
+                  TinyImage.oci("amd64", "pc"), TinyImage.zstd(new Tar().file("small", ""))));
+      gate.refuse("manifests", 503, 1);
+      Image image = fetch(tag);
+      gate.refuse("manifests", 429, 2);
+
+      assertThat(fetch(tag)).isEqualTo(image);
+      assertThat(image.isTranslated()).isFalse();
+      assertThat(notes).containsExactly("Fetching " + tag + ", 1 layer");
+      try (HostileTar tar = HostileTar.open(image.layers().get(0).file(), bytes -> {})) {
+        assertThat(tar.next().getName()).isEqualTo("small");
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"manifests, 429, rate limit", "blobs, 503, 503"})
+  void cachedImageServesDuringLongTrouble(String kind, int status, String why) throws Exception {
+    try (RegistryGate gate = new RegistryGate(registry)) {
+      Image old = fetch(gate.put("troubled", TinyImage.oci(RISCV, "old")));
+      String tag = gate.put("troubled", TinyImage.oci(RISCV, "new"));
+      gate.refuse(kind, status, Integer.MAX_VALUE);
+      notes.clear();
+
+      assertThat(fetch(tag)).isEqualTo(old);
+      assertThat(notes).singleElement().asString().contains(why, "fetched before");
+      gate.refuse(kind, status, 0);
+      assertIs(fetch(tag), "new");
+    }
+  }
+
+  private byte[] programFor(String instructions) throws Exception {
+    Files.writeString(folder.resolve("a.s"), ".globl _start\n_start: .zero 20000\n");
+    Process compiler =
+        new ProcessBuilder(
+                "riscv64-unknown-elf-gcc", "-nostdlib", "-s", "-march=" + instructions, "a.s")
+            .directory(folder.toFile())
+            .start();
+    assertThat(compiler.waitFor()).isZero();
+    return Files.readAllBytes(folder.resolve("a.out"));
+  }
+
+  @Test
+  void imageThatNeedsVectorsGivesWayToAmd64OrGetsAWarning() throws Exception {
+    byte[] plain = programFor("rv64gc_zba_zbb");
+    byte[] vectors = programFor("rv64gcv");
+    TinyImage pc = TinyImage.oci("amd64", "pc");
+    TinyImage library = TinyImage.zstd(new Tar().file("sh", plain).file("codec.so", vectors));
+    TinyImage command = TinyImage.zstd(new Tar().file("sh", plain).file("start", vectors));
+    TinyImage system = TinyImage.zstd(new Tar().file("sh", vectors));
+
+    assertThat(fetch(registry.put("rva23", "1", TinyImage.index(library, pc))).isTranslated())
+        .isFalse();
+    assertThat(notes).noneMatch(it -> it.contains("RVA23"));
+    for (TinyImage each : List.of(command, system, system)) {
+      notes.clear();
+      assertIs(fetch(registry.put("rva23", "1", TinyImage.index(each, pc))), "pc");
+      assertThat(notes).last().asString().contains("RVA23", "using its image for amd64");
+    }
+    assertThat(fetch(registry.put("rva23", "1", system)).isTranslated()).isFalse();
+    assertThat(notes).last().asString().contains("WARNING", "RVA23");
+  }
+
+  @Test
+  void userWithoutASessionGetsARuntimeFolderWithPodmansLogins() throws Exception {
+    Path own = Files.createDirectory(folder.resolve("own"));
+    if (Files.getAttribute(own, "unix:uid").equals(0)) {
+      Files.setAttribute(own, "unix:uid", 54321);
+    }
+    Object user = Files.getAttribute(own, "unix:uid");
+    Map<String, String> environment = new HashMap<>(Map.of("TMPDIR", folder.toString()));
+    ToolSettings.findLogins(environment, own);
+    assertThat(Files.getAttribute(Path.of(environment.remove("XDG_RUNTIME_DIR")), "unix:uid"))
+        .isEqualTo(user);
+
+    Path podman = folder.resolve("podman-run-" + user);
+    TinyImage.write(podman.resolve("containers/auth.json"), new byte[0]);
+    Files.setAttribute(podman, "unix:uid", user);
+    ToolSettings.findLogins(environment, own);
+    assertThat(Path.of(environment.get("XDG_RUNTIME_DIR"), "containers/auth.json")).exists();
   }
 
   @Test

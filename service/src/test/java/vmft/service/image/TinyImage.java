@@ -2,6 +2,7 @@ package vmft.service.image;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.github.luben.zstd.Zstd;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,7 +32,19 @@ record TinyImage(String type, String architecture, byte[] manifest, Map<String, 
         OCI + "config.v1+json",
         OCI + "layer.v1.tar+gzip",
         architecture,
-        name);
+        name,
+        layers(name));
+  }
+
+  /** For riscv64, with one layer, which zstd compresses. */
+  static TinyImage zstd(Tar layer) throws IOException {
+    return of(
+        OCI + "manifest.v1+json",
+        OCI + "config.v1+json",
+        OCI + "layer.v1.tar+zstd",
+        "riscv64",
+        "zstd",
+        List.of(layer.bytes()));
   }
 
   static TinyImage docker(String architecture, String name) throws IOException {
@@ -40,18 +53,28 @@ record TinyImage(String type, String architecture, byte[] manifest, Map<String, 
         DOCKER + "container.image.v1+json",
         DOCKER + "image.rootfs.diff.tar.gzip",
         architecture,
-        name);
+        name,
+        layers(name));
   }
 
   private static TinyImage of(
-      String type, String configType, String layerType, String architecture, String name)
+      String type,
+      String configType,
+      String layerType,
+      String architecture,
+      String name,
+      List<byte[]> tars)
       throws IOException {
     Map<String, byte[]> blobs = new TreeMap<>();
     List<Object> layers = new ArrayList<>();
-    for (byte[] layer : layers(name)) {
-      layers.add(describe(layerType, Tar.gzip(layer), blobs));
+    for (byte[] layer : tars) {
+      layers.add(
+          describe(
+              layerType,
+              layerType.endsWith("zstd") ? Zstd.compress(layer) : Tar.gzip(layer),
+              blobs));
     }
-    Object config = describe(configType, configuration(architecture, name), blobs);
+    Object config = describe(configType, configuration(architecture, name, tars), blobs);
     byte[] manifest =
         json(Map.of("schemaVersion", 2, "mediaType", type, "config", config, "layers", layers));
     blobs.put(digestOf(manifest), manifest);
@@ -78,8 +101,8 @@ record TinyImage(String type, String architecture, byte[] manifest, Map<String, 
     return List.of(new Tar().file("base", "").bytes(), new Tar().file(name, "").bytes());
   }
 
-  private static byte[] configuration(String architecture, String name) {
-    List<String> layers = layers(name).stream().map(TinyImage::digestOf).toList();
+  private static byte[] configuration(String architecture, String name, List<byte[]> tars) {
+    List<String> layers = tars.stream().map(TinyImage::digestOf).toList();
     return """
         {"os": "linux", "architecture": "%s", "rootfs": {"type": "layers", "diff_ids": %s},
          "config": {"Entrypoint": ["/start"], "Cmd": ["%s"], "Env": ["A=1"], "User": "70:70",
@@ -142,7 +165,7 @@ record TinyImage(String type, String architecture, byte[] manifest, Map<String, 
     return new Tar()
         .file("a/layer.tar", layers(name).get(0))
         .file("b/layer.tar", layers(name).get(1))
-        .file("config.json", configuration(architecture, name))
+        .file("config.json", configuration(architecture, name, layers(name)))
         .file(
             "manifest.json",
             "[{\"Config\": \"config.json\", \"Layers\": [\"a/layer.tar\", \"b/layer.tar\"]}]")

@@ -1,0 +1,67 @@
+package vmft.service.image;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Changes the environment of skopeo, buildah and podman, so that they find what Docker would. */
+final class ToolSettings {
+  private static final String RUNTIME_FOLDER = "XDG_RUNTIME_DIR";
+  private static final String REGISTRIES = "CONTAINERS_REGISTRIES_CONF";
+
+  private ToolSettings() {}
+
+  /**
+   * Without a runtime folder, as under sudo and systemd, skopeo looks for logins in a folder of
+   * root, and fails. Podman keeps them in a temporary folder then.
+   *
+   * @param work a folder that this user has created
+   */
+  static void findLogins(Map<String, String> environment, Path work) throws IOException {
+    String given = environment.getOrDefault(RUNTIME_FOLDER, "");
+    Object user = Files.getAttribute(work, "unix:uid");
+    if (user.equals(0) || (!given.isEmpty() && Files.isWritable(Path.of(given)))) {
+      return;
+    }
+    Path temporary = Path.of(environment.getOrDefault("TMPDIR", "/tmp"));
+    for (String name : List.of("/run/user/", "podman-run-", "storage-run-", "containers-user-")) {
+      Path folder = temporary.resolve(name + user);
+      if (Files.isReadable(folder.resolve("containers/auth.json"))
+          && Files.getAttribute(folder, "unix:uid", LinkOption.NOFOLLOW_LINKS).equals(user)) {
+        environment.put(RUNTIME_FOLDER, folder.toString());
+        return;
+      }
+    }
+    environment.put(RUNTIME_FOLDER, work.toString());
+  }
+
+  /**
+   * Debian's buildah and podman search no registry for a name such as {@code nginx:alpine}. The
+   * host's other settings stay, and so does a search list of its own.
+   */
+  static void resolveShortNames(Map<String, String> environment, Path work) throws IOException {
+    Optional<Path> file =
+        Stream.of(
+                environment.get(REGISTRIES),
+                environment.getOrDefault("HOME", "") + "/.config/containers/registries.conf",
+                "/etc/containers/registries.conf")
+            .filter(Objects::nonNull)
+            .map(Path::of)
+            .filter(Files::isRegularFile)
+            .findFirst();
+    String own = file.isPresent() ? Files.readString(file.get()) : "";
+    // The second form is the old format, which cannot be mixed with the first.
+    if (own.lines()
+        .noneMatch(it -> it.matches("\\s*(unqualified-search-registries|\\[registries\\.).*"))) {
+      String settings = "unqualified-search-registries = [\"docker.io\"]\n" + own;
+      environment.put(
+          REGISTRIES, Files.writeString(work.resolve("registries.conf"), settings).toString());
+    }
+  }
+}
