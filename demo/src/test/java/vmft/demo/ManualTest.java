@@ -29,6 +29,7 @@ class ManualTest {
             "README",
             "CHANGELOG",
             "CONTRIBUTING",
+            "examples/README",
             "guest-images/README",
             "guest-images/linux/README")
         .forEach(name -> pages.add(ROOT.resolve(name + ".md")));

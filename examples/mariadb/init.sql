@@ -1,0 +1,3 @@
+CREATE DATABASE IF NOT EXISTS example;
+CREATE USER IF NOT EXISTS example IDENTIFIED BY 'example';
+GRANT ALL ON example.* TO example;
