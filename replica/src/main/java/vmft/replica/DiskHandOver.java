@@ -96,11 +96,20 @@ final class DiskHandOver {
     return ports.diskSick() || !withheld.isEmpty();
   }
 
-  /** Follows the protocol's decision whether the machine stays with this host's disk. */
-  void stayOrLeave() {
+  /**
+   * Follows the protocol's decision whether the machine stays with this host's disk. If it stays,
+   * each failed request gets a second attempt: a backup that could not take over may have written
+   * the block that a repair needs.
+   */
+  void stayOrLeave(LiveDisk disk) {
     if (!withheld.isEmpty() && !protocol.isLeavingDisk()) {
-      withheld.forEach(guest);
+      List<DiskAnswer> failures = List.copyOf(withheld);
       withheld.clear();
+      for (DiskAnswer failure : failures) {
+        if (!disk.retry(failure.request())) {
+          guest.accept(failure);
+        }
+      }
     }
     if (opening && protocol.hasLostDisk()) {
       // The guest has not started, so the backup can start it where the disk is.

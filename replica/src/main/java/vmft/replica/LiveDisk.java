@@ -37,6 +37,11 @@ abstract class LiveDisk {
   /** The output rule has released a request that changes the disk. */
   abstract void release(DiskRequest request);
 
+  /** Submits a failed request again. Returns false if its failure is final. */
+  boolean retry(long request) {
+    return false;
+  }
+
   /** The disk has answered a request. */
   void onAnswer(long request) {}
 

@@ -252,7 +252,7 @@ public final class LiveReplica extends Replica {
   private void tickProtocol(long now) {
     protocol.onDiskSick(diskHandOver.isSick());
     protocol.onTick(now);
-    diskHandOver.stayOrLeave();
+    diskHandOver.stayOrLeave(disk);
     if (state().isLive()) { // while it claims the next term, nothing has changed for clients
       milestones.onClientsWait(protocol.clientsWait(now));
     }

@@ -1,7 +1,10 @@
 package vmft.replica;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import vmft.channel.Message.Snapshot;
 import vmft.core.ByteRange;
@@ -49,6 +52,9 @@ final class SeparateDisk extends LiveDisk {
   private boolean isProtected = true;
 
   private boolean flushRequested;
+
+  /** The numbers of outstanding requests that are in their second attempt. */
+  private final Set<Long> retried = new HashSet<>();
 
   /** Since the last snapshot for a newer release; null if there is no such release. */
   private ChangedRanges changed;
@@ -116,8 +122,21 @@ final class SeparateDisk extends LiveDisk {
     throw new IllegalStateException("requests to a separate disk are no outputs: " + request);
   }
 
+  /** A disk reports lost writes only once, so a second flush would hide them. */
+  @Override
+  boolean retry(long number) {
+    Optional<DiskRequest> request =
+        order.find(number).filter(it -> it.operation() != Operation.FLUSH);
+    if (request.isEmpty() || !retried.add(number)) {
+      return false;
+    }
+    ports.submit(zeroInsteadOfDiscard(request.get())); // the store has logged it already
+    return true;
+  }
+
   @Override
   void onAnswer(long request) {
+    retried.remove(request);
     if (changed != null) {
       order
           .find(request)

@@ -10,6 +10,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -22,6 +24,7 @@ import vmft.cluster.FilesOfHost;
 import vmft.core.Term;
 import vmft.demo.TestCluster;
 import vmft.demo.bank.LocalBank.Replica;
+import vmft.device.disk.DiskRequest;
 import vmft.device.disk.DiskRequest.Operation;
 import vmft.device.disk.RemoteDisk;
 import vmft.host.volume.Findings;
@@ -220,6 +223,31 @@ class VolumePairTest {
     assertThat(bank.arbiter.winners.get(new Term("bank", 2))).doesNotStartWith(damaged);
     (leaving == first ? second : first).close();
     bank.audit(leaving == first ? imageB : imageA);
+  }
+
+  @Test
+  void machineThatCannotLeaveItsSickDiskRetriesTheRequest() throws Exception {
+    Replica first = open(imageA, 1).boot();
+    bank.transfer(1);
+    FutureTask<Void> transfers = transferInBackground(200);
+    AtomicReference<DiskRequest> chosen = new AtomicReference<>();
+    AtomicInteger attempts = new AtomicInteger();
+    first.disk.hold(
+        request -> {
+          if (request.operation() != Operation.WRITE) {
+            return false;
+          }
+          chosen.compareAndSet(null, request);
+          return request.number() == chosen.get().number() && attempts.incrementAndGet() == 1;
+        });
+    first.disk.fallSick();
+    first.disk.fail();
+
+    transfers.get();
+
+    assertThat(attempts).hasValue(2);
+    first.close();
+    bank.audit(imageA);
   }
 
   private FutureTask<Void> transferInBackground(int count) {

@@ -128,6 +128,10 @@ final class VolumePair {
   // ---- requests --------------------------------------------------------------------------------
 
   void request(Request request) throws IOException {
+    attempt(request, true);
+  }
+
+  private void attempt(Request request, boolean first) throws IOException {
     story.accept(live + ": " + request);
     try {
       carryOut(live, request);
@@ -138,6 +142,8 @@ final class VolumePair {
       story.accept("%s: %s".formatted(live, e.getMessage()));
       if (!e.isEverywhere() && handOver()) {
         request(request);
+      } else if (!e.isEverywhere() && first) {
+        attempt(request, false);
       } else if (join == null || log.isEmpty()) { // else the block may still be on its way
         checker.onError(live, request.offset, request.length);
       }

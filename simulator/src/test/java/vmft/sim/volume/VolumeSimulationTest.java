@@ -2,6 +2,7 @@ package vmft.sim.volume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -24,6 +25,15 @@ class VolumeSimulationTest {
     assertThat(reports.stream().filter(it -> !it.waivers().isEmpty()).count())
         .as("seeds that a waiver has ended")
         .isLessThan(SEEDS / 4);
+  }
+
+  @Test
+  void primaryRepairsFromABackupThatHaltsDuringTheHandOver() {
+    List<String> story = new ArrayList<>();
+    Report report = VolumeSimulation.run(152454, story::add);
+    assertThat(String.join("\n", story))
+        .containsPattern("b: .* byte 1536 is damaged.*\n.*a halts.*\n.*b: read of 80 bytes at 1504");
+    assertThat(report.violation()).isEmpty();
   }
 
   @Test
