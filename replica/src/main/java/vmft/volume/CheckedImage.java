@@ -22,7 +22,7 @@ import vmft.nbd.store.BlockStore;
  * one region, while it waits for another host, or while it flushes the image.
  */
 public final class CheckedImage implements BlockStore {
-  /** Learns what happens to the image. Calls come with its lock held, so they must be short. */
+  /** Learns what happens to the image. Calls may hold its lock, so they must be short. */
   public interface Observer {
     Observer NONE = new Observer() {};
 
@@ -376,6 +376,22 @@ public final class CheckedImage implements BlockStore {
     Blocks blocks = new Blocks(layout, layout.firstBlock(region), layout.blocksIn(region));
     readRepairing(blocks);
     return blocks.damaged.cardinality();
+  }
+
+  /** Repairs the table's headers and summaries from memory. Only a start would read them. */
+  public void scrubTable() throws IOException {
+    if (readOnly()) {
+      return;
+    }
+    boolean repaired = locked(table::scrubHeaders);
+    for (int group = 0; group < layout.groups(); group++) {
+      int number = group;
+      repaired |= locked(() -> table.scrubSummaries(number));
+    }
+    if (repaired) {
+      parts.table.flush();
+      parts.observer.onTableRepaired();
+    }
   }
 
   // ---- changing --------------------------------------------------------------------------------

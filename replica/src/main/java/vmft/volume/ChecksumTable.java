@@ -58,6 +58,9 @@ final class ChecksumTable {
 
   private long revision;
 
+  /** The header that the file should have; null if its write has failed. */
+  private TableHeader written;
+
   /** Since the last {@link #beginCooling}. */
   private int heatings;
 
@@ -307,6 +310,22 @@ final class ChecksumTable {
     }
   }
 
+  /** Writes the headers again if they are damaged, and returns whether they were. */
+  boolean scrubHeaders() throws IOException {
+    file.dropCache(0, Layout.HEADERS_END);
+    boolean damaged = written != null && !written.isIn(file);
+    if (damaged) {
+      written.write(file);
+    }
+    return damaged;
+  }
+
+  /** The same for the summaries of a group. */
+  boolean scrubSummaries(int group) throws IOException {
+    file.dropCache(layout.summariesAt(group), layout.blockBytes());
+    return summaries.repair(group, file, this::isHot);
+  }
+
   // ---- changing --------------------------------------------------------------------------------
 
   /** Whether {@link #beforeChange} needs no sync. */
@@ -389,6 +408,11 @@ final class ChecksumTable {
 
   private void writeHeader(BitSet zones) throws IOException {
     long root = summaries.root(layout.regionsOf(zones));
-    new TableHeader(++revision, hash.key(), layout.bytes(), root, unproven, zones).write(file);
+    TableHeader next =
+        new TableHeader(
+            ++revision, hash.key(), layout.bytes(), root, unproven, (BitSet) zones.clone());
+    written = null;
+    next.write(file);
+    written = next;
   }
 }

@@ -1,5 +1,7 @@
 package vmft.volume;
 
+import java.util.stream.IntStream;
+import java.util.function.IntPredicate;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
@@ -24,16 +26,40 @@ final class Summaries {
   /** A page that cannot be read counts as zeros, and the {@link #root} then differs. */
   void load(BlockStore table, int groupsInTable) {
     for (int group = 0; group < groupsInTable; group++) {
-      ByteBuffer page = ByteBuffer.allocate(layout.blockBytes());
-      try {
-        table.read(layout.summariesAt(group), page);
-      } catch (IOException e) {
-        continue;
-      }
-      if (!FileStore.isZero(page.flip())) {
-        groups.put(group, new Checksums(page.array()));
+      Checksums page = read(table, group);
+      if (!FileStore.isZero(ByteBuffer.wrap(page.toBytes()))) {
+        groups.put(group, page);
       }
     }
+  }
+
+  private Checksums read(BlockStore table, int group) {
+    Checksums page = new Checksums(layout.perPage());
+    try {
+      table.read(layout.summariesAt(group), ByteBuffer.wrap(page.toBytes()));
+      return page;
+    } catch (IOException e) {
+      return new Checksums(layout.perPage());
+    }
+  }
+
+  /**
+   * Writes a group again if the table has other summaries than the memory, and returns whether it
+   * had.
+   *
+   * @param changing regions whose summaries may differ
+   */
+  boolean repair(int group, BlockStore table, IntPredicate changing) throws IOException {
+    Checksums found = read(table, group);
+    int first = group * layout.perPage();
+    boolean damaged =
+        IntStream.range(first, Math.min(layout.regions(), first + layout.perPage()))
+            .anyMatch(it -> !changing.test(it) && !found.get(it - first).equals(get(it)));
+    if (damaged) {
+      Checksums right = groups.getOrDefault(group, new Checksums(layout.perPage()));
+      table.write(layout.summariesAt(group), ByteBuffer.wrap(right.toBytes()));
+    }
+    return damaged;
   }
 
   BlockChecksum get(int region) {

@@ -53,6 +53,12 @@ record TableHeader(long revision, long key, long bytes, long root, boolean unpro
         .filter(it -> it.bytes > 0);
   }
 
+  /** Whether both headers of a table are this one. */
+  boolean isIn(BlockStore table) {
+    return read(table, 0).equals(Optional.of(this))
+        && read(table, Layout.HEADER_DISTANCE).equals(Optional.of(this));
+  }
+
   /** Writes both, without a flush. */
   void write(BlockStore table) throws IOException {
     ByteBuffer out = ByteBuffer.allocate(BYTES).putLong(MAGIC).putLong(revision).putLong(key);

@@ -97,6 +97,23 @@ class CheckedImageTest {
     assertThat(own.checked.scrub(1)).isOne();
   }
 
+  @Test
+  void scrubRestoresATableThatWasEmptiedWhileItWasOpen() throws IOException {
+    own.checked.scrubTable();
+    assertThat(own.tableRepairs).isZero();
+    Files.write(own.table, new byte[0]);
+
+    own.checked.scrubTable();
+    assertThat(own.tableRepairs).isOne();
+    assertThat(own.checked.scrub(1) + own.checked.scrub(2)).isZero();
+
+    own.kill();
+    flip(own.image, MIB + 7);
+    own.open(BYTES);
+    assertThat(own.checked.hadTable()).isTrue();
+    assertThat(own.checked.scrub(1)).isOne();
+  }
+
   /** In the first header, in the second one, in a summary, and in a page. */
   @ParameterizedTest
   @ValueSource(ints = {20, 4096 + 20, 8192 + 16, 8192 + 2 * 4096 + 100})

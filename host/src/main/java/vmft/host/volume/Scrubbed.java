@@ -19,6 +19,9 @@ public record Scrubbed(int next, int regions, long damaged) {
 
   /** Scrubs regions from this one on, for about a second. */
   public static Scrubbed from(int first, CheckedImage image, Pace pace) throws IOException {
+    if (first <= 0) {
+      image.scrubTable();
+    }
     long end = System.nanoTime() + STEP_NANOS;
     int regions = image.layout().regions();
     int next = Math.max(0, first);

@@ -155,6 +155,7 @@ public final class VolumeSimulation {
   private void scrub(SimCopy copy) throws IOException {
     if (copy == pair.live || pair.isProtected()) {
       tell(copy + " scrubs");
+      copy.checked.scrubTable();
       for (int region = 0; region < layout.regions(); region++) {
         int number = region;
         pair.guarded(() -> copy.checked.scrub(number));
