@@ -1,5 +1,6 @@
 package vmft.cli;
 
+import vmft.control.ThisHost;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
@@ -25,6 +26,11 @@ final class CopiesCommand extends Subcommand {
 
   @Override
   public Integer call() throws InterruptedException {
+    if (ThisHost.list(tls.settings()).isEmpty()) {
+      throw VmftException.badInput(
+          "there is no list of hosts%s, and 'copies' is only for such hosts; ./vmft status lists the machines of this computer",
+          tls.settings().inFolders());
+    }
     return ListedHosts.with(tls.settings(), this::run);
   }
 

@@ -222,11 +222,12 @@ abstract class LifecycleCommand extends Subcommand {
     }
 
     @Override
-    String onThisComputer(LocalMachine machine) throws InterruptedException {
+    String onThisComputer(LocalMachine machine) throws IOException, InterruptedException {
       if (machine.state().isEmpty() && machine.owner().isEmpty()) {
         throw VmftException.badInput(
             "%s has only its volume; repeat the command that has started it", machine.name());
       }
+      machine.volume().noteOnChange().ifPresent(EventSink.human(System.err)::note);
       return changeAtHostsOf(machine);
     }
   }

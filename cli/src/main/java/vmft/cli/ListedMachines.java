@@ -61,11 +61,12 @@ record ListedMachines(
               : fleet.names().stream()
                   .filter(it -> hosts.get().machine(it).name().startsWith(name))
                   .toList();
+      List<Checkup> checkups = Checkup.ofAll(registry, fleet, names);
       return new ListedMachines(
           hosts,
           Optional.of(fleet),
-          Checkup.ofAll(registry, fleet, names),
-          () -> RecentFindings.of(new Neighbours(hosts.get(), tls, () -> fleet)),
+          checkups,
+          () -> RecentFindings.of(new Neighbours(hosts.get(), tls, () -> fleet), checkups),
           Optional.empty());
     } catch (IOException e) {
       return new ListedMachines(

@@ -52,6 +52,7 @@ record LocalUp(UpCommand command, UpOptions upOptions, Optional<Path> logs) {
   int run(LocalMachine machine) throws InterruptedException {
     upOptions.adoptVolumeOf(machine, command.options().services());
     try {
+      machine.volume().noteOnChange().ifPresent(command::note);
       long deadline = LocalHostsCommand.deadline();
       while (true) {
         Optional<Owner> owner = machine.owner();

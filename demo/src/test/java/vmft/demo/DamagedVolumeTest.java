@@ -167,6 +167,7 @@ class DamagedVolumeTest {
     flipBit(both.get(0).volume(machine), 60 * MIB);
     hosts.type("c", "disk", "verify", "bank");
     hosts.awaitProtection();
+    await(() -> hosts.type("c", "status"), "know of no damaged block now");
   }
 
   private Programs.Outcome attempt(String... arguments) throws Exception {

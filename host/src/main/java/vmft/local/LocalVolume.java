@@ -59,14 +59,32 @@ public record LocalVolume(LocalMachine machine) {
 
   /** Opens the file for reading, with the checksums that it had when the machine powered off. */
   public BlockStore openChecked() throws IOException {
+    Optional<VolumeFiles> linked = linkedCopy();
+    return linked.isPresent() ? linked.get().openToRead() : FileStore.open(image(), true);
+  }
+
+  /** One line if the file is not the one that the hosts have left here. */
+  public Optional<String> noteOnChange() throws IOException {
+    if (!exists() || !machine.state().equals(Optional.of(LocalMachine.State.OFF))) {
+      return Optional.empty();
+    }
+    Optional<VolumeFiles> linked = linkedCopy();
+    return linked.isPresent() && linked.get().isAsLent()
+        ? Optional.empty()
+        : Optional.of(
+            "%s was changed or has no checksums, so its present content counts as right."
+                .formatted(image()));
+  }
+
+  private Optional<VolumeFiles> linkedCopy() throws IOException {
     for (MachineFolder folder : machine.replicaFolders()) {
       Optional<Blueprint> last = folder.remembered();
       Optional<Path> linked = last.isEmpty() ? Optional.empty() : copyOfHost(last.get());
       if (linked.isPresent()) {
-        return new VolumeFiles(linked.get()).openToRead();
+        return linked.map(VolumeFiles::new);
       }
     }
-    return FileStore.open(image(), true);
+    return Optional.empty();
   }
 
   /** Creates or enlarges the file, for a machine without hosts. */

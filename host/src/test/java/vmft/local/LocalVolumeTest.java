@@ -1,5 +1,6 @@
 package vmft.local;
 
+import java.nio.file.attribute.FileTime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -64,6 +65,21 @@ class LocalVolumeTest {
 
     assertThat(read(fileOf(ON_B))).isEqualTo("changed by run");
     assertThat(volume.image()).as("it could become an old copy").doesNotExist();
+  }
+
+  @Test
+  void changedOrReplacedImageIsNamed() throws IOException {
+    machine.setState(LocalMachine.State.OFF);
+    machine.replicaFolders().get(0).remember(blueprint);
+    volume.takeFromHosts(record(OFF_ON_B));
+    assertThat(volume.noteOnChange()).isEmpty();
+
+    Files.setLastModifiedTime(volume.image(), FileTime.fromMillis(1));
+    assertThat(volume.noteOnChange().orElseThrow()).contains("volume.img was changed");
+
+    Files.delete(volume.image());
+    write(volume.image(), "from a backup");
+    assertThat(volume.noteOnChange()).isPresent();
   }
 
   @Test

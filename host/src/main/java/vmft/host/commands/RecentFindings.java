@@ -1,5 +1,8 @@
 package vmft.host.commands;
 
+import vmft.host.decisions.Health;
+import java.util.HashSet;
+import java.util.Set;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -24,10 +27,11 @@ public final class RecentFindings {
   private RecentFindings() {}
 
   /** Asks the hosts that have found anything lately. Returns lines, by the machine's name. */
-  public static Map<String, List<String>> of(Neighbours neighbours) {
+  public static Map<String, List<String>> of(Neighbours neighbours, List<Checkup> checkups) {
     Fleet fleet = neighbours.fleet().get();
     long now = System.currentTimeMillis();
     Map<String, List<String>> lines = new TreeMap<>();
+    Set<String> damaged = new HashSet<>();
     for (HostRecord host : fleet.hosts()) {
       if (now - host.disk().map(HostDisk::foundMillis).orElse(0L) >= Finding.RECENT.toMillis()) {
         continue;
@@ -40,13 +44,26 @@ public final class RecentFindings {
         failure.add(
             "%s has found damage, but which is UNKNOWN: %s".formatted(host.name(), e.getMessage()));
       }
+      all.removeIf(it -> !it.isRecent(now));
+      all.stream()
+          .filter(it -> it.kind() == Finding.Kind.DAMAGED)
+          .forEach(it -> damaged.add(it.machine()));
       for (String name : fleet.names()) {
         List<String> own = lines.computeIfAbsent(name, it -> new ArrayList<>());
         own.addAll(failure);
         own.addAll(
             lines(
                 host.name(),
-                all.stream().filter(it -> it.machine().equals(name) && it.isRecent(now)).toList()));
+                all.stream().filter(it -> it.machine().equals(name)).toList()));
+      }
+    }
+    for (Checkup checkup : checkups) {
+      String name = checkup.machine().name();
+      // A damaged block ends the protection.
+      if (damaged.contains(name) && checkup.health().level() == Health.Level.PROTECTED) {
+        lines
+            .get(name)
+            .add("Its replicas know of no damaged block now. To check: ./vmft disk verify " + name);
       }
     }
     return lines;

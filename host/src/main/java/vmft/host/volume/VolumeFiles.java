@@ -213,7 +213,8 @@ public record VolumeFiles(Path image, OtherCopies others, Findings findings) {
     Files.deleteIfExists(lent());
   }
 
-  private boolean isAsLent() throws IOException {
+  /** Whether the image is lent, and no program has changed it since. */
+  public boolean isAsLent() throws IOException {
     return Files.exists(lent()) && new String(Files.readAllBytes(lent()), UTF_8).equals(identity());
   }
 
