@@ -1,6 +1,5 @@
 package vmft.cli;
 
-import vmft.control.ThisHost;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
@@ -8,6 +7,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import vmft.control.Registry;
+import vmft.control.ThisHost;
 import vmft.core.VmftException;
 import vmft.host.files.FolderLock;
 import vmft.host.files.SetAsideCopy;

@@ -1,13 +1,13 @@
 package vmft.volume;
 
-import java.util.stream.IntStream;
-import java.util.function.IntPredicate;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.function.IntPredicate;
 import java.util.function.ToLongBiFunction;
+import java.util.stream.IntStream;
 import vmft.nbd.store.BlockStore;
 import vmft.nbd.store.FileStore;
 

@@ -1,16 +1,16 @@
 package vmft.host.commands;
 
-import vmft.host.decisions.Health;
-import java.util.HashSet;
-import java.util.Set;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import vmft.host.decisions.Health;
 import vmft.host.files.Neighbours;
 import vmft.host.records.Finding;
 import vmft.host.records.Fleet;
@@ -52,9 +52,7 @@ public final class RecentFindings {
         List<String> own = lines.computeIfAbsent(name, it -> new ArrayList<>());
         own.addAll(failure);
         own.addAll(
-            lines(
-                host.name(),
-                all.stream().filter(it -> it.machine().equals(name)).toList()));
+            lines(host.name(), all.stream().filter(it -> it.machine().equals(name)).toList()));
       }
     }
     for (Checkup checkup : checkups) {

@@ -32,7 +32,8 @@ class VolumeSimulationTest {
     List<String> story = new ArrayList<>();
     Report report = VolumeSimulation.run(152454, story::add);
     assertThat(String.join("\n", story))
-        .containsPattern("b: .* byte 1536 is damaged.*\n.*a halts.*\n.*b: read of 80 bytes at 1504");
+        .containsPattern(
+            "b: .* byte 1536 is damaged.*\n.*a halts.*\n.*b: read of 80 bytes at 1504");
     assertThat(report.violation()).isEmpty();
   }
 
