@@ -109,15 +109,20 @@ public final class FleetSimulation {
     await(RECOVERY, inspector::undescribed);
     world.machines.values().forEach(operators::upEverywhere);
     world.runFor(4 * SECOND);
-    await(RECOVERY, inspector::unrecovered);
+    await(RECOVERY, this::unrecovered);
     boolean advised = false;
     for (Truth truth : List.copyOf(world.machines.values())) {
       advised |= new Adviser(world, operators, inspector, truth).bringBack();
     }
     if (advised) {
-      await(RECOVERY, inspector::unrecovered);
+      await(RECOVERY, this::unrecovered);
     }
     await(RECOVERY, clones::absent);
+  }
+
+  private Optional<String> unrecovered() {
+    world.machines.values().forEach(operators::upOnceItRuns);
+    return inspector.unrecovered();
   }
 
   private void await(long patience, Supplier<Optional<String>> obstacle) {

@@ -1,5 +1,7 @@
 package vmft.sim.fleet;
 
+import java.util.HashMap;
+import java.util.ArrayList;
 import static vmft.sim.EventQueue.SECOND;
 
 import java.util.List;
@@ -26,6 +28,9 @@ final class Operators {
   private final World world;
   private final SimRandom random;
   private final List<String> names;
+
+  /** What {@link #upEverywhere} has last typed for each machine, if that did not run then. */
+  private final Map<Truth, List<CommandProcess>> earlyUps = new HashMap<>();
 
   Operators(World world, List<String> names) {
     this.world = world;
@@ -74,26 +79,55 @@ final class Operators {
 
   /** Has every host take part in a machine that is not detached. */
   void upEverywhere(Truth truth) {
-    if (truth.exists()
-        && truth.description.wanted() == Description.Wanted.RUNNING
-        && !truth.description.detached()) {
-      world.nodes.stream()
-          .filter(
-              node ->
-                  node.tasks.stream()
-                      .noneMatch(
-                          it ->
-                              it instanceof ReplicaProcess process
-                                  && process.invited
-                                  && process.truth == truth))
-          .forEach(node -> plainUp(node, truth.name));
+    if (needsUp(truth)) {
+      List<CommandProcess> typed = new ArrayList<>();
+      for (Node node : world.nodes) {
+        if (!runsUp(node, truth)) {
+          plainUp(node, truth.name).ifPresent(typed::add);
+        }
+      }
+      earlyUps.put(truth, truth.survivors().isEmpty() ? typed : new ArrayList<>());
     }
   }
 
-  private void plainUp(Node node, String name) {
-    if (world.nodes.contains(node) && node.powered && !node.shuttingDown) {
-      CommandProcess.up(world, node, name, request(node, Map.of(), false, false, false, Set.of()));
+  /**
+   * Follows the advice for a machine that has started after {@link #upEverywhere}, which found no
+   * description or was sent to another host. An {@code up} that was accepted is never repeated.
+   */
+  void upOnceItRuns(Truth truth) {
+    if (!needsUp(truth) || truth.survivors().isEmpty()) {
+      return;
     }
+    if (!earlyUps.containsKey(truth)) {
+      upEverywhere(truth);
+    }
+    for (CommandProcess early : List.copyOf(earlyUps.get(truth))) {
+      if (!early.isAlive() && early.lastWords.contains("type this command on")) {
+        earlyUps.get(truth).remove(early);
+        plainUp(early.node, truth.name);
+      }
+    }
+  }
+
+  private static boolean needsUp(Truth truth) {
+    return truth.exists()
+        && truth.description.wanted() == Description.Wanted.RUNNING
+        && !truth.description.detached();
+  }
+
+  private static boolean runsUp(Node node, Truth truth) {
+    return node.tasks.stream()
+        .anyMatch(
+            it ->
+                it instanceof ReplicaProcess process && process.invited && process.truth == truth);
+  }
+
+  private Optional<CommandProcess> plainUp(Node node, String name) {
+    if (!world.nodes.contains(node) || !node.powered || node.shuttingDown) {
+      return Optional.empty();
+    }
+    UpRequest plain = request(node, Map.of(), false, false, false, Set.of());
+    return Optional.of(CommandProcess.up(world, node, name, plain));
   }
 
   private void addDisk(Map<Setting, String> given) {

@@ -1,5 +1,7 @@
 package vmft.sim.fleet;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -74,6 +76,13 @@ class FleetSimulationTest {
       case FILES_LOST, NOT_DETACHED -> 8;
       default -> 4;
     };
+  }
+
+  /** Its first start is refused on other hosts, or a new arbiter learns of it late. */
+  @ParameterizedTest
+  @ValueSource(longs = {7147487, 7176118})
+  void machineThatIsNotDetachedGetsItsBackupByTheAdvice(long seed) {
+    assertThat(run(seed).violation()).isEmpty();
   }
 
   @Test
