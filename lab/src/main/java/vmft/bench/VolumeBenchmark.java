@@ -14,7 +14,8 @@ import vmft.setup.GuestFolder;
 
 /**
  * The throughput of a disk that is a file of the host: without a backup, as a protected volume on
- * one computer, and in QEMU. Each run gets a new sparse file in the same folder.
+ * one computer, and in QEMU. Each run gets a new sparse file in the same folder. Only the protected
+ * volume has checksums.
  *
  * @param factor multiplies the amount of data
  */
@@ -43,8 +44,8 @@ record VolumeBenchmark(Lineup lineup, GuestFolder linux, int factor) {
   void measure(List<String> parts) throws IOException, InterruptedException {
     List<String> machines =
         parts.contains("alone") ? lineup.machines(Lineup.VMFT) : lineup.machines();
-    if (parts.contains("protected")) { // on one computer, older releases have a shared disk instead
-      machines = Programs.concat(machines, List.of(Lineup.PROTECTED));
+    if (parts.contains("protected")) {
+      machines = Programs.concat(machines, lineup.releases(Lineup.PROTECTED));
     }
     lineup.takeTurnsAmong(machines, this::run);
     for (Access access : ACCESSES) {
@@ -52,6 +53,11 @@ record VolumeBenchmark(Lineup lineup, GuestFolder linux, int factor) {
       compare(sheet, Lineup.VMFT, Lineup.QEMU, 1);
       compare(sheet, Lineup.VMFT, Lineup.OTHER_VMFT, 1);
       compare(sheet, Lineup.PROTECTED + PER_CPU, Lineup.VMFT + PER_CPU, 0.7);
+      compare(sheet, Lineup.PROTECTED, Lineup.OTHER_PROTECTED, 0.85);
+      compare(sheet, Lineup.PROTECTED + PER_CPU, Lineup.OTHER_PROTECTED + PER_CPU, 0.85);
+      if (sheet.has(Lineup.OTHER_PROTECTED)) {
+        sheet.note("a protected vmft before 1.0.0 has a shared disk instead of a volume");
+      }
       if (lineup.qemuRuns() > 0 && !sheet.has(Lineup.QEMU)) {
         sheet.note(Guest.NO_QEMU);
       }
@@ -73,7 +79,7 @@ record VolumeBenchmark(Lineup lineup, GuestFolder linux, int factor) {
   private void run(String contender) throws IOException, InterruptedException {
     try (Session session = new Session(contender, command(contender))) {
       session.await("vmft: ready");
-      if (contender.equals(Lineup.PROTECTED)) {
+      if (contender.endsWith(Lineup.PROTECTED)) {
         session.await(PROTECTED);
         session.watch(Long.parseLong(session.transcript().require(PRIMARY)));
       }
@@ -103,7 +109,7 @@ record VolumeBenchmark(Lineup lineup, GuestFolder linux, int factor) {
 
   private List<String> command(String contender) throws IOException {
     Path home = Files.createTempDirectory(lineup.bench().scratch(""), "volume");
-    if (contender.equals(Lineup.PROTECTED)) {
+    if (contender.endsWith(Lineup.PROTECTED)) {
       String guest = linux.files().kernel().toAbsolutePath().getParent().toString();
       List<String> up =
           List.of(
