@@ -22,6 +22,9 @@ import vmft.setup.GuestFolder;
 record VolumeBenchmark(Lineup lineup, GuestFolder linux, int factor) {
   static final List<String> PARTS = List.of("alone", "protected");
 
+  /** Of each machine. A phase lasts under a second, so single rounds differ by a third. */
+  private static final int ROUNDS = 5;
+
   private static final int DISK_MIB = 64;
   private static final String PER_CPU = " by CPU";
   private static final String PROTECTED = "vmft: PROTECTED";
@@ -83,28 +86,39 @@ record VolumeBenchmark(Lineup lineup, GuestFolder linux, int factor) {
         session.await(PROTECTED);
         session.watch(Long.parseLong(session.transcript().require(PRIMARY)));
       }
-      Transcript lines = work(session);
-      for (Access access : ACCESSES) {
-        Lap lap = lines.lap(Phase.workload(access.name));
-        double mib = factor * access.requests * access.kib / 1024.0;
-        sheet(access).add(contender, "MiB/s", lap.mibPerSecond(mib));
-        sheet(access).add(contender + PER_CPU, "MiB/s", mib * 1e9 / Math.max(1, lap.cpuNanos()));
+      boolean quick = lineup.bench().quick();
+      // Round 0 warms up.
+      for (int round = quick ? ROUNDS : 0; round <= ROUNDS; round++) {
+        Transcript lines = work(session, round);
+        if (round > 0) {
+          add(contender, lines);
+        }
       }
       session.type("poweroff -f");
       session.finish();
     }
   }
 
-  /** Returns the lines of the measured round. Failed requests or a lost backup would look fast. */
-  private Transcript work(Session session) throws IOException, InterruptedException {
-    String round = "disk " + factor + " sync";
-    session.type(lineup.bench().quick() ? round : round + " >/dev/null; " + round);
-    session.await(Phase.workload(ACCESSES.get(ACCESSES.size() - 1).name).to());
-    Optional<String> trouble = session.transcript().from(round).find(TROUBLE);
+  private void add(String contender, Transcript round) {
+    for (Access access : ACCESSES) {
+      Lap lap = round.lap(Phase.workload(access.name));
+      double mib = factor * access.requests * access.kib / 1024.0;
+      sheet(access).add(contender, "MiB/s", lap.mibPerSecond(mib));
+      sheet(access).add(contender + PER_CPU, "MiB/s", mib * 1e9 / Math.max(1, lap.cpuNanos()));
+    }
+  }
+
+  /** Returns the lines of one round. Failed requests or a lost backup would look fast. */
+  private Transcript work(Session session, int round) throws IOException, InterruptedException {
+    // The quotes keep the echo of the command from matching.
+    session.type("echo 'round' %d begins; disk %d sync; echo 'round' %1$d ends".formatted(round, factor));
+    session.await("round " + round + " ends");
+    Transcript lines = session.transcript().from("round " + round + " begins");
+    Optional<String> trouble = lines.find(TROUBLE);
     if (trouble.isPresent()) {
       throw new ClusterException(session.name() + ": " + trouble.get());
     }
-    return session.transcript();
+    return lines;
   }
 
   private List<String> command(String contender) throws IOException {
