@@ -68,6 +68,8 @@ java_options() {
   # The same for AES-GCM, which would take seconds for the first megabytes that a new backup gets.
   options+=" -XX:CompileCommand=CompileThresholdScaling,com.sun.crypto.provider.GHASH::*,0.01"
   options+=" -XX:CompileCommand=CompileThresholdScaling,com.sun.crypto.provider.CounterMode::crypt,0.01"
+  # The same for the checksums of volumes, which take ten times as long before C2. Its callers need no copies of that loop.
+  options+=" -XX:CompileCommand=CompileThresholdScaling,vmft.volume.BlockHash::nh,0.05 -XX:CompileCommand=dontinline,vmft.volume.BlockHash::nh"
   # The engine is busy from the guest's first instruction on, and would spend a seventh of a boot in the JVM's interpreter.
   options+=" -XX:CompileCommand=CompileThresholdScaling,vmft.engine.jit.*::*,0.25"
   # C2 would copy the whole way of a request into each of its methods, and take the processors from the first clients for that.

@@ -137,7 +137,8 @@ public final class InputQueue {
     if (remaining > 0) {
       int offset = diskBytesTaken;
       diskBytesTaken += Math.min(remaining, EntryCodec.MAX_DISK_DATA_BYTES);
-      byte[] piece = Arrays.copyOfRange(answer.data(), offset, diskBytesTaken);
+      boolean whole = diskBytesTaken - offset == answer.data().length;
+      byte[] piece = whole ? answer.data() : Arrays.copyOfRange(answer.data(), offset, diskBytesTaken);
       return new DiskData(count, answer.request(), offset, piece);
     }
     diskAnswers.remove();

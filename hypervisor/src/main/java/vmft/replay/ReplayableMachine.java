@@ -1,5 +1,6 @@
 package vmft.replay;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import vmft.core.Note;
@@ -95,14 +96,26 @@ public interface ReplayableMachine {
 
   /** The outstanding disk requests whose number is at least {@code first}, in order. */
   default List<DiskRequest> diskRequestsFrom(long first) {
-    return first == diskRequestsMade()
-        ? List.of()
-        : diskRequests().stream().filter(request -> request.number() >= first).toList();
+    if (first == diskRequestsMade()) {
+      return List.of();
+    }
+    List<DiskRequest> later = new ArrayList<>();
+    for (DiskRequest request : diskRequests()) {
+      if (request.number() >= first) {
+        later.add(request);
+      }
+    }
+    return later;
   }
 
   /** The outstanding disk request with this number. */
   default Optional<DiskRequest> diskRequest(long number) {
-    return diskRequests().stream().filter(request -> request.number() == number).findFirst();
+    for (DiskRequest request : diskRequests()) {
+      if (request.number() == number) {
+        return Optional.of(request);
+      }
+    }
+    return Optional.empty();
   }
 
   /** The address that the network card offers to the guest. */

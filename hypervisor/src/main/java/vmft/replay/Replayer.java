@@ -1,5 +1,7 @@
 package vmft.replay;
 
+import vmft.core.Checksum;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
@@ -172,13 +174,16 @@ public final class Replayer implements EventSource {
   }
 
   private static boolean fits(LogEntry.DiskDataOmitted omitted, byte[] all) {
-    return part(omitted, all).withoutBytes().equals(omitted);
+    return omitted.length() <= all.length - omitted.offset()
+        && Checksum.of(ByteBuffer.wrap(all, omitted.offset(), omitted.length()))
+            == omitted.checksum();
   }
 
   /** The piece that the log entry describes, or as much of it as was read. */
   private static LogEntry.DiskData part(LogEntry.DiskDataOmitted omitted, byte[] all) {
     int end = Math.min(all.length, omitted.offset() + omitted.length());
-    byte[] bytes = Arrays.copyOfRange(all, Math.min(end, omitted.offset()), end);
+    boolean whole = omitted.offset() == 0 && end == all.length;
+    byte[] bytes = whole ? all : Arrays.copyOfRange(all, Math.min(end, omitted.offset()), end);
     return new LogEntry.DiskData(omitted.count(), omitted.request(), omitted.offset(), bytes);
   }
 

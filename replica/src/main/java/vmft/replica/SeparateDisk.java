@@ -212,10 +212,10 @@ final class SeparateDisk extends LiveDisk {
 
   private boolean isInDoubt(long read) {
     return everythingInDoubt
-        || machine
+        || (!failedWrites.isEmpty() && machine
             .diskRequest(read)
             .filter(request -> failedWrites.stream().anyMatch(request::overlaps))
-            .isPresent();
+            .isPresent());
   }
 
   /** This replica's own disk has had every request all along. */

@@ -72,15 +72,18 @@ final class BlockHash {
   private BlockChecksum nh(byte[] data, int start) {
     long high = 0;
     long low = 0;
+    // Java has no carry flag. The upper halves of the low words tell all carries at the end.
+    long upperHalves = 0;
     for (int word = 0; word < pad.length; word += 2) {
       long first = (long) WORDS.get(data, start + word * Long.BYTES) + pad[word];
       long second = (long) WORDS.get(data, start + (word + 1) * Long.BYTES) + pad[word + 1];
       long product = first * second;
-      long sum = low + product;
-      long carry = ((low & product) | ((low | product) & ~sum)) >>> (Long.SIZE - 1);
-      high += Math.multiplyHigh(first, second) + carry;
-      low = sum;
+      high += Math.multiplyHigh(first, second);
+      low += product;
+      upperHalves += product >>> Integer.SIZE;
     }
-    return new BlockChecksum(high, low);
+    long lowerHalves = low - (upperHalves << Integer.SIZE);
+    long carries = (upperHalves + (lowerHalves >>> Integer.SIZE)) >>> Integer.SIZE;
+    return new BlockChecksum(high + carries, low);
   }
 }

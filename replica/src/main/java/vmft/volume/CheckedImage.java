@@ -178,37 +178,37 @@ public final class CheckedImage implements BlockStore {
 
   @Override
   public boolean readAtOnce(long offset, ByteBuffer into) throws IOException {
-    return atOnce(
-        offset,
-        into.remaining(),
-        () -> {
-          ByteBuffer rest = into.slice();
-          for (ByteRange piece : pieces(offset, into.remaining())) {
-            Blocks blocks = blocksFor(piece, rest);
-            if (!verify(blocks)) {
-              return false;
-            }
-            deliver(blocks, piece, rest);
-          }
-          into.position(into.limit());
-          return true;
-        });
-  }
-
-  private boolean atOnce(long offset, int length, Step<Boolean> step) throws IOException {
     if (!lock.tryLock()) {
       return false;
     }
     try {
-      for (ByteRange piece : pieces(offset, length)) {
-        if (!table.isInMemory(regionOf(piece))) {
+      List<ByteRange> pieces = pieces(offset, into.remaining());
+      if (!hasPages(pieces) || !parts.image.isCached(offset, into.remaining())) {
+        return false;
+      }
+      int start = into.position();
+      for (ByteRange piece : pieces) {
+        Blocks blocks = blocksFor(piece, into);
+        if (!verify(blocks)) {
+          into.position(start);
           return false;
         }
+        deliver(blocks, piece, into);
       }
-      return !closed && parts.image.isCached(offset, length) && step.run();
+      return true;
     } finally {
       lock.unlock();
     }
+  }
+
+  /** Whether the table is open, and has the checksums of these pieces in memory. */
+  private boolean hasPages(List<ByteRange> pieces) {
+    for (ByteRange piece : pieces) {
+      if (!table.isInMemory(regionOf(piece))) {
+        return false;
+      }
+    }
+    return !closed;
   }
 
   /** Each piece is a part of one block, or whole blocks of one region. */
@@ -398,7 +398,11 @@ public final class CheckedImage implements BlockStore {
 
   @Override
   public void write(long offset, ByteBuffer from) throws IOException {
-    for (ByteRange piece : pieces(offset, from.remaining())) {
+    write(pieces(offset, from.remaining()), from);
+  }
+
+  private void write(List<ByteRange> pieces, ByteBuffer from) throws IOException {
+    for (ByteRange piece : pieces) {
       ByteBuffer data = from.slice(from.position(), (int) piece.length());
       change(piece, data, () -> parts.image.write(piece.offset(), data.duplicate()));
       from.position(from.position() + data.limit());
@@ -407,19 +411,25 @@ public final class CheckedImage implements BlockStore {
 
   @Override
   public boolean writeAtOnce(long offset, ByteBuffer from) throws IOException {
-    return atOnce(
-        offset,
-        from.remaining(),
-        () -> {
-          for (ByteRange piece : pieces(offset, from.remaining())) {
-            if (!table.isHot(regionOf(piece))
-                || (isPartial(piece) && !verify(blocksFor(piece, null)))) {
-              return false;
-            }
-          }
-          write(offset, from);
-          return true;
-        });
+    if (!lock.tryLock()) {
+      return false;
+    }
+    try {
+      List<ByteRange> pieces = pieces(offset, from.remaining());
+      if (!hasPages(pieces) || !parts.image.isCached(offset, from.remaining())) {
+        return false;
+      }
+      for (ByteRange piece : pieces) {
+        if (!table.isHot(regionOf(piece))
+            || (isPartial(piece) && !verify(blocksFor(piece, null)))) {
+          return false;
+        }
+      }
+      write(pieces, from);
+      return true;
+    } finally {
+      lock.unlock();
+    }
   }
 
   @Override

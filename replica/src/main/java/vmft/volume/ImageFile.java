@@ -15,7 +15,9 @@ record ImageFile(BlockStore file, Layout layout) {
   void read(long first, ByteBuffer blocks) throws IOException {
     int length = lengthInFile(first, blocks);
     file.read(first * layout.blockBytes(), blocks.slice(0, length));
-    blocks.put(length, new byte[blocks.limit() - length]);
+    if (length < blocks.limit()) {
+      blocks.put(length, new byte[blocks.limit() - length]);
+    }
   }
 
   /** Marks the blocks that cannot be read as damaged: one bad sector fails a whole request. */

@@ -1,5 +1,6 @@
 package vmft.device.virtio;
 
+import java.util.Collections;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
@@ -85,7 +86,11 @@ public final class VirtioRemoteDisk extends VirtioBlock {
   /** Requests without an answer, oldest first. */
   public List<DiskRequest> outstanding() {
     if (listed == null) {
-      listed = outstanding.values().stream().map(it -> outside(it.sent())).toList();
+      List<DiskRequest> all = new ArrayList<>(outstanding.size());
+      for (Pending pending : outstanding.values()) {
+        all.add(outside(pending.sent()));
+      }
+      listed = Collections.unmodifiableList(all);
     }
     return listed;
   }
