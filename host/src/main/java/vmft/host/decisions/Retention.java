@@ -27,6 +27,9 @@ public record Retention(MachineRecord machine, String host) {
   /** The recorded term of a volume that is current, until its host has reported its progress. */
   public static final long UNREPORTED = 1;
 
+  /** The recorded term of files that must be kept, whatever the arbiter says. */
+  public static final long FORGOTTEN = Long.MAX_VALUE;
+
   /**
    * A machine that the arbiter has forgotten takes the clock's seconds as its next term. A report
    * from this many terms ago was therefore meant for the old arbiter, and has arrived late.
@@ -40,7 +43,7 @@ public record Retention(MachineRecord machine, String host) {
    * @param left the progress of the copy that {@link #fork} names
    */
   public Optional<String> reasonToKeep(long recordedTerm, Progress left) {
-    if (lastTermAtArbiter() < recordedTerm) {
+    if (rememberedTerm() < recordedTerm) {
       return Optional.of("the arbiter has forgotten it");
     }
     return fork()
@@ -48,12 +51,29 @@ public record Retention(MachineRecord machine, String host) {
         .map(fork -> "it may be newer than the copy from which the machine has started");
   }
 
-  private long lastTermAtArbiter() {
-    boolean knowsVolume =
-        machine.reports().volumes().stream().anyMatch(it -> it.copy().host().equals(host));
-    return lastReportedTerm()
-        .filter(term -> machine.term() - term < TERMS_OF_OLD_ARBITER)
-        .orElse(knowsVolume ? UNREPORTED : 0);
+  /** The last term of this host's files that the present arbiter has witnessed; 0 for none. */
+  private long rememberedTerm() {
+    return machine
+        .reports()
+        .lastFrom(host)
+        .filter(report -> !wasMeantForOldArbiter(report))
+        .map(ProgressRecord::term)
+        .orElse(knowsVolume() ? UNREPORTED : 0);
+  }
+
+  /**
+   * A host retries a report until an arbiter answers, which may be a new one. That arbiter lacks
+   * what a replica records before it reports: its volume, and its place in the term.
+   */
+  private boolean wasMeantForOldArbiter(ProgressRecord report) {
+    boolean lacksVolume = machine.has(it -> it.volume().isPresent()) && !knowsVolume();
+    boolean lacksReplica = report.term() >= machine.term() && !machine.hasReplicaOn(host);
+    return machine.term() - report.term() >= TERMS_OF_OLD_ARBITER
+        || (!report.ended() && (lacksVolume || lacksReplica));
+  }
+
+  private boolean knowsVolume() {
+    return machine.reports().volumes().stream().anyMatch(it -> it.copy().host().equals(host));
   }
 
   private Optional<Long> lastReportedTerm() {

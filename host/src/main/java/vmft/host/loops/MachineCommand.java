@@ -1,5 +1,6 @@
 package vmft.host.loops;
 
+import vmft.host.decisions.Retention;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -281,7 +282,7 @@ public final class MachineCommand {
             () -> {
               files.move(copy.blueprint(), next.blueprint(), moved);
               // Until the claim names these files, no other start may take them for older ones.
-              files.setRecordedTerm(next.blueprint(), Long.MAX_VALUE);
+              files.setRecordedTerm(next.blueprint(), Retention.FORGOTTEN);
               Disposal.deleteIfEmpty(files, copy.blueprint());
             })
         .then(done -> cluster.store(next.blueprint()))
@@ -336,7 +337,7 @@ public final class MachineCommand {
 
   /**
    * Disks remember the terms that the arbiter has forgotten. Such a machine continues with the
-   * clock's seconds, which exceed every earlier term; see {@link vmft.host.decisions.Retention}.
+   * clock's seconds, which exceed every earlier term; see {@link Retention}.
    */
   private long nextTerm(MachineRecord machine, boolean hasFiles) {
     return machine.term() == 0 && hasFiles ? inputs.epochSeconds() : machine.term() + 1;
@@ -347,8 +348,12 @@ public final class MachineCommand {
 
   private Prepared prepare(Change.Boot boot, MachineRecord machine, Inventory local)
       throws IOException {
-
     boolean hasFiles = machine.term() == 0 && files.remembered().isPresent();
+    Blueprint next = boot.next().blueprint();
+    if (hasFiles && boot.seed() == Change.Seed.FRESH && files.recordedTerm(next) > 0) {
+      // The host will report the new copy, and the forgotten ones must not pass for older then.
+      files.setRecordedTerm(next, Retention.FORGOTTEN);
+    }
     return new Prepared(nextTerm(machine, hasFiles), inputs.seed(boot, local));
   }
 

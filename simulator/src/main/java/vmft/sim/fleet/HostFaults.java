@@ -241,7 +241,7 @@ final class HostFaults {
 
   private void freeze(Node node) {
     if (node.powered && !node.shuttingDown) {
-      node.frozenUntil = world.now() + aWhile();
+      node.frozenUntil = Math.max(node.frozenUntil, world.now() + aWhile());
       begin(node, "is frozen until", node.frozenUntil / SECOND);
     }
   }
@@ -254,7 +254,8 @@ final class HostFaults {
     String who = task.toString();
     switch (random.below(7)) {
       case 0, 1 -> {
-        task.frozenUntil = world.now() + aWhile();
+        // Its pending steps already wait for the end of an earlier freeze.
+        task.frozenUntil = Math.max(task.frozenUntil, world.now() + aWhile());
         begin(node, "freezes", who, "until", task.frozenUntil / SECOND);
       }
       case 2, 3 -> {

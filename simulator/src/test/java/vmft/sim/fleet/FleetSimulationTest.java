@@ -1,5 +1,6 @@
 package vmft.sim.fleet;
 
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -83,6 +84,19 @@ class FleetSimulationTest {
   @ValueSource(longs = {7147487, 7176118})
   void machineThatIsNotDetachedGetsItsBackupByTheAdvice(long seed) {
     assertThat(run(seed).violation()).isEmpty();
+  }
+
+  @ParameterizedTest(name = "{1}")
+  @CsvSource({
+    "7330570, a report for the old arbiter reaches the new one",
+    "7331847, an image is restored beside a forgotten volume",
+    "7324243, another machine of the same name is created and removed"
+  })
+  void newArbiterLosesNeitherDataNorARunningMachine(long seed, String story) {
+    Report report = run(seed);
+
+    assertThat(report.count(Report.Figure.FOUNDINGS)).isOne();
+    assertThat(report.violation()).as(story).isEmpty();
   }
 
   @Test
