@@ -138,7 +138,8 @@ public final class InputQueue {
       int offset = diskBytesTaken;
       diskBytesTaken += Math.min(remaining, EntryCodec.MAX_DISK_DATA_BYTES);
       boolean whole = diskBytesTaken - offset == answer.data().length;
-      byte[] piece = whole ? answer.data() : Arrays.copyOfRange(answer.data(), offset, diskBytesTaken);
+      byte[] piece =
+          whole ? answer.data() : Arrays.copyOfRange(answer.data(), offset, diskBytesTaken);
       return new DiskData(count, answer.request(), offset, piece);
     }
     diskAnswers.remove();

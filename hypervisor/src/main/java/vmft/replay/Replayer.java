@@ -1,10 +1,10 @@
 package vmft.replay;
 
-import vmft.core.Checksum;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
+import vmft.core.Checksum;
 import vmft.engine.Answers;
 import vmft.log.Invariants;
 import vmft.log.LogEntry;

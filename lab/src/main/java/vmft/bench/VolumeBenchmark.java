@@ -111,7 +111,8 @@ record VolumeBenchmark(Lineup lineup, GuestFolder linux, int factor) {
   /** Returns the lines of one round. Failed requests or a lost backup would look fast. */
   private Transcript work(Session session, int round) throws IOException, InterruptedException {
     // The quotes keep the echo of the command from matching.
-    session.type("echo 'round' %d begins; disk %d sync; echo 'round' %1$d ends".formatted(round, factor));
+    session.type(
+        "echo 'round' %d begins; disk %d sync; echo 'round' %1$d ends".formatted(round, factor));
     session.await("round " + round + " ends");
     Transcript lines = session.transcript().from("round " + round + " begins");
     Optional<String> trouble = lines.find(TROUBLE);

@@ -212,10 +212,11 @@ final class SeparateDisk extends LiveDisk {
 
   private boolean isInDoubt(long read) {
     return everythingInDoubt
-        || (!failedWrites.isEmpty() && machine
-            .diskRequest(read)
-            .filter(request -> failedWrites.stream().anyMatch(request::overlaps))
-            .isPresent());
+        || (!failedWrites.isEmpty()
+            && machine
+                .diskRequest(read)
+                .filter(request -> failedWrites.stream().anyMatch(request::overlaps))
+                .isPresent());
   }
 
   /** This replica's own disk has had every request all along. */

@@ -96,8 +96,9 @@ public enum Duty {
    *
    * <ul>
    *   <li>The arbiter has lost its data, and has no description.
-   *   <li>An operator has created another machine of this name at such an arbiter, and may have removed it again. This replica
-   *       holds the newest term, so its machine wins, and the other machine's files are set aside.
+   *   <li>An operator has created another machine of this name at such an arbiter, and may have
+   *       removed it again. This replica holds the newest term, so its machine wins, and the other
+   *       machine's files are set aside.
    *   <li>A replica of an earlier boot has written its outdated settings.
    * </ul>
    *
@@ -113,7 +114,12 @@ public enum Duty {
         .description()
         .filter(it -> !it.blueprint().equals(own.blueprint()) && !isRemoved(it, life))
         .filter(it -> machine.hasReplica() && machine.holder().replica().equals(replica))
-        .map(it -> it.changed(it.wanted() == Wanted.REMOVED ? own.wanted() : it.wanted(), own.detached(), own.blueprint()));
+        .map(
+            it ->
+                it.changed(
+                    it.wanted() == Wanted.REMOVED ? own.wanted() : it.wanted(),
+                    own.detached(),
+                    own.blueprint()));
   }
 
   private static boolean isRemoved(Description description, String life) {

@@ -1,6 +1,5 @@
 package vmft.host.loops;
 
-import vmft.host.decisions.Retention;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -12,6 +11,7 @@ import vmft.core.Spelling;
 import vmft.core.VmftException;
 import vmft.host.decisions.Adoption;
 import vmft.host.decisions.Change;
+import vmft.host.decisions.Retention;
 import vmft.host.decisions.Transition;
 import vmft.host.decisions.Up;
 import vmft.host.decisions.UpRequest;

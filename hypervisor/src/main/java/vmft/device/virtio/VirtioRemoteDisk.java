@@ -1,9 +1,9 @@
 package vmft.device.virtio;
 
-import java.util.Collections;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,9 +1,9 @@
 package vmft.sim.fleet;
 
-import java.util.HashMap;
-import java.util.ArrayList;
 import static vmft.sim.EventQueue.SECOND;
 
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
