@@ -37,7 +37,7 @@ class CopiesTest {
   }
 
   private void saysWhileItRuns(String host, long count) {
-    Copies copies = hosts.machine().copies();
+    Copies copies = hosts.knowsCopyOn(host).machine().copies();
     Copy own = copies.on(host).orElseThrow();
     hosts.write(
         hosts.records.progress(
@@ -116,6 +116,20 @@ class CopiesTest {
 
     assertThat(new Retention(founded.machine(), "a").reasonToKeep(3, Progress.NONE))
         .contains("the arbiter has forgotten it");
+  }
+
+  @Test
+  void lateReportOfAReplicaDoesNotMakeItsCopyOlderThanARivalOfTheSameTerm() {
+    Situation founded = new Situation().described(NAME, Situation.VOLUME).runsOn("a");
+    Progress has = new Progress(1, 182);
+    founded.write(
+        founded.records.progress(
+            NAME, new ProgressRecord(new Copy("b", "disk"), "life", has, has, 1, false, 2)));
+
+    assertThat(new Retention(founded.machine(), "b").reasonToKeep(1, Progress.NONE)).isPresent();
+    assertThat(new Retention(founded.runsOn("a").machine(), "b").reasonToKeep(1, Progress.NONE))
+        .as("also in a later term")
+        .isPresent();
   }
 
   @Test
