@@ -32,7 +32,7 @@ public record Sandbox(
   /** The most that Linux allows. */
   public static final long MAX_OPEN_FILES = 1 << 20;
 
-  /** With Podman's capabilities, so without raw sockets and device files. */
+  /** With Podman's capabilities, and Docker's NET_RAW, without which many a ping cannot start. */
   public static final Sandbox USUAL =
       new Sandbox(
           List.of(
@@ -42,6 +42,7 @@ public record Sandbox(
               "CAP_FSETID",
               "CAP_KILL",
               "CAP_NET_BIND_SERVICE",
+              "CAP_NET_RAW",
               "CAP_SETFCAP",
               "CAP_SETGID",
               "CAP_SETPCAP",
