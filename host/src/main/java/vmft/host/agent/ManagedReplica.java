@@ -354,10 +354,12 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
   @Override
   public void started(RunningReplica replica, Surroundings with) {
     store.ifPresent(it -> it.reportTo(replica));
-    with.control().onStock(new Delivery.Receiver(folder.guest(blueprint), tls, deliveries));
+    Delivery.Receiver receiver = new Delivery.Receiver(folder.guest(blueprint), tls, deliveries);
+    with.control().onStock(receiver);
     with.control().onLook(() -> loop.after(Duration.ZERO, lifecycle::onNews));
     replica.onChange(() -> loop.after(Duration.ZERO, lifecycle::onChange));
-    LocalReplica handle = new ReplicaHandle(loop, folder, lifecycle, replica, with, cable);
+    LocalReplica handle =
+        new ReplicaHandle(loop, folder, lifecycle, replica, with, cable, receiver);
     loop.after(Duration.ZERO, () -> lifecycle.onStarted(handle));
   }
 }

@@ -13,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import vmft.channel.HostAndPort;
 import vmft.control.ReplicaRequest;
 import vmft.control.ReplicaRequest.Kind;
+import vmft.host.files.Delivery;
 import vmft.host.files.MachineFolder;
 import vmft.host.loops.EventLoop;
 import vmft.host.loops.LocalReplica;
@@ -26,7 +27,6 @@ import vmft.replica.Durability;
 import vmft.replica.Durability.Stage;
 import vmft.replica.ReplicaStatus;
 import vmft.replica.runtime.RunningReplica;
-import vmft.run.GuestCache;
 import vmft.run.GuestFile;
 import vmft.run.PreparedMachine;
 import vmft.run.ReplicaSetup.Surroundings;
@@ -45,6 +45,7 @@ final class ReplicaHandle implements LocalReplica {
   private final RunningReplica replica;
   private final Surroundings with;
   private final Optional<GatewayClient> cable;
+  private final Delivery.Receiver receiver;
   private volatile boolean saved;
 
   ReplicaHandle(
@@ -53,13 +54,15 @@ final class ReplicaHandle implements LocalReplica {
       ReplicaLifecycle lifecycle,
       RunningReplica replica,
       Surroundings with,
-      Optional<GatewayClient> cable) {
+      Optional<GatewayClient> cable,
+      Delivery.Receiver receiver) {
     this.loop = loop;
     this.folder = folder;
     this.lifecycle = lifecycle;
     this.replica = replica;
     this.with = with;
     this.cable = cable;
+    this.receiver = receiver;
   }
 
   @Override
@@ -102,8 +105,7 @@ final class ReplicaHandle implements LocalReplica {
     PreparedMachine machine = with.prepared();
     Path guests = folder.guest(lifecycle.seen().blueprint());
     List<GuestFile> used = GuestFile.of(machine.self(), GuestFiles.parse(machine.guestFiles()));
-    new GuestCache(guests, 0)
-        .prune(used.stream().map(it -> guests.resolve(it.sha256())).collect(toSet()));
+    receiver.keepOnly(used.stream().map(it -> guests.resolve(it.sha256())).collect(toSet()));
   }
 
   @Override

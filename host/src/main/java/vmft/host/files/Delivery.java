@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
@@ -88,19 +89,33 @@ public final class Delivery {
    * The replica's end. The first order starts to fetch a file, and later ones ask how that went.
    */
   public static final class Receiver implements Responder {
+    private final Path folder;
     private final GuestCache shelf;
     private final TlsSettings tls;
     private final ExecutorService threads;
     private final Map<Parcel, Future<Path>> fetches = new HashMap<>();
+    private boolean hasOrders;
 
     public Receiver(Path folder, TlsSettings tls, ExecutorService threads) {
+      this.folder = folder;
       this.shelf = new GuestCache(folder, Long.MAX_VALUE);
       this.tls = tls;
       this.threads = threads;
     }
 
+    /**
+     * Deletes all other files of the folder, unless an {@code up} has begun to deliver the next
+     * guest. That guest's replica deletes them then.
+     */
+    public synchronized void keepOnly(Set<Path> used) throws IOException {
+      if (!hasOrders) {
+        new GuestCache(folder, 0).prune(used);
+      }
+    }
+
     @Override
     public synchronized InputStream to(String order) throws IOException {
+      hasOrders = true;
       Parcel parcel =
           Json.read(order, Parcel.class)
               .filter(

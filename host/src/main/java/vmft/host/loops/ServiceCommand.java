@@ -56,6 +56,9 @@ public final class ServiceCommand {
   /** Whether the guest has accepted the order to power off. */
   private boolean stopping;
 
+  /** Of the description, as {@link #powerOff} has last read it. */
+  private long lastVersion;
+
   public ServiceCommand(MachineCommand command, Guests guests) {
     this.context = command.context;
     this.name = command.name;
@@ -108,8 +111,14 @@ public final class ServiceCommand {
           context
               .loop()
               .call(() -> prepare(plan, seen.blueprint()))
-              .then(hosts -> endRun(hostsUndo).map(off -> request.booting(hosts)));
+              .then(hosts -> endRun(hostsUndo).map(off -> stillStocked(hosts, seen, hostsUndo)))
+              .map(request::booting);
     };
+  }
+
+  /** If another command has booted the machine meanwhile, its replicas have deleted the guest. */
+  private Set<String> stillStocked(Set<String> hosts, Observation before, boolean announced) {
+    return lastVersion <= before.machine().version() + (announced ? 1 : 0) ? hosts : Set.of();
   }
 
   /** Returns the other hosts that have got the next guest. */
@@ -179,6 +188,7 @@ public final class ServiceCommand {
   }
 
   private Promise<Optional<Boolean>> awaitOff(MachineRecord machine, Poll poll) {
+    lastVersion = machine.version();
     if (!machine.hasReplica() || !machine.has(Blueprint::hasServices)) {
       return Poll.done(true);
     }

@@ -158,6 +158,7 @@ final class CommandProcess extends Task implements MachineCommand.Inputs, Servic
     SimReplica replica =
         world.replicaAt(node, address, folder.location()).orElseThrow(() -> world.silence);
     if (hasGuestOf(next)) {
+      replica.hasDelivery = true;
       replica.process.folder.addGuest(next);
     }
   }

@@ -65,6 +65,9 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
   private Clearance clearance = Clearance.NONE;
   private final Promise<ReplicaEnd> ended = new Promise<>();
 
+  /** Whether an up has given it the next guest. */
+  boolean hasDelivery;
+
   SimReplica(ReplicaProcess process, ReplicaLifecycle lifecycle) {
     this.process = process;
     this.lifecycle = lifecycle;
@@ -250,7 +253,9 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
 
   @Override
   public final void pruneGuests() {
-    process.folder.life(blueprint).guests.retainAll(Set.of(Folder.guestOf(blueprint)));
+    if (!hasDelivery) {
+      process.folder.life(blueprint).guests.retainAll(Set.of(Folder.guestOf(blueprint)));
+    }
   }
 
   // ---- what has really been written ------------------------------------------------------------

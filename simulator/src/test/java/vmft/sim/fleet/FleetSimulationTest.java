@@ -99,6 +99,18 @@ class FleetSimulationTest {
     assertThat(report.violation()).as(story).isEmpty();
   }
 
+  /**
+   * A replica that has just started, and one that another command has booted, delete old guests.
+   */
+  @ParameterizedTest
+  @ValueSource(longs = {7405848, 7406278})
+  void replacementBootsNoGuestThatAReplicaHasDeleted(long seed) {
+    Report report = run(seed);
+
+    assertThat(report.count(Report.Figure.SERVICE_STOPS)).isPositive();
+    assertThat(report.violation()).isEmpty();
+  }
+
   @Test
   void seedDeterminesTheStory() {
     List<String> first = new ArrayList<>();
