@@ -30,6 +30,7 @@ final class Visitors implements AutoCloseable {
 
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
   private static final long STALLED_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long LAST_ANSWERS_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Responder answers;
   private final ExecutorService threads =
@@ -63,7 +64,11 @@ final class Visitors implements AutoCloseable {
             }
           });
     } catch (RejectedExecutionException e) {
-      refuse(channel, "too many hosts ask this replica at the same time; try again");
+      refuse(
+          channel,
+          threads.isShutdown()
+              ? "it is ending"
+              : "too many hosts ask this replica at the same time; try again");
     }
   }
 
@@ -114,8 +119,15 @@ final class Visitors implements AutoCloseable {
     return channel.isOpen();
   }
 
+  /** Lets short answers leave first: a replica ends as soon as it has obeyed a failover. */
   @Override
   public void close() {
+    threads.shutdown();
+    try {
+      var unused = threads.awaitTermination(LAST_ANSWERS_NANOS, TimeUnit.NANOSECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
     threads.shutdownNow();
   }
 }

@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -47,6 +48,7 @@ class InquiryTest {
   private final Deposits received = new Deposits();
   private ChannelServer server;
   private HostAndPort replica;
+  private final Thread closing = new Thread(() -> server.close());
 
   @BeforeEach
   void listen() throws IOException {
@@ -63,7 +65,9 @@ class InquiryTest {
   @AfterEach
   void close() {
     slowAnswer.countDown();
-    server.close();
+    if (closing.getState() == Thread.State.NEW) {
+      server.close();
+    }
   }
 
   private InputStream answer(String subject) throws IOException {
@@ -71,6 +75,13 @@ class InquiryTest {
       case "file" -> new ByteArrayInputStream(file);
       case "nothing" -> InputStream.nullInputStream();
       case "endless" -> new Endless();
+      case "end" -> {
+        closing.start();
+        while (closing.isAlive() && closing.getState() != Thread.State.TIMED_WAITING) {
+          LockSupport.parkNanos(100_000);
+        }
+        yield new ByteArrayInputStream(new byte[] {7});
+      }
       case "slow" -> {
         awaitUninterruptibly(slowAnswer);
         yield InputStream.nullInputStream();
@@ -125,6 +136,12 @@ class InquiryTest {
       partner.send(new Welcome());
       assertThat(received.message()).isEqualTo(new Welcome());
     }
+  }
+
+  @Test
+  void orderThatEndsTheReplicaStillGetsItsAnswer() throws Exception {
+    assertThat(ask("end", 1)).containsExactly(7);
+    closing.join();
   }
 
   @Test
