@@ -220,10 +220,12 @@ public final class HostGroup implements AutoCloseable {
     process(host, "host").awaitReady(PATIENCE);
   }
 
-  /** Starts {@code vmft host} with these options on every host, and waits until all vote. */
+  /**
+   * Starts {@code vmft host} with these further options on every host, and waits until all vote.
+   */
   public HostGroup startAll(String... options) throws IOException, InterruptedException {
     for (String host : NAMES) {
-      configure(host, List.of(options));
+      configure(host, concat(serviceOptions.getOrDefault(host, List.of()), List.of(options)));
       startService(host);
     }
     for (String host : NAMES) {

@@ -45,6 +45,8 @@ class DamagedVolumeTest {
     Path image = Files.write(folder.resolve("content.img"), content);
     Path events = folder.resolve("events");
     try (HostGroup group = new HostGroup(folder, HostGroup.Site.LOOPBACK)) {
+      // A spare would race a returning host, for which others wait only if the volume is large.
+      group.configure("c", List.of("--witness"));
       hosts = group.startAll("--on-event=echo $VMFT_EVENT $VMFT_TEXT >>" + events);
       hosts.up("a", List.of("bank", "--volume=/data:80M", "--volume-from=" + image));
 
