@@ -17,9 +17,13 @@ services:
     cap_add: [NET_ADMIN, NET_RAW]
     volumes: ["./steps:/steps:ro", "/lib/modules:/lib/modules:ro"]
     depends_on: {client: &completed {condition: service_completed_successfully}}
+  capable:
+    <<: *service
+    user: nobody
+    cap_add: [NET_ADMIN]
   flood:
     <<: *service
-    depends_on: {vpn: *completed}
+    depends_on: {vpn: *completed, capable: *completed}
   limited:
     <<: *service
     mem_limit: 24m

@@ -108,6 +108,8 @@ class ServicesTest {
       umoci init --layout images && umoci new --image images:tools && umoci config --image images:tools --architecture riscv64
       umoci raw add-layer --image images:tools \\
         "$("$0" image --parts --package busybox-static --package nginx --package iptables --package dnsmasq-base | tail -n 1)"
+      python3 "${0%/*}/demo/src/test/resources/capable-layer.py" "$("$0" image --parts --package busybox | tail -n 1)" capable.tar
+      umoci raw add-layer --image images:tools capable.tar
       """;
 
   private static final String SANDBOX =
@@ -307,7 +309,8 @@ class ServicesTest {
               "vpn | own files: nameserver 127.0.0.11.",
               "vmft: service limited ran out of memory; raise its limit in the Compose file",
               "vmft: service leak ran out of memory; give the machine more with --memory",
-              "last | neighbour says hello");
+              "last | neighbour says hello")
+          .contains("capable | mtu 1400");
       assertThat(run.out().lines().filter(it -> it.startsWith("flood | ")).toList())
           .isEqualTo(
               Stream.concat(
