@@ -137,7 +137,7 @@ ensure_guest_for() {
     " soak blackout "*) ensure_linux_guest --name linux-blackout --package postgresql --package redis-server ;;
     " soak hosts "* | " soak damage "* | " soak applications "* | " soak upgrade "* | " soak power"*" --postgres "*) ensure_linux_guest --package postgresql ;;
     " soak disk "* | " soak power "* | " soak machines "* | *" --guest"*) ;;
-    " soak connections "*) ;; # builds its own, maybe with another release
+    " soak connections "* | " soak examples "*) ;; # builds its own, maybe with another release
     " soak compilers "*)
       ensure_guest debian --name debian-compilers --memory 1536 --size 8G --package openjdk-21-jdk-headless \
         --package nodejs --package gcc --package libc6-dev

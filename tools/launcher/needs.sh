@@ -39,6 +39,8 @@ why() {
     pyflakes3) echo "Pyflakes: checks the Python scripts" ;;
     amqp-consume) echo "AMQP tools: clients of RabbitMQ" ;;
     mosquitto_sub) echo "Mosquitto's clients: hold MQTT connections" ;;
+    mariadb | etcdctl | pika | curl) echo "$1: a client of the examples" ;;
+    npm) echo "npm: fetches Node-RED for its example" ;;
     buildah) echo "Buildah: builds container images in tests" ;;
     dtc) echo "device tree compiler: checks the device trees that vmft generates" ;;
     shellcheck) echo "ShellCheck: checks the shell scripts" ;;
@@ -70,7 +72,10 @@ packages_of() {
     sqfstar) echo squashfs-tools ;;
     amqp-consume) echo amqp-tools ;;
     mosquitto_sub) echo mosquitto-clients ;;
-    buildah | skopeo | umoci | docker-registry | python3 | pyflakes3) echo "$1" ;;
+    mariadb) echo mariadb-client-core ;;
+    etcdctl) echo etcd-client ;;
+    pika) echo python3-pika ;;
+    buildah | curl | npm | skopeo | umoci | docker-registry | python3 | pyflakes3) echo "$1" ;;
     dpkg | cpio | fakeroot | passt | e2fsprogs | nbdkit | fio | gdb-multiarch | postgresql | shellcheck | asciidoctor | zip) echo "$1" ;;
   esac
 }
@@ -81,6 +86,7 @@ has() {
     maven) command -v mvn >/dev/null ;;
     libc) [[ -e /usr/include/stdio.h ]] || ! on_debian ;;
     riscv) command -v riscv64-unknown-elf-gcc >/dev/null ;;
+    pika) /usr/bin/python3 -c "import pika" 2>/dev/null ;;
     unicorn) has_unicorn ;;
     dpkg) on_debian && command -v dpkg-deb >/dev/null ;;
     keyring) [[ -e $DEBIAN_KEYRING ]] ;;
@@ -121,6 +127,12 @@ extra_needs() {
     "soak connections "*--release*) echo passt ;;&
     "soak connections "*) echo ssh python3 sqfstar skopeo umoci ;;
     "soak applications "*) echo e2fsprogs sqfstar postgresql amqp-consume mosquitto_sub ;;
+    "soak examples "*mosquitto*) echo mosquitto_sub ;;&
+    "soak examples "*mariadb*) echo mariadb ;;&
+    "soak examples "*etcd*) echo etcdctl ;;&
+    "soak examples "*rabbitmq*) echo pika ;;&
+    "soak examples "*node-red*) echo npm ;;&
+    "soak examples "*) echo e2fsprogs sqfstar curl ;;
     "soak machines "*) echo e2fsprogs ;;
     "soak blackout "*--without-sync*) echo cc libc ;;&
     "soak hosts "* | "soak damage "* | "soak upgrade "* | "soak blackout "*) echo e2fsprogs postgresql ;;
@@ -186,8 +198,11 @@ install_packages_for() {
     say "  $(why "$need")"
   done
   say "installing with apt: ${packages[*]} (up to a few minutes, once)"
-  apt_as_root update
-  apt_as_root install -y --no-install-recommends "${packages[@]}"
+  {
+    flock 7 # a second apt would fail instead of waiting
+    apt_as_root update 7<&-
+    apt_as_root install -y --no-install-recommends "${packages[@]}" 7<&-
+  } 7>"$(cache_dir)/apt.lock"
 }
 
 # Sets AS_ROOT to the command prefix for root. Fails if that would ask for a password.

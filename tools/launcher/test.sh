@@ -158,7 +158,7 @@ lint() {
 check_scripts() (
   cd "$VMFT_HOME" && shell_scripts | xargs -d '\n' -n 16 -P 2 shellcheck --format=gcc >&2 9<&- ||
     fail 1 "shellcheck found faults in the scripts above; https://www.shellcheck.net/wiki/ explains each code"
-  pyflakes3 lab/src >&2 || fail 1 "pyflakes found faults in the scripts above"
+  pyflakes3 lab/src demo/src examples/django >&2 || fail 1 "pyflakes found faults in the scripts above"
 )
 
 # The shell scripts in the current folder and below it, by their name or their first line.

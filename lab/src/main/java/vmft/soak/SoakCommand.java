@@ -42,6 +42,7 @@ import vmft.setup.GuestFolder;
       SoakNetworkCommand.class,
       SoakConnectionsCommand.class,
       SoakApplicationsCommand.class,
+      SoakExamplesCommand.class,
       SoakCompilersCommand.class,
       SoakHostsCommand.class,
       SoakDamageCommand.class,

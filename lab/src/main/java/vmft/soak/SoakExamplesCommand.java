@@ -1,0 +1,191 @@
+package vmft.soak;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+import vmft.cluster.Await;
+import vmft.cluster.HostGroup;
+import vmft.cluster.Lab;
+import vmft.cluster.Programs;
+import vmft.core.Failure;
+import vmft.core.VmftException;
+import vmft.demo.scenario.Proof;
+import vmft.picture.PictureData.Check;
+
+/** {@code vmft soak examples}: the commands of examples/README.md, word for word. */
+@Command(
+    name = "examples",
+    description = {
+      "Take applications of examples/README.md through a takeover, a stop and a blackout. Their"
+          + " clients store a note before each, and must find all notes afterwards.",
+      "Run it as root, in a clone. It starts a lab, unless it runs in one.",
+      ""
+    })
+public final class SoakExamplesCommand extends LabSoak {
+  /** It confirms a message before it saves it. */
+  private static final String WITHOUT_SYNC = "mosquitto";
+
+  @Parameters(
+      paramLabel = "NAME",
+      arity = "1..*",
+      description = "The machines, which run side by side, such as mosquitto.")
+  private List<String> names;
+
+  /** The arguments of each machine's {@code up}. */
+  private final Map<String, List<String>> commands = new LinkedHashMap<>();
+
+  private final List<String> notes = new ArrayList<>();
+  private final Proof proof = new Proof();
+  private List<String> manual;
+  private Path client;
+
+  private record Results(boolean verdict, List<Check> checks) implements Result {}
+
+  @Override
+  protected void checkOptions() {
+    Path file = HOME.resolve("examples/README.md");
+    try {
+      manual = Files.readString(file).replace("\\\n", "").lines().map(String::strip).toList();
+    } catch (IOException e) {
+      throw new VmftException(
+          Failure.MISSING, "cannot read " + file + "; run this from a clone of vmft", e);
+    }
+    linesWith("./vmft up ").forEach(it -> commands.put(it.get(2), it.subList(1, it.size())));
+    for (String name : names) {
+      if (!commands.containsKey(name)) {
+        throw VmftException.badInput(
+            "there is no example '%s'; expected one of %s",
+            name, String.join(", ", commands.keySet()));
+      }
+    }
+  }
+
+  private List<List<String>> linesWith(String start) {
+    return manual.stream()
+        .filter(it -> it.startsWith(start))
+        .map(it -> List.of(it.split(" +")))
+        .toList();
+  }
+
+  @Override
+  protected void buildGuests() throws IOException, InterruptedException {
+    for (String name : names) {
+      if (!Lab.isPresent()) {
+        for (List<String> line : linesWith("npm install --prefix examples/" + name)) {
+          Programs.output(new ProcessBuilder(line).directory(HOME.toFile()));
+        }
+      }
+      List<String> up = commands.get(name);
+      installPackages(
+          IntStream.range(1, up.size())
+              .filter(at -> up.get(at - 1).equals("--package"))
+              .mapToObj(at -> "--package=" + up.get(at))
+              .toList());
+    }
+  }
+
+  @Override
+  protected Result run() throws IOException, InterruptedException {
+    client = folder().resolve("example-client.sh");
+    try (InputStream resource = getClass().getResourceAsStream("example-client.sh")) {
+      Files.copy(resource, client);
+    }
+    try (HostGroup hosts = new HostGroup(folder(), HostGroup.Site.LAB_WITH_DISKS)) {
+      hosts.use(withOwnCache());
+      hosts.startAll();
+      for (String name : names) {
+        screen()
+            .line(Programs.output(hosts.command("a", commands.get(name)).directory(HOME.toFile())));
+      }
+      takeover(hosts);
+      stop(hosts);
+      blackout(hosts);
+    }
+    return new Results(
+        screen().conclude(proof, "the notes of " + String.join(", ", names) + " have survived"),
+        proof.checks());
+  }
+
+  private void takeover(HostGroup hosts) throws IOException, InterruptedException {
+    store("takeover");
+    boolean allOnA =
+        hosts.awaitProtectionOfAll().stream()
+            .allMatch(it -> it.machine().holder().host().equals("a"));
+    proof.check(allOnA, "the host that loses power runs every primary", "a");
+    hosts.cutPower("a");
+    audit("takeover");
+    hosts.boot("a");
+    hosts.process("a", "host").awaitReady(HostGroup.PATIENCE);
+  }
+
+  private void stop(HostGroup hosts) throws IOException, InterruptedException {
+    store("stop");
+    hosts.awaitProtection();
+    for (String name : names) {
+      screen().line(hosts.type("b", "stop", name));
+      screen().line(hosts.type("b", "start", name));
+    }
+    audit("stop");
+  }
+
+  private void blackout(HostGroup hosts) throws IOException, InterruptedException {
+    hosts.awaitProtection();
+    store("blackout");
+    hosts.cutPower();
+    for (String host : HostGroup.NAMES) {
+      hosts.boot(host);
+    }
+    audit("blackout");
+    hosts.awaitProtection();
+  }
+
+  private void store(String event) throws InterruptedException {
+    notes.add("before-" + event);
+    for (String name : names) {
+      ask(name, "before-" + event, "");
+    }
+  }
+
+  private void audit(String event) throws InterruptedException {
+    long start = System.nanoTime();
+    for (String name : names) {
+      boolean mayLoseLast = name.equals(WITHOUT_SYNC) && event.equals("blackout");
+      List<String> promised = notes.subList(0, notes.size() - (mayLoseLast ? 1 : 0));
+      List<String> found = notes.stream().filter(ask(name, "", notes.get(0))::contains).toList();
+      screen().progress("%s answers %.0f s after the %s", name, secondsSince(start), event);
+      proof.check(
+          found.containsAll(promised),
+          "%s has its notes after the %s".formatted(name, event),
+          String.join(", ", found));
+    }
+  }
+
+  /**
+   * Repeats the client until its output has the expected text.
+   *
+   * @param note to store; empty to list all
+   */
+  private String ask(String name, String note, String expected) throws InterruptedException {
+    return Await.success(
+        () -> {
+          Programs.Outcome answer =
+              Programs.attempt("timeout", "4m", "bash", client.toString(), name, "b", note);
+          if (answer.exitCode() != 0 || !answer.text().contains(expected)) {
+            TimeUnit.SECONDS.sleep(1); // each attempt takes a core from the guests
+            throw new IOException(answer.lastLine());
+          }
+          return answer.text();
+        },
+        HostGroup.PATIENCE,
+        name + (note.isEmpty() ? " did not list its notes" : " did not store a note"));
+  }
+}
