@@ -3,6 +3,7 @@ package vmft.host.loops;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.regex.Pattern;
 
 /**
  * Tells the operator why a command waits. Most reasons are gone within seconds, and then not worth
@@ -10,31 +11,37 @@ import java.util.function.LongSupplier;
  */
 public final class Notes {
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
+  private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  /** A number that is a word of its own, unlike those in names and addresses. */
+  private static final Pattern FIGURE = Pattern.compile("(?<= )\\d[\\d,]*(\\.\\d)?(?= )");
 
   private final LongSupplier clock;
   private final Consumer<String> operator;
   private String reason = "";
-  private long since;
-  private boolean told;
+  private long dueAt;
+  private String told = "";
 
   public Notes(LongSupplier clock, Consumer<String> operator) {
     this.clock = clock;
     this.operator = operator;
   }
 
-  /** Prints a reason once, if it lasts. */
+  /** Prints a reason once, if it lasts. If only its figures change, it is repeated as progress. */
   public void onceItLasts(String now) {
     onceItLasts(now, operator);
   }
 
   /** The same for a reason that is told in another way. */
   void onceItLasts(String now, Consumer<String> tell) {
-    if (!now.equals(reason)) {
-      reason = now;
-      since = clock.getAsLong();
-      told = false;
-    } else if (!told && clock.getAsLong() - since >= PATIENCE_NANOS) {
-      told = true;
+    String words = FIGURE.matcher(now).replaceAll("");
+    if (!words.equals(reason)) {
+      reason = words;
+      dueAt = clock.getAsLong() + PATIENCE_NANOS;
+      told = "";
+    } else if (!now.equals(told) && clock.getAsLong() - dueAt >= 0) {
+      told = now;
+      dueAt = clock.getAsLong() + PROGRESS_NANOS;
       tell.accept(now);
     }
   }
