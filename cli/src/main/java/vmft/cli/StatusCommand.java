@@ -159,6 +159,9 @@ final class StatusCommand extends Subcommand {
   }
 
   private void printHosts(Hosts hosts, Fleet fleet) {
+    if (!fleet.brokenLinks().isEmpty()) {
+      printf("WARNING: %s.%n", Advice.brokenLinks(fleet.brokenLinks()));
+    }
     for (HostRecord host : fleet.hosts()) {
       if (host.present().filter(HostFacts::hasClone).isPresent()) {
         printf(

@@ -24,6 +24,7 @@ import vmft.tas.Reached;
 import vmft.tas.TestAndSet.Verdict;
 import vmft.tas.TestAndSet.Winner;
 import vmft.tas.raft.ArbiterGroup;
+import vmft.tas.raft.LinkProbe;
 import vmft.tas.raft.RaftTestAndSet;
 import vmft.tls.Hosts;
 import vmft.tls.TlsException;
@@ -49,6 +50,7 @@ public final class Registry implements AutoCloseable {
   private final TlsSettings tls;
   private final Records records;
   private final RaftTestAndSet arbiter;
+  private final LinkProbe probe;
 
   /** By digest. They never change, and each takes about a kilobyte. */
   private final Map<String, Blueprint> blueprints = new ConcurrentHashMap<>();
@@ -63,6 +65,7 @@ public final class Registry implements AutoCloseable {
     this.tls = tls;
     this.records = new Records(hosts);
     this.arbiter = new RaftTestAndSet(ArbiterGroup.of(hosts), tls);
+    this.probe = new LinkProbe(tls, VOTE);
     arbiter.keepTerms(false);
   }
 
@@ -148,6 +151,11 @@ public final class Registry implements AutoCloseable {
             .map(HostRecord::name)
             .collect(Collectors.toSet()),
         VOTE);
+  }
+
+  /** See {@link LinkProbe}. */
+  public boolean reaches(String host) {
+    return probe.reaches(ArbiterGroup.of(hosts), host);
   }
 
   /** See {@link RaftTestAndSet#callBack}. The hosts of one computer need not ask. */
@@ -259,5 +267,6 @@ public final class Registry implements AutoCloseable {
   @Override
   public void close() {
     arbiter.close();
+    probe.close();
   }
 }

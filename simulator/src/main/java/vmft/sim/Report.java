@@ -75,6 +75,8 @@ public record Report(
     DRAINS,
     /** Guests that a command told to power off, for a stop or a replacement. */
     SERVICE_STOPS,
+    /** Machines that were called protected when a host was killed to try that. */
+    PROMISES_TRIED,
     /** Commands that an operator typed because vmft advised them. */
     ADVICE;
 

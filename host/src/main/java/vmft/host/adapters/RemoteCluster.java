@@ -68,6 +68,11 @@ public record RemoteCluster(EventLoop loop, Registry registry) implements Cluste
   }
 
   @Override
+  public Promise<Boolean> probe(String host) {
+    return loop.call(() -> registry.reaches(host));
+  }
+
+  @Override
   public Promise<Fleet> read() {
     return loop.call(registry::read);
   }

@@ -7,6 +7,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import vmft.host.records.Blueprint;
+import vmft.host.records.BrokenLink;
 import vmft.host.records.Copies;
 import vmft.host.records.Copy;
 import vmft.host.records.Fleet;
@@ -370,5 +371,10 @@ public final class Advice {
         };
     String keepers = String.join(" and ", usable.isEmpty() ? machine.keepers() : usable);
     return text.formatted(machine.name(), machine.holder().host(), keepers);
+  }
+
+  public static String brokenLinks(List<BrokenLink> links) {
+    return "the link %s is broken, although these hosts run. Check their firewalls, routes and MTU"
+        .formatted(links.stream().map(BrokenLink::toString).collect(Collectors.joining(", and ")));
   }
 }

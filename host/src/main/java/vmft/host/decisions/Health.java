@@ -10,6 +10,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Blueprint.Storage;
+import vmft.host.records.BrokenLink;
 import vmft.host.records.Copies;
 import vmft.host.records.Copy;
 import vmft.host.records.Description.Wanted;
@@ -18,6 +19,7 @@ import vmft.host.records.HostDisk;
 import vmft.host.records.HostFacts;
 import vmft.host.records.HostRecord;
 import vmft.host.records.MachineRecord;
+import vmft.host.records.MachineState;
 import vmft.host.records.Reach;
 import vmft.replica.ReplicaStatus;
 
@@ -56,6 +58,7 @@ public record Health(Level level, List<Gap> gaps) {
     NETWORK(Level.PAUSED),
     DISK(Level.PAUSED),
     ARBITER(Level.NOT_PROTECTED),
+    LINK(Level.NOT_PROTECTED),
     BACKUP(Level.NOT_PROTECTED),
     SPARE_VOTE(Level.NOT_PROTECTED),
     SPARE_NETWORK(Level.NOT_PROTECTED),
@@ -135,13 +138,41 @@ public record Health(Level level, List<Gap> gaps) {
                     .thenComparing(it -> it.status().state().isClaiming()));
     if (live.isPresent()) {
       new Inspection(machine, seen, live.get(), gaps).run();
+    } else if (mayRunUnseen(machine, seen)) {
+      String text =
+          "it is unknown whether clients are served, because its replica on %s does not answer this host";
+      gaps.add(new Gap(Kind.BACKUP, text.formatted(machine.holder().host())));
     } else {
       gaps.add(absence(machine, seen));
+    }
+    if (seen.fresh()) {
+      brokenLinks(machine, seen.fleet()).ifPresent(gaps::add);
     }
     gaps.addAll(hostDisks(machine, seen.fleet(), !gaps.isEmpty()));
     gaps.sort(Comparator.comparing(Gap::kind));
     return new Health(
         gaps.isEmpty() ? Level.PROTECTED : gaps.get(0).kind().level, List.copyOf(gaps));
+  }
+
+  /** The arbiter hears from a replica, and the observer may be at the far end of a broken link. */
+  private static boolean mayRunUnseen(MachineRecord machine, Evidence seen) {
+    return seen.fresh()
+        && machine.state() == MachineState.RUNNING
+        && seen.fleet().hasBrokenLink(machine.holder().host());
+  }
+
+  /**
+   * A replica that loses its partner must reach the arbiter's leader, and any host may lead then.
+   * Links between the other hosts do not matter, because the replica's own host can lead them all.
+   */
+  private static Optional<Gap> brokenLinks(MachineRecord machine, Fleet fleet) {
+    List<BrokenLink> needed =
+        fleet.brokenLinks().stream()
+            .filter(it -> machine.hasReplicaOn(it.first()) || machine.hasReplicaOn(it.second()))
+            .toList();
+    return needed.isEmpty()
+        ? Optional.empty()
+        : Optional.of(new Gap(Kind.LINK, Advice.brokenLinks(needed)));
   }
 
   /**

@@ -160,11 +160,13 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
   /** A replica that loses its partner's host needs a majority without that host. */
   private void votes() {
     List<String> members = seen.fleet().hosts().stream().map(HostRecord::name).toList();
-    Majority majority = Majority.of(members, seen.voting());
+    List<String> voting =
+        seen.fleet().hosts().stream().filter(this::votes).map(HostRecord::name).toList();
+    Majority majority = Majority.of(members, voting);
     if (!seen.fresh() || members.stream().allMatch(host -> majority.losing(host).exists())) {
       return;
     }
-    List<String> silent = members.stream().filter(it -> !seen.voting().contains(it)).toList();
+    List<String> silent = members.stream().filter(it -> !voting.contains(it)).toList();
     Optional<HostRecord> sick =
         seen.fleet().hosts().stream()
             .filter(host -> host.present().filter(HostFacts::arbiterDiskSick).isPresent())
@@ -181,6 +183,11 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
           String.join(" and ", silent));
     } else if (silent.isEmpty()) {
       add(Kind.SPARE_VOTE, "a takeover needs the votes of three hosts; add one with ./vmft certs");
+    } else if (silent.stream().allMatch(seen.fleet()::hasBrokenLink)) {
+      add(
+          Kind.SPARE_VOTE,
+          "a broken link keeps %s from voting, so no further host may fail",
+          String.join(" and ", silent));
     } else {
       add(
           Kind.SPARE_VOTE,
@@ -189,6 +196,12 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
           String.join(" and ", silent) + (silent.size() == 1 ? " does" : " do"),
           silent.get(0));
     }
+  }
+
+  /** An observer cannot ask a host beyond a broken link, so the host's record has to do. */
+  private boolean votes(HostRecord host) {
+    return seen.voting().contains(host.name())
+        || (host.votes() && seen.fleet().hasBrokenLink(host.name()));
   }
 
   private void services(Blueprint blueprint) {

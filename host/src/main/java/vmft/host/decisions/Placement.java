@@ -144,6 +144,7 @@ public record Placement(
     int place = fleet.candidates(machine).indexOf(here.host());
     boolean isFavoured =
         !here.copies().isEmpty()
+            && !fleet.hasBrokenLink(here.host())
             && fleet.host(here.host()).filter(HostRecord::hasSickDisk).isEmpty();
     Duration turn = waitForRecentCopy().plus(JOIN.multipliedBy(isFavoured ? 0 : place));
     boolean inTurn = place >= 0 && vacant.compareTo(turn) >= 0;

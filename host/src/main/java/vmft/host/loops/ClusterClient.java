@@ -33,6 +33,9 @@ public interface ClusterClient {
   /** Asks every other host whom it reaches at this host's address. It needs no majority. */
   Promise<List<Reached>> callBack();
 
+  /** Whether another host answers a full packet within {@link #PATIENCE}. It needs no majority. */
+  Promise<Boolean> probe(String host);
+
   /** Reads all hosts and machines. */
   Promise<Fleet> read();
 

@@ -10,7 +10,8 @@ import vmft.host.records.HostRecord;
 
 /**
  * The control loop of {@code vmft host}. It reads the arbiter every second and after each change,
- * repeats this host's facts, and passes each read on to the gateways and the {@link Supervisor}.
+ * repeats this host's facts, and passes each read on to the gateways, the {@link Supervisor} and
+ * the {@link LinkWatch}.
  */
 public final class HostController {
   private static final Duration POLL = Duration.ofSeconds(1);
@@ -28,6 +29,7 @@ public final class HostController {
   private final Host host;
   private final Supervisor supervisor;
   private final BooleanSupplier isHost;
+  private final LinkWatch links;
   private final Notes faults;
   private long renewedAt;
 
@@ -46,6 +48,7 @@ public final class HostController {
     this.loop = context.loop();
     this.host = host;
     this.supervisor = supervisor;
+    this.links = new LinkWatch(context);
     this.faults = context.notes();
     this.renewedAt = loop.now() - HostFacts.PERIOD.toNanos();
   }
@@ -92,6 +95,7 @@ public final class HostController {
               renewedAt = renewed ? began : renewedAt;
               host.publish(fleet);
               supervisor.onRead(fleet, began, ended);
+              links.onRead(fleet);
               return null;
             });
   }

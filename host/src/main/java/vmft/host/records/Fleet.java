@@ -2,6 +2,7 @@ package vmft.host.records;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -37,6 +38,31 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
 
   public boolean isUp(String host) {
     return host(host).flatMap(HostRecord::present).isPresent();
+  }
+
+  /** Whether a host is up, or answers one that is. */
+  public boolean isHeardOf(String host) {
+    return isUp(host)
+        || hosts.stream()
+            .anyMatch(it -> it.present().isPresent() && it.links().strays().contains(host));
+  }
+
+  /** As the hosts that are up report them. */
+  public List<BrokenLink> brokenLinks() {
+    List<BrokenLink> broken = new ArrayList<>();
+    for (HostRecord host : hosts) {
+      for (String other : host.links().unreached()) {
+        BrokenLink link = BrokenLink.between(host.name(), other);
+        if (host.present().isPresent() && isHeardOf(other) && !broken.contains(link)) {
+          broken.add(link);
+        }
+      }
+    }
+    return broken;
+  }
+
+  public boolean hasBrokenLink(String host) {
+    return brokenLinks().stream().anyMatch(it -> it.endsAt(host));
   }
 
   public boolean isDraining(String host) {
@@ -86,6 +112,7 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
         .filter(host -> free.applyAsLong(host) >= needed)
         .sorted(
             Comparator.comparing(HostRecord::hasSickDisk)
+                .thenComparing(host -> hasBrokenLink(host.name()))
                 .thenComparing(lacksRoom)
                 .thenComparing(Comparator.comparingLong(free).reversed())
                 .thenComparingInt(host -> spread(machine.name(), host.name())))

@@ -13,7 +13,12 @@ import vmft.channel.HostAndPort;
  * @param silence since it last repeated them
  */
 public record HostRecord(
-    String name, String address, long version, Optional<HostFacts> facts, Duration silence) {
+    String name,
+    String address,
+    long version,
+    Optional<HostFacts> facts,
+    Duration silence,
+    LinkRecord links) {
   /** Empty if the host is dead. */
   public Optional<HostFacts> present() {
     return facts.filter(it -> silence.compareTo(HostFacts.DEAD) < 0);

@@ -45,6 +45,7 @@ import vmft.tls.Hosts.Host;
  * NAME+fork/CHECKSUM  term      {@link Fork} that has left that host's copy behind
  * NAME+want           version   {@link Description}, with the digest of its blueprint
  * ~host/HOST          version   {@link HostFacts}
+ * ~host/HOST+links    version   {@link LinkRecord}
  * ~~text/DIGEST/PART  1         a part of a {@link Blueprint}: JSON in Base64
  * </pre>
  *
@@ -62,6 +63,7 @@ public final class Records {
   private static final String HAS = "+has/";
   private static final String FORK = "+fork/";
   private static final String WANT = "+want";
+  private static final String LINKS = "+links";
   private static final int PART_CHARACTERS = 250;
 
   /** Leaves room for a host's name and address in a claim. */
@@ -198,6 +200,11 @@ public final class Records {
     return new Write(new Term(key(HOSTS.from + seen.name()), version), facts.text(), List.of());
   }
 
+  public Write links(String host, LinkRecord links) {
+    return new Write(
+        new Term(key(HOSTS.from + host + LINKS), links.version()), links.text(), List.of());
+  }
+
   private static String encode(Blueprint blueprint) {
     return Base64.getEncoder().encodeToString(Json.line(blueprint).getBytes(UTF_8));
   }
@@ -251,19 +258,28 @@ public final class Records {
         machines.computeIfAbsent(name, it -> machine(name, byKey, members, blueprints));
       }
     }
-    return new Fleet(
-        members.stream().map(it -> host(it, byKey.get(HOSTS.from + it.name()))).toList(), machines);
+    return new Fleet(members.stream().map(it -> host(it, byKey, members)).toList(), machines);
   }
 
-  private static HostRecord host(Host member, Winner record) {
+  private static HostRecord host(Host member, Map<String, Winner> byKey, List<Host> members) {
+    Winner record = byKey.get(HOSTS.from + member.name());
+    LinkRecord links = links(byKey.get(HOSTS.from + member.name() + LINKS), members);
     return record == null
-        ? new HostRecord(member.name(), member.host(), 0, Optional.empty(), Duration.ZERO)
+        ? new HostRecord(member.name(), member.host(), 0, Optional.empty(), Duration.ZERO, links)
         : new HostRecord(
             member.name(),
             member.host(),
             numberOf(record),
             Optional.of(HostFacts.parse(record.claim().claimant())),
-            record.silence());
+            record.silence(),
+            links);
+  }
+
+  private static LinkRecord links(Winner record, List<Host> members) {
+    return record == null
+        ? LinkRecord.NONE
+        : LinkRecord.parse(
+            numberOf(record), record.claim().claimant(), members.stream().map(Host::name).toList());
   }
 
   private static MachineRecord machine(

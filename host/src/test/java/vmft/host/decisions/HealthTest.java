@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import vmft.host.records.BackupRecord;
 import vmft.host.records.Fleet;
 import vmft.host.records.Holder;
+import vmft.host.records.LinkRecord;
 import vmft.host.records.Reach;
 import vmft.host.records.Setting;
 import vmft.host.records.Situation;
@@ -51,6 +52,42 @@ class HealthTest {
     Health health = of(Situation.protectedWith(Map.of()), true, Set.of("a", "b", "w"));
 
     assertGap(health, Health.Level.NOT_PROTECTED, "c does not vote");
+  }
+
+  private static Situation reporting(
+      Situation at, String host, List<String> unreached, String... strays) {
+    return at.write(at.records.links(host, new LinkRecord(1, unreached, List.of(strays))));
+  }
+
+  @Test
+  void brokenLinkOfAReplicaIsNamedAlsoByTheHostAtItsFarEnd() {
+    Situation at = reporting(Situation.protectedWith(Map.of()), "c", List.of("a"));
+    String line = "bank is NOT PROTECTED: the link between a and c is broken";
+
+    assertThat(of(at, true, ALL).sentence("bank", "")).startsWith(line);
+    assertThat(silent(at, at.fleet())).startsWith(line).contains("it is unknown whether clients");
+    assertThat(silent(at.passes(20), at.fleet())).contains("does NOT ANSWER");
+  }
+
+  @Test
+  void brokenLinkBetweenOtherHostsIsNoGapEvenAtItsEnds() {
+    Situation at = reporting(Situation.protectedWith(Map.of()), "c", List.of("w"));
+
+    assertThat(of(at, true, Set.of("a", "b", "c")).level()).isEqualTo(Health.Level.PROTECTED);
+  }
+
+  @Test
+  void hostThatTheLeaderDoesNotReachIsDeadUnlessAnotherHostDoes() {
+    Situation at = reporting(Situation.protectedWith(Map.of()), "a", List.of("c"));
+    at.down.add("c");
+    Set<String> voting = Set.of("a", "b", "w");
+
+    assertThat(of(at.passes(10), true, voting).sentence("bank", ""))
+        .contains("c does not vote")
+        .doesNotContain("link");
+    assertThat(of(reporting(at, "b", List.of(), "c"), true, voting).sentence("bank", ""))
+        .contains("the link between a and c is broken")
+        .doesNotContain("host remove");
   }
 
   @Test

@@ -135,7 +135,7 @@ final class DurablePorts implements ReplicaPorts {
 
   @Override
   public void sendHeartbeat(Heartbeat heartbeat) {
-    if (channel != null && own.node.reaches(channel.other.replica().node)) {
+    if (channel != null && own.node.deliversTo(channel.other.replica().node)) {
       DurableReplica other = channel.other.replica();
       world.queue.after(delay(), () -> other.deposit((to, now) -> to.onHeartbeat(heartbeat, now)));
     }

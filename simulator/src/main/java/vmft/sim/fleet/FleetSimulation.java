@@ -20,6 +20,8 @@ public final class FleetSimulation {
   /** A restart, the turns of all hosts, and the longest pause between two attempts. */
   private static final long RECOVERY = 120 * SECOND;
 
+  private static final int TRIALS_PERCENT = 25;
+
   private final World world;
   private final HostFaults faults;
   private final Operators operators;
@@ -75,6 +77,7 @@ public final class FleetSimulation {
         () -> {
           run.disturb();
           run.recover();
+          run.tryPromise();
         });
   }
 
@@ -118,6 +121,12 @@ public final class FleetSimulation {
       await(RECOVERY, this::unrecovered);
     }
     await(RECOVERY, clones::absent);
+  }
+
+  private void tryPromise() {
+    if (world.random.chance(TRIALS_PERCENT)) {
+      new PromiseTrial(world, faults).run();
+    }
   }
 
   private Optional<String> unrecovered() {

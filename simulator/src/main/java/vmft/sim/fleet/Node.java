@@ -54,6 +54,9 @@ final class Node {
   boolean wasWiped;
   long frozenUntil;
 
+  /** Its processes take no step until then, which is too soon for a question to time out. */
+  long stalledUntil;
+
   /** Last night's copy of its folders; null if there is none. */
   Map<String, Folder> backup;
 
@@ -96,7 +99,12 @@ final class Node {
     this.witness = witness;
   }
 
+  /** A connection needs both directions. */
   boolean reaches(Node other) {
+    return deliversTo(other) && other.deliversTo(this);
+  }
+
+  boolean deliversTo(Node other) {
     return powered && other.powered && (cutFrom.isEmpty() || !cutFrom.contains(other));
   }
 

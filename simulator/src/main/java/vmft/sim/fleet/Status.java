@@ -23,9 +23,13 @@ record Status(World world) {
   }
 
   String sentence(String name) {
+    return sentence(name, world.nodes.get(0));
+  }
+
+  String sentence(String name, Node observer) {
     return world.truth(name).description == null
         ? Advice.of(NextStep.Reason.NOT_DESCRIBED, MachineRecord.unknown(name))
-        : health(name, world.nodes.get(0)).sentence(name, "now");
+        : health(name, observer).sentence(name, "now");
   }
 
   Map<String, List<Publication>> publishedPorts() {

@@ -104,10 +104,11 @@ abstract class Task implements EventLoop, ClusterClient {
     world.queue.after(
         delay,
         () -> {
-          if (runs()) {
+          if (runs() && world.now() >= node.stalledUntil) {
             take(step);
           } else if (isAlive()) {
-            after(Math.max(frozenUntil, node.frozenUntil) - world.now(), step);
+            long thawed = Math.max(frozenUntil, node.frozenUntil);
+            after(Math.max(thawed, node.stalledUntil) - world.now(), step);
           }
         });
   }
@@ -198,6 +199,16 @@ abstract class Task implements EventLoop, ClusterClient {
         .filter(host -> !host.hasMoved && host.votes() && other.reaches(host))
         .map(host -> host == node ? Reached.HERE : Reached.ELSEWHERE)
         .orElse(node.sendsFromAddress ? Reached.SAME_SOURCE : Reached.NOBODY);
+  }
+
+  @Override
+  public final Promise<Boolean> probe(String host) {
+    if (world.node(host).filter(it -> it.votes() && node.reaches(it)).isPresent()) {
+      return Promise.of(true);
+    }
+    Promise<Boolean> timeout = new Promise<>();
+    after(PATIENCE.toNanos(), () -> timeout.complete(false));
+    return timeout;
   }
 
   @Override

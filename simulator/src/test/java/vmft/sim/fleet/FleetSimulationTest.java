@@ -63,6 +63,7 @@ class FleetSimulationTest {
     assertThat(reports).anyMatch(it -> it.count(Report.Figure.SERVICE_STOPS) > 0);
     assertThat(reports).anyMatch(it -> it.count(Report.Figure.CLONES) > 0);
     assertThat(reports).anyMatch(it -> it.count(Report.Figure.MOVES) > 0);
+    assertThat(reports).anyMatch(it -> it.count(Report.Figure.PROMISES_TRIED) > 0);
     for (Waiver waiver : Waiver.values()) {
       long waived = reports.stream().filter(it -> it.waivers().contains(waiver)).count();
       assertThat(100 * waived / SEEDS).as("percent with %s", waiver).isLessThan(limitOf(waiver));
@@ -233,6 +234,23 @@ class FleetSimulationTest {
             return Health.of(
                 machine,
                 new Health.Evidence(seen.fleet(), true, all, seen.holder(), seen.backup()));
+          }
+        });
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {PromiseTrial.AGREEMENT, PromiseTrial.SURVIVAL, PromiseTrial.NAMED})
+  void findsHealthThatIgnoresBrokenLinks(String invariant) {
+    assertFinds(
+        invariant,
+        new Bugs() {
+          @Override
+          public Health health(MachineRecord machine, Health.Evidence seen) {
+            List<Health.Gap> gaps = new ArrayList<>(Health.of(machine, seen).gaps());
+            return gaps.removeIf(it -> it.kind() == Health.Kind.LINK)
+                ? new Health(
+                    gaps.isEmpty() ? Health.Level.PROTECTED : Health.Level.NOT_PROTECTED, gaps)
+                : Health.of(machine, seen);
           }
         });
   }

@@ -1,0 +1,60 @@
+package vmft.tas.raft;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import vmft.tas.Reached;
+import vmft.tas.raft.ArbiterGroup.Member;
+import vmft.tas.raft.Frame.Kind;
+import vmft.tls.TlsSettings;
+
+/**
+ * Finds out whether a full packet reaches the server of another host, and its answer returns. It
+ * has connections of its own, because a packet that keeps getting lost blocks all that follow it.
+ * Thread-safe.
+ */
+public final class LinkProbe implements AutoCloseable {
+  /** More than an Ethernet frame carries. Servers ignore the body of this request. */
+  private static final byte[] PADDING = new byte[2048];
+
+  private final TlsSettings tls;
+  private final Duration timeout;
+  private final Map<Member, ServerConnection> connections = new HashMap<>();
+  private boolean closed;
+
+  public LinkProbe(TlsSettings tls, Duration timeout) {
+    this.tls = tls;
+    this.timeout = timeout;
+  }
+
+  /** Blocks. Any answer counts, also a refusal and the greeting of an earlier release. */
+  public boolean reaches(ArbiterGroup group, String id) {
+    return group
+        .member(id)
+        .flatMap(server -> connection(group, server))
+        .map(it -> it.send(Kind.GROUP, Frame.NO_GROUP, PADDING).handle(Callbacks::outcome).join())
+        .filter(outcome -> outcome != Reached.SILENT)
+        .isPresent();
+  }
+
+  private synchronized Optional<ServerConnection> connection(ArbiterGroup group, Member server) {
+    connections.forEach(
+        (member, connection) -> {
+          if (!group.members().contains(member)) {
+            connection.close();
+          }
+        });
+    connections.values().removeIf(it -> it.hasEnded(Duration.ZERO));
+    if (!closed && !connections.containsKey(server)) {
+      connections.put(server, new ServerConnection(server, group.isProtectedBy(tls), tls, timeout));
+    }
+    return Optional.ofNullable(connections.get(server));
+  }
+
+  @Override
+  public synchronized void close() {
+    closed = true;
+    connections.values().forEach(ServerConnection::close);
+  }
+}
