@@ -43,12 +43,17 @@ public record Retention(MachineRecord machine, String host) {
    * @param left the progress of the copy that {@link #fork} names
    */
   public Optional<String> reasonToKeep(long recordedTerm, Progress left) {
-    if (rememberedTerm() < recordedTerm) {
+    if (isForgotten(recordedTerm)) {
       return Optional.of("the arbiter has forgotten it");
     }
     return fork()
         .filter(fork -> fork.from().isBehind(left))
         .map(fork -> "it may be newer than the copy from which the machine has started");
+  }
+
+  /** Whether this host's files are from a term that the present arbiter has not witnessed. */
+  public boolean isForgotten(long recordedTerm) {
+    return (machine.term() == 0 ? 0 : rememberedTerm()) < recordedTerm;
   }
 
   /** The last term of this host's files that the present arbiter has witnessed; 0 for none. */

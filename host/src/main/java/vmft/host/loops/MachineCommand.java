@@ -350,7 +350,8 @@ public final class MachineCommand {
       throws IOException {
     boolean hasFiles = machine.term() == 0 && files.remembered().isPresent();
     Blueprint next = boot.next().blueprint();
-    if (hasFiles && boot.seed() == Change.Seed.FRESH && files.recordedTerm(next) > 0) {
+    if (boot.seed() == Change.Seed.FRESH
+        && new Retention(machine, files.host()).isForgotten(files.recordedTerm(next))) {
       // The host will report the new copy, and the forgotten ones must not pass for older then.
       files.setRecordedTerm(next, Retention.FORGOTTEN);
     }

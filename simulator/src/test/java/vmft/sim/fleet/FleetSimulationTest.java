@@ -91,6 +91,7 @@ class FleetSimulationTest {
   @CsvSource({
     "7330570, a report for the old arbiter reaches the new one",
     "7331847, an image is restored beside a forgotten volume",
+    "7518222, a host with a forgotten store gives the machine its first volume",
     "7324243, another machine of the same name is created and removed"
   })
   void newArbiterLosesNeitherDataNorARunningMachine(long seed, String story) {
