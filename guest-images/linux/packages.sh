@@ -96,9 +96,10 @@ resolve_kernel() {
   [[ $IMAGE_ARCH != riscv64 ]] || simulate_install linux-image-riscv64 | grep '^linux-image-[0-9]'
 }
 
-# apt-get --simulate prints "Inst NAME (VERSION ...)" for each package.
+# apt-get --simulate prints "Inst NAME (VERSION ...)" for each package. Its list of providers belongs to the error.
 simulate_install() {
-  image_apt --simulate --no-install-recommends install "$@" | sed -n 's/^Inst \([^ ]*\) (\([^ ]*\) .*/\1 \2/p'
+  image_apt --simulate --no-install-recommends install "$@" |
+    awk '/^Inst [^ ]* \(/ { print $2, substr($3, 2) } /is a virtual package provided by/, /^$/ { print | "cat >&2" }'
 }
 
 # apt skips files that are already there with the right checksum. In a subshell, because apt downloads into the current folder.
@@ -115,11 +116,19 @@ package_file() {
   echo "${files[0]}"
 }
 
+# providers APT-OUTPUT: those of the first virtual package.
+providers() {
+  awk 'listed && !/^  / { exit } listed { print $1 } /is a virtual package provided by/ { listed = 1 }' <<<"$1" | sort -u | paste -sd ' '
+}
+
 # One line that says what to do. The log has the rest.
 explain_apt_failure() {
   local text
   text=$(plain_text <"$APT_LOG" || true)
   case $text in
+    *"is a virtual package provided by"*)
+      fail 3 "$(sed -n '/^Package .* is a virtual package/{s/ provided by.*//p;q}' <<<"$text"); choose one of: $(providers "$text")"
+      ;;
     *"Unable to locate package"* | *"has no installation candidate"*)
       fail 3 "Debian $LINUX_SUITE has no $IMAGE_ARCH package named $(unknown_packages "$text"); search https://packages.debian.org/$LINUX_SUITE/"
       ;;

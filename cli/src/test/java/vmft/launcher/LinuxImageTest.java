@@ -37,6 +37,8 @@ class LinuxImageTest {
         *" install linux-image-riscv64") echo 'Inst kmod (34-2 Debian:13 [riscv64])'
           echo 'Inst linux-image-6.12.1-riscv64 (6.12.1-1 Debian:13 [riscv64])' ;;
         *"no-such-package"*) echo 'E: Unable to locate package no-such-package' >&2; exit 100 ;;
+        *"any-server"*) printf '%s\\n' 'Package any-server is a virtual package provided by:' '  nginx 1.26' '  apache2 2.4' ''
+          echo "E: Package 'any-server' has no installation candidate" >&2; exit 100 ;;
         *" --simulate "*) echo "Inst $(grep -oE 'busybox(-static)?' <<<"$*") (1:1.37-6 Debian:13 [riscv64])"
           case $* in *e2fsprogs*) echo 'Inst e2fsprogs (1.47-3 Debian:13 [riscv64])' ;; esac
           case $* in *postgresql*) printf 'Inst %s (17 Debian:13 [riscv64])\\n' postgresql perl-base libicu76 ;; esac
@@ -289,6 +291,14 @@ class LinuxImageTest {
     Result result = image("--name", "other");
     assertThat(result.exit()).isZero();
     assertThat(result.err()).contains("downloading the package lists");
+  }
+
+  @Test
+  void namesProvidersOfVirtualPackage() throws Exception {
+    Result result = image("--package", "any-server");
+    assertThat(result.exit()).isEqualTo(3);
+    assertThat(lastLine(result))
+        .endsWith("any-server is a virtual package; choose one of: apache2 nginx");
   }
 
   @Test
