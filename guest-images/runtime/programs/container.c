@@ -28,11 +28,13 @@ void launch_container(struct container *container) {
   else run(container);
 }
 
-// crun passes SIGTERM on to the check.
 void check_container(struct container *container) {
   const struct settings *settings = container->settings;
+  char pid_file[256];
+  FORMAT(pid_file, "%s", in_bundle(settings->name, "check-pid"));
+  call(SYS_unlinkat, AT_FDCWD, (long)pid_file, 0);
   if (!fork_job(&container->check)) return;
-  const char *start[] = {CRUN, "exec", "--cwd", settings->folder, settings->name};
+  const char *start[] = {CRUN, "exec", "--pid-file", pid_file, "--cwd", settings->folder, settings->name};
   size_t count = sizeof start / sizeof *start;
   const char *command[count + settings->check_words + 1], *word = settings->check;
   copy(command, start, sizeof start);
@@ -42,6 +44,13 @@ void check_container(struct container *container) {
   enter_cgroup(settings);
   redirect(0, 0);
   become(command);
+}
+
+// A check leads a process group, which has its children. Until its number is known, crun passes SIGTERM on to it.
+void abort_check(const struct container *container, int signal) {
+  long group = leading_number(read_text(in_bundle(container->settings->name, "check-pid")));
+  if (container->check.process && group > 1) call(SYS_kill, -group, SIGKILL, 0);
+  signal_job(&container->check, signal);
 }
 
 static void begin_ending(struct container *container, int status) {

@@ -17,5 +17,7 @@ struct container {
 
 void launch_container(struct container *container);
 void check_container(struct container *container);
+// Kills the check, and sends a signal to its crun.
+void abort_check(const struct container *container, int signal);
 // Fills in the next thing that has happened to it. Returns false if there is none.
 bool next_event(struct container *container, struct event *event);

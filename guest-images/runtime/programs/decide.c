@@ -101,7 +101,7 @@ static void on_launched(const struct turn *turn) {
 static void on_checked(const struct turn *turn, bool passed) {
   if (turn->service->phase != RUNNING || !judge_check(&turn->service->health, turn->settings, passed, turn->now)) return;
   if (turn->service->health.verdict == HEALTHY) TELL(turn, "is healthy");
-  else TELL(turn, "is unhealthy: its health check has failed %d times", (int)turn->settings->retries);
+  else TELL(turn, "is unhealthy: %s", describe_failures(&turn->service->health, turn->settings));
 }
 
 static void watch_health(const struct turn *turn) {

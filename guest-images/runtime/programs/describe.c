@@ -12,7 +12,7 @@ static const char *state_of(const struct machine *machine, int index, char detai
     return "unhealthy";
   }
   if (service->phase == RUNNING) {
-    if (service->health.verdict == UNHEALTHY) format(detail, TEXT_BYTES, "its health check has failed %d times", (int)settings->retries);
+    if (service->health.verdict == UNHEALTHY) format(detail, TEXT_BYTES, "%s", describe_failures(&service->health, settings));
     else if (service->restarts > 0) format(detail, TEXT_BYTES, "restart %d, after it %s", service->restarts, service->ending);
     return VERDICTS[service->health.verdict];
   }

@@ -1,5 +1,7 @@
 #include "health.h"
 
+#include "text.h"
+
 enum { TIME_TO_END = 1000 };
 
 static void plan_check(struct health *health, const struct settings *settings, long now) {
@@ -23,7 +25,8 @@ void advance_check(struct health *health, const struct settings *settings, long 
 bool judge_check(struct health *health, const struct settings *settings, bool passed, long now) {
   enum verdict before = health->verdict;
   if (health->check == NO_CHECK) return false; // it was that of an earlier container
-  if (passed && health->check == CHECK_RUNS) {
+  health->timed_out = health->check != CHECK_RUNS;
+  if (passed && !health->timed_out) {
     health->verdict = HEALTHY;
     health->failures = health->grace_end = 0;
   } else if (now >= health->grace_end && ++health->failures >= settings->retries) {
@@ -31,4 +34,10 @@ bool judge_check(struct health *health, const struct settings *settings, bool pa
   }
   plan_check(health, settings, now);
   return health->verdict != before;
+}
+
+const char *describe_failures(const struct health *health, const struct settings *settings) {
+  static char text[80];
+  FORMAT(text, "its health check has failed %d times%s", (int)settings->retries, health->timed_out ? "; the last one timed out" : "");
+  return text;
 }

@@ -8,6 +8,7 @@ struct health {
   enum verdict { UNCHECKED, STARTING, HEALTHY, UNHEALTHY } verdict;
   enum { NO_CHECK, CHECK_RUNS, CHECK_IS_LATE, CHECK_IS_KILLED } check;
   long failures;
+  bool timed_out; // the last check
   long grace_end; // failures do not count until then; a check that passes ends it
   long due;
 };
@@ -17,3 +18,5 @@ void begin_health(struct health *health, const struct settings *settings, long n
 void advance_check(struct health *health, const struct settings *settings, long now);
 // Takes the result of a check. Returns whether the verdict has changed.
 bool judge_check(struct health *health, const struct settings *settings, bool passed, long now);
+// Why a container is unhealthy; valid until the next call.
+const char *describe_failures(const struct health *health, const struct settings *settings);

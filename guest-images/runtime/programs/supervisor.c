@@ -37,7 +37,7 @@ static void carry_out(const struct action *action) {
     case LAUNCH: launch_container(container); break;
     case POST_START: start_job(&container->post_start, COMMAND(HERE "request", "hooks", name, "after_start")); break;
     case CHECK: check_container(container); break;
-    case SIGNAL_CHECK: signal_job(&container->check, action->number); break;
+    case SIGNAL_CHECK: abort_check(container, action->number); break;
     case PRE_STOP: start_job(&container->pre_stop, COMMAND(HERE "request", "hooks", name, "before_stop")); break;
     case SIGNAL: signal_job(&container->first_process, action->number); break;
     case POWER_OFF: power_off(action->number);

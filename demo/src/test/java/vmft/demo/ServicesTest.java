@@ -310,7 +310,7 @@ class ServicesTest {
               "vmft: service limited ran out of memory; raise its limit in the Compose file",
               "vmft: service leak ran out of memory; give the machine more with --memory",
               "last | neighbour says hello")
-          .contains("capable | mtu 1400");
+          .contains("capable | mtu 1400", "checked | the child has ended");
       assertThat(run.out().lines().filter(it -> it.startsWith("flood | ")).toList())
           .isEqualTo(
               Stream.concat(

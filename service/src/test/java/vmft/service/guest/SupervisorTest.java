@@ -233,7 +233,7 @@ final class SupervisorTest {
         15 -> signal-check web 15
         16 -> signal-check web 9
         16 checked web 0
-        16 -> say web is unhealthy: its health check has failed 2 times
+        16 -> say web is unhealthy: its health check has failed 2 times; the last one timed out
         17 -> check web
         17 checked web 0
         17 -> say web is healthy
