@@ -119,6 +119,14 @@ public record ServicesReport(
         .map(it -> it.sentence() + (isVolumeFull() ? ", and " + volumeSentence() : ""));
   }
 
+  /** A daemon that goes into the background looks like a job that has succeeded. */
+  public Optional<String> warning() {
+    return !services.isEmpty() && services.stream().allMatch(it -> it.state.equals("completed"))
+        ? Optional.of(
+            "every service has already exited with 0. A server must stay in the foreground, as with nginx -g 'daemon off;'")
+        : Optional.empty();
+  }
+
   /** The state of the first service that is still starting. */
   public Optional<String> pending() {
     return services.stream().filter(Service::isPending).findFirst().map(Service::sentence);

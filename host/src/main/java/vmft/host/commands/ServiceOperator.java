@@ -75,7 +75,7 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
       throw failure(started.problem().get(), started.machine(), isUpdate);
     }
     if (started.machine().has(Blueprint::hasServices)) {
-      noteTime("runs its services after another", began);
+      noteTime("has started its services after another", began);
     }
   }
 

@@ -196,7 +196,9 @@ public final class ServiceCommand {
       return Poll.done(false);
     }
     if (stopping) {
-      return poll.again("WAITING for %s: its services are ending", name);
+      return poll.again(
+          "WAITING for %s: its services are ending. Any that outlasts its grace period is killed",
+          name);
     }
     return context
         .loop()
@@ -267,6 +269,9 @@ public final class ServiceCommand {
     Optional<String> pending = report.flatMap(ServicesReport::pending);
     boolean allRun = report.isPresent() && pending.isEmpty();
     if (problem.isPresent() || (allRun && running.hasLasted(settled))) {
+      report
+          .flatMap(ServicesReport::warning)
+          .ifPresent(it -> context.note("WARNING: %s: %s", name, it));
       return Poll.done(new Started(machine, problem));
     }
     if (allRun) {
