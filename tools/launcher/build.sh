@@ -19,7 +19,7 @@ sources_of() (
     shim) find "$shim" -type f -printf "$line" ;;
     java)
       echo "$VMFT_HOME"
-      find . \( -name target -o -name .git -o -path './*/src/test' -o -path ./guest-images -o -path "$shim" \) -prune \
+      find . \( -name target -o -name .git -o -name node_modules -o -path './*/src/test' -o -path ./guest-images -o -path "$shim" \) -prune \
         -o -type f \( -name pom.xml -o -path './*/src/*' \) -printf "$line"
       ;;
     tests) sources_of java && find ./*/src -path './*/src/test/*' -type f -printf "$line" ;;
