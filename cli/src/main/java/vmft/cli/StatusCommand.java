@@ -29,7 +29,6 @@ import vmft.control.ReplicaRequest;
 import vmft.control.ThisHost;
 import vmft.core.Daemon;
 import vmft.core.Failure;
-import vmft.core.MachineId;
 import vmft.core.VmftException;
 import vmft.host.commands.Checkup;
 import vmft.host.decisions.Advice;
@@ -128,9 +127,7 @@ final class StatusCommand extends Subcommand {
     for (MachineReport machine : rest) {
       if (lists.stream()
           .anyMatch(it -> it.failure().isPresent() && it.isOfHosts(machine.first()))) {
-        println(
-            MachineId.displayName(machine.name())
-                + " is NOT PROTECTED: it cannot fail over without a majority.");
+        println(machine.withoutMajority());
         printReplicas(machine, logRates);
       } else {
         print(machine, logRates);

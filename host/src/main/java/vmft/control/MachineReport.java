@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import vmft.core.MachineId;
 import vmft.protocol.ReplicaState;
 import vmft.replica.ReplicaStatus;
 
@@ -56,6 +57,14 @@ public record MachineReport(String name, List<ReplicaReport> replicas) {
   public Optional<String> pause() {
     return Optional.ofNullable(first().status().clientsWait())
         .map(reason -> "%s is PAUSED: clients wait, because %s.".formatted(name, reason));
+  }
+
+  /** What an observer says whom the arbiter does not answer. */
+  public String withoutMajority() {
+    boolean waits = first().status().state().isClaiming() || pause().isPresent();
+    return "%s is %s it cannot fail over without a majority."
+        .formatted(
+            MachineId.displayName(name), waits ? "PAUSED: clients wait, and" : "NOT PROTECTED:");
   }
 
   /** The time of day at which the machine got or lost its backup. */
