@@ -54,7 +54,9 @@ install_layer() {
   flock -u 9 # the rest needs no downloads, so others may build
   say "running the packages' install scripts in a machine (up to a few minutes, once)"
   truncate -s "$INSTALL_DISK_SIZE" "$work/layer"
-  PROGRESS='^[0-9]+ of ' run_logged "$log" run_installer "$installer" "$work" && grep -q '^vmft: ended with 0 ' "$log" ||
+  PROGRESS='^[0-9]+ of ' run_logged "$log" run_installer "$installer" "$work" && grep -q '^vmft: ended with ' "$log" ||
+    fail 3 "the machine that installs the packages was stopped, or has failed; repeat the command. Full log: $log"
+  grep -q '^vmft: ended with 0 ' "$log" ||
     fail_with_log 3 "an install script has failed; such scripts have no network and no systemd" "$log" '^E:|^tar:|[Ee]rror|ERROR|: line '
   truncate -s "$(sed -n 's/^Total bytes written: \([0-9]*\).*/\1/p' "$log" | tail -n 1)" "$work/layer"
   sync "$work/layer"
