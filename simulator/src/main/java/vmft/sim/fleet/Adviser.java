@@ -18,6 +18,7 @@ import java.util.stream.Stream;
 import vmft.host.decisions.Adoption;
 import vmft.host.records.Blueprint.Storage;
 import vmft.host.records.Description;
+import vmft.host.records.Setting;
 import vmft.sim.Report;
 import vmft.sim.Violation;
 import vmft.sim.Waiver;
@@ -36,11 +37,14 @@ final class Adviser {
   /** Bounds a circle of commands that all succeed. */
   private static final int MAX_COMMANDS = 100;
 
+  private static final String END_UP = "if that is ./vmft up, end it";
+  private static final String NAMED_GUEST = " GUEST --name";
   private static final String OPTIONS = "((?: --new| --discard-memory| --discard-disk [\\w,]+)*)";
   private static final Pattern COMMAND =
       Pattern.compile("\\./vmft (up|start|recover) (\\w+)" + OPTIONS);
   private static final Pattern ADDITION =
-      Pattern.compile("(?:add|too:)( --discard-memory| --discard-disk [\\w,]+)");
+      Pattern.compile(
+          "(?:add|too:|vmft up)( --discard-memory| --discard-disk [\\w,]+|" + NAMED_GUEST + ")");
   private static final Pattern DISKS = Pattern.compile("--discard-disk ([\\w,]+)");
   private static final Pattern CHOICE =
       Pattern.compile("choose one of this host's copies of \\w+: ([\\w, ]+)");
@@ -111,7 +115,11 @@ final class Adviser {
       Violation.unless(
           next.isPresent() && typed++ < MAX_COMMANDS, DEAD_END, () -> String.join(" | ", lines));
       CommandProcess command = type(next.get());
-      await(command::isAlive);
+      await(() -> command.isAlive() && !command.lastWords.contains(END_UP));
+      if (command.isAlive() && command.lastWords.contains(END_UP)) {
+        endReplicas(command.node);
+        await(command::isAlive);
+      }
       if (command.hasChanged) {
         refusedEarlier.addAll(refused);
         refused.clear();
@@ -207,6 +215,12 @@ final class Adviser {
 
   // ---- typing ----------------------------------------------------------------------------------
 
+  private void endReplicas(Node node) {
+    List.copyOf(node.tasks).stream()
+        .filter(it -> it instanceof ReplicaProcess process && process.truth == truth)
+        .forEach(Task::terminate);
+  }
+
   private CommandProcess type(Command command) {
     Violation.unless(
         !truth.data.losesVolumeWithout(command.disks())
@@ -219,9 +233,7 @@ final class Adviser {
     return switch (command.verb) {
       case "start" -> CommandProcess.start(world, node, name);
       case "recover" -> {
-        List.copyOf(node.tasks).stream()
-            .filter(it -> it instanceof ReplicaProcess process && process.truth == truth)
-            .forEach(Task::terminate);
+        endReplicas(node);
         Optional<String> copy = Optional.of(command.copy).filter(it -> !it.isEmpty());
         yield CommandProcess.recover(
             world, node, name, new Adoption.Request(copy, command.discardsMemory()));
@@ -233,7 +245,9 @@ final class Adviser {
               name,
               operators.request(
                   node,
-                  Map.of(),
+                  command.options.contains(NAMED_GUEST)
+                      ? Map.of(Setting.GUEST, node.guest)
+                      : Map.of(),
                   command.options.contains("--new"),
                   command.discardsMemory(),
                   command.disks()));

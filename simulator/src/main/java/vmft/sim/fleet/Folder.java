@@ -377,6 +377,9 @@ final class Folder implements MachineFiles {
 
   @Override
   public void move(Blueprint from, Blueprint to, Map<Item, List<String>> moved) throws IOException {
+    if (world.running instanceof CommandProcess command && command.recovers) {
+      truth.onRecoveryMovesFiles();
+    }
     Life old = life(from);
     if (Stream.of(Item.values()).anyMatch(it -> !old.of(it).keySet().containsAll(moved.get(it)))) {
       throw new IOException("another command has moved the files");

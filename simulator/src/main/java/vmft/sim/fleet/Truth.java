@@ -465,6 +465,11 @@ final class Truth {
     data.abandonedMemories.add(other.data.memoryOnDisks());
   }
 
+  /** If {@code vmft recover} ends before its claim, the files stay aside until it is repeated. */
+  void onRecoveryMovesFiles() {
+    setback = Waiver.CHOSEN_COPY;
+  }
+
   /** A host has lost its files, or has gone. */
   void afterWipe() {
     setback = Waiver.FILES_LOST;

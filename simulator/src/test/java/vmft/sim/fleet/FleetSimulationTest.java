@@ -113,6 +113,19 @@ class FleetSimulationTest {
     assertThat(report.violation()).isEmpty();
   }
 
+  @ParameterizedTest(name = "{1}")
+  @CsvSource({
+    "7605306, recover asks to end a waiting up",
+    "7605513, up asks to name the guest",
+    "7628448, a power cut interrupts recover"
+  })
+  void adviceBringsTheMachineBack(long seed, String story) {
+    Report report = run(seed);
+
+    assertThat(report.count(Report.Figure.ADVICE)).isPositive();
+    assertThat(report.violation()).as(story).isEmpty();
+  }
+
   @Test
   void seedDeterminesTheStory() {
     List<String> first = new ArrayList<>();
