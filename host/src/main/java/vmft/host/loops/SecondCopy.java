@@ -12,6 +12,7 @@ import vmft.host.records.Copy;
 import vmft.host.records.Holder;
 import vmft.host.records.KeptCopy;
 import vmft.host.records.MachineRecord;
+import vmft.host.records.Progress;
 import vmft.host.records.Records.Reliance;
 
 /**
@@ -55,18 +56,19 @@ record SecondCopy(Context context, MachineFiles files, Observation seen, Fetch s
     Disposal disposal =
         Disposal.setAsideUnlessOlder(context, files, seen, original.progress(Item.COPY));
     files.remember(seen.blueprint());
+    Optional<String> equal = equalVolume(original);
     KeptCopy own =
         new KeptCopy(
             seen.blueprint(),
-            step.files().disk().map(it -> cluster.newId()),
+            step.files().disk().map(it -> equal.orElse(cluster.newId())),
             step.files()
                 .store()
                 .filter(it -> !original.hasSavedMemory())
                 .map(it -> cluster.newId()),
             step.files().savedBy().filter(it -> original.hasSavedMemory()));
     Optional<Copy> volume = own.disk().map(it -> new Copy(files.host(), it));
-    disposal.makeWayFor(volume).beforeWrite();
-    disposal.deleteOlder(Item.COPY, "");
+    disposal.makeWayFor(volume.filter(it -> equal.isEmpty())).beforeWrite();
+    disposal.deleteOlder(Item.COPY, equal.orElse(""));
     original.copyTo(own);
     if (volume.isPresent()) {
       files.setMemoryOf(
@@ -74,6 +76,24 @@ record SecondCopy(Context context, MachineFiles files, Observation seen, Fetch s
       files.markComplete(seen.blueprint(), volume.get());
     }
     return new BackupRecord(files.host(), Optional.empty(), volume, own.store().orElse(""));
+  }
+
+  /**
+   * The volume of a backup that has followed its guest to the power-off. It differs from the
+   * original at most in writes that were never flushed, so it stays usable while it is compared.
+   */
+  private Optional<String> equalVolume(Original original) throws IOException {
+    Progress wanted = original.progress(Item.COPY);
+    if (step.files().hasMemory() || wanted.equals(Progress.NONE)) {
+      return Optional.empty();
+    }
+    for (String id : files.list(seen.blueprint(), Item.COPY)) {
+      if (files.progress(seen.blueprint(), Item.COPY, id).equals(wanted)
+          && !files.isIncomplete(seen.blueprint(), new Copy(files.host(), id))) {
+        return Optional.of(id);
+      }
+    }
+    return Optional.empty();
   }
 
   /** A term has one backup, so replacing a keeper takes a new term. */

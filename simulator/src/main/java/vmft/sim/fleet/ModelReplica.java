@@ -10,6 +10,7 @@ import vmft.host.loops.Promise;
 import vmft.host.loops.ReplicaLifecycle;
 import vmft.host.records.Blueprint.Storage;
 import vmft.host.records.Copy;
+import vmft.host.records.Progress;
 import vmft.protocol.ReplicaState;
 import vmft.replica.Durability;
 import vmft.replica.ReplicaStatus;
@@ -179,6 +180,9 @@ final class ModelReplica extends SimReplica {
   @Override
   void powerOff() {
     if (state == ReplicaState.PRIMARY && isPaired()) {
+      if (disk != null && !hasSickVolume(partner)) { // the backup replays the log to its end
+        partner.disk.progress = new Progress(partner.disk.progress.term(), disk.progress.count());
+      }
       partner.finish(ReplicaState.POWERED_OFF);
       finish(ReplicaState.POWERED_OFF);
     } else if (state.isUnprotected()) {

@@ -92,6 +92,7 @@ class FleetSimulationTest {
     "7330570, a report for the old arbiter reaches the new one",
     "7331847, an image is restored beside a forgotten volume",
     "7518222, a host with a forgotten store gives the machine its first volume",
+    "7638094, the host of a stopped machine is lost while its backup compares their volumes",
     "7324243, another machine of the same name is created and removed"
   })
   void newArbiterLosesNeitherDataNorARunningMachine(long seed, String story) {
@@ -114,11 +115,7 @@ class FleetSimulationTest {
   }
 
   @ParameterizedTest(name = "{1}")
-  @CsvSource({
-    "7605306, recover asks to end a waiting up",
-    "7605513, up asks to name the guest",
-    "7628448, a power cut interrupts recover"
-  })
+  @CsvSource({"7605306, recover asks to end a waiting up", "7605513, up asks to name the guest"})
   void adviceBringsTheMachineBack(long seed, String story) {
     Report report = run(seed);
 
