@@ -14,7 +14,7 @@ import vmft.cli.JavaCommand;
 @Tag("campaign")
 class PackagesTest {
   private static final String DATABASE =
-      "stat -c '%U %u' /var/lib/mysql/ibdata1; id mysql; cat /var/lib/mysql/mysql/*.frm | md5sum";
+      "stat -c '%U %u %g' /var/lib/mysql/ibdata1; id -g mysql; cat /var/lib/mysql/mysql/*.frm | md5sum";
 
   @TempDir private Path folder;
 
