@@ -46,6 +46,12 @@ final class BlockChecker {
     }
   }
 
+  void onJoined(SimCopy backup) {
+    for (int block = 0; block < blocks(backup); block++) {
+      backup.inheritedDamage |= holders(backup, block) == 0;
+    }
+  }
+
   void onRead(SimCopy reader, int offset, byte[] found) {
     for (int at = offset; at < offset + found.length; at++) {
       if (found[at - offset] != reader.written[at]) {

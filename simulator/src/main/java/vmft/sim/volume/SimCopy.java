@@ -57,6 +57,9 @@ final class SimCopy implements CheckedImage.Observer, ImageCopy.Keeper {
   /** Whether the last process was killed while zones may have been hot. */
   boolean endedHot = true;
 
+  /** Whether it has joined a copy while neither had some block. */
+  boolean inheritedDamage;
+
   int imageFaults;
   int tableFaults;
   int opensSinceTableFault;
@@ -175,7 +178,8 @@ final class SimCopy implements CheckedImage.Observer, ImageCopy.Keeper {
 
   /** Whether faults have struck both the checksums and something that could replace them. */
   boolean mayHaveLostChecksums() {
-    return hasHadTwoFaultsOfChecksums() || (tableFaults > 0 && imageFaults > 0);
+    return hasHadTwoFaultsOfChecksums()
+        || (tableFaults > 0 && (imageFaults > 0 || inheritedDamage));
   }
 
   /** A power cut that loses the latest revision counts as one, once the table has had a fault. */

@@ -279,6 +279,7 @@ final class VolumePair {
   private void becomeCurrent() throws IOException {
     other.checked.flush();
     other.written = live.written.clone();
+    checker.onJoined(other);
     story.accept(other + " is current");
     join = null;
     otherIsCurrent = true;

@@ -10,9 +10,18 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import vmft.sim.Report;
 import vmft.sim.Report.Figure;
+import vmft.sim.Waiver;
 
 class VolumeSimulationTest {
   private static final int SEEDS = 500;
+
+  /** A write is lost before the backup joins, and the backup later loses its table. */
+  @Test
+  void blockThatNoCopyHasIsUnknownOnceItsChecksumIsLost() {
+    for (long seed : new long[] {767467, 794328}) {
+      assertThat(VolumeSimulation.run(seed, null).waivers()).containsExactly(Waiver.LOST_CHECKSUMS);
+    }
+  }
 
   @Test
   void intactBlocksAreReadAndKeptThroughAllFaults() {
