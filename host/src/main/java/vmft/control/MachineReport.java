@@ -59,7 +59,7 @@ public record MachineReport(String name, List<ReplicaReport> replicas) {
         .map(reason -> "%s is PAUSED: clients wait, because %s.".formatted(name, reason));
   }
 
-  /** What an observer says whom the arbiter does not answer. */
+  /** The status line while the arbiter does not answer. */
   public String withoutMajority() {
     boolean waits = first().status().state().isClaiming() || pause().isPresent();
     return "%s is %s it cannot fail over without a majority."

@@ -5,7 +5,7 @@ import java.util.Optional;
 
 /**
  * A host's copy of a machine's data: a volume or a store. A volume gets a new id before anything
- * overwrites it, so an id that the arbiter names stands for the content.
+ * overwrites its flushed data, so an id that the arbiter names stands for the content.
  *
  * @param id {@value #UNNAMED} for a separate disk that an older release has used last
  */

@@ -1,10 +1,8 @@
 package vmft.host.records;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.List;
 import java.util.stream.Collectors;
-import vmft.core.Checksum;
 
 /**
  * Where a host's own probes contradict the arbiter. A host has no such record until they first do.
@@ -41,15 +39,11 @@ public record LinkRecord(long version, List<String> unreached, List<String> stra
   }
 
   private static String join(List<String> hosts) {
-    return hosts.stream().map(LinkRecord::checksum).collect(Collectors.joining(","));
+    return hosts.stream().map(Records::checksum).collect(Collectors.joining(","));
   }
 
   private static List<String> select(List<String> members, String joined) {
     List<String> checksums = List.of(joined.split(",", -1));
-    return members.stream().filter(it -> checksums.contains(checksum(it))).toList();
-  }
-
-  private static String checksum(String host) {
-    return Integer.toHexString(Checksum.of(host.getBytes(UTF_8)));
+    return members.stream().filter(it -> checksums.contains(Records.checksum(it))).toList();
   }
 }

@@ -191,7 +191,12 @@ public final class Records {
   }
 
   private static String hostOf(Copy copy) {
-    return Integer.toHexString(Checksum.of(copy.host().getBytes(UTF_8)));
+    return checksum(copy.host());
+  }
+
+  /** Stands for a host whose name may not fit. */
+  static String checksum(String host) {
+    return Integer.toHexString(Checksum.of(host.getBytes(UTF_8)));
   }
 
   /** Records the facts of a host, or repeats them. */
