@@ -1,6 +1,5 @@
 package vmft.host.records;
 
-
 import java.util.List;
 import java.util.stream.Collectors;
 
