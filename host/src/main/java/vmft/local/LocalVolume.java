@@ -14,6 +14,7 @@ import vmft.host.records.Copy;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.MachineState;
 import vmft.host.records.VolumeSetting;
+import vmft.host.volume.EmptyFileSystem;
 import vmft.host.volume.ProvidedImage;
 import vmft.host.volume.VolumeFiles;
 import vmft.nbd.store.BlockStore;
@@ -89,7 +90,13 @@ public record LocalVolume(LocalMachine machine) {
 
   /** Creates or enlarges the file, for a machine without hosts. */
   public void prepare(VolumeSetting volume) throws IOException {
-    if (image().toFile().length() < volume.bytes()) {
+    if (!exists()) {
+      Path unfinished = machine.path().resolve("volume.new");
+      Files.deleteIfExists(unfinished);
+      DurableFile.resize(unfinished, volume.bytes());
+      EmptyFileSystem.createIn(unfinished);
+      RawImage.rename(unfinished, image());
+    } else if (image().toFile().length() < volume.bytes()) {
       DurableFile.resize(image(), volume.bytes());
     }
     // Older releases served the file. None of their replicas is left if its lock is free.

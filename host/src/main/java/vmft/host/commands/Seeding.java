@@ -17,6 +17,7 @@ import vmft.host.records.Blueprint;
 import vmft.host.records.Copy;
 import vmft.host.records.Inventory;
 import vmft.host.records.VolumeSetting;
+import vmft.host.volume.EmptyFileSystem;
 import vmft.host.volume.ProvidedImage;
 import vmft.host.volume.VolumeFiles;
 import vmft.image.GuestFiles;
@@ -129,6 +130,9 @@ record Seeding(MachineFolder folder, TlsSettings tls, Blueprint blueprint, Sourc
             "the guest boots from its volume, and this host has no image for it; name one with --volume-from");
       }
       FileStore.create(image, volume.bytes()).close();
+      if (blueprint.hasServices()) {
+        EmptyFileSystem.createIn(image);
+      }
       return;
     }
     try (BlockStore content = Disks.open(() -> FileStore.open(sources.volumeContent(), true))) {
