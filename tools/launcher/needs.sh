@@ -123,7 +123,7 @@ extra_needs() {
   service_needs "$@"
   case "$* " in
     "soak power "*--upgrade* | "soak upgrade "*) echo passt ;;&
-    "soak power "*--postgres*) echo postgresql ;;
+    "soak power "*--postgres* | "soak backups "*) echo postgresql ;;
     "soak connections "*--release*) echo passt ;;&
     "soak connections "*) echo ssh python3 sqfstar skopeo umoci ;;
     "soak applications "*) echo e2fsprogs sqfstar postgresql amqp-consume mosquitto_sub ;;

@@ -96,7 +96,7 @@ final class BackupCommand extends PairCommand implements ProtectedRun.Role {
     String files = with.prepared().guestFiles();
     if (join != null) {
       RunningReplica backup =
-          ProtectedRun.join(parts, join, PATIENCE, with.tracing().fromRunningMachine(files));
+          ProtectedRun.join(parts, join, false, PATIENCE, with.tracing().fromRunningMachine(files));
       with.events()
           .ready(
               "Backup (process %d) is copying the machine at %s.".formatted(process, join),

@@ -8,6 +8,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -15,6 +16,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import vmft.channel.HostAndPort;
 import vmft.control.ControlSocket;
+import vmft.control.Registry;
 import vmft.control.ReplicaReport;
 import vmft.control.ReplicaRequest;
 import vmft.control.ReplicaRequest.Kind;
@@ -23,7 +25,10 @@ import vmft.core.Failure;
 import vmft.core.MachineId;
 import vmft.core.VmftException;
 import vmft.event.EventSink;
+import vmft.host.adapters.RemoteCluster;
 import vmft.host.commands.Checkup;
+import vmft.host.decisions.Identity;
+import vmft.host.loops.ReliefController;
 import vmft.host.records.Blueprint;
 import vmft.host.records.MachineRecord;
 import vmft.protocol.ReplicaState;
@@ -87,6 +92,9 @@ abstract class ChangeCommand extends Subcommand {
     ReplicaReport live;
     ReplicaReport after;
     try {
+      if (kind == Kind.FAILOVER && hosts.filter(it -> it.localFolder().isEmpty()).isPresent()) {
+        addBackup(hosts.get());
+      }
       if (hosts.isPresent() && isElsewhere(hosts.get())) {
         Checkup checkup = ListedMachines.ask(tls.settings(), name).one(name);
         MachineRecord machine = checkup.machine();
@@ -125,6 +133,24 @@ abstract class ChangeCommand extends Subcommand {
     return ExitStatus.OK.code();
   }
 
+  /** Lets a spare join first. A clone may write no record, and a host without a majority cannot. */
+  private void addBackup(Hosts hosts) throws InterruptedException {
+    Consumer<String> notes = EventSink.human(System.err)::note;
+    try (Registry registry = new Registry(hosts, tls.settings())) {
+      List<String> all = registry.read(StatusCommand.PATIENCE).names();
+      List<String> meant =
+          all.contains(name)
+              ? List.of(name)
+              : all.stream().filter(it -> hosts.machine(it).name().startsWith(name)).toList();
+      if (meant.size() == 1 && !name.isBlank() && registry.identity() != Identity.CLONE) {
+        RemoteCluster.run(
+            registry, notes, it -> new ReliefController(it, meant.get(0)).beforeFailover());
+      }
+    } catch (IOException e) {
+      notes.accept("No spare can join first: " + e.getMessage());
+    }
+  }
+
   private int saveFromStore(TlsSettings own, String machine, Instant time, Path file)
       throws InterruptedException {
     String saved =
@@ -151,7 +177,8 @@ abstract class ChangeCommand extends Subcommand {
           kind == Kind.SUSPEND ? ", or ./vmft stop here" : "");
     }
     if (file == null) {
-      return Orders.give(address, tls.settings(), machine, kind, PATIENCE);
+      return Orders.give(
+          address, tls.settings(), machine, new ReplicaRequest(kind, null), PATIENCE);
     }
     Orders.snapshot(address, tls.settings(), machine, file, TIME_TO_SAVE);
     return live;
@@ -173,8 +200,8 @@ abstract class ChangeCommand extends Subcommand {
       name = "failover",
       description = {
         "Let the backup of a running machine take over now.",
-        "Use it before maintenance. No request is lost, and connections stay open. The machine"
-            + " needs a new backup afterwards."
+        "Use it before maintenance. No request is lost, and connections stay open. A spare host"
+            + " joins first, so that the machine stays protected; without one, it needs a new backup afterwards."
       })
   static final class Failover extends ChangeCommand {
     Failover() {
@@ -183,6 +210,17 @@ abstract class ChangeCommand extends Subcommand {
 
     @Override
     String outcome(ReplicaReport replica) {
+      if (replica.status().state() == ReplicaState.HALTED
+          && replica.status().roster().backups().size() > 1) {
+        return "%s now runs on its former backup, and the other backup protects it."
+            .formatted(nameOf(replica));
+      }
+      if (replica.status().isProtected()) {
+        throw new VmftException(
+            Failure.FAILED,
+            "%s has not moved, because a backup has failed; the other one protects it. Repeat this command"
+                .formatted(nameOf(replica)));
+      }
       return replica.status().state() == ReplicaState.HALTED
           ? "%s now runs on its former backup at %s, NOT PROTECTED. ./vmft status says when it is again."
               .formatted(nameOf(replica), replica.partner())

@@ -78,7 +78,7 @@ final class ConsoleTarget implements AutoCloseable {
   }
 
   static List<HostAndPort> consoles(Checkup machine) {
-    return consoles(Stream.concat(machine.holder().stream(), machine.backup().stream()));
+    return consoles(machine.replicas());
   }
 
   private static List<HostAndPort> consoles(Stream<ReplicaReport> replicas) {

@@ -16,7 +16,6 @@ import vmft.control.Registry;
 import vmft.control.ThisHost;
 import vmft.host.files.Neighbours;
 import vmft.host.loops.MachineCommand;
-import vmft.host.records.BackupRecord;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Copy;
 import vmft.host.records.Finding;
@@ -111,7 +110,7 @@ final class DiskVerifyCommand extends Subcommand {
     List<String> hosts = new ArrayList<>(machine.keepers());
     if (machine.hasReplica()) {
       hosts.add(machine.holder().host());
-      machine.backup().ifPresent(it -> hosts.add(it.host()));
+      hosts.addAll(machine.backupHosts());
     }
     return hosts;
   }
@@ -157,10 +156,7 @@ final class DiskVerifyCommand extends Subcommand {
   }
 
   private Scrubbed verifyVolume(String host) throws IOException {
-    Optional<HostAndPort> replica =
-        machine.holder().host().equals(host)
-            ? machine.holder().address()
-            : machine.backup().flatMap(BackupRecord::address);
+    Optional<HostAndPort> replica = machine.addressOn(host);
     VolumeQuestion.Asker asker =
         replica
             .filter(

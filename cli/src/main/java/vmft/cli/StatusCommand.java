@@ -46,6 +46,7 @@ import vmft.json.Json;
 import vmft.local.LocalMachine;
 import vmft.mail.ServicesReport;
 import vmft.protocol.ReplicaState;
+import vmft.protocol.Roster;
 import vmft.replica.ReplicaStatus;
 import vmft.replica.ReplicaStatus.Tolerance;
 import vmft.tls.Hosts;
@@ -216,6 +217,10 @@ final class StatusCommand extends Subcommand {
       if (checkup.holder().isPresent()) {
         Fleet fleet = listed.fleet().orElseThrow();
         println("  " + checkup.places(fleet));
+        if (checkup.health().toleratedFailures() > 0
+            && listed.hosts().flatMap(Hosts::localFolder).isEmpty()) {
+          println("  " + checkup.tolerance());
+        }
         checkup.networkWarnings(fleet).forEach(it -> println("  WARNING: " + it));
       } else if (checkup.health().level() != Health.Level.SILENT) {
         listed
@@ -369,6 +374,13 @@ final class StatusCommand extends Subcommand {
     for (ReplicaReport replica : machine.replicas()) {
       println("  " + describe(replica, partnerOf(replica, machine)));
       replica.warnings().forEach(line -> println("    WARNING: " + line));
+      replica.status().roster().backups().stream()
+          .filter(it -> it.pace() == Roster.Pace.SLOW && !it.host().isEmpty())
+          .forEach(
+              it ->
+                  printf(
+                      "    WARNING: the backup on %s holds clients up; look at the load, disk and link of that host%n",
+                      it.host()));
     }
     if (first.status().isProtected()) {
       Long rate = logRates.get(first.process());
@@ -420,14 +432,19 @@ final class StatusCommand extends Subcommand {
     String role =
         switch (status.state()) {
           case PRIMARY ->
-              "runs it; the backup at %s is %d ms behind"
-                  .formatted(partner, TimeUnit.NANOSECONDS.toMillis(status.pace().lagNanos()));
+              "runs it; the %s is %d ms behind"
+                  .formatted(
+                      status.roster().backups().size() > 1
+                          ? "slower backup"
+                          : "backup at " + partner,
+                      TimeUnit.NANOSECONDS.toMillis(status.pace().lagNanos()));
           case BACKUP -> "is the backup; the primary is at " + partner;
           case UNPROTECTED, ADDING_BACKUP -> "runs it";
           case PAIRING, JOINING -> "is starting";
           case HANDING_OVER -> "hands it over to the backup";
           case CLAIMING_TO_STAY_LIVE, CLAIMING_TO_TAKE_OVER -> "asks the arbiter who continues";
-          case CATCHING_UP -> "takes it over";
+          case CATCHING_UP, AWAITING_HEIR -> "takes it over";
+          case REJOINING -> "is about to follow a new primary";
           case POWERED_OFF, HALTED -> "has stopped";
         };
     return (replica.isHere()

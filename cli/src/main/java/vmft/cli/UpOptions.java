@@ -26,6 +26,7 @@ import vmft.image.GuestFiles;
 import vmft.local.LocalMachine;
 import vmft.local.LocalVolume;
 import vmft.net.Publication;
+import vmft.protocol.Roster;
 import vmft.run.Disks;
 import vmft.run.MachineOffer.Services;
 import vmft.run.Ports;
@@ -48,6 +49,13 @@ final class UpOptions {
       names = {"--detach", "-d"},
       description = "Return when the machine is protected, and leave its replicas to the hosts.")
   private boolean detach;
+
+  @Option(
+      names = "--backups",
+      paramLabel = "N",
+      description =
+          "Number of backups, 1 or 2 (default: as before, or 1). With 2 and five hosts, any two may fail. It can change while the machine runs.")
+  private Integer backups;
 
   @Option(
       names = PUBLISH,
@@ -300,14 +308,28 @@ final class UpOptions {
       MachineOptions machine) {
     return new Order(
         new UpRequest(
-            given,
-            guest,
-            detach || local,
-            anew,
-            discardsMemory,
-            Set.copyOf(discardedDisks),
-            content != null),
+                given,
+                guest,
+                detach || local,
+                anew,
+                discardsMemory,
+                Set.copyOf(discardedDisks),
+                content != null)
+            .withBackups(backups(local)),
         new Operator.Sources(files, image, machine.separateDisk()));
+  }
+
+  /** 0 without the option. */
+  private int backups(boolean local) {
+    if (backups == null) {
+      return 0;
+    }
+    Ranges.require("--backups", backups, 1, Roster.MAX_BACKUPS);
+    if (local && backups > 1) {
+      throw VmftException.badInput(
+          "--backups 2 needs a list of hosts, which './vmft certs' writes; to see it on one computer: ./vmft demo --backups 2");
+    }
+    return backups;
   }
 
   private void adopt(ServiceGuest guest, Services network) {

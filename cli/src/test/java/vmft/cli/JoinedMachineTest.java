@@ -14,6 +14,7 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -37,6 +38,7 @@ import vmft.channel.netty.HeartbeatSocket;
 import vmft.channel.netty.LogChannel;
 import vmft.console.ConsoleHistory;
 import vmft.console.GuestConsole;
+import vmft.core.MachineId;
 import vmft.core.Term;
 import vmft.debug.Gdb;
 import vmft.debug.MachineDebugger;
@@ -107,7 +109,7 @@ class JoinedMachineTest {
       RunningReplica.Parts parts = parts(copy, identity(loaded, copy), TlsSettings.LOCAL_ONLY);
       try (RunningReplica backup =
           RunningReplica.join(
-              parts, live.address(), Duration.ofSeconds(20), origin::begin, origin::save)) {
+              parts, live.address(), false, Duration.ofSeconds(20), origin::begin, origin::save)) {
         await(() -> live.status().isProtected() && backup.status().isProtected());
         type(live, "protected\n");
         await(() -> liveConsole.text().contains("2: protected"));
@@ -139,7 +141,12 @@ class JoinedMachineTest {
       RunningReplica.Parts parts = parts(copy, identity(loaded, copy), TlsSettings.LOCAL_ONLY);
       try (RunningReplica backup =
           RunningReplica.join(
-              parts, live.address(), Duration.ofSeconds(20), identity -> entry -> {}, null)) {
+              parts,
+              live.address(),
+              false,
+              Duration.ofSeconds(20),
+              identity -> entry -> {},
+              null)) {
         await(() -> live.status().isProtected() && backup.status().isProtected());
         debugger.serve(live, machine, Engine.of(identity(loaded, machine).engine()), entries -> {});
         CompletableFuture<String> gdb =
@@ -183,7 +190,12 @@ class JoinedMachineTest {
       RunningReplica.Parts parts = parts(copy, identity(loaded, copy), own);
       try (RunningReplica backup =
           RunningReplica.join(
-              parts, live.address(), Duration.ofSeconds(20), identity -> entry -> {}, null)) {
+              parts,
+              live.address(),
+              false,
+              Duration.ofSeconds(20),
+              identity -> entry -> {},
+              null)) {
         await(() -> live.status().isProtected() && backup.status().isProtected());
         HostAndPort partner = live.partnerAddress();
         for (RunningReplica replica : List.of(live, backup)) {
@@ -246,7 +258,12 @@ class JoinedMachineTest {
       RunningReplica.Parts parts = parts(copy, identity(loaded, copy), TlsSettings.LOCAL_ONLY);
       try (RunningReplica backup =
           RunningReplica.join(
-              parts, live.address(), Duration.ofSeconds(20), identity -> entry -> {}, null)) {
+              parts,
+              live.address(),
+              false,
+              Duration.ofSeconds(20),
+              identity -> entry -> {},
+              null)) {
         await(() -> live.status().isProtected() && backup.status().isProtected());
         await(() -> backup.address().equals(live.partnerAddress()));
 
@@ -292,14 +309,15 @@ class JoinedMachineTest {
   private static void failToJoinAfterManyHeartbeats(RunningReplica live) throws Exception {
     CompletableFuture<Message> answer = new CompletableFuture<>();
     try (ChannelClient client = new ChannelClient(TlsSettings.LOCAL_ONLY);
-        HeartbeatSocket beats = HeartbeatSocket.open(ANY_PORT, () -> null, (beat, from) -> {})) {
+        HeartbeatSocket beats = HeartbeatSocket.open(ANY_PORT, List::of, (beat, from) -> {})) {
       client
           .connect(live.address(), 0, Duration.ofSeconds(20), answersTo(answer))
           .send(new Join("flags", 0));
       assertThat(answer.get(60, TimeUnit.SECONDS)).isInstanceOf(Message.Hello.class);
       beats.send(
           new Heartbeat(new Term("test", 1), Heartbeat.Sender.BACKUP, 1_000_000),
-          live.address().toSocketAddress());
+          live.address().toSocketAddress(),
+          null);
       await(() -> live.partnerAddress() != null);
     }
     await(() -> live.status().state() == ReplicaState.UNPROTECTED);
@@ -332,11 +350,12 @@ class JoinedMachineTest {
 
   /** If a replica believed them, it would send its own heartbeats to the wrong address. */
   private static void forgeHeartbeats(HostAndPort replica) throws IOException {
-    try (HeartbeatSocket stranger =
-        HeartbeatSocket.open(ANY_PORT, () -> null, (beat, from) -> {})) {
+    try (HeartbeatSocket stranger = HeartbeatSocket.open(ANY_PORT, List::of, (beat, from) -> {})) {
       for (Heartbeat.Sender sender : Heartbeat.Sender.values()) {
         stranger.send(
-            new Heartbeat(new Term("test", 1_000), sender, 1_000_000), replica.toSocketAddress());
+            new Heartbeat(new Term("test", 1_000), sender, 1_000_000),
+            replica.toSocketAddress(),
+            null);
       }
     }
   }
@@ -479,6 +498,11 @@ class JoinedMachineTest {
       winners.putIfAbsent(term, claimant);
       return CompletableFuture.completedStage(
           winners.get(term).equals(claimant) ? Verdict.WON : Verdict.LOST);
+    }
+
+    @Override
+    public CompletionStage<Optional<Claim>> newest(MachineId machine, Duration timeout) {
+      throw new AssertionError("only a replica with a name reads");
     }
 
     @Override

@@ -20,6 +20,7 @@ import vmft.control.ControlSocket;
 import vmft.control.ReplicaReport;
 import vmft.control.ReplicaRequest;
 import vmft.protocol.ReplicaState;
+import vmft.protocol.Roster;
 import vmft.replica.ReplicaStatus;
 
 /** What operators read about running machines, and how commands reach them. */
@@ -222,7 +223,8 @@ class StatusCommandTest {
             false,
             clientsWait,
             weakness,
-            tolerance);
+            tolerance,
+            Roster.UNKNOWN);
     return new ReplicaReport(
         obstacle,
         0,

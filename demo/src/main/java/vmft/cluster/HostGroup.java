@@ -35,9 +35,9 @@ import vmft.tls.Hosts.Host;
 import vmft.tls.TlsSettings;
 
 /**
- * The hosts a, b and c, set up as in docs/PROTECT.md: each has its own home folder and runs {@code
- * vmft host}. This process is their operator and their client. Confined to one thread, but several
- * may type commands.
+ * Hosts, usually a, b and c, set up as in docs/PROTECT.md: each has its own home folder and runs
+ * {@code vmft host}. This process is their operator and their client. Confined to one thread, but
+ * several may type commands.
  */
 public final class HostGroup implements AutoCloseable {
   public static final List<String> NAMES = List.of("a", "b", "c");
@@ -45,9 +45,10 @@ public final class HostGroup implements AutoCloseable {
 
   private final Path folder;
   private final Site site;
+  private final List<String> names;
   private final TlsSettings tls;
   private final Registry registry;
-  private final Set<String> powered = new TreeSet<>(NAMES);
+  private final Set<String> powered = new TreeSet<>();
   private final Map<String, List<String>> serviceOptions = new HashMap<>();
 
   /** By host, then by command. */
@@ -79,14 +80,22 @@ public final class HostGroup implements AutoCloseable {
 
   /** Installs the hosts, and starts nothing on them. */
   public HostGroup(Path folder, Site site) throws IOException, InterruptedException {
+    this(folder, site, NAMES);
+  }
+
+  /** The same with other hosts, which a lab does not have. */
+  public HostGroup(Path folder, Site site, List<String> names)
+      throws IOException, InterruptedException {
+    this.names = names;
+    powered.addAll(names);
     this.folder = DurableFile.createFolders(folder).toAbsolutePath();
     this.site = site;
     List<Host> members =
-        NAMES.stream()
+        names.stream()
             .map(host -> new Host(host, site.isLab() ? host : "127.0.0.1:" + FreePorts.next()))
             .toList();
-    Hosts list = Hosts.create(NAMES.get(0), members);
-    for (String host : NAMES) {
+    Hosts list = Hosts.create(names.get(0), members);
+    for (String host : names) {
       if (site.hasDisks()) {
         Lab.run("disk", host, home(host).toString());
       }
@@ -224,11 +233,11 @@ public final class HostGroup implements AutoCloseable {
    * Starts {@code vmft host} with these further options on every host, and waits until all vote.
    */
   public HostGroup startAll(String... options) throws IOException, InterruptedException {
-    for (String host : NAMES) {
+    for (String host : names) {
       configure(host, concat(serviceOptions.getOrDefault(host, List.of()), List.of(options)));
       startService(host);
     }
-    for (String host : NAMES) {
+    for (String host : names) {
       process(host, "host").awaitReady(PATIENCE);
     }
     awaitFleet(
@@ -257,7 +266,7 @@ public final class HostGroup implements AutoCloseable {
     if (site.isLab()) {
       Lab.freeze(on);
     } else {
-      kill(NAMES);
+      kill(names);
     }
     for (String host : on) {
       cutPower(host);
@@ -420,7 +429,7 @@ public final class HostGroup implements AutoCloseable {
     if (machine.holder().host().equals(host)) {
       return "primary";
     }
-    return machine.backup().orElseThrow().host().equals(host) ? "backup" : "spare";
+    return machine.backupHosts().contains(host) ? "backup" : "spare";
   }
 
   @Override

@@ -35,8 +35,10 @@ public record ReplicaRequest(Kind kind, String argument) {
     SNAPSHOT,
     /** Save the machine there, and end. */
     SUSPEND,
-    /** End the backup, and accept a new one. */
+    /** End all backups, and accept a new one. */
     DROP_BACKUP,
+    /** End the one of two backups whose id is the argument. */
+    DISMISS,
     /** Read the machine's description and the hosts again, because they have changed. */
     LOOK,
     /** Pass a request on to the guest. The argument has it in Base64. */
@@ -57,7 +59,7 @@ public record ReplicaRequest(Kind kind, String argument) {
       EnumSet.of(Kind.FAILOVER, Kind.UNPROTECT, Kind.REPROTECT, Kind.DROP_BACKUP, Kind.LOOK);
 
   private static final Set<Kind> ORDERS_WITH_ARGUMENT =
-      EnumSet.of(Kind.MAIL, Kind.SEND_SNAPSHOT, Kind.STOCK, Kind.FILES, Kind.VOLUME);
+      EnumSet.of(Kind.MAIL, Kind.SEND_SNAPSHOT, Kind.STOCK, Kind.FILES, Kind.VOLUME, Kind.DISMISS);
 
   /** Has either a kind or mail. */
   private record Line(Kind kind, String file, String mail) {}

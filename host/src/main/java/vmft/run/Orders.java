@@ -72,9 +72,13 @@ public final class Orders {
    * @throws IOException with one line if the replica refuses or does not answer
    */
   public static ReplicaReport give(
-      HostAndPort replica, TlsSettings tls, MachineId machine, Kind kind, Duration patience)
+      HostAndPort replica,
+      TlsSettings tls,
+      MachineId machine,
+      ReplicaRequest request,
+      Duration patience)
       throws IOException {
-    String order = new ReplicaRequest(kind, null).toOrder(machine);
+    String order = request.toOrder(machine);
     return OfferedMachine.report(replica, Inquiry.ask(replica, tls, order, CONNECTION, patience));
   }
 

@@ -114,10 +114,14 @@ public record ProtectedRun(ReplicaSetup setup, ProtocolSettings settings) {
    * @param origin null without a trace
    */
   public static RunningReplica join(
-      RunningReplica.Parts parts, HostAndPort live, Duration patience, Tracing.Origin origin)
+      RunningReplica.Parts parts,
+      HostAndPort live,
+      boolean second,
+      Duration patience,
+      Tracing.Origin origin)
       throws IOException {
     return origin == null
-        ? RunningReplica.join(parts, live, patience, identity -> entry -> {}, null)
-        : RunningReplica.join(parts, live, patience, origin::begin, origin::save);
+        ? RunningReplica.join(parts, live, second, patience, identity -> entry -> {}, null)
+        : RunningReplica.join(parts, live, second, patience, origin::begin, origin::save);
   }
 }

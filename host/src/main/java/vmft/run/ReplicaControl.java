@@ -25,6 +25,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import vmft.channel.HostAndPort;
+import vmft.channel.ReplicaId;
 import vmft.channel.netty.Responder;
 import vmft.control.ControlSocket;
 import vmft.control.ReplicaReport;
@@ -39,7 +40,6 @@ import vmft.json.Json;
 import vmft.log.MachineIdentity;
 import vmft.mail.Mailbox;
 import vmft.protocol.Objection;
-import vmft.protocol.ReplicaState;
 import vmft.replay.MachineSnapshot;
 import vmft.replica.LiveReplica;
 import vmft.replica.ReplicaStatus;
@@ -231,7 +231,9 @@ public final class ReplicaControl implements Responder, AutoCloseable {
         case REPROTECT -> change(LiveReplica::reprotect);
         case SNAPSHOT -> save(Path.of(request.argument()), guestFiles, false);
         case SUSPEND -> suspend(Path.of(request.argument()));
-        case DROP_BACKUP -> dropBackup();
+        case DROP_BACKUP -> change(LiveReplica::dropBackups);
+        case DISMISS ->
+            change((live, answer) -> live.dismiss(ReplicaId.parse(request.argument()), answer));
         case MAIL, SEND_SNAPSHOT, STOCK, FILES, VOLUME -> report(NO_SUCH_ORDER);
         case LOOK -> {
           look.run();
@@ -244,27 +246,18 @@ public final class ReplicaControl implements Responder, AutoCloseable {
     }
   }
 
-  private ReplicaReport dropBackup() throws InterruptedException {
-    if (replica.status().state() != ReplicaState.PRIMARY) {
-      return report("the machine has no backup");
-    }
-    ReplicaReport dropped = change(LiveReplica::unprotect);
-    // The claim may still be under way, and protection must not stay off after it.
-    while (replica.status().state().isClaiming()) {
-      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
-    }
-    return replica.status().protectionOff() ? change(LiveReplica::reprotect) : dropped;
-  }
-
-  /** Waits until the pair has changed: this replica has halted, or continues without a backup. */
+  /**
+   * Waits until the members have changed: this replica has halted, or continues without a backup.
+   */
   private ReplicaReport change(BiConsumer<LiveReplica, Consumer<Optional<Objection>>> change)
       throws InterruptedException {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(CHANGE_SECONDS);
+    ReplicaStatus before = replica.status();
     String obstacle = obstacle(replica.change(change));
     if (obstacle != null) {
       return report(obstacle);
     }
-    while (!hasChanged()) {
+    while (!hasChanged(before)) {
       if (System.nanoTime() > deadline) {
         return report("the arbiter does not answer; the machine pauses until it does");
       }
@@ -339,9 +332,9 @@ public final class ReplicaControl implements Responder, AutoCloseable {
     }
   }
 
-  private boolean hasChanged() {
-    ReplicaState state = replica.status().state();
-    return state.isFinal() || state.isUnprotected();
+  private boolean hasChanged(ReplicaStatus before) {
+    ReplicaStatus now = replica.status();
+    return now.state().isFinal() || now.state().isUnprotected() || now.term() > before.term();
   }
 
   private ReplicaReport report(String obstacle) {

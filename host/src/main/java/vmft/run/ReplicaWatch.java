@@ -16,6 +16,7 @@ import vmft.event.EventSink;
 import vmft.machine.Machine;
 import vmft.protocol.HaltCause;
 import vmft.protocol.ReplicaState;
+import vmft.replica.Facts;
 import vmft.replica.Milestone;
 import vmft.replica.ReplicaStatus;
 import vmft.replica.runtime.RunningReplica;
@@ -101,9 +102,16 @@ public final class ReplicaWatch implements Consumer<Milestone>, AutoCloseable {
       case LAST_MESSAGE -> lastMessageNanos = milestone.nanos();
       case CLAIM_UNANSWERED -> reportNoVerdict();
       case LIVE -> {
-        reportOnlyCopy(milestone.nanos());
+        lostBackup = milestone.facts().topic() != Facts.Topic.BACKUP_KEPT;
+        if (lostBackup) {
+          reportOnlyCopy(milestone.nanos());
+        } else {
+          say(
+              "%s with one backup: %s."
+                  .formatted(
+                      lastMessageNanos == 0 ? "CONTINUED" : "TAKEN OVER", milestone.detail()));
+        }
         lastMessageNanos = 0; // the next loss is that of a backup
-        lostBackup = true;
       }
       case CLIENTS_WAIT ->
           say(
@@ -222,8 +230,8 @@ public final class ReplicaWatch implements Consumer<Milestone>, AutoCloseable {
     String explanation =
         switch (end.haltCause()) {
           case PRIMARY_STAYS_LIVE ->
-              "the primary is still running the machine, so this backup shut itself down. The"
-                  + " machine is NOT PROTECTED.";
+              "the primary is still running the machine, so this backup shut itself down."
+                  + (end.roster().heir().isEmpty() ? " The machine is NOT PROTECTED." : "");
           case REPLACED ->
               mayBeBootedAnew
                   ? "another replica runs the machine, so this copy shut itself down."

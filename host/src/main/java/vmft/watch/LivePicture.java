@@ -30,7 +30,7 @@ final class LivePicture {
     return new Machine(
         machine.name(),
         machine.isProtected(),
-        machine.sentence(),
+        machine.headline(),
         pair(machine, replicas),
         machine.samples(),
         machine.events().stream()

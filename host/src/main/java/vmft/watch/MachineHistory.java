@@ -119,6 +119,7 @@ public final class MachineHistory {
     boolean wasProtected = told == Health.Level.PROTECTED;
     if (wasProtected
         && level == Health.Level.PROTECTED
+        && now.machine().holder().heir().isEmpty()
         && now.machine().term() > checkup.machine().term()) {
       add.accept(
           Kind.UNPROTECTED,
@@ -321,6 +322,19 @@ public final class MachineHistory {
       return checkup.health().level() == Health.Level.PROTECTED;
     }
     return silence == null && last != null && last.isProtected();
+  }
+
+  /** See {@link Health#toleratedFailures}. */
+  int toleratedFailures() {
+    if (checkup != null) {
+      return checkup.health().toleratedFailures();
+    }
+    return isProtected() ? 1 : 0;
+  }
+
+  /** The sentence, and for a protected machine of the hosts how many may fail. */
+  String headline() {
+    return checkup != null && isProtected() ? sentence() + " " + checkup.tolerance() : sentence();
   }
 
   /** Says first whether clients wait, then whether the machine is protected. */

@@ -32,7 +32,6 @@ import vmft.core.Daemon;
 import vmft.host.commands.Checkup;
 import vmft.host.decisions.Health;
 import vmft.host.files.Neighbours;
-import vmft.host.records.BackupRecord;
 import vmft.host.records.Fields;
 import vmft.host.records.Finding;
 import vmft.host.records.Fleet;
@@ -287,7 +286,7 @@ public final class MachineWatch implements AutoCloseable {
     for (String name : last == null ? List.<String>of() : last.fleet.names()) {
       MachineRecord machine = last.fleet.machine(name);
       machine.holder().address().ifPresent(found::add);
-      machine.backup().flatMap(BackupRecord::address).ifPresent(found::add);
+      found.addAll(machine.backupAddresses().values());
     }
     sources.forEach(
         (key, source) -> {
@@ -353,15 +352,7 @@ public final class MachineWatch implements AutoCloseable {
               replicas.stream()
                   .filter(it -> it.machine().equals(id) && address.toString().equals(it.address()))
                   .findFirst();
-      MachineRecord machine = last.fleet.machine(name);
-      Checkup checkup =
-          Checkup.of(
-              last.fleet,
-              isFresh(now),
-              last.voting,
-              name,
-              machine.holder().address().flatMap(at),
-              machine.backup().flatMap(BackupRecord::address).flatMap(at));
+      Checkup checkup = Checkup.of(last.fleet, isFresh(now), last.voting, name, at);
       Watched watched = listedMachines.computeIfAbsent(name, it -> new Watched(id, now));
       if (checkup.health().level() != Health.Level.SILENT) {
         watched.heardNanos = now;

@@ -53,6 +53,10 @@ final class Metrics {
         "Whether clients are served, and will be after the loss of any one host.",
         values(machines, it -> it.isProtected() ? 1 : 0));
     gauge(
+        "vmft_tolerated_failures",
+        "How many hosts may fail at once, whichever they are; their votes count, too.",
+        values(machines, MachineHistory::toleratedFailures));
+    gauge(
         "vmft_answers",
         "Whether a replica of the machine answers.",
         values(machines, it -> it.answers() ? 1 : 0));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 import vmft.json.Json;
 import vmft.protocol.ReplicaState;
+import vmft.protocol.Roster;
 import vmft.replica.Facts;
 import vmft.replica.Milestone;
 import vmft.replica.ReplicaStatus;
@@ -26,7 +27,8 @@ final class EventTest {
           false,
           null,
           "weak",
-          new ReplicaStatus.Tolerance(11, 12));
+          new ReplicaStatus.Tolerance(11, 12),
+          Roster.UNKNOWN);
 
   @Test
   void survivesJson() {

@@ -19,6 +19,7 @@ import vmft.log.LogEntry.Control;
 import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
 import vmft.protocol.HaltCause;
+import vmft.protocol.Roster;
 import vmft.replica.Milestone;
 import vmft.replica.Milestone.Kind;
 import vmft.replica.ReplicaStatus;
@@ -138,7 +139,8 @@ class ReplicaWatchTest {
             false,
             null,
             null,
-            ReplicaStatus.Tolerance.NONE);
+            ReplicaStatus.Tolerance.NONE,
+            Roster.UNKNOWN);
     assertThat(Json.line(end)).doesNotContain("haltCause");
     ReplicaWatch.reportEnd(end, null, false, events::add);
     return events.remove(0).detail();

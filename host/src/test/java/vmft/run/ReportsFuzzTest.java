@@ -18,6 +18,7 @@ import vmft.host.records.Blueprint;
 import vmft.host.records.Setting;
 import vmft.json.Json;
 import vmft.protocol.ReplicaState;
+import vmft.protocol.Roster;
 import vmft.replica.Milestone;
 import vmft.replica.ReplicaStatus;
 import vmft.testing.FuzzTarget;
@@ -81,7 +82,8 @@ final class ReportsFuzzTest implements FuzzTarget {
             false,
             null,
             null,
-            ReplicaStatus.Tolerance.NONE);
+            ReplicaStatus.Tolerance.NONE,
+            Roster.UNKNOWN);
     List<Event> takeover =
         Stream.of(Milestone.Kind.values())
             .limit(3)

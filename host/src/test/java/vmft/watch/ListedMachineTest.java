@@ -3,6 +3,7 @@ package vmft.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import vmft.host.commands.Checkup;
@@ -88,7 +89,7 @@ class ListedMachineTest {
             new Health(level, List.of()),
             Optional.of(Reports.replica("a:7200", ReplicaState.PRIMARY, 1))
                 .filter(it -> holder instanceof Holder.Running),
-            Optional.empty());
+            Map.of());
     return history.update(checkup, true, 0).stream().map(MachineEvent::kind).toList();
   }
 

@@ -5,6 +5,7 @@ import vmft.control.MachineReport;
 import vmft.control.ReplicaReport;
 import vmft.mail.ServicesReport;
 import vmft.protocol.ReplicaState;
+import vmft.protocol.Roster;
 import vmft.replica.ReplicaStatus;
 
 /** What replicas of the machine {@code kv-1} say. */
@@ -33,7 +34,8 @@ final class Reports {
             false,
             null,
             null,
-            ReplicaStatus.Tolerance.NONE);
+            ReplicaStatus.Tolerance.NONE,
+            Roster.UNKNOWN);
     return new ReplicaReport(
         null, 0, "kv-1", 1, address, null, null, false, 0, null, status, null, null, services,
         null);

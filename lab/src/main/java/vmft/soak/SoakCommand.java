@@ -45,6 +45,7 @@ import vmft.setup.GuestFolder;
       SoakExamplesCommand.class,
       SoakCompilersCommand.class,
       SoakHostsCommand.class,
+      SoakBackupsCommand.class,
       SoakDamageCommand.class,
       SoakBlackoutCommand.class,
       SoakMachinesCommand.class,

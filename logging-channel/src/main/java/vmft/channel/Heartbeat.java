@@ -14,8 +14,12 @@ import vmft.log.MachineIdentity;
  *
  * @param term as in {@link MachineIdentity}
  * @param sequence increases by one with each heartbeat from the same sender
+ * @param backup tells two backups apart; {@link ReplicaId#NONE} from a primary
  */
-public record Heartbeat(Term term, Sender sender, long sequence) {
+public record Heartbeat(Term term, Sender sender, long sequence, ReplicaId backup) {
+  public Heartbeat(Term term, Sender sender, long sequence) {
+    this(term, sender, sequence, ReplicaId.NONE);
+  }
 
   /** The replica that sent a heartbeat. */
   public enum Sender {
@@ -31,6 +35,7 @@ public record Heartbeat(Term term, Sender sender, long sequence) {
             .setTerm(term.number())
             .setSender(ChannelProto.Heartbeat.Sender.valueOf(sender.name()))
             .setSequence(sequence)
+            .setBackup(backup.text())
             .build()
             .toByteArray();
     return ByteBuffer.allocate(Integer.BYTES + message.length)
@@ -60,6 +65,7 @@ public record Heartbeat(Term term, Sender sender, long sequence) {
       return Optional.empty();
     }
     Term term = new Term(message.getMachine(), message.getTerm());
-    return Optional.of(new Heartbeat(term, sender, message.getSequence()));
+    return Optional.of(
+        new Heartbeat(term, sender, message.getSequence(), ReplicaId.parse(message.getBackup())));
   }
 }

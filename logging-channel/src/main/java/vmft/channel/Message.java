@@ -15,19 +15,36 @@ import vmft.log.MachineIdentity;
  * machine's state, as a {@link Snapshot} and its {@link SnapshotPart}s. It protects the machine
  * from {@link Begin} on.
  *
+ * <p>With two backups, {@link Members} tells each of the other one. After a takeover, the remaining
+ * backup opens a channel to the winner with {@link Rejoin}.
+ *
  * <p>Other hosts open with a {@link Question} and get {@link Answer}s. They never become partners.
  *
  * <p>{@code channel.proto} defines the encoding, {@code docs/PROTOCOL.md} the protocol.
  */
 public sealed interface Message {
+  /** The name of the channel that this message opens. */
+  default ReplicaId channel() {
+    return ReplicaId.NONE;
+  }
 
   /**
    * A new backup asks a running machine for {@link Hello}.
    *
    * @param arbiter the arbiter replicas that both will use
    * @param machineVersion see {@link MachineIdentity#machineVersion}
+   * @param second whether it is meant to join beside a backup
    */
-  record Join(String arbiter, int machineVersion) implements Message {
+  record Join(String arbiter, int machineVersion, Peer sender, boolean second) implements Message {
+    public Join(String arbiter, int machineVersion) {
+      this(arbiter, machineVersion, Peer.UNNAMED, false);
+    }
+
+    @Override
+    public ReplicaId channel() {
+      return sender.id();
+    }
+
     public Join {
       Objects.requireNonNull(arbiter, "arbiter");
     }
@@ -48,11 +65,12 @@ public sealed interface Message {
       long longestSilence,
       String arbiter,
       boolean takesOver,
-      long silenceCap)
+      long silenceCap,
+      Peer sender)
       implements Message {
-    /** Without a cap. */
+    /** Without a cap or a name. */
     public Hello(MachineIdentity identity, long longestSilence, String arbiter, boolean takesOver) {
-      this(identity, longestSilence, arbiter, takesOver, 0);
+      this(identity, longestSilence, arbiter, takesOver, 0, Peer.UNNAMED);
     }
 
     public Hello {
@@ -148,6 +166,24 @@ public sealed interface Message {
   record HandOver(String reason) implements Message {}
 
   /**
+   * The machine's term or its backups have changed, and this channel stays.
+   *
+   * @param other the backup that counts besides the receiver; {@link ReplicaId#NONE} if none does
+   */
+  record Members(long term, ReplicaId other) implements Message {}
+
+  /**
+   * Where the sender's log ends. The backup that a takeover has kept sends it first, and the winner
+   * answers with its own. Whichever is ahead then sends the rest in {@link Batch}es.
+   */
+  record Rejoin(Peer sender, LogPosition logEnd, long horizon) implements Message {
+    @Override
+    public ReplicaId channel() {
+      return sender.id();
+    }
+  }
+
+  /**
    * Consecutive log entries, and how far the log is complete.
    *
    * @param first position of the first entry
@@ -158,6 +194,8 @@ public sealed interface Message {
    * @param releasedEnd the primary has released every output logged before this position
    * @param guestTicks guest time at the primary when it made the batch, in ticks of 100 ns; after a
    *     takeover the guest's clock continues from here
+   * @param commonEnd the other backup has the entries before this position; the end of this batch
+   *     if there is none
    */
   record Batch(
       LogPosition first,
@@ -165,8 +203,20 @@ public sealed interface Message {
       byte[] entries,
       long horizon,
       LogPosition releasedEnd,
-      long guestTicks)
+      long guestTicks,
+      LogPosition commonEnd)
       implements Message {
+    /** For the only backup. */
+    public Batch(
+        LogPosition first,
+        int entryCount,
+        byte[] entries,
+        long horizon,
+        LogPosition releasedEnd,
+        long guestTicks) {
+      this(first, entryCount, entries, horizon, releasedEnd, guestTicks, first.plus(entryCount));
+    }
+
     public Batch {
       Objects.requireNonNull(first, "first");
       Objects.requireNonNull(entries, "entries");

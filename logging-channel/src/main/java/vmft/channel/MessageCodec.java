@@ -4,13 +4,16 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import vmft.channel.Message.Acknowledgement;
 import vmft.channel.Message.Batch;
 import vmft.channel.Message.Begin;
 import vmft.channel.Message.HandOver;
 import vmft.channel.Message.Hello;
 import vmft.channel.Message.Join;
+import vmft.channel.Message.Members;
 import vmft.channel.Message.Refusal;
+import vmft.channel.Message.Rejoin;
 import vmft.channel.Message.Snapshot;
 import vmft.channel.Message.SnapshotPart;
 import vmft.channel.Message.Welcome;
@@ -70,6 +73,7 @@ public final class MessageCodec {
           .setTakesOver(hello.takesOver())
           .setSilenceCap(hello.silenceCap())
           .setMachineKey(ByteString.copyFrom(hello.identity().machine().keyFor(Reader.REPLICA)));
+      encode(hello.sender()).ifPresent(envelope.getHelloBuilder()::setSender);
     } else if (message instanceof Welcome welcome) {
       envelope
           .getWelcomeBuilder()
@@ -82,23 +86,19 @@ public final class MessageCodec {
           .getJoinBuilder()
           .setProtocolVersion(PROTOCOL_VERSION)
           .setArbiter(join.arbiter())
-          .setMachineVersion(join.machineVersion());
-    } else if (message instanceof Snapshot snapshot) {
+          .setMachineVersion(join.machineVersion())
+          .setSecond(join.second());
+      encode(join.sender()).ifPresent(envelope.getJoinBuilder()::setSender);
+    } else if (message instanceof Members members) {
+      envelope.getMembersBuilder().setTerm(members.term()).setOther(members.other().text());
+    } else if (message instanceof Rejoin rejoin) {
       envelope
-          .getSnapshotBuilder()
-          .setLogEnd(snapshot.logEnd().value())
-          .setCount(snapshot.count())
-          .setGuestTicks(snapshot.guestTicks())
-          .setConsoleTaken(snapshot.consoleTaken())
-          .setConsoleWritten(snapshot.consoleWritten())
-          .setAnnouncement(UnsafeByteOperations.unsafeWrap(snapshot.announcement()))
-          .setConsoleOutput(UnsafeByteOperations.unsafeWrap(snapshot.consoleOutput()));
-      for (ByteRange range : snapshot.changedOnDisk()) {
-        envelope
-            .getSnapshotBuilder()
-            .addChangedOnDisk(range.offset())
-            .addChangedOnDisk(range.end());
-      }
+          .getRejoinBuilder()
+          .setReceivedEnd(rejoin.logEnd().value())
+          .setHorizon(rejoin.horizon());
+      encode(rejoin.sender()).ifPresent(envelope.getRejoinBuilder()::setSender);
+    } else if (message instanceof Snapshot snapshot) {
+      envelope.setSnapshot(encode(snapshot));
     } else if (message instanceof SnapshotPart part) {
       envelope.getSnapshotPartBuilder().setData(UnsafeByteOperations.unsafeWrap(part.data()));
     } else if (message instanceof Begin begin) {
@@ -128,6 +128,8 @@ public final class MessageCodec {
         yield new Begin(new LogPosition(envelope.getBegin().getPosition()));
       }
       case HAND_OVER -> new HandOver(oneLine(envelope.getHandOver().getReason()));
+      case MEMBERS -> decode(envelope.getMembers());
+      case REJOIN -> decode(envelope.getRejoin());
       case BODY_NOT_SET ->
           throw new MalformedDataException(
               "message: not one of protocol version " + PROTOCOL_VERSION);
@@ -144,6 +146,7 @@ public final class MessageCodec {
         .setHorizon(batch.horizon())
         .setUnreleased(batch.end().value() - batch.releasedEnd().value())
         .setGuestTicks(batch.guestTicks())
+        .setUnshared(batch.end().value() - batch.commonEnd().value())
         .build();
   }
 
@@ -154,13 +157,15 @@ public final class MessageCodec {
     checkRange(batch.getHorizon(), Long.MAX_VALUE, "batch: horizon");
     long end = batch.getFirst() + entryCount;
     checkRange(batch.getUnreleased(), end, "batch: unreleased entries");
+    checkRange(batch.getUnshared(), end, "batch: unshared entries");
     return new Batch(
         new LogPosition(batch.getFirst()),
         entryCount,
         batch.getEntries().toByteArray(),
         batch.getHorizon(),
         new LogPosition(end - batch.getUnreleased()),
-        batch.getGuestTicks());
+        batch.getGuestTicks(),
+        new LogPosition(end - batch.getUnshared()));
   }
 
   private static Acknowledgement decode(ChannelProto.Acknowledgement acknowledgement)
@@ -181,6 +186,22 @@ public final class MessageCodec {
         oneLine(acknowledgement.getObstacle()),
         acknowledgement.getSilenceLimitMillis(),
         new LogPosition(receivedEnd - acknowledgement.getUnstored()));
+  }
+
+  private static ChannelProto.Snapshot encode(Snapshot snapshot) {
+    ChannelProto.Snapshot.Builder encoded =
+        ChannelProto.Snapshot.newBuilder()
+            .setLogEnd(snapshot.logEnd().value())
+            .setCount(snapshot.count())
+            .setGuestTicks(snapshot.guestTicks())
+            .setConsoleTaken(snapshot.consoleTaken())
+            .setConsoleWritten(snapshot.consoleWritten())
+            .setAnnouncement(UnsafeByteOperations.unsafeWrap(snapshot.announcement()))
+            .setConsoleOutput(UnsafeByteOperations.unsafeWrap(snapshot.consoleOutput()));
+    for (ByteRange range : snapshot.changedOnDisk()) {
+      encoded.addChangedOnDisk(range.offset()).addChangedOnDisk(range.end());
+    }
+    return encoded.build();
   }
 
   private static Snapshot decode(ChannelProto.Snapshot snapshot) throws MalformedDataException {
@@ -218,7 +239,39 @@ public final class MessageCodec {
 
   private static Join decode(ChannelProto.Join join) throws MalformedDataException {
     checkVersion(join.getProtocolVersion(), join.getMachineVersion() > 0);
-    return new Join(oneLine(join.getArbiter()), join.getMachineVersion());
+    return new Join(
+        oneLine(join.getArbiter()),
+        join.getMachineVersion(),
+        decode(join.getSender()),
+        join.getSecond());
+  }
+
+  private static Optional<ChannelProto.Peer> encode(Peer peer) {
+    return Optional.of(peer)
+        .filter(it -> it.id().isNamed())
+        .map(
+            it ->
+                ChannelProto.Peer.newBuilder()
+                    .setReplica(it.id().text())
+                    .setHost(it.host())
+                    .build());
+  }
+
+  private static Peer decode(ChannelProto.Peer peer) {
+    ReplicaId id = ReplicaId.parse(peer.getReplica());
+    return id.isNamed() ? new Peer(id, oneLine(peer.getHost())) : Peer.UNNAMED;
+  }
+
+  private static Members decode(ChannelProto.Members members) throws MalformedDataException {
+    checkRange(members.getTerm(), Long.MAX_VALUE, "members: term");
+    return new Members(members.getTerm(), ReplicaId.parse(members.getOther()));
+  }
+
+  private static Rejoin decode(ChannelProto.Rejoin rejoin) throws MalformedDataException {
+    checkRange(rejoin.getReceivedEnd(), Long.MAX_VALUE, "rejoin: position");
+    checkRange(rejoin.getHorizon(), Long.MAX_VALUE, "rejoin: horizon");
+    return new Rejoin(
+        decode(rejoin.getSender()), new LogPosition(rejoin.getReceivedEnd()), rejoin.getHorizon());
   }
 
   /**
@@ -246,7 +299,8 @@ public final class MessageCodec {
         hello.getLongestSilence(),
         oneLine(hello.getArbiter()),
         hello.getTakesOver(),
-        hello.getSilenceCap());
+        hello.getSilenceCap(),
+        decode(hello.getSender()));
   }
 
   private static MachineId machine(ChannelProto.Hello hello) throws MalformedDataException {

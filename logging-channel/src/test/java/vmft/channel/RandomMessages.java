@@ -29,14 +29,15 @@ public final class RandomMessages {
   }
 
   public Message next(long term) {
-    return switch (random.nextInt(12)) {
+    return switch (random.nextInt(14)) {
       case 0 ->
           new Hello(
               identity(term),
               anyLong(),
               "t1=host:" + random.nextInt(9_999),
               random.nextBoolean(),
-              anyLong());
+              anyLong(),
+              peer());
       case 1 -> new Welcome(anyLong(), random.nextBoolean());
       case 2 -> new Refusal("reason " + random.nextInt());
       case 3 ->
@@ -46,13 +47,17 @@ public final class RandomMessages {
               random.nextBoolean(),
               random.nextBoolean() ? "" : "obstacle " + random.nextInt(),
               random.nextInt(60_001));
-      case 4 -> new Join("t1=host:" + random.nextInt(9_999), random.nextInt(9));
+      case 4 ->
+          new Join(
+              "t1=host:" + random.nextInt(9_999), random.nextInt(9), peer(), random.nextBoolean());
       case 5 -> snapshot();
       case 6 -> new SnapshotPart(bytes(random.nextInt(2_000)));
       case 7 -> new Begin(new LogPosition(anyLong()));
       case 8 -> new HandOver("reason " + random.nextInt());
       case 9 -> new Question("file " + random.nextInt());
       case 10 -> new Answer(bytes(random.nextInt(2_000)), random.nextBoolean());
+      case 11 -> new Message.Members(anyLong(), peer().id());
+      case 12 -> new Message.Rejoin(peer(), new LogPosition(anyLong()), anyLong());
       default -> batch();
     };
   }
@@ -66,6 +71,12 @@ public final class RandomMessages {
         random.nextLong());
   }
 
+  private Peer peer() {
+    return random.nextBoolean()
+        ? Peer.UNNAMED
+        : new Peer(new ReplicaId(Long.toHexString(anyLong())), "host" + random.nextInt(9));
+  }
+
   private Batch batch() {
     int entryCount = random.nextInt(5);
     long first = anyLong() >>> 1;
@@ -75,7 +86,8 @@ public final class RandomMessages {
         EntryCodec.pack(new RandomEntries(random.nextLong()).next(entryCount)),
         anyLong(),
         new LogPosition((first + entryCount) >>> random.nextInt(63)),
-        anyLong());
+        anyLong(),
+        new LogPosition((first + entryCount) >>> random.nextInt(63)));
   }
 
   private Snapshot snapshot() {

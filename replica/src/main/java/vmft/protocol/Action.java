@@ -2,28 +2,48 @@ package vmft.protocol;
 
 import java.util.Optional;
 import vmft.channel.Heartbeat;
+import vmft.channel.HostAndPort;
 import vmft.channel.Message;
+import vmft.channel.ReplicaId;
+import vmft.core.MachineId;
 import vmft.core.Term;
 import vmft.replay.Output;
 
 /** An effect that the protocol wants. The replica carries actions out in the order given. */
 public sealed interface Action {
-  /** Send a message over the logging channel. */
-  record Send(Message message) implements Action {}
+  /** Send a message over a logging channel. */
+  record Send(ReplicaId channel, Message message) implements Action {
+    /** To the primary. */
+    public Send(Message message) {
+      this(ReplicaId.NONE, message);
+    }
+  }
 
   /** Send a heartbeat over UDP. */
-  record SendHeartbeat(Heartbeat heartbeat) implements Action {}
+  record SendHeartbeat(ReplicaId channel, Heartbeat heartbeat) implements Action {}
 
-  /** Close the logging channel and never use it again. */
-  record CloseChannel(String reason) implements Action {}
+  /** Close a logging channel and never use it again. */
+  record CloseChannel(ReplicaId channel, String reason) implements Action {
+    /** The one to the primary. */
+    public CloseChannel(String reason) {
+      this(ReplicaId.NONE, reason);
+    }
+  }
+
+  /** Open the channel to a new primary with a message. A failure counts as a closed channel. */
+  record Connect(HostAndPort primary, long term, Message first) implements Action {}
 
   /**
    * Claim the next term.
    *
+   * @param heir the backup that stays a member; {@link ReplicaId#NONE} if none does
    * @param probeFirst whether the arbiter must answer a probe first. The partner was silent, so
    *     this host may be unable to receive, and it could win without learning of it
    */
-  record ClaimTerm(Term term, boolean probeFirst) implements Action {}
+  record ClaimTerm(Term term, ReplicaId heir, boolean probeFirst) implements Action {}
+
+  /** Read who holds the newest term; {@link FollowerProtocol#onHolder} takes the answer. */
+  record ReadHolder(MachineId machine) implements Action {}
 
   /**
    * Ask whether the arbiter answers, and repeat the last claim that this replica has won. {@link
@@ -31,8 +51,9 @@ public sealed interface Action {
    *
    * @param servers in the form of {@code --tas}; later claims go to them as well
    * @param won null if there is none
+   * @param heir as in that claim
    */
-  record AskArbiter(String servers, Term won) implements Action {}
+  record AskArbiter(String servers, Term won, ReplicaId heir) implements Action {}
 
   /**
    * Tell the operator what has become of the change of the pair.

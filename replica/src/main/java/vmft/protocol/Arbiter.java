@@ -4,6 +4,7 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import vmft.channel.ReplicaId;
 import vmft.core.Term;
 import vmft.protocol.Action.AskArbiter;
 import vmft.tas.TestAndSet.Verdict;
@@ -30,6 +31,8 @@ final class Arbiter {
 
   /** Null if this replica has won none. */
   private Term won;
+
+  private ReplicaId heir = ReplicaId.NONE;
 
   /** Null if no question is pending. */
   private AskArbiter question;
@@ -82,7 +85,7 @@ final class Arbiter {
       return Optional.empty();
     }
     askAt = Long.MAX_VALUE;
-    question = new AskArbiter(servers, won);
+    question = new AskArbiter(servers, won, heir);
     return Optional.of(question);
   }
 
@@ -118,8 +121,14 @@ final class Arbiter {
   }
 
   /** This replica has won a term, which its questions repeat from now on. */
-  void onWon(Term term, long now) {
+  void onWon(Term term, ReplicaId named, long now) {
     won = term;
+    heir = named;
+    onClaimEnded(now);
+  }
+
+  /** The answers to regular questions were ignored during a claim, so they begin again. */
+  void onClaimEnded(long now) {
     question = null;
     onAnswered(now);
   }

@@ -26,6 +26,12 @@ final class Backup extends Following {
     acknowledgeAtOnce = before.acknowledgeAtOnce;
   }
 
+  /** Follows the winner of a takeover. */
+  Backup(FollowerProtocol follower, Partner winner) {
+    super(follower, BACKUP, winner, follower.now());
+    acknowledgeAtOnce = true;
+  }
+
   @Override
   public void onMessage(Message message, long now) {
     if (message instanceof HandOver handOver) {
@@ -51,8 +57,7 @@ final class Backup extends Following {
    * @param hampered whether the primary would serve clients better
    */
   private Claim newClaim(long courtesy, boolean hampered) {
-    Claim claim =
-        new Claim(follower.identity.term().next(), shared.settings().questions().pause().toNanos());
+    Claim claim = follower.nextClaim();
     if (hampered) {
       claim.postpone(follower.now() + courtesy);
     }

@@ -8,7 +8,10 @@ import java.util.concurrent.TimeUnit;
 import vmft.channel.Heartbeat;
 import vmft.channel.Message.Acknowledgement;
 import vmft.channel.Message.Batch;
+import vmft.channel.Message.Members;
 import vmft.channel.Message.Welcome;
+import vmft.channel.Peer;
+import vmft.channel.ReplicaId;
 import vmft.engine.GuestClock;
 import vmft.log.EntryEncoder;
 import vmft.log.Invariants;
@@ -19,7 +22,7 @@ import vmft.protocol.FailureDetector.Signal;
 import vmft.protocol.FailureDetector.Suspicion;
 
 /**
- * A live replica's link to its backup: the log that the backup has not acknowledged, its signs of
+ * A live replica's link to one backup: the log that the backup has not acknowledged, its signs of
  * life, and how far it is behind.
  */
 final class BackupLink {
@@ -70,6 +73,9 @@ final class BackupLink {
 
   private record Unacknowledged(LogPosition end, int bytes, long horizon, long sentAt) {}
 
+  private final Peer peer;
+
+  /** In the term in which the channel was opened. */
   private final MachineIdentity identity;
 
   /** Whether it takes the machine over, and gets further snapshots instead of the log. */
@@ -81,11 +87,18 @@ final class BackupLink {
   private final LagMeter lag = new LagMeter();
   private final Throttle throttle = new Throttle();
 
-  /** Null until the backup has accepted the pairing, like the next two. */
+  /** Null until the backup has accepted the pairing, like the next three. */
   private Partner partner;
 
   private BackupAdvantage network;
   private BackupAdvantage disk;
+  private Lateness lateness;
+
+  /** What the backup knows of the machine's members. */
+  private Members told;
+
+  /** Why it gets no more log, and the next claim leaves it out; null while it stays. */
+  private String retirement;
 
   private final EntryEncoder unsent = new EntryEncoder();
   private final Deque<Unacknowledged> unacknowledged = new ArrayDeque<>();
@@ -99,6 +112,7 @@ final class BackupLink {
   private LogPosition end = LogPosition.START;
   private LogPosition sentEnd = LogPosition.START;
   private LogPosition acknowledgedEnd = LogPosition.START;
+  private LogPosition storedEnd = LogPosition.START;
 
   /** Outputs logged from here on wait for the backup; null before it may take over. */
   private LogPosition protectedFrom;
@@ -150,11 +164,14 @@ final class BackupLink {
    * @param clock guest time on this host; a successor continues from it
    */
   BackupLink(
+      Peer peer,
       MachineIdentity identity,
       boolean takesOver,
       ProtocolSettings settings,
       GuestClock clock,
       Patience patience) {
+    this.peer = peer;
+    this.told = new Members(identity.term().number(), ReplicaId.NONE);
     this.identity = identity;
     this.takesOver = takesOver;
     this.settings = settings;
@@ -197,12 +214,14 @@ final class BackupLink {
   }
 
   private void pair(long now) {
-    partner = new Partner(Heartbeat.Sender.BACKUP, identity, settings.silence(), patience, now);
+    partner =
+        new Partner(Heartbeat.Sender.BACKUP, id(), identity, settings.silence(), patience, now);
     partner.setJoining(true);
     throttle.setJoining(true);
     long limit = settings.networkLimit().toNanos();
     network = new BackupAdvantage(limit, now + NETWORK_STAY * limit, now);
     disk = new BackupAdvantage(DISK_LIMIT, now, now);
+    lateness = new Lateness(settings.silence().heartbeatInterval().toNanos(), now);
   }
 
   boolean takesOver() {
@@ -250,12 +269,27 @@ final class BackupLink {
     return pairingDeadline;
   }
 
-  MachineIdentity identity() {
-    return identity;
+  ReplicaId id() {
+    return peer.id();
   }
 
-  Claim newClaim() {
-    return new Claim(identity.term().next(), settings.questions().pause().toNanos());
+  /** The message with these members, unless the backup knows them. */
+  Optional<Action> tell(Members members) {
+    boolean isNews = !members.equals(told);
+    told = members;
+    return isNews ? Optional.of(new Action.Send(id(), members)) : Optional.empty();
+  }
+
+  void retire(String why) {
+    retirement = stays() ? why : retirement;
+  }
+
+  boolean stays() {
+    return retirement == null;
+  }
+
+  String retirement() {
+    return retirement;
   }
 
   // ---- the log ---------------------------------------------------------------------------------
@@ -309,14 +343,17 @@ final class BackupLink {
    *
    * @param count where the guest stands: no later entry has a smaller one
    * @param released outputs with entries before this position have left
+   * @param common every other backup has the log up to here
    */
-  Batch takeBatch(long now, long count, LogPosition released) {
+  Batch takeBatch(long now, long count, LogPosition released, LogPosition common) {
     long horizon = takesOver ? lastHorizon : count;
     LogPosition releasedEnd = takesOver ? end : released;
     Invariants.checkAtMost(lastHorizon, horizon, "replay horizon never shrinks");
     int entries = unsent.entryCount();
     byte[] packed = unsent.take();
-    Batch batch = new Batch(sentEnd, entries, packed, horizon, releasedEnd, clock.ticksAt(now));
+    LogPosition commonEnd = common.isAtLeast(end) ? end : common;
+    Batch batch =
+        new Batch(sentEnd, entries, packed, horizon, releasedEnd, clock.ticksAt(now), commonEnd);
     sentEnd = batch.end();
     Invariants.check(sentEnd.equals(end), "all entries sent: sentEnd=%s end=%s", sentEnd, end);
     if (entries > 0) {
@@ -369,6 +406,9 @@ final class BackupLink {
       standstill = 0;
     }
     lag.onExecuted(executed);
+    storedEnd = ack.storedEnd();
+    lateness.onHeard(now);
+    lateness.onAcknowledged(storedEnd, executed);
     network.onBackup(ack.networkConnected());
     disk.onBackup(obstacle != Obstacle.DISK_UNREACHABLE);
     // A backup that catches up may have a full buffer. It receives nothing until it has room.
@@ -409,6 +449,7 @@ final class BackupLink {
   void onHeartbeat(Heartbeat heartbeat, long now) {
     if (partner != null) {
       partner.onHeartbeat(heartbeat, now);
+      lateness.onHeard(now);
     }
   }
 
@@ -416,9 +457,9 @@ final class BackupLink {
     return partner.suspicion(now);
   }
 
-  /** How long the backup tolerates a silent primary, in nanoseconds; 0 if unknown. */
-  long silenceLimit() {
-    return silenceLimit;
+  /** The longer silence limit of both ends, in nanoseconds. */
+  long silenceLimit(long now) {
+    return Math.max(silenceLimit, patience.limit(now));
   }
 
   /** Whether the backup reaches the clients' network. */
@@ -473,11 +514,11 @@ final class BackupLink {
         : null;
   }
 
-  Heartbeat heartbeat() {
+  Action heartbeat() {
     return partner.heartbeat();
   }
 
-  Optional<Heartbeat> heartbeatIfDue(long now) {
+  Optional<Action> heartbeatIfDue(long now) {
     return partner.heartbeatIfDue(now);
   }
 
@@ -492,6 +533,15 @@ final class BackupLink {
     standstill = behind ? standstill + Math.min(now - lastTurnAt, MAX_TURN) : 0;
     lastTurnAt = now;
     throttle.onTurn(now, behind && !isStuck() ? lag(now) : 0, lastHorizon, executed);
+  }
+
+  void onOutput(LogPosition entry, long awaitedCount) {
+    lateness.onOutput(entry, awaitedCount);
+  }
+
+  /** See {@link Lateness#onTurn}. */
+  void judgePace(long now, boolean guestIsSlowed, LogPosition ownStoreEnd) {
+    lateness.onTurn(now, roundTrip, guestIsSlowed && !isCloseBehind(now), ownStoreEnd);
   }
 
   void onGuestRan() {
@@ -516,10 +566,6 @@ final class BackupLink {
     return unacknowledgedBytes() > settings.log().maxUnacknowledgedBytes();
   }
 
-  long maxHeldOutputBytes() {
-    return settings.log().maxHeldOutputBytes();
-  }
-
   long nextDeadline() {
     long flushAt =
         lastBatchAt
@@ -532,15 +578,19 @@ final class BackupLink {
         : Math.min(next, flushAt);
   }
 
-  /** A running guest stops this often, so that the backup learns how far it may replay. */
-  long flushInterval() {
-    return settings.log().flushInterval().toNanos();
-  }
-
   // ---- figures ---------------------------------------------------------------------------------
 
   LogPosition acknowledgedEnd() {
     return acknowledgedEnd;
+  }
+
+  Roster.Entry entry() {
+    return new Roster.Entry(id().text(), peer.host(), obstacle() == Obstacle.NONE, lateness.pace());
+  }
+
+  /** As far as this backup is concerned, outputs with entries before this position may leave. */
+  LogPosition storedEnd() {
+    return storedEnd;
   }
 
   LogPosition sentEnd() {

@@ -1,5 +1,6 @@
 package vmft.protocol;
 
+import vmft.channel.ReplicaId;
 import vmft.core.Term;
 
 /**
@@ -8,16 +9,23 @@ import vmft.core.Term;
  */
 final class Claim {
   private final Term term;
+  private final ReplicaId heir;
   private final long retryPause;
   private long dueAt = Long.MIN_VALUE;
 
-  Claim(Term term, long retryPause) {
+  Claim(Term term, ReplicaId heir, long retryPause) {
+    this.heir = heir;
     this.term = term;
     this.retryPause = retryPause;
   }
 
   Term term() {
     return term;
+  }
+
+  /** The backup that stays a member; {@link ReplicaId#NONE} if none does. */
+  ReplicaId heir() {
+    return heir;
   }
 
   /**

@@ -2,15 +2,18 @@ package vmft.protocol;
 
 import static vmft.protocol.ReplicaState.CLAIMING_TO_STAY_LIVE;
 
-/** Claims the next term to continue without the backup. Outputs are held meanwhile. */
+import java.util.List;
+
+/**
+ * Claims the next term to continue without a backup. Outputs are held meanwhile. The claim names
+ * the other backup, if that stays.
+ */
 final class ClaimingToStayLive extends WithBackup implements ReplicaProtocol.Claiming {
   private final Claim claim;
-  private final String why;
 
-  ClaimingToStayLive(LiveProtocol live, BackupLink backup, String why) {
-    super(live, CLAIMING_TO_STAY_LIVE, backup);
-    this.claim = backup.newClaim();
-    this.why = why;
+  ClaimingToStayLive(LiveProtocol live) {
+    super(live, CLAIMING_TO_STAY_LIVE);
+    this.claim = live.claimAfter(live.identity.term(), backups.heir());
   }
 
   @Override
@@ -20,20 +23,31 @@ final class ClaimingToStayLive extends WithBackup implements ReplicaProtocol.Cla
 
   @Override
   public void onWon() {
+    live.identity = live.identity.in(claim.term());
     live.act(new Action.ShowTerm(claim.term()));
-    live.continueUnprotected(
-        live.protectionOff ? why : "its backup has failed: " + why, live.identity.in(claim.term()));
-    live.release();
+    List<BackupLink> gone = backups.keepOnly(claim.heir());
+    if (backups.any(it -> !it.stays())) {
+      claimNextTerm("the other backup has failed, too");
+    } else {
+      live.goLive(gone.get(0).retirement());
+      live.release();
+    }
+    // After a planned claim, their channels are still open.
+    gone.forEach(it -> live.act(new Action.CloseChannel(it.id(), ReplicaProtocol.WON)));
   }
 
   @Override
   public void onLost() {
-    live.act(new Action.SendHeartbeat(backup.heartbeat()));
+    for (BackupLink backup : backups) {
+      live.act(backup.heartbeat());
+      suspect(
+          backup, LiveProtocol.LOST); // the winner waits for one that still follows this replica
+    }
     live.enterHalted(HaltCause.REPLACED, LiveProtocol.LOST);
   }
 
   @Override
   boolean mayRun() {
-    return hasRoom();
+    return backups.haveRoom();
   }
 }

@@ -2,14 +2,20 @@ package vmft.protocol;
 
 import static vmft.protocol.ReplicaState.PAIRING;
 
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import vmft.channel.Heartbeat;
 import vmft.channel.Message;
 import vmft.channel.Message.Begin;
 import vmft.channel.Message.Hello;
 import vmft.channel.Message.Join;
+import vmft.channel.Message.Rejoin;
+import vmft.channel.Peer;
+import vmft.channel.ReplicaId;
+import vmft.core.Term;
 import vmft.engine.GuestClock;
 import vmft.log.Invariants;
 import vmft.log.LogEntry;
@@ -38,11 +44,17 @@ public final class FollowerProtocol extends ReplicaProtocol {
   final Replayer log;
   final boolean takesDiskOver;
   final LagMeter lag = new LagMeter();
+  final LogTail tail = new LogTail();
 
   FollowerState current = new Waiting(this);
 
   /** The primary's offer; null before pairing. */
   MachineIdentity identity;
+
+  ReplicaId primaryId = ReplicaId.NONE;
+
+  /** The other backup of this replica's term, which its claim would keep. */
+  ReplicaId sibling = ReplicaId.NONE;
 
   /** Whether it joins a machine of an older release. */
   boolean newerRelease;
@@ -84,10 +96,12 @@ public final class FollowerProtocol extends ReplicaProtocol {
 
   /**
    * Asks a running machine for its state, instead of waiting for a primary; before the first turn.
+   *
+   * @param second see {@link Join}
    */
-  public void join(long now) {
+  public void join(boolean second, long now) {
     current = new Asking(this, now + JOIN_TIMEOUT);
-    act(new Action.Send(new Join(shared.arbiter().servers(), own.machineVersion())));
+    act(new Action.Send(new Join(shared.arbiter().servers(), own.machineVersion(), self, second)));
     checkInvariants();
   }
 
@@ -95,6 +109,11 @@ public final class FollowerProtocol extends ReplicaProtocol {
 
   @Override
   public Optional<Rejection> refusalOf(Message first) {
+    if (first instanceof Rejoin
+        && first.channel().isNamed()
+        && first.channel().equals(awaitedHeir())) {
+      return Optional.empty();
+    }
     if (!(first instanceof Hello)) {
       return Optional.of(
           new Rejection(Rejection.Cause.WRONG_ROLE, "it is a backup, not a live replica"));
@@ -103,6 +122,49 @@ public final class FollowerProtocol extends ReplicaProtocol {
         ? Optional.empty()
         : Optional.of(
             new Rejection(Rejection.Cause.HAS_PARTNER, "it already follows another primary"));
+  }
+
+  private ReplicaId awaitedHeir() {
+    if (current instanceof AwaitingHeir winner && winner.other == null) {
+      return winner.channel;
+    }
+    return claiming().map(it -> it.claim().heir()).orElse(ReplicaId.NONE);
+  }
+
+  @Override
+  void receive(ReplicaId channel, Message message, long now) {
+    if (channel.isNamed()) {
+      current.onHeirMessage(message, now);
+    } else {
+      current.onMessage(message, now);
+    }
+  }
+
+  @Override
+  void receive(Heartbeat heartbeat, long now) {
+    current.onHeartbeat(heartbeat, now);
+  }
+
+  @Override
+  void handleClosed(ReplicaId channel, String reason) {
+    if (channel.isNamed()) {
+      current.onHeirClosed(reason);
+    } else {
+      current.onChannelClosed(reason);
+    }
+  }
+
+  /**
+   * The arbiter has answered an {@link Action.ReadHolder}.
+   *
+   * @param holder empty if no majority has answered
+   */
+  public void onHolder(Optional<TermHolder> holder, long now) {
+    advance(now);
+    if (current instanceof ClaimingToTakeOver loser) {
+      loser.onHolder(holder);
+    }
+    checkInvariants();
   }
 
   /** The machine's state is complete: replay may start. */
@@ -250,15 +312,7 @@ public final class FollowerProtocol extends ReplicaProtocol {
    */
   public LiveProtocol takeOver(GuestClock clock, Consumer<LogEntry> liveTrace) {
     Invariants.check(diskReady(), "won and ready: state=%s", state());
-    CatchingUp winner = (CatchingUp) current;
-    return LiveProtocol.afterTakeover(
-        shared,
-        winner.why,
-        identity.in(winner.term),
-        log.receivedEnd(),
-        log.endSeen(),
-        clock,
-        liveTrace);
+    return LiveProtocol.afterTakeover((CatchingUp) current, clock, liveTrace);
   }
 
   /**
@@ -268,10 +322,15 @@ public final class FollowerProtocol extends ReplicaProtocol {
    * @param count instructions that the machine has retired
    */
   public GuestClock continuingClock(long now, long count) {
-    long estimate = newestTicks + (now - newestTicksAt) / GuestClock.NANOS_PER_TICK;
-    GuestClock clock = new GuestClock(Math.max(estimate, log.lastTicks()), now);
+
+    GuestClock clock = new GuestClock(Math.max(ticksAt(now), log.lastTicks()), now);
     clock.resume(log.lastTicks(), count);
     return clock;
+  }
+
+  /** Where the primary's clock would be. */
+  long ticksAt(long now) {
+    return newestTicks + (now - newestTicksAt) / GuestClock.NANOS_PER_TICK;
   }
 
   /**
@@ -307,6 +366,16 @@ public final class FollowerProtocol extends ReplicaProtocol {
     return receivedLogBytes;
   }
 
+  public Roster roster() {
+    return new Roster(
+        self.id().text(),
+        sibling.text(),
+        List.of(),
+        false,
+        primaryId.isNamed() ? Roster.Second.POSSIBLE : Roster.Second.UNSUPPORTED,
+        "");
+  }
+
   public int heldOutputs() {
     return shared.outputs().heldCount();
   }
@@ -318,7 +387,7 @@ public final class FollowerProtocol extends ReplicaProtocol {
 
   /** How long a silent primary is tolerated now; 0 unless this replica protects the machine. */
   public long silenceLimitNanos(long now) {
-    return current instanceof Backup ? shared.patience().limit(now) : 0;
+    return current instanceof Backup backup ? backup.primary.silenceLimit(now) : 0;
   }
 
   /** How long ago the primary stood where this replica stands, in nanoseconds. */
@@ -329,8 +398,37 @@ public final class FollowerProtocol extends ReplicaProtocol {
   // ---- the states ------------------------------------------------------------------------------
 
   @Override
-  Handler handler() {
-    return current;
+  Optional<Claiming> claiming() {
+    return current instanceof Claiming claiming ? Optional.of(claiming) : Optional.empty();
+  }
+
+  @Override
+  void closeChannels(String reason) {
+    act(new Action.CloseChannel(reason));
+  }
+
+  /** Begins to watch a primary, in the present term. */
+  Partner follow(Peer primary) {
+    primaryId = primary.id();
+    return new Partner(
+        Heartbeat.Sender.PRIMARY,
+        self.id(),
+        identity,
+        shared.settings().silence(),
+        shared.patience().with(primary),
+        now());
+  }
+
+  /**
+   * A backup of an earlier term may have missed outputs since, so term and sibling change together.
+   */
+  void enterTerm(long term, ReplicaId other) {
+    identity = identity.in(new Term(identity.machine(), term));
+    sibling = other;
+  }
+
+  Claim nextClaim() {
+    return claimAfter(identity.term(), sibling);
   }
 
   void enter(FollowerState next, String why) {

@@ -2,16 +2,22 @@ package vmft.protocol;
 
 import static vmft.protocol.ReplicaState.ADDING_BACKUP;
 import static vmft.protocol.ReplicaState.PAIRING;
+import static vmft.protocol.ReplicaState.POWERED_OFF;
 import static vmft.protocol.ReplicaState.UNPROTECTED;
 
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
+import vmft.channel.Heartbeat;
 import vmft.channel.Message;
-import vmft.channel.Message.Begin;
-import vmft.channel.Message.Hello;
 import vmft.channel.Message.Join;
+import vmft.channel.Message.Refusal;
 import vmft.channel.Message.Snapshot;
 import vmft.channel.Message.SnapshotPart;
+import vmft.channel.Message.Welcome;
+import vmft.channel.Peer;
+import vmft.channel.ReplicaId;
 import vmft.engine.GuestClock;
 import vmft.log.Invariants;
 import vmft.log.LogEntry;
@@ -23,13 +29,12 @@ import vmft.replay.LogAppender;
 import vmft.replay.Output;
 
 /**
- * The live half of the FT protocol. With a backup it sends the log and releases outputs once they
- * are acknowledged. When it suspects the backup, it must win the next term before it continues
- * unprotected. Without a backup, by choice or after a takeover, outputs leave at once.
+ * The live half of the FT protocol. It sends the log to its {@link Backups}, and releases outputs
+ * once all of them have acknowledged. To continue without one, it must win the next term. Without
+ * any, outputs leave at once.
  *
- * <p>An unprotected machine can take a new backup while it runs. The backup gets the machine's
- * state and the log from there on. Once it is close behind, {@link Begin} lets it take over. Up to
- * then it can claim nothing, so any failure just ends the attempt.
+ * <p>A machine can take a new backup while it runs, the {@link Newcomer}. That gets the machine's
+ * state and the log from there on, and counts once it is close behind.
  *
  * <p>Each state is a subclass of {@link LiveState}. The states share the package-private members.
  */
@@ -37,17 +42,28 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
 
   static final String LOST = "lost the claim: the backup has taken the machine over";
 
+  private static final String COPYING = "a new backup is copying the machine";
+
   private final GuestClock clock;
   private final Consumer<LogEntry> trace;
 
-  LiveState current = new Unprotected(this);
+  final Backups backups = new Backups(this);
+  final LogSender log = new LogSender(this);
+  LiveState current = new Unprotected(this, UNPROTECTED);
+
+  /** Null unless a backup is joining. */
+  Newcomer newcomer;
+
+  /** See {@link Roster.Second#OTHER_RELEASE}. */
+  boolean metOtherRelease;
+
+  /** See {@link Roster}. */
+  String slowHost = "";
 
   /** What this replica and its present or next backup have in common; null if it takes none. */
   MachineIdentity identity;
 
   LogPosition logEnd;
-
-  long sentLogBytes;
 
   boolean completedWritesStay = true;
   boolean diskSick;
@@ -115,9 +131,10 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
     protocol.acceptBackup(identity);
     protocol.advance(clock.originNanos());
     shared.arbiter().use(servers, clock.originNanos());
-    shared.arbiter().onWon(identity.term(), clock.originNanos());
+    shared.arbiter().onWon(identity.term(), ReplicaId.NONE, clock.originNanos());
     if (protectedFirst) {
-      protocol.current = protocol.greetBackup(PAIRING, false, clock.originNanos());
+      protocol.current = new Unprotected(protocol, PAIRING);
+      protocol.newcomer = new Newcomer(protocol, Peer.UNNAMED, false);
     } else {
       protocol.act(new Action.ShowTerm(identity.term()));
     }
@@ -126,31 +143,34 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
 
   /**
    * The successor of a {@link FollowerProtocol} that won the next term and has replayed everything.
-   *
-   * @param why the reason for the takeover, in one line
-   * @param next what this replica and its next backup have in common
-   * @param logEnd end of the replayed log; this replica's own entries follow
-   * @param off whether that log ends with power-off
    */
-  static LiveProtocol afterTakeover(
-      Shared shared,
-      String why,
-      MachineIdentity next,
-      LogPosition logEnd,
-      boolean off,
-      GuestClock clock,
-      Consumer<LogEntry> trace) {
-    LiveProtocol protocol = new LiveProtocol(shared, logEnd, clock, trace);
-    protocol.offReason = off ? "the machine was switched off" : null;
-    protocol.continueUnprotected(why, next);
-    return protocol;
+  static LiveProtocol afterTakeover(CatchingUp winner, GuestClock clock, Consumer<LogEntry> trace) {
+    FollowerProtocol follower = winner.follower;
+    LiveProtocol live = new LiveProtocol(follower.shared, follower.log.receivedEnd(), clock, trace);
+    live.advance(follower.now());
+    live.self = follower.self;
+    live.identity = follower.identity.in(winner.term);
+    live.offReason = follower.log.endSeen() ? "the machine was switched off" : null;
+    winner.heir.ifPresent(
+        heir -> {
+          BackupLink backup = live.linkTo(heir.peer(), false);
+          backup.onWelcome(new Welcome());
+          backup.onSnapshotTaken(live.logEnd, follower.log.horizon(), live.now());
+          var unused = backup.acknowledge(heir.acknowledgement(), live.now());
+          live.backups.add(backup);
+        });
+    live.goLive(winner.why);
+    if (winner.heirClosed != null) {
+      live.backups.forEach(it -> live.handleClosed(it.id(), winner.heirClosed));
+    }
+    return live;
   }
 
   // ---- what arrives ----------------------------------------------------------------------------
 
   @Override
   public Optional<Rejection> refusalOf(Message first) {
-    if (!(first instanceof Join)) {
+    if (!(first instanceof Join join)) {
       return Optional.of(
           new Rejection(
               Rejection.Cause.WRONG_ROLE,
@@ -168,12 +188,85 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
                   + " ./vmft reprotect "
                   + identity.machine().name()));
     }
-    return current instanceof Unprotected
+    boolean hasRoom = backups.size() == 0 || fitsBesideBackup(join);
+    return hasRoom && newcomer == null && current.admitsBackup()
         ? Optional.empty()
         : Optional.of(
             new Rejection(
                 Rejection.Cause.HAS_PARTNER,
                 "its machine has a backup already, or is about to get one"));
+  }
+
+  private boolean fitsBesideBackup(Join join) {
+    return join.second()
+        && roster().hasRoomForSecond()
+        && join.channel().isNamed()
+        && backups.at(join.channel()).isEmpty()
+        && shared.arbiter().names(join.arbiter());
+  }
+
+  @Override
+  void receive(ReplicaId channel, Message message, long now) {
+    Optional<BackupLink> backup = backups.at(channel);
+    if (backup.isPresent()) {
+      LogSender.receive(backup.get(), message, now)
+          .ifPresent(it -> current.suspect(backup.get(), it));
+      backups.applyAcknowledgements();
+      release();
+    } else if (isNewcomer(channel)) {
+      newcomer.onMessage(message, now);
+    } else if (message instanceof Join join && refusalOf(join).isEmpty()) {
+      admit(join, now);
+    } // other messages are left over from a closed channel
+  }
+
+  @Override
+  void receive(Heartbeat heartbeat, long now) {
+    backups.at(heartbeat.backup()).ifPresent(it -> it.onHeartbeat(heartbeat, now));
+    if (isNewcomer(heartbeat.backup())) {
+      newcomer.backup.onHeartbeat(heartbeat, now);
+    }
+  }
+
+  private void admit(Join join, long now) {
+    if (backups.size() == 0) {
+      shared.arbiter().use(join.arbiter(), now);
+      newcomer = new Newcomer(this, join.sender(), isNewerRelease(join));
+      enter(new Unprotected(this, ADDING_BACKUP), COPYING);
+      return;
+    }
+    metOtherRelease = join.machineVersion() != identity.machineVersion();
+    if (metOtherRelease) {
+      String why = "its release has other guest behaviour, so the two cannot share a log";
+      act(new Action.Send(join.channel(), new Refusal(why)));
+      act(new Action.CloseChannel(join.channel(), why));
+    } else {
+      newcomer = new Newcomer(this, join.sender(), false);
+    }
+  }
+
+  @Override
+  void handleClosed(ReplicaId channel, String reason) {
+    String why = "logging channel closed: " + reason;
+    boolean isDone = offReason != null && shared.outputs().heldCount() == 0;
+    backups
+        .at(channel)
+        .filter(it -> !(isDone && it.isInStep()))
+        .ifPresent(it -> current.suspect(it, why));
+    if (isNewcomer(channel)) {
+      newcomer.fail(why);
+    }
+  }
+
+  private boolean isNewcomer(ReplicaId channel) {
+    return newcomer != null && newcomer.backup.id().equals(channel);
+  }
+
+  /** The newcomer's link, once its snapshot has been taken. */
+  Optional<BackupLink> copying() {
+    return newcomer != null && newcomer.backup.isPaired()
+        ? Optional.of(newcomer.backup)
+        : Optional.empty();
   }
 
   /** Whether the new replica cannot replay this machine's log, but continue the machine. */
@@ -188,32 +281,31 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
    * @param snapshot taken at {@link #logEnd}
    */
   public void onSnapshotTaken(Snapshot snapshot, long now) {
-    Invariants.check(
-        shared.outputs().isDrained(), "every output has left: %s", shared.outputs().heldCount());
+
     Invariants.check(snapshot.logEnd().equals(logEnd), "taken now: logEnd=%s", logEnd);
-    ((AddingBackup) current).backup.onSnapshotTaken(logEnd, snapshot.count(), now);
-    act(new Action.Send(snapshot));
+    newcomer.onSnapshotTaken(snapshot, now);
     checkInvariants();
   }
 
-  /** Whether the last snapshot taken is for the present backup, which may still need it. */
-  public boolean sendsSnapshot() {
-    return current instanceof AddingBackup adding && adding.isFollowed();
+  /** The channel of the backup that may still need the last snapshot taken. */
+  public Optional<ReplicaId> snapshotChannel() {
+    return copying().map(BackupLink::id);
   }
 
   /** Whether a newer release copies the machine to take it over. It gets no log. */
   public boolean isUpgrading() {
-    return current instanceof AddingBackup adding && adding.backup.takesOver();
+    return newcomer != null && newcomer.backup.takesOver();
   }
 
   /** Whether the log may have a {@link LogEntry.WallClockSet}, which older backups cannot read. */
   public boolean maySetWallClock() {
-    return !(current instanceof WithBackup paired) || paired.backup.knowsWallClock();
+    return !backups.any(it -> !it.knowsWallClock())
+        && (newcomer == null || newcomer.backup.knowsWallClock());
   }
 
   /** The next part of the captured state. */
   public void onSnapshotPart(byte[] data) {
-    act(new Action.Send(new SnapshotPart(data)));
+    newcomer.send(new SnapshotPart(data));
     checkInvariants();
   }
 
@@ -221,7 +313,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
   @Override
   void handleReplaced() {
     if (state() == ADDING_BACKUP) {
-      current.suspect(
+      newcomer.fail(
           "the arbiter at "
               + shared.arbiter().servers()
               + " says that another replica runs the machine");
@@ -239,21 +331,35 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
    * @return why that is impossible; empty if it is tried
    */
   public Optional<Objection> handOver(String why) {
-    return request(PlannedChange.Kind.HAND_OVER, why);
+    return request(PlannedChange.Kind.HAND_OVER, Optional.empty(), why);
   }
 
   /** Continues without the backup; the rest is as in {@link #handOver}. */
   public Optional<Objection> unprotect() {
-    return request(PlannedChange.Kind.UNPROTECT, "protection is turned off");
+    return request(PlannedChange.Kind.UNPROTECT, Optional.empty(), "protection is turned off");
   }
 
-  private Optional<Objection> request(PlannedChange.Kind kind, String why) {
+  /** The same, but a new backup is welcome. */
+  public Optional<Objection> dropBackups() {
+    return request(PlannedChange.Kind.DROP_ALL, Optional.empty(), "its backup has left");
+  }
+
+  /** Continues with only the other backup; the rest is as in {@link #handOver}. */
+  public Optional<Objection> dismiss(ReplicaId backup) {
+    return backups.at(backup).isEmpty()
+        ? Optional.of(
+            new Objection(Objection.Cause.NOT_PROTECTED, "the machine has no such backup"))
+        : request(PlannedChange.Kind.DISMISS, backups.at(backup), "one of its backups has left");
+  }
+
+  private Optional<Objection> request(
+      PlannedChange.Kind kind, Optional<BackupLink> backup, String why) {
     if (offReason != null) {
       return Optional.of(new Objection(Objection.Cause.MACHINE_OFF, offReason));
     }
     Optional<Objection> objection =
         current instanceof Primary primary
-            ? primary.plan(kind, why, false)
+            ? primary.plan(kind, backup.orElseGet(primary::best), why, false)
             : Optional.of(
                 new Objection(Objection.Cause.NOT_PROTECTED, "the machine is not protected now"));
     checkInvariants();
@@ -287,9 +393,10 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
   public LogPosition append(LogEntry entry, LogEntry forBackup) {
     Invariants.check(offReason == null, "log is open: entry=%s", entry);
     trace.accept(entry);
-    if (current instanceof WithBackup pair && pair.backup.isPaired()) {
-      pair.backup.append(forBackup);
+    for (BackupLink backup : backups) {
+      backup.append(forBackup);
     }
+    copying().ifPresent(it -> it.append(forBackup));
     LogPosition position = logEnd;
     logEnd = logEnd.plus(1);
     return position;
@@ -305,14 +412,15 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
    */
   public void onOutput(Output output, LogPosition entry, long awaitedCount) {
     shared.outputs().hold(output, entry, awaitedCount);
+    for (BackupLink backup : backups) {
+      backup.onOutput(entry, awaitedCount);
+    }
     checkInvariants();
   }
 
   /** The guest has requested a flush of a separate disk, which the backup should start now, too. */
   public void onFlushRequested() {
-    if (current instanceof Primary primary) {
-      primary.backup.onFlushRequested();
-    }
+    backups.forEach(BackupLink::onFlushRequested);
     checkInvariants();
   }
 
@@ -331,7 +439,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
 
   /** Whether the guest is paused for a handover to the backup. */
   public boolean guestRests() {
-    return current.beforeEnd().guestRests();
+    return current.beforeEnd().guestRests() || (newcomer != null && newcomer.guestRests());
   }
 
   /** Whether this host's own disk fails or hangs, so that the backup should continue at once. */
@@ -370,7 +478,15 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
     boolean full =
         shared.outputs().waitsForStore()
             && shared.outputs().heldBytes() > shared.settings().log().maxHeldOutputBytes();
-    return offReason == null && !full && current.mayRun();
+    return offReason == null
+        && !full
+        && current.mayRun()
+        && (newcomer == null || newcomer.mayRun());
+  }
+
+  /** Whether the channel of each backup that counts has this property. */
+  public boolean allChannels(Predicate<ReplicaId> property) {
+    return !backups.any(it -> !property.test(it.id()));
   }
 
   // ---- the duty cycle --------------------------------------------------------------------------
@@ -379,10 +495,16 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
   public void onTick(long now) {
     advance(now);
     current.onTick(now);
-    askArbiterIfDue(now);
-    if (current instanceof WithBackup pair && pair.isFollowed()) {
-      pair.backup.heartbeatIfDue(now).ifPresent(beat -> act(new Action.SendHeartbeat(beat)));
+    if (newcomer != null) {
+      newcomer.onTick(now);
     }
+    askArbiterIfDue(now);
+    for (BackupLink backup : backups) {
+      if (backup.stays()) {
+        backup.heartbeatIfDue(now).ifPresent(this::act);
+      }
+    }
+    copying().flatMap(it -> it.heartbeatIfDue(now)).ifPresent(this::act);
     checkInvariants();
   }
 
@@ -396,6 +518,9 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
   public void afterRun(long now, long count, boolean running) {
     release();
     current.afterRun(now, count, running);
+    if (newcomer != null) {
+      newcomer.afterRun(now, count, running);
+    }
     if (offReason != null && shared.outputs().heldCount() == 0) {
       current.powerOff(now, count);
     }
@@ -410,22 +535,27 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
 
   /** When the next turn is due while the guest is paused, in monotonic nanoseconds. */
   public long nextDeadline() {
-    return Math.min(nextQuestionAt(), current.nextDeadline());
+    long due = Math.min(nextQuestionAt(), current.nextDeadline());
+    return newcomer == null ? due : Math.min(due, newcomer.nextDeadline());
   }
 
   /** When a running guest must stop, so that the backup learns how far it may replay. */
   public long runDeadline(long now) {
     long due = nextDeadline();
-    return current instanceof WithBackup pair
-        ? Math.min(due, now + pair.backup.flushInterval())
+    return current instanceof WithBackup || newcomer != null
+        ? Math.min(due, now + shared.settings().log().flushInterval().toNanos())
         : due;
   }
 
   @Override
   void checkInvariants() {
     Invariants.check(current.name == state(), "one state: %s %s", current.name, state());
-    if (current.beforeEnd() instanceof WithBackup pair && pair.backup.isPaired()) {
-      pair.backup.checkInvariants(shared.outputs().releasedEnd(), logEnd);
+    Invariants.check(
+        current.beforeEnd() instanceof WithBackup == (backups.size() > 0),
+        "outputs wait while a backup counts: %s",
+        state());
+    for (BackupLink backup : backups) {
+      backup.checkInvariants(shared.outputs().releasedEnd(), logEnd);
     }
   }
 
@@ -452,9 +582,26 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
 
   /** Why clients get no answers, in one line; null if nothing keeps them waiting. */
   public String clientsWait(long now) {
-    return current instanceof Primary primary && shared.outputs().heldCount() > 0
-        ? primary.backup.reasonForDelay(shared.outputs().waitsForReplay(), now)
-        : null;
+    String reason = null;
+    if (current instanceof Primary && shared.outputs().heldCount() > 0) {
+      for (BackupLink backup : backups) {
+        reason =
+            reason != null ? reason : backup.reasonForDelay(shared.outputs().waitsForReplay(), now);
+      }
+    }
+    return reason;
+  }
+
+  public Roster roster() {
+    Roster.Second second = metOtherRelease ? Roster.Second.OTHER_RELEASE : Roster.Second.POSSIBLE;
+    boolean named = self.id().isNamed() && allChannels(ReplicaId::isNamed);
+    return new Roster(
+        self.id().text(),
+        "",
+        backups.entries(),
+        newcomer != null,
+        named ? second : Roster.Second.UNSUPPORTED,
+        slowHost);
   }
 
   /**
@@ -465,17 +612,15 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
     if (!(current instanceof Primary primary)) {
       return null;
     }
-    if (primary.backup.obstacle() != Obstacle.NONE) {
-      return primary.backup.obstacle().text();
+    if (!backups.any(it -> it.obstacle() == Obstacle.NONE)) {
+      return primary.best().obstacle().text();
     }
     return shared.arbiter().answers() ? null : "the arbiter has no majority";
   }
 
-  /** The longer silence limit of the two replicas; 0 unless the machine is protected. */
+  /** The longest silence limit of all replicas; 0 unless the machine is protected. */
   public long silenceLimitNanos(long now) {
-    return current instanceof Primary primary
-        ? Math.max(shared.patience().limit(now), primary.backup.silenceLimit())
-        : 0;
+    return current instanceof Primary ? backups.max(it -> it.silenceLimit(now)) : 0;
   }
 
   public LogPosition logEnd() {
@@ -484,46 +629,55 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
 
   /** Packed bytes of all log entries sent, without framing. */
   public long sentLogBytes() {
-    return sentLogBytes;
+    return log.sentBytes();
   }
 
   /** Packed bytes of log entries that the backup has not acknowledged. */
   public long unacknowledgedBytes() {
-    return current.beforeEnd() instanceof WithBackup pair ? pair.backup.unacknowledgedBytes() : 0;
+    return Math.max(
+        backups.max(BackupLink::unacknowledgedBytes),
+        copying().map(BackupLink::unacknowledgedBytes).orElse(0L));
   }
 
   /**
-   * Instructions that the backup had retired when it last reported; {@link Long#MAX_VALUE} for an
-   * unprotected machine, so that nothing waits for it.
+   * Instructions that the slowest backup had retired when it last reported; {@link Long#MAX_VALUE}
+   * for an unprotected machine, so that nothing waits for it.
    */
   public long backupExecuted() {
-    return current.beforeEnd() instanceof WithBackup pair && !(current instanceof AddingBackup)
-        ? pair.backup.executed()
-        : Long.MAX_VALUE;
+    return backups.min(BackupLink::executed);
   }
 
   /** Upper bound of the backup's lag, in nanoseconds. */
   public long lagNanos(long now) {
-    return current instanceof WithBackup pair && pair.isFollowed() ? pair.backup.lag(now) : 0;
+    return worst(it -> it.lag(now));
   }
 
   /** How long outputs were held lately, in nanoseconds: until their log was acknowledged. */
   public long holdNanos() {
-    return current instanceof WithBackup pair && pair.isFollowed()
-        ? pair.backup.acknowledgedAfter()
-        : 0;
+    return worst(BackupLink::acknowledgedAfter);
+  }
+
+  /** Of the backups that protect the machine, or else of the one that joins it. */
+  private long worst(ToLongFunction<BackupLink> figure) {
+    return current instanceof Primary
+        ? backups.max(figure)
+        : copying().map(figure::applyAsLong).orElse(0L);
   }
 
   /** The guest's share of its CPU, above 0 and at most 1; less while the backup is behind. */
   public double cpuShare() {
-    return current instanceof WithBackup pair && pair.isFollowed() ? pair.backup.cpuShare() : 1;
+    double share = copying().map(BackupLink::cpuShare).orElse(1.0);
+    for (BackupLink backup : backups) {
+      share = backup.stays() ? Math.min(share, backup.cpuShare()) : share;
+    }
+    return share;
   }
 
   // ---- the states ------------------------------------------------------------------------------
 
   @Override
-  Handler handler() {
-    return current;
+  Optional<Claiming> claiming() {
+    return current instanceof Claiming claiming ? Optional.of(claiming) : Optional.empty();
   }
 
   void enter(LiveState next, String why) {
@@ -533,28 +687,41 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
 
   @Override
   void end(ReplicaState name, String why) {
+    newcomer = null;
+    backups.forEach(it -> it.retire(why));
     enter(new LiveEnded(this, name, current), why);
   }
 
-  void continueUnprotected(String why, MachineIdentity next) {
-    identity = next;
+  /** This replica has won its term, and continues with the backups that its claim has kept. */
+  void goLive(String why) {
+    partnerSilent = false;
+    metOtherRelease = false;
+    if (backups.size() > 0) {
+      enter(new Primary(this), why);
+      return;
+    }
     shared.outputs().stopWaiting();
-    enter(new Unprotected(this), why);
+    enter(new Unprotected(this, UNPROTECTED), why);
+    if (newcomer != null) {
+      enter(new Unprotected(this, ADDING_BACKUP), COPYING);
+    }
   }
 
-  AddingBackup greetBackup(ReplicaState name, boolean takesOver, long now) {
-    long silence = shared.patience().longestSilence(now);
-    act(
-        new Action.Send(
-            new Hello(
-                identity,
-                silence,
-                shared.arbiter().servers(),
-                takesOver,
-                shared.patience().cap())));
-    return new AddingBackup(
-        this,
-        name,
-        new BackupLink(identity, takesOver, shared.settings(), clock, shared.patience()));
+  BackupLink linkTo(Peer peer, boolean takesOver) {
+    return new BackupLink(
+        peer, identity, takesOver, shared.settings(), clock, shared.patience().with(peer));
+  }
+
+  @Override
+  void closeChannels(String reason) {
+    backups.forEach(it -> act(new Action.CloseChannel(it.id(), reason)));
+    if (newcomer != null) {
+      act(new Action.CloseChannel(newcomer.backup.id(), reason));
+    }
+  }
+
+  void closeAndPowerOff() {
+    closeChannels("the machine is switched off");
+    end(POWERED_OFF, offReason);
   }
 }

@@ -1,8 +1,7 @@
 package vmft.protocol;
 
 /** A state of {@link LiveProtocol}. It owns the data that exists only in this state. */
-abstract sealed class LiveState implements ReplicaProtocol.Handler
-    permits Unprotected, WithBackup, LiveEnded {
+abstract sealed class LiveState permits Unprotected, WithBackup, LiveEnded {
   final LiveProtocol live;
   final Shared shared;
   final ReplicaState name;
@@ -11,6 +10,14 @@ abstract sealed class LiveState implements ReplicaProtocol.Handler
     this.live = live;
     this.shared = live.shared;
     this.name = name;
+  }
+
+  /** A backup that counts is dead or useless. */
+  void suspect(BackupLink backup, String why) {}
+
+  /** Whether a backup may begin to join, or to count. */
+  boolean admitsBackup() {
+    return false;
   }
 
   void onTick(long now) {}

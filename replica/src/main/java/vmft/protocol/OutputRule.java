@@ -11,7 +11,7 @@ import vmft.replay.Output;
 
 /**
  * The output rule (paper §2.2): an output leaves only after the backup has acknowledged its log
- * entry.
+ * entry. With two backups, the slower one counts.
  *
  * <p>With separate disks, an output that follows a flush also waits until the backup has
  * {@linkplain #onExecuted executed} past that flush. Its disk then has the flushed writes as well.
@@ -82,6 +82,15 @@ public final class OutputRule {
   /** This host's store holds the log up to {@code end}, or is not needed for that part. */
   public void onStored(LogPosition end) {
     storedEnd = end;
+  }
+
+  LogPosition storedEnd() {
+    return storedEnd;
+  }
+
+  /** Whether every output with an entry before this position has left. */
+  boolean haveLeftBefore(LogPosition position) {
+    return held.isEmpty() || held.peekFirst().entry().isAtLeast(position);
   }
 
   /** Whether the oldest output waits for this host's store. */

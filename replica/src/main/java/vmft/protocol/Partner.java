@@ -2,16 +2,22 @@ package vmft.protocol;
 
 import java.util.Optional;
 import vmft.channel.Heartbeat;
+import vmft.channel.ReplicaId;
 import vmft.log.MachineIdentity;
 import vmft.protocol.FailureDetector.Signal;
 import vmft.protocol.FailureDetector.Suspicion;
 import vmft.protocol.ProtocolSettings.Silence;
 
-/** The other replica of the pair: its signs of life as heard here, and heartbeats sent to it. */
+/**
+ * The replica at the other end of a channel: its signs of life as heard here, and heartbeats sent
+ * to it.
+ */
 final class Partner {
   private final MachineIdentity identity;
   private final Heartbeat.Sender self;
   private final Heartbeat.Sender other;
+  private final ReplicaId channel;
+  private final ReplicaId signature;
   private final FailureDetector detector;
   private final Patience patience;
   private final long heartbeatInterval;
@@ -20,9 +26,12 @@ final class Partner {
 
   /**
    * @param other the partner's role
+   * @param backup the id of whichever of the two is the backup
+   * @param identity in the term in which the channel was opened
    */
   Partner(
       Heartbeat.Sender other,
+      ReplicaId backup,
       MachineIdentity identity,
       Silence limits,
       Patience patience,
@@ -31,6 +40,8 @@ final class Partner {
     this.identity = identity;
     this.self = isBackup ? Heartbeat.Sender.PRIMARY : Heartbeat.Sender.BACKUP;
     this.other = other;
+    this.channel = isBackup ? backup : ReplicaId.NONE;
+    this.signature = isBackup ? ReplicaId.NONE : backup;
     this.patience = patience;
     this.heartbeatInterval = limits.heartbeatInterval().toNanos();
     Signal traffic = isBackup ? Signal.ACKNOWLEDGEMENTS : Signal.LOG_TRAFFIC;
@@ -69,11 +80,11 @@ final class Partner {
     Optional<Suspicion> suspicion = detector.suspicion(now);
     suspicion
         .filter(it -> it.signal() == Signal.HEARTBEAT)
-        .ifPresent(it -> patience.onSuspicion(identity.term(), now - it.silence()));
+        .ifPresent(it -> patience.onSuspicion(identity.term(), channel, now - it.silence()));
     return suspicion;
   }
 
-  Optional<Heartbeat> heartbeatIfDue(long now) {
+  Optional<Action> heartbeatIfDue(long now) {
     if (now < nextHeartbeatAt) {
       return Optional.empty();
     }
@@ -81,8 +92,14 @@ final class Partner {
     return Optional.of(heartbeat());
   }
 
-  Heartbeat heartbeat() {
-    return new Heartbeat(identity.term(), self, heartbeatsSent++);
+  Action heartbeat() {
+    return new Action.SendHeartbeat(
+        channel, new Heartbeat(identity.term(), self, heartbeatsSent++, signature));
+  }
+
+  /** The longest silence that raises no suspicion now, in nanoseconds. */
+  long silenceLimit(long now) {
+    return patience.limit(now);
   }
 
   /** When to listen or send a heartbeat next, in monotonic nanoseconds. */

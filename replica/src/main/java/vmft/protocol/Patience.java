@@ -1,6 +1,7 @@
 package vmft.protocol;
 
 import java.util.concurrent.TimeUnit;
+import vmft.channel.ReplicaId;
 import vmft.core.Term;
 import vmft.protocol.ProtocolSettings.Silence;
 
@@ -42,6 +43,7 @@ final class Patience {
   /** The term of a suspected partner that has not been heard since; null if there is none. */
   private Term suspected;
 
+  private ReplicaId suspect = ReplicaId.NONE;
   private long suspectedSince;
 
   /** When {@link #longestSilence} was last set or halved; unset before its first use. */
@@ -83,14 +85,15 @@ final class Patience {
   }
 
   /** The partner of this term has been silent for too long. */
-  void onSuspicion(Term term, long silentSince) {
+  void onSuspicion(Term term, ReplicaId channel, long silentSince) {
+    suspect = channel;
     suspected = term;
     suspectedSince = silentSince;
   }
 
   /** Any heartbeat of another replica. No limit would cover a very long silence. */
-  void onHeartbeat(Term term, long now) {
-    if (term.equals(suspected)) {
+  void onHeartbeat(Term term, ReplicaId channel, long now) {
+    if (term.equals(suspected) && channel.equals(suspect)) {
       suspected = null;
       if (now - suspectedSince <= MAXIMUM) {
         onSilence(now - suspectedSince, now);

@@ -10,19 +10,24 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Times are monotonic nanoseconds.
  *
+ * @param backup the one that takes over or leaves; any one if all leave
  * @param why one line
  * @param servesNobody whether the machine is useless until it has moved, so that a pause does no
  *     harm
  * @param since when it was wanted
  */
-record PlannedChange(Kind kind, String why, boolean servesNobody, long since) {
+record PlannedChange(Kind kind, BackupLink backup, String why, boolean servesNobody, long since) {
   enum Kind {
     /** The backup continues the machine. */
     HAND_OVER,
     /** The primary continues alone, because the operator wants no backup. */
     UNPROTECT,
-    /** The primary continues alone until it has a better backup. */
-    DROP_BACKUP
+    /** The primary continues alone, and accepts a new backup. */
+    DROP_ALL,
+    /** The primary continues without a backup that does not replay. */
+    DROP_STUCK,
+    /** The primary continues with the other backup. */
+    DISMISS
   }
 
   /** With the time that the backup then has for its claim, a change takes five seconds at most. */
@@ -45,11 +50,7 @@ record PlannedChange(Kind kind, String why, boolean servesNobody, long since) {
    * @param diskReachable whether it reaches the disk
    */
   Optional<Objection> objection(
-      Arbiter arbiter,
-      BackupLink backup,
-      boolean networkConnected,
-      boolean diskReachable,
-      long now) {
+      Arbiter arbiter, Backups backups, boolean networkConnected, boolean diskReachable, long now) {
     boolean backupKnows = kind == Kind.HAND_OVER && arbiter.isSilentForLong(now);
     if (!backupKnows && !arbiter.hasAnsweredSince(since)) {
       return Optional.of(
@@ -57,25 +58,38 @@ record PlannedChange(Kind kind, String why, boolean servesNobody, long since) {
               Objection.Cause.ARBITER_SILENT,
               "the arbiter has no majority; start its replicas first: " + arbiter.servers()));
     }
-    if (kind == Kind.UNPROTECT && !networkConnected && backup.networkConnected()) {
+    if (dropsAll() && !networkConnected && backup.networkConnected()) {
       return Optional.of(
           new Objection(
               Objection.Cause.BACKUP_NEEDED,
               "only the backup reaches the clients' network; use vmft failover"));
     }
-    if (kind == Kind.UNPROTECT && !diskReachable && backup.reachesDisk()) {
+    if (dropsAll() && !diskReachable && backup.reachesDisk()) {
       return Optional.of(
           new Objection(
               Objection.Cause.BACKUP_NEEDED,
               "only the backup reaches the disk; the machine moves there soon"));
     }
-    if (kind == Kind.DROP_BACKUP && !backup.isStuck()) {
+    if (kind == Kind.DROP_STUCK && !backup.isStuck()) {
       return Optional.of(
           new Objection(Objection.Cause.BACKUP_RECOVERED, "the backup replays again"));
     }
-    if (kind != Kind.HAND_OVER) {
-      return Optional.empty();
+    if (kind == Kind.DISMISS
+        && !backups.any(
+            it ->
+                it != backup
+                    && (it.obstacle() == Obstacle.NONE || backup.obstacle() != Obstacle.NONE))) {
+      return Optional.of(
+          new Objection(Objection.Cause.BACKUP_NEEDED, "no other backup could take over"));
     }
+    return kind == Kind.HAND_OVER ? objectionToSuccessor(networkConnected, now) : Optional.empty();
+  }
+
+  boolean dropsAll() {
+    return kind == Kind.UNPROTECT || kind == Kind.DROP_ALL;
+  }
+
+  private Optional<Objection> objectionToSuccessor(boolean networkConnected, long now) {
     if (backup.obstacle() != Obstacle.NONE) {
       return Optional.of(new Objection(Objection.Cause.BACKUP_UNFIT, backup.obstacle().text()));
     }

@@ -2,10 +2,11 @@ package vmft.protocol;
 
 import static vmft.protocol.ReplicaState.PRIMARY;
 
+import java.util.Comparator;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/** The machine is protected: outputs wait until the backup acknowledges their log. */
+/** The machine is protected: outputs wait until each backup acknowledges their log. */
 final class Primary extends WithBackup {
   /** Delay before the primary plans another change after it has abandoned one. */
   private static final long REPLAN_PAUSE = TimeUnit.SECONDS.toNanos(10);
@@ -19,38 +20,56 @@ final class Primary extends WithBackup {
   /** Whether only the backup has reached the disk for a while, or has one that works. */
   boolean diskLost;
 
-  Primary(LiveProtocol live, BackupLink backup) {
-    super(live, PRIMARY, backup);
+  Primary(LiveProtocol live) {
+    super(live, PRIMARY);
   }
 
   @Override
-  boolean isFollowed() {
-    return true;
+  boolean admitsBackup() {
+    return change == null;
   }
 
   @Override
-  public void suspect(String why) {
-    decide(Optional.empty());
-    closeAndClaim(why);
+  void suspect(BackupLink backup, String why) {
+    // A claim without the only backup does what any change wanted, or makes it impossible.
+    decide(
+        backups.size() == 1
+            ? Optional.empty()
+            : Optional.of(
+                new Objection(
+                    Objection.Cause.BACKUP_UNFIT, "a backup has just failed; try again")));
+    super.suspect(backup, why);
+    claimNextTerm(why);
   }
 
   @Override
   void onTick(long now) {
-    backup.onTurn(now);
-    live.onSuspicion(backup.suspicion(now));
+    super.onTick(now);
     if (live.current == this) {
+      backups.judgePace(now);
       planOwnChange(now);
       pursueChange(now);
     }
   }
 
-  Optional<Objection> plan(PlannedChange.Kind kind, String why, boolean servesNobody) {
+  /** The backup that would serve clients best; of equal ones the older, whose code is warm. */
+  BackupLink best() {
+    return backups.stream()
+        .min(
+            Comparator.comparing((BackupLink it) -> it.obstacle() != Obstacle.NONE)
+                .thenComparing(it -> !it.networkConnected())
+                .thenComparing(it -> it.entry().pace()))
+        .orElseThrow();
+  }
+
+  Optional<Objection> plan(
+      PlannedChange.Kind kind, BackupLink backup, String why, boolean servesNobody) {
     if (change != null) {
       return Optional.of(
           new Objection(
               Objection.Cause.CHANGE_PENDING, "it is about to change already: " + change.why()));
     }
-    change = new PlannedChange(kind, why, servesNobody, live.now());
+    change = new PlannedChange(kind, backup, why, servesNobody, live.now());
     shared.arbiter().askAtOnce(live.now());
     pursueChange(live.now());
     return Optional.empty();
@@ -61,18 +80,30 @@ final class Primary extends WithBackup {
    * their present roles.
    */
   private void planOwnChange(long now) {
-    boolean clientsLost = backup.aloneReachesClients(live.networkConnected(), now);
-    diskLost =
-        backup.aloneReachesDisk(live.diskReachable(), now)
-            || (live.diskSick && backup.obstacle() == Obstacle.NONE);
+    boolean clientsLost = false;
+    diskLost = false;
+    for (BackupLink backup : backups) {
+      clientsLost |= backup.aloneReachesClients(live.networkConnected(), now);
+      diskLost |=
+          backup.aloneReachesDisk(live.diskReachable(), now)
+              || (live.diskSick && backup.obstacle() == Obstacle.NONE);
+    }
     if (change != null || live.offReason != null || now < live.nextOwnPlanAt) {
       return;
     }
     if (clientsLost || diskLost) {
       String what = clientsLost ? "the clients' network" : "the disk";
-      plan(PlannedChange.Kind.HAND_OVER, "its host has lost " + what, true);
-    } else if (backup.isStuck()) {
-      plan(PlannedChange.Kind.DROP_BACKUP, "it has replayed nothing for 10 s", false);
+      plan(PlannedChange.Kind.HAND_OVER, best(), "its host has lost " + what, true);
+    } else {
+      backups
+          .first(BackupLink::isStuck)
+          .ifPresent(
+              it ->
+                  plan(
+                      PlannedChange.Kind.DROP_STUCK,
+                      it,
+                      "it has replayed nothing for 10 s",
+                      false));
     }
   }
 
@@ -91,21 +122,33 @@ final class Primary extends WithBackup {
     boolean handsOver = change.kind() == PlannedChange.Kind.HAND_OVER;
     Optional<Objection> objection =
         change.objection(
-            shared.arbiter(), backup, live.networkConnected(), live.diskReachable(), now);
+            shared.arbiter(), backups, live.networkConnected(), live.diskReachable(), now);
     guestRests = handsOver && objection.isEmpty();
     if (objection.isEmpty() && !handsOver) {
-      String why = change.why();
-      decide(objection);
-      live.enter(new ClaimingToStayLive(live, backup, why), why);
+      retireBackups();
     } else if (change.isOverdue(now)) {
       live.nextOwnPlanAt = now + REPLAN_PAUSE;
       decide(objection.or(() -> Optional.of(whyStillWaiting(now))));
     }
   }
 
+  private void retireBackups() {
+    String why = change.why();
+    for (BackupLink backup : backups) {
+      if (change.dropsAll() || backup == change.backup()) {
+        backup.retire(
+            change.kind() == PlannedChange.Kind.DROP_STUCK ? "its backup has failed: " + why : why);
+        live.slowHost =
+            backup.entry().pace() == Roster.Pace.SLOW ? backup.entry().host() : live.slowHost;
+      }
+    }
+    decide(Optional.empty());
+    claimNextTerm(why);
+  }
+
   private Objection whyStillWaiting(long now) {
     return live.completedWritesStay
-        ? PlannedChange.lagOf(backup, now)
+        ? PlannedChange.lagOf(change.backup(), now)
         : new Objection(
             Objection.Cause.DISK_NOT_FLUSHED,
             "the disk server does not confirm that it keeps all writes");
@@ -118,6 +161,9 @@ final class Primary extends WithBackup {
     guestRests = false;
     if (change != null) {
       live.protectionOff |= objection.isEmpty() && change.kind() == PlannedChange.Kind.UNPROTECT;
+      if (live.protectionOff && live.newcomer != null) {
+        live.newcomer.fail(change.why());
+      }
       change = null;
       live.act(new Action.ChangeDecided(objection));
     }
@@ -125,35 +171,40 @@ final class Primary extends WithBackup {
 
   @Override
   void afterRun(long now, long count, boolean running) {
-    if (sendLog(now, count, running, guestRests && live.completedWritesStay)) {
-      String why = change.why();
+    boolean leaves =
+        guestRests
+            && live.completedWritesStay
+            && live.offReason == null
+            && change.backup().isCloseBehind(now);
+    sendLog(now, count, running, leaves);
+    if (leaves) {
+      PlannedChange handOver = change;
       decide(Optional.empty());
-      leaveToBackup(why, now);
+      HandingOver.begin(live, handOver.backup(), handOver.why(), now);
     }
   }
 
   @Override
   void powerOff(long now, long count) {
-    if (backupNeedsNothing()) {
-      flush(now, count); // tells the backup that every output has left
+    if (!backups.any(it -> !it.isInStep())) {
+      sendLog(now, count, false, true); // tells the backups that every output has left
       decide(Optional.of(new Objection(Objection.Cause.MACHINE_OFF, live.offReason)));
-      closeAndPowerOff();
+      live.closeAndPowerOff();
     }
   }
 
   @Override
   boolean mayRun() {
-    boolean outrunsBackupsDisk = shared.outputs().waitsForReplay() && backup.isTooSlow(live.now());
-    return !guestRests && !backup.restsGuest() && !outrunsBackupsDisk && hasRoom();
+    boolean outrunsBackupsDisk =
+        shared.outputs().waitsForReplay() && backups.any(it -> it.isTooSlow(live.now()));
+    return !guestRests
+        && !backups.any(BackupLink::restsGuest)
+        && !outrunsBackupsDisk
+        && backups.haveRoom();
   }
 
   @Override
   boolean guestRests() {
     return guestRests;
-  }
-
-  @Override
-  long nextDeadline() {
-    return backup.nextDeadline();
   }
 }

@@ -5,8 +5,10 @@ import java.util.List;
 import java.util.Optional;
 import vmft.channel.Heartbeat;
 import vmft.channel.Message;
+import vmft.channel.Peer;
+import vmft.channel.ReplicaId;
+import vmft.core.Term;
 import vmft.log.Invariants;
-import vmft.protocol.FailureDetector.Suspicion;
 import vmft.replay.Output;
 import vmft.tas.TestAndSet.Verdict;
 
@@ -26,6 +28,8 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
     loadSubclasses(FollowerState.class);
   }
 
+  static final String WON = "won the next term";
+
   final Shared shared;
   private final List<Action> actions = new ArrayList<>();
   private boolean networkConnected;
@@ -33,7 +37,9 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
   private boolean diskReachable = true;
 
   /** Whether the other replica is suspected because of silence, not of a broken connection. */
-  private boolean partnerSilent;
+  boolean partnerSilent;
+
+  Peer self = Peer.UNNAMED;
 
   private HaltCause haltCause;
   private long now = Long.MIN_VALUE;
@@ -61,19 +67,12 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
     checkInvariants();
   }
 
-  // ---- the half's own part ---------------------------------------------------------------------
-
-  /** How a state handles input from the other replica. It ignores what it does not handle. */
-  interface Handler {
-    default void onMessage(Message message, long now) {}
-
-    default void onHeartbeat(Heartbeat heartbeat, long now) {}
-
-    default void onChannelClosed(String reason) {}
-
-    /** The other replica is dead or useless. */
-    default void suspect(String why) {}
+  /** Gives this replica a name, without which it has at most one partner; before the first turn. */
+  public final void introduceAs(Peer name) {
+    self = name;
   }
+
+  // ---- the half's own part ---------------------------------------------------------------------
 
   /**
    * A state that claims the next term. If the other replica is well, the channel closes only after
@@ -93,8 +92,16 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
     void onLost();
   }
 
-  /** The present state. */
-  abstract Handler handler();
+  /** The present state, if it claims a term. */
+  abstract Optional<Claiming> claiming();
+
+  abstract void receive(ReplicaId channel, Message message, long now);
+
+  abstract void receive(Heartbeat heartbeat, long now);
+
+  abstract void handleClosed(ReplicaId channel, String reason);
+
+  abstract void closeChannels(String reason);
 
   /** Enters a final state. */
   abstract void end(ReplicaState name, String why);
@@ -104,15 +111,15 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
 
   /**
    * Why a peer that opens a new connection with this message is turned away; empty if the
-   * connection replaces the present one, which is closed or was never open.
+   * connection becomes the {@linkplain Message#channel channel} that the message names.
    */
   public abstract Optional<Rejection> refusalOf(Message first);
 
   // ---- what arrives ----------------------------------------------------------------------------
 
-  public final void onMessage(Message message, long now) {
+  public final void onMessage(ReplicaId channel, Message message, long now) {
     advance(now);
-    handler().onMessage(message, now);
+    receive(channel, message, now);
     checkInvariants();
   }
 
@@ -131,25 +138,25 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
 
   public final void onHeartbeat(Heartbeat heartbeat, long now) {
     advance(now);
-    shared.patience().onHeartbeat(heartbeat.term(), now);
-    handler().onHeartbeat(heartbeat, now);
+    shared.patience().onHeartbeat(heartbeat, now);
+    receive(heartbeat, now);
     checkInvariants();
   }
 
-  public final void onChannelClosed(String reason) {
-    handler().onChannelClosed(reason);
+  public final void onChannelClosed(ReplicaId channel, String reason) {
+    handleClosed(channel, reason);
     checkInvariants();
   }
 
   /** The arbiter has answered an {@link Action.ClaimTerm}. */
   public final void onVerdict(Verdict verdict, long now) {
     advance(now);
-    if (handler() instanceof Claiming claiming) {
+    Claiming claiming = claiming().orElse(null);
+    if (claiming != null) {
       switch (verdict) {
         case WON -> {
-          shared.arbiter().onWon(claiming.claim().term(), now);
+          shared.arbiter().onWon(claiming.claim().term(), claiming.claim().heir(), now);
           claiming.onWon();
-          act(new Action.CloseChannel("won the next term")); // still open after a planned claim
         }
         case LOST -> claiming.onLost();
         case UNKNOWN -> claiming.claim().onNoAnswer(now);
@@ -186,21 +193,16 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
     now = time;
   }
 
-  /** See {@link FailureDetector#suspicion}. */
-  final void onSuspicion(Optional<Suspicion> suspicion) {
-    partnerSilent = suspicion.isPresent();
-    suspicion.ifPresent(it -> handler().suspect(it.toString()));
-  }
-
   /** Asks the arbiter what is due: who continues, or only whether it answers. */
   final void askArbiterIfDue(long time) {
     if (state().isFinal()) {
       return;
     }
-    if (!(handler() instanceof Claiming claiming)) {
+    Claiming claiming = claiming().orElse(null);
+    if (claiming == null) {
       shared.arbiter().questionIfDue(time).ifPresent(this::act);
     } else if (claiming.isReady() && claiming.claim().takeIfDue(time)) {
-      act(new Action.ClaimTerm(claiming.claim().term(), partnerSilent));
+      act(new Action.ClaimTerm(claiming.claim().term(), claiming.claim().heir(), partnerSilent));
     }
   }
 
@@ -209,7 +211,8 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
     if (state().isFinal()) {
       return Long.MAX_VALUE;
     }
-    if (handler() instanceof Claiming claiming) {
+    Claiming claiming = claiming().orElse(null);
+    if (claiming != null) {
       return claiming.isReady() ? claiming.claim().nextDeadline() : Long.MAX_VALUE;
     }
     return shared.arbiter().nextDeadline();
@@ -217,7 +220,7 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
 
   final void halt(HaltCause cause, String why) {
     if (!state().isFinal()) {
-      act(new Action.CloseChannel(why));
+      closeChannels(why);
       enterHalted(cause, why);
     }
     checkInvariants();
@@ -227,6 +230,10 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
   final void enterHalted(HaltCause cause, String why) {
     haltCause = cause;
     end(ReplicaState.HALTED, why);
+  }
+
+  final Claim claimAfter(Term term, ReplicaId heir) {
+    return new Claim(term.next(), heir, shared.settings().questions().pause().toNanos());
   }
 
   final void act(Action action) {

@@ -12,7 +12,7 @@ public enum ReplicaState {
   PAIRING,
   /** Receives the state and log of a running machine; cannot take over yet. */
   JOINING,
-  /** Live and protected: outputs wait for the backup's acknowledgement. */
+  /** Live and protected: outputs wait for the acknowledgement of each backup. */
   PRIMARY,
   /** Has asked the backup to continue the machine. The guest is paused, its outputs are held. */
   HANDING_OVER,
@@ -24,6 +24,10 @@ public enum ReplicaState {
    * Wants to replace its primary and claims the next term while it replays what it has received.
    */
   CLAIMING_TO_TAKE_OVER,
+  /** Won the next term for both backups, and makes their logs equal. */
+  AWAITING_HEIR,
+  /** The other backup has won the next term for both; this one is about to follow it. */
+  REJOINING,
   /** Won the next term; replays the rest of the log. */
   CATCHING_UP,
   /** Live without a backup: outputs leave at once. */
@@ -42,9 +46,11 @@ public enum ReplicaState {
       case PRIMARY -> EnumSet.of(HANDING_OVER, CLAIMING_TO_STAY_LIVE, POWERED_OFF, HALTED);
       case HANDING_OVER -> EnumSet.of(CLAIMING_TO_STAY_LIVE, HALTED);
       case BACKUP -> EnumSet.of(CLAIMING_TO_TAKE_OVER, POWERED_OFF, HALTED);
-      case CLAIMING_TO_STAY_LIVE -> EnumSet.of(UNPROTECTED, HALTED);
-      case CLAIMING_TO_TAKE_OVER -> EnumSet.of(CATCHING_UP, HALTED);
-      case CATCHING_UP -> EnumSet.of(UNPROTECTED, HALTED);
+      case CLAIMING_TO_STAY_LIVE -> EnumSet.of(UNPROTECTED, PRIMARY, CLAIMING_TO_STAY_LIVE, HALTED);
+      case CLAIMING_TO_TAKE_OVER -> EnumSet.of(CATCHING_UP, AWAITING_HEIR, REJOINING, HALTED);
+      case AWAITING_HEIR -> EnumSet.of(CATCHING_UP, CLAIMING_TO_TAKE_OVER, HALTED);
+      case REJOINING -> EnumSet.of(BACKUP, CLAIMING_TO_TAKE_OVER, HALTED);
+      case CATCHING_UP -> EnumSet.of(UNPROTECTED, PRIMARY, HALTED);
       case UNPROTECTED -> EnumSet.of(ADDING_BACKUP, POWERED_OFF, HALTED);
       case ADDING_BACKUP -> EnumSet.of(PRIMARY, HANDING_OVER, UNPROTECTED, POWERED_OFF, HALTED);
       case POWERED_OFF, HALTED -> EnumSet.noneOf(ReplicaState.class);

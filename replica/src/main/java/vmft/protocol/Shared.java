@@ -11,13 +11,13 @@ record Shared(
     ProtocolSettings settings,
     Arbiter arbiter,
     OutputRule outputs,
-    Patience patience) {
+    PatienceByHost patience) {
   Shared(Lifecycle lifecycle, ProtocolSettings settings) {
     this(
         lifecycle,
         settings,
         new Arbiter(settings),
         new OutputRule(),
-        new Patience(settings.silence()));
+        new PatienceByHost(settings.silence()));
   }
 }

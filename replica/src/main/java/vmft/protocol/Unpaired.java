@@ -3,7 +3,6 @@ package vmft.protocol;
 import static vmft.protocol.ReplicaState.PAIRING;
 
 import java.util.List;
-import vmft.channel.Heartbeat;
 import vmft.channel.Message;
 import vmft.channel.Message.Hello;
 import vmft.channel.Message.Welcome;
@@ -45,15 +44,9 @@ abstract sealed class Unpaired extends FollowerState permits Waiting, Asking {
 
   private void accept(MachineIdentity machine, Hello hello, long now) {
     follower.identity = machine;
-    shared.patience().onSilence(hello.longestSilence(), now);
+    shared.patience().with(hello.sender()).onSilence(hello.longestSilence(), now);
     shared.patience().capAt(hello.silenceCap());
-    Partner primary =
-        new Partner(
-            Heartbeat.Sender.PRIMARY,
-            follower.identity,
-            shared.settings().silence(),
-            shared.patience(),
-            now);
+    Partner primary = follower.follow(hello.sender());
     primary.setJoining(true);
     follower.newestTicksAt = now;
     follower.act(new Action.Send(new Welcome(shared.patience().cap(), true)));

@@ -4,7 +4,7 @@ import vmft.channel.Heartbeat;
 
 /** Hears the primary's heartbeats. */
 abstract sealed class WithPrimary extends FollowerState
-    permits Following, ClaimingToTakeOver, CatchingUp {
+    permits Receiving, ClaimingToTakeOver, CatchingUp {
   final Partner primary;
 
   WithPrimary(FollowerProtocol follower, ReplicaState name, Partner primary) {

@@ -22,7 +22,9 @@ public record Facts(ReplicaState from, ReplicaState to, Integer requests, Topic 
     /** A machine has opened or closed an export of a disk server. */
     EXPORT_OF_MACHINE,
     /** This host waits to become the next backup. */
-    SPARE
+    SPARE,
+    /** A replica has won a term, and one of two backups still protects the machine. */
+    BACKUP_KEPT
   }
 
   public static Facts transition(ReplicaState from, ReplicaState to) {

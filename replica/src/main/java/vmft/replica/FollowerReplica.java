@@ -2,6 +2,7 @@ package vmft.replica;
 
 import java.lang.invoke.MethodHandles;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -25,6 +26,7 @@ import vmft.protocol.LiveProtocol;
 import vmft.protocol.ProtocolSettings;
 import vmft.protocol.ReplicaProtocol;
 import vmft.protocol.ReplicaState;
+import vmft.protocol.TermHolder;
 import vmft.replay.DivergenceException;
 import vmft.replay.MachineSnapshot;
 import vmft.replay.Output;
@@ -82,6 +84,9 @@ public final class FollowerReplica extends Replica {
 
   private boolean diskCurrent;
 
+  /** Why this replica's disk is unfit for a backup; null while it works. */
+  private String diskFault;
+
   /** Whether the store has been told of {@link Message.Begin}. */
   private boolean begun;
 
@@ -123,8 +128,16 @@ public final class FollowerReplica extends Replica {
   }
 
   /** See {@link FollowerProtocol#join}. */
-  public void join(long now) {
-    protocol.join(now);
+  public void join(boolean second, long now) {
+    protocol.join(second, now);
+    carryOutActions();
+  }
+
+  @Override
+  public void onHolder(Optional<TermHolder> holder, long now) {
+    milestones.now = now;
+    protocol.onHolder(holder, now);
+    leaveIfDiskHasFailed(now);
     carryOutActions();
   }
 
@@ -160,13 +173,25 @@ public final class FollowerReplica extends Replica {
    * none.
    */
   private void onDiskAnswer(DiskAnswer answer) {
-    boolean hasPrimary = state() == ReplicaState.JOINING || state() == ReplicaState.BACKUP;
-    if (!answer.ok() && hasPrimary && disk.isFlush(answer.request())) {
-      onDiskLost("its disk has failed a flush and may have lost writes; check the storage", turnAt);
-    } else if (!answer.ok() && hasPrimary && ports.diskSick()) {
-      onDiskLost("its disk has failed a request; check the storage", turnAt);
-    } else {
+    if (!answer.ok() && disk.isFlush(answer.request())) {
+      diskFault = "its disk has failed a flush and may have lost writes; check the storage";
+    } else if (!answer.ok() && ports.diskSick()) {
+      diskFault = "its disk has failed a request; check the storage";
+    }
+    leaveIfDiskHasFailed(turnAt);
+    if (!state().isFinal()) {
       disk.onAnswer(answer, turnAt);
+    }
+  }
+
+  /** A backup that was claiming when its disk failed may get a new primary. */
+  private void leaveIfDiskHasFailed(long now) {
+    boolean hasPrimary =
+        state() == ReplicaState.JOINING
+            || state() == ReplicaState.BACKUP
+            || state() == ReplicaState.REJOINING;
+    if (diskFault != null && hasPrimary) {
+      onDiskLost(diskFault, now);
     }
   }
 
@@ -307,6 +332,10 @@ public final class FollowerReplica extends Replica {
       ports.transmittedByPrimary(discard.output());
     } else if (action instanceof Action.OpenDisk open) {
       ports.openDisk(open.term());
+    } else if (action instanceof Action.ReadHolder read) {
+      ports.readHolder(read.machine());
+    } else if (action instanceof Action.Connect connect) {
+      ports.connect(connect);
     } else if (action instanceof Action.TakeOver) {
       takeOver();
     } else {
@@ -417,6 +446,7 @@ public final class FollowerReplica extends Replica {
         false,
         null,
         null,
-        new ReplicaStatus.Tolerance(protocol.silenceLimitNanos(now), protocol.silenceCapNanos()));
+        new ReplicaStatus.Tolerance(protocol.silenceLimitNanos(now), protocol.silenceCapNanos()),
+        protocol.roster());
   }
 }

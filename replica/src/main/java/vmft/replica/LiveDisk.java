@@ -63,11 +63,12 @@ abstract class LiveDisk {
   }
 
   /**
-   * The backup has retired {@code count} instructions.
+   * The slowest backup has retired {@code count} instructions.
    *
    * @param count {@link Long#MAX_VALUE} without a backup
+   * @param joining whether a further one gets the log, and cannot read the disk's data itself yet
    */
-  void onBackupExecuted(long count) {}
+  void onBackupExecuted(long count, boolean joining) {}
 
   /**
    * This replica has just gone live: submits again what the old primary may not have completed. The

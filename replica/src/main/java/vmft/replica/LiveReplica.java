@@ -7,6 +7,7 @@ import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import vmft.channel.Message;
+import vmft.channel.ReplicaId;
 import vmft.console.ConsoleState;
 import vmft.console.ConsoleState.Phase;
 import vmft.core.Note;
@@ -196,6 +197,16 @@ public final class LiveReplica extends Replica {
     change(protocol::unprotect, answer);
   }
 
+  /** See {@link LiveProtocol#dropBackups}. */
+  public void dropBackups(Consumer<Optional<Objection>> answer) {
+    change(protocol::dropBackups, answer);
+  }
+
+  /** See {@link LiveProtocol#dismiss}. */
+  public void dismiss(ReplicaId backup, Consumer<Optional<Objection>> answer) {
+    change(() -> protocol.dismiss(backup), answer);
+  }
+
   /** The answer comes at once, or with {@link Action.ChangeDecided}. */
   private void change(Supplier<Optional<Objection>> plan, Consumer<Optional<Objection>> answer) {
     Optional<Objection> objection = plan.get();
@@ -257,7 +268,7 @@ public final class LiveReplica extends Replica {
       milestones.onClientsWait(protocol.clientsWait(now));
     }
     carryOutActions();
-    disk.onBackupExecuted(protocol.backupExecuted());
+    disk.onBackupExecuted(protocol.backupExecuted(), protocol.snapshotChannel().isPresent());
   }
 
   /** Returns whether the guest has run, and may run on at once. */
@@ -328,7 +339,9 @@ public final class LiveReplica extends Replica {
         && !debugging.holdsGuest()
         && offReason == null
         && diskHandOver.isOpen()
-        && (state() == ReplicaState.PRIMARY ? ports.channelWritable() : ports.hostKeepsUp());
+        && (state() == ReplicaState.PRIMARY
+            ? protocol.allChannels(ports::channelWritable)
+            : ports.hostKeepsUp());
   }
 
   private void tellOperator(Note note) {
@@ -528,6 +541,7 @@ public final class LiveReplica extends Replica {
         protocol.protectionOff(),
         protocol.clientsWait(now),
         protocol.weakness(),
-        new ReplicaStatus.Tolerance(protocol.silenceLimitNanos(now), protocol.silenceCapNanos()));
+        new ReplicaStatus.Tolerance(protocol.silenceLimitNanos(now), protocol.silenceCapNanos()),
+        protocol.roster());
   }
 }

@@ -4,6 +4,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import vmft.channel.Heartbeat;
 import vmft.channel.Message;
+import vmft.channel.Peer;
+import vmft.channel.ReplicaId;
 import vmft.console.ConsoleState;
 import vmft.log.LogEntry;
 import vmft.protocol.Action;
@@ -12,6 +14,7 @@ import vmft.protocol.Lifecycle;
 import vmft.protocol.Rejection;
 import vmft.protocol.ReplicaProtocol;
 import vmft.protocol.ReplicaState;
+import vmft.protocol.TermHolder;
 import vmft.replay.ReplayableMachine;
 import vmft.store.ConsoleTail;
 import vmft.tas.TestAndSet.Verdict;
@@ -81,32 +84,37 @@ public abstract sealed class Replica permits LiveReplica, FollowerReplica {
           report(Milestone.Kind.SUSPECTED, reason);
         }
         case HANDING_OVER -> report(Milestone.Kind.HANDING_OVER, reason);
-        case CATCHING_UP -> report(Milestone.Kind.TERM_WON, reason);
-        case UNPROTECTED -> {
-          if (from == ReplicaState.ADDING_BACKUP) {
-            report(Milestone.Kind.JOIN_FAILED, reason);
-          } else {
-            if (from == ReplicaState.CATCHING_UP) {
-              report(Milestone.Kind.LOG_REPLAYED, "replayed the whole log");
-            } else {
-              report(Milestone.Kind.TERM_WON, "won the next term");
-            }
-            report(Milestone.Kind.LIVE, reason);
+        case CATCHING_UP, AWAITING_HEIR -> {
+          if (from.isClaiming()) {
+            report(Milestone.Kind.TERM_WON, reason);
           }
         }
-        case PRIMARY -> {
-          if (from == ReplicaState.ADDING_BACKUP) {
-            report(Milestone.Kind.PROTECTED, reason);
-          }
-        }
+        case UNPROTECTED, PRIMARY -> onLive(from, to, reason);
         case HALTED -> report(Milestone.Kind.HALTED, reason);
         case POWERED_OFF -> report(Milestone.Kind.POWERED_OFF, reason);
-        case PAIRING, JOINING, BACKUP, ADDING_BACKUP -> {}
+        case PAIRING, JOINING, REJOINING, BACKUP, ADDING_BACKUP -> {}
       }
       report(
           Milestone.Kind.STATE_CHANGED,
           from + " to " + to + ": " + reason,
           Facts.transition(from, to));
+    }
+
+    private void onLive(ReplicaState from, ReplicaState to, String reason) {
+      boolean hasBackup = to == ReplicaState.PRIMARY;
+      if (from == ReplicaState.ADDING_BACKUP) {
+        report(hasBackup ? Milestone.Kind.PROTECTED : Milestone.Kind.JOIN_FAILED, reason);
+      } else if (from != ReplicaState.PAIRING) {
+        if (from == ReplicaState.CATCHING_UP) {
+          report(Milestone.Kind.LOG_REPLAYED, "replayed the whole log");
+        } else {
+          report(Milestone.Kind.TERM_WON, "won the next term");
+        }
+        report(
+            Milestone.Kind.LIVE,
+            reason,
+            hasBackup ? Facts.about(Facts.Topic.BACKUP_KEPT) : Facts.NONE);
+      }
     }
   }
 
@@ -117,10 +125,10 @@ public abstract sealed class Replica permits LiveReplica, FollowerReplica {
     return protocol().refusalOf(first);
   }
 
-  public final void onMessage(Message message, long now) {
+  public final void onMessage(ReplicaId channel, Message message, long now) {
     milestones.now = now;
     milestones.lastMessageAt = now;
-    protocol().onMessage(message, now);
+    protocol().onMessage(channel, message, now);
     carryOutActions();
   }
 
@@ -128,9 +136,9 @@ public abstract sealed class Replica permits LiveReplica, FollowerReplica {
     protocol().onHeartbeat(heartbeat, now);
   }
 
-  public final void onChannelClosed(String reason, long now) {
+  public final void onChannelClosed(ReplicaId channel, String reason, long now) {
     milestones.now = now;
-    protocol().onChannelClosed(reason);
+    protocol().onChannelClosed(channel, reason);
     carryOutActions();
   }
 
@@ -142,6 +150,14 @@ public abstract sealed class Replica permits LiveReplica, FollowerReplica {
     }
     protocol().onVerdict(verdict, now);
     carryOutActions();
+  }
+
+  /** See {@link FollowerProtocol#onHolder}. */
+  public void onHolder(Optional<TermHolder> holder, long now) {}
+
+  /** See {@link ReplicaProtocol#introduceAs}. */
+  public final void introduceAs(Peer name) {
+    protocol().introduceAs(name);
   }
 
   /** See {@link ReplicaProtocol#useArbiter}. */
@@ -225,14 +241,14 @@ public abstract sealed class Replica permits LiveReplica, FollowerReplica {
   final void carryOutActions() {
     for (Action action : protocol().takeActions()) {
       if (action instanceof Action.Send send) {
-        ports.send(send.message());
+        ports.send(send.channel(), send.message());
       } else if (action instanceof Action.SendHeartbeat beat) {
-        ports.sendHeartbeat(beat.heartbeat());
+        ports.sendHeartbeat(beat.channel(), beat.heartbeat());
       } else if (action instanceof Action.CloseChannel close) {
-        ports.closeChannel(close.reason());
+        ports.closeChannel(close.channel(), close.reason());
       } else if (action instanceof Action.ClaimTerm claim) {
         milestones.report(Milestone.Kind.CLAIM_SENT, "");
-        ports.claimTerm(claim.term(), claim.probeFirst());
+        ports.claimTerm(claim);
       } else if (action instanceof Action.AskArbiter question) {
         ports.askArbiter(question);
       } else if (action instanceof Action.ShowTerm shown) {

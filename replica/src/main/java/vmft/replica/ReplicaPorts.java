@@ -4,9 +4,12 @@ import java.util.List;
 import java.util.OptionalLong;
 import vmft.channel.Heartbeat;
 import vmft.channel.Message;
+import vmft.channel.ReplicaId;
 import vmft.core.ByteRange;
+import vmft.core.MachineId;
 import vmft.core.Term;
 import vmft.device.disk.DiskRequest;
+import vmft.protocol.Action;
 import vmft.protocol.Action.AskArbiter;
 import vmft.replay.MachineSnapshot;
 import vmft.replay.Output;
@@ -16,18 +19,28 @@ import vmft.replay.Output;
  * blocks.
  */
 public interface ReplicaPorts {
-  /** Sends over the logging channel. A message to a closed channel is dropped. */
-  void send(Message message);
+  /** Sends over a logging channel. A message to a closed channel is dropped. */
+  void send(ReplicaId channel, Message message);
 
-  void sendHeartbeat(Heartbeat heartbeat);
+  void sendHeartbeat(ReplicaId channel, Heartbeat heartbeat);
 
-  void closeChannel(String reason);
+  void closeChannel(ReplicaId channel, String reason);
 
-  /** Stops or resumes reading from the logging channel; flow control then reaches the sender. */
+  /** See {@link Action.Connect}. Only a replica with a name calls this and {@link #readHolder}. */
+  default void connect(Action.Connect wanted) {
+    throw new IllegalStateException("this replica has no name");
+  }
+
+  /** The answer arrives at {@link Replica#onHolder}. */
+  default void readHolder(MachineId machine) {
+    throw new IllegalStateException("this replica has no name");
+  }
+
+  /** Stops or resumes reading from the primary; flow control then reaches the sender. */
   void readChannel(boolean enabled);
 
   /** Whether the logging channel can take more. If it is closed, the answer means nothing. */
-  boolean channelWritable();
+  boolean channelWritable(ReplicaId channel);
 
   /** Whether the host's files and pipes take what the machine writes to them. */
   default boolean hostKeepsUp() {
@@ -49,12 +62,8 @@ public interface ReplicaPorts {
     return snapshot;
   }
 
-  /**
-   * Claims a term at the arbiter; the answer arrives at {@link Replica#onVerdict}.
-   *
-   * @param probeFirst see {@link vmft.protocol.Action.ClaimTerm}
-   */
-  void claimTerm(Term term, boolean probeFirst);
+  /** Claims a term at the arbiter; the answer arrives at {@link Replica#onVerdict}. */
+  void claimTerm(Action.ClaimTerm claim);
 
   /** Asks whether the arbiter answers; the answer arrives at {@link Replica#onArbiter}. */
   void askArbiter(AskArbiter question);

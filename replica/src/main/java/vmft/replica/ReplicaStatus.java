@@ -3,8 +3,10 @@ package vmft.replica;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import java.util.Objects;
 import vmft.protocol.HaltCause;
 import vmft.protocol.ReplicaState;
+import vmft.protocol.Roster;
 
 /**
  * A replica's figures at one moment. In JSON, the components of the nested records stand beside the
@@ -34,7 +36,13 @@ public record ReplicaStatus(
     boolean protectionOff,
     String clientsWait,
     String weakness,
-    @JsonUnwrapped Tolerance tolerance) {
+    @JsonUnwrapped Tolerance tolerance,
+    Roster roster) {
+
+  public ReplicaStatus {
+    roster = Objects.requireNonNullElse(roster, Roster.UNKNOWN);
+  }
+
   /**
    * How long a silent host is tolerated.
    *

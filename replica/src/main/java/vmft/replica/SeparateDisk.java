@@ -165,8 +165,8 @@ final class SeparateDisk extends LiveDisk {
   }
 
   @Override
-  void onBackupExecuted(long count) {
-    boolean hasBackup = count != Long.MAX_VALUE;
+  void onBackupExecuted(long count, boolean joining) {
+    boolean hasBackup = count != Long.MAX_VALUE && !joining;
     if (hasBackup && !isProtected) {
       termStart = machine.diskRequestsMade();
     }
@@ -222,6 +222,7 @@ final class SeparateDisk extends LiveDisk {
   /** This replica's own disk has had every request all along. */
   @Override
   int takeOver() {
+    isProtected = false; // the other backup may have joined after an outstanding read began
     return 0;
   }
 }

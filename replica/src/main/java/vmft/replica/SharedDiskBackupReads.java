@@ -36,6 +36,9 @@ final class SharedDiskBackupReads extends SharedDisk {
 
   private boolean unprotected;
 
+  /** Whether a second backup joins. Writes do not wait for it, so it would read too late. */
+  private boolean joining;
+
   SharedDiskBackupReads(ReplayableMachine machine, ReplicaPorts ports) {
     super(machine, ports);
   }
@@ -68,7 +71,7 @@ final class SharedDiskBackupReads extends SharedDisk {
     if (unprotected) {
       return entry; // writes do not wait for a joining backup, so it would read too late
     }
-    if (entry instanceof DiskData data && !racing.contains(data.request())) {
+    if (entry instanceof DiskData data && !joining && !racing.contains(data.request())) {
       leftOut.add(data.request());
       return data.withoutBytes();
     }
@@ -108,7 +111,11 @@ final class SharedDiskBackupReads extends SharedDisk {
   }
 
   @Override
-  void onBackupExecuted(long count) {
+  void onBackupExecuted(long count, boolean joins) {
+    if (joining && !joins) {
+      markOutstandingAsRacing();
+    }
+    joining = joins;
     if (unprotected && count != Long.MAX_VALUE) {
       onNewBackup();
     }
@@ -127,6 +134,10 @@ final class SharedDiskBackupReads extends SharedDisk {
     racing.clear();
     leftOut.clear();
     aheadOfBackup.clear();
+    markOutstandingAsRacing();
+  }
+
+  private void markOutstandingAsRacing() {
     machine.diskRequests().forEach(request -> racing.add(request.number()));
   }
 

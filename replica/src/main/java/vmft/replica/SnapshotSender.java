@@ -1,7 +1,9 @@
 package vmft.replica;
 
 import java.util.List;
+import java.util.Optional;
 import vmft.channel.Message;
+import vmft.channel.ReplicaId;
 import vmft.core.ByteRange;
 import vmft.net.AddressObserver;
 import vmft.protocol.LiveProtocol;
@@ -40,11 +42,12 @@ final class SnapshotSender {
    * @return whether there is more to send at once
    */
   boolean sendPart() {
-    if (!protocol.sendsSnapshot()) { // perhaps the next backup has said Hello already
+    Optional<ReplicaId> channel = protocol.snapshotChannel();
+    if (channel.isEmpty()) { // perhaps the next backup has said Hello already
       dropSnapshot();
       live.disk().onNoUpgrade();
     }
-    if (snapshot == null || !snapshot.isReady() || !ports.channelWritable()) {
+    if (snapshot == null || !snapshot.isReady() || !ports.channelWritable(channel.orElseThrow())) {
       return false;
     }
     byte[] part;
@@ -52,7 +55,7 @@ final class SnapshotSender {
       part = snapshot.nextPart();
     } catch (IllegalStateException e) { // the machine runs on without this backup
       dropSnapshot();
-      ports.closeChannel(e.getMessage());
+      ports.closeChannel(channel.orElseThrow(), e.getMessage());
       return false;
     }
     if (part == null) {

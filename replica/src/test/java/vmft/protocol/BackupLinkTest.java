@@ -6,6 +6,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import vmft.channel.Message.Acknowledgement;
 import vmft.channel.Message.Batch;
+import vmft.channel.Peer;
 import vmft.core.Term;
 import vmft.engine.GuestClock;
 import vmft.log.EntryCodec;
@@ -20,13 +21,11 @@ class BackupLinkTest {
   private static final ProtocolSettings SETTINGS = ProtocolSettings.defaults();
 
   private final GuestClock clock = new GuestClock(0, 0);
+  private final MachineIdentity identity =
+      new MachineIdentity(new Term("machine", 1), "image", "", "engine", 0);
   private final BackupLink link =
       new BackupLink(
-          new MachineIdentity(new Term("machine", 1), "image", "", "engine", 0),
-          false,
-          SETTINGS,
-          clock,
-          new Patience(SETTINGS.silence()));
+          Peer.UNNAMED, identity, false, SETTINGS, clock, new Patience(SETTINGS.silence()));
   private long horizon;
 
   @BeforeEach
@@ -62,7 +61,7 @@ class BackupLinkTest {
 
   @Test
   void emptyBatchMovesTheHorizon() {
-    Batch batch = link.takeBatch(0, 50, LogPosition.START);
+    Batch batch = link.takeBatch(0, 50, LogPosition.START, LogPosition.START);
     assertThat(batch.entryCount()).isZero();
     assertThat(batch.horizon()).isEqualTo(50);
     assertThat(link.unacknowledgedBytes()).isZero();
@@ -105,7 +104,7 @@ class BackupLinkTest {
     long roundTrip = 400;
     for (long millis = 1; millis <= 2_000; millis++) {
       append(millis);
-      link.takeBatch(millis * MS, millis, LogPosition.START);
+      link.takeBatch(millis * MS, millis, LogPosition.START, LogPosition.START);
       if (millis > roundTrip) {
         long executed = millis - roundTrip;
         link.acknowledge(
@@ -147,7 +146,7 @@ class BackupLinkTest {
   }
 
   private Batch take() {
-    return link.takeBatch(0, ++horizon, LogPosition.START);
+    return link.takeBatch(0, ++horizon, LogPosition.START, LogPosition.START);
   }
 
   private boolean acknowledge(long end) {
@@ -158,10 +157,10 @@ class BackupLinkTest {
   void batchesAreRareOnlyWhileTheyWouldSayNothingNew() {
     ProtocolSettings few = SETTINGS.withFewSignals();
     BackupLink idle =
-        new BackupLink(link.identity(), false, few, clock, new Patience(few.silence()));
+        new BackupLink(Peer.UNNAMED, identity, false, few, clock, new Patience(few.silence()));
     idle.onSnapshotTaken(LogPosition.START, 0, 0);
     idle.beginProtection();
-    idle.takeBatch(0, 50, LogPosition.START);
+    idle.takeBatch(0, 50, LogPosition.START, LogPosition.START);
     assertThat(idle.flushDue(374 * MS, 50, false)).isFalse();
     assertThat(idle.flushDue(375 * MS, 50, false)).isTrue();
     assertThat(idle.heartbeatIfDue(300 * MS)).isPresent();

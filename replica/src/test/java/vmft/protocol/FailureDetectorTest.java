@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import vmft.channel.Heartbeat;
+import vmft.channel.ReplicaId;
 import vmft.core.Term;
 import vmft.log.MachineIdentity;
 import vmft.protocol.FailureDetector.Signal;
@@ -205,7 +206,7 @@ class FailureDetectorTest {
     for (int stall = 1; stall <= 20; stall++) {
       long start = stall * (HOUR / 4);
       alarms += suspects(stall, start, start + 1_500 * MS) ? 1 : 0;
-      patience.onHeartbeat(new Term("kv", stall), start + 1_500 * MS);
+      patience.onHeartbeat(new Term("kv", stall), ReplicaId.NONE, start + 1_500 * MS);
     }
     assertThat(alarms).isEqualTo(1);
   }
@@ -215,15 +216,18 @@ class FailureDetectorTest {
     for (int term = 1; term <= 5; term++) {
       long start = term * 20_000L * MS;
       assertThat(suspects(term, start, start + 1_100 * MS)).isTrue();
-      patience.onHeartbeat(new Term("kv", term + 1), start + 3_000 * MS); // the next partner
-      patience.onHeartbeat(new Term("kv", term), start + 11_000 * MS); // too late for any limit
+      patience.onHeartbeat(
+          new Term("kv", term + 1), ReplicaId.NONE, start + 3_000 * MS); // the next partner
+      patience.onHeartbeat(
+          new Term("kv", term), ReplicaId.NONE, start + 11_000 * MS); // too late for any limit
     }
   }
 
   /** Whether a partner that is silent between these times is suspected. */
   private boolean suspects(int term, long from, long to) {
     MachineIdentity identity = new MachineIdentity(new Term("kv", term), "image", "", "jit", 0);
-    Partner partner = new Partner(Heartbeat.Sender.PRIMARY, identity, NO_GRACE, patience, from);
+    Partner partner =
+        new Partner(Heartbeat.Sender.PRIMARY, ReplicaId.NONE, identity, NO_GRACE, patience, from);
     for (long now = from; now < to; now += 25 * MS) {
       if (partner.suspicion(now).isPresent()) {
         return true;

@@ -23,6 +23,7 @@ import vmft.channel.Message.Hello;
 import vmft.channel.Message.Refusal;
 import vmft.channel.Message.Snapshot;
 import vmft.channel.Message.Welcome;
+import vmft.channel.ReplicaId;
 import vmft.core.Term;
 import vmft.log.EntryCodec;
 import vmft.log.LogEntry;
@@ -96,7 +97,7 @@ class FollowerProtocolTest {
   void backupWithoutDiskLetsThePrimaryClaimFirst() {
     pair();
     backup.onDisk(false);
-    backup.onChannelClosed("reset");
+    backup.onChannelClosed(ReplicaId.NONE, "reset");
     passTime(190, () -> {});
     assertThat(actions).doesNotHaveAnyElementsOfTypes(Action.ClaimTerm.class);
     passTime(10, () -> {});
@@ -188,7 +189,7 @@ class FollowerProtocolTest {
   @Test
   void ignoresLogAfterSuspicion() {
     pair();
-    backup.onChannelClosed("reset");
+    backup.onChannelClosed(ReplicaId.NONE, "reset");
     deliver(batch(50, output("a").entry()));
     turn();
     assertThat(log.receivedEnd()).isEqualTo(LogPosition.START);
@@ -297,7 +298,8 @@ class FollowerProtocolTest {
       now += 25 * MS;
       turn();
     }
-    assertThat(actions).contains(new Action.ClaimTerm(new Term("machine", 2), true));
+    assertThat(actions)
+        .contains(new Action.ClaimTerm(new Term("machine", 2), ReplicaId.NONE, true));
   }
 
   @Test
@@ -306,7 +308,7 @@ class FollowerProtocolTest {
     deliver(new HandOver("why"));
     turn();
     assertThat(actions)
-        .contains(new Action.ClaimTerm(new Term("machine", 2), false))
+        .contains(new Action.ClaimTerm(new Term("machine", 2), ReplicaId.NONE, false))
         .doesNotHaveAnyElementsOfTypes(Action.CloseChannel.class);
     assertThat(live).isNull();
     backup.onVerdict(Verdict.WON, now);
@@ -356,7 +358,7 @@ class FollowerProtocolTest {
     deliver(batch(50, output.entry()));
     backup.onOutput(output, new LogPosition(0));
     turn();
-    backup.onChannelClosed("reset");
+    backup.onChannelClosed(ReplicaId.NONE, "reset");
     turn();
     exhausted = false;
     backup.onVerdict(Verdict.WON, now);
@@ -380,7 +382,7 @@ class FollowerProtocolTest {
     pair();
     backup.onDivergence("diverged at count 7");
     assertThat(backup.state()).isEqualTo(HALTED);
-    backup.onChannelClosed("reset");
+    backup.onChannelClosed(ReplicaId.NONE, "reset");
     backup.onVerdict(Verdict.WON, now);
     turn();
     assertThat(backup.state()).isEqualTo(HALTED);
@@ -392,11 +394,11 @@ class FollowerProtocolTest {
   void winnerWaitsForTheSharedDisk() {
     FollowerProtocol withDisk =
         new FollowerProtocol(OWN, Settings.SMALL, log, true, entry -> {}, (from, to, why) -> {});
-    withDisk.onMessage(new Hello(OWN, 0, "", false), now);
-    withDisk.onMessage(STATE_AT_POWER_ON, now);
+    withDisk.onMessage(ReplicaId.NONE, new Hello(OWN, 0, "", false), now);
+    withDisk.onMessage(ReplicaId.NONE, STATE_AT_POWER_ON, now);
     withDisk.onRestored();
-    withDisk.onMessage(new Begin(LogPosition.START), now);
-    withDisk.onChannelClosed("reset");
+    withDisk.onMessage(ReplicaId.NONE, new Begin(LogPosition.START), now);
+    withDisk.onChannelClosed(ReplicaId.NONE, "reset");
     withDisk.onVerdict(Verdict.WON, now);
     withDisk.afterRun(now, 0, true, false);
     assertThat(withDisk.takeActions())
@@ -436,7 +438,7 @@ class FollowerProtocolTest {
     powerOffWithOneOutput();
     assertThat(backup.state()).isEqualTo(BACKUP);
     deliver(new Batch(end, 0, new byte[0], 50, new LogPosition(1), 0));
-    backup.onChannelClosed("closed by the primary");
+    backup.onChannelClosed(ReplicaId.NONE, "closed by the primary");
     turn();
     assertThat(backup.state()).isEqualTo(POWERED_OFF);
     assertThat(released()).isEmpty();
@@ -489,19 +491,19 @@ class FollowerProtocolTest {
 
   private void suspect() {
     pair();
-    backup.onChannelClosed("reset");
+    backup.onChannelClosed(ReplicaId.NONE, "reset");
     assertThat(backup.state()).isEqualTo(CLAIMING_TO_TAKE_OVER);
   }
 
   private void takeOver() {
-    backup.onChannelClosed("reset");
+    backup.onChannelClosed(ReplicaId.NONE, "reset");
     turn();
     backup.onVerdict(Verdict.WON, now);
     turn();
   }
 
   private void deliver(Message message) {
-    backup.onMessage(message, now);
+    backup.onMessage(ReplicaId.NONE, message, now);
     if (message instanceof Batch batch) {
       end = batch.end();
     }

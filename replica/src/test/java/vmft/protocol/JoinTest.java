@@ -26,6 +26,8 @@ import vmft.channel.Message.Batch;
 import vmft.channel.Message.Hello;
 import vmft.channel.Message.Join;
 import vmft.channel.Message.Snapshot;
+import vmft.channel.Peer;
+import vmft.channel.ReplicaId;
 import vmft.core.Term;
 import vmft.engine.GuestClock;
 import vmft.log.LogEntry.FrameReceived;
@@ -117,7 +119,7 @@ class JoinTest {
     stateArrives = false;
     join(OWN);
     turns(8);
-    joiner.onChannelClosed("reset");
+    joiner.onChannelClosed(ReplicaId.NONE, "reset");
     turn();
     assertThat(joiner.state()).isEqualTo(HALTED);
     assertThat(joiner.reason())
@@ -129,10 +131,11 @@ class JoinTest {
   void claimsTheTermAfterItsOwn() {
     join(OWN);
     turns(8);
-    joiner.onChannelClosed("reset");
+    joiner.onChannelClosed(ReplicaId.NONE, "reset");
     turn();
     assertThat(joiner.state()).isEqualTo(CLAIMING_TO_TAKE_OVER);
-    assertThat(joinerActions).contains(new Action.ClaimTerm(new Term("machine", 3), false));
+    assertThat(joinerActions)
+        .contains(new Action.ClaimTerm(new Term("machine", 3), ReplicaId.NONE, false));
   }
 
   @Test
@@ -140,7 +143,7 @@ class JoinTest {
     stateArrives = false;
     join(OWN);
     turns(8);
-    live.onChannelClosed("reset");
+    live.onChannelClosed(ReplicaId.NONE, "reset");
     turn();
     assertThat(live.state()).isEqualTo(UNPROTECTED);
     assertThat(live.reason()).contains("reset");
@@ -164,7 +167,7 @@ class JoinTest {
   void nextAttemptMaySucceed() {
     stateArrives = false;
     join(OWN);
-    live.onChannelClosed("reset");
+    live.onChannelClosed(ReplicaId.NONE, "reset");
     deliver();
     stateArrives = true;
     join(OWN);
@@ -198,11 +201,12 @@ class JoinTest {
     assertThat(live.state()).isEqualTo(HANDING_OVER);
     assertThat(live.mayRun()).isFalse();
     assertThat(joiner.state()).isEqualTo(CLAIMING_TO_TAKE_OVER);
-    assertThat(joinerActions).contains(new Action.ClaimTerm(new Term("machine", 3), false));
+    assertThat(joinerActions)
+        .contains(new Action.ClaimTerm(new Term("machine", 3), ReplicaId.NONE, false));
     assertThat(joiner.identity()).isEqualTo(release(2).in(new Term("machine", 2)));
 
     joiner.onVerdict(Verdict.WON, now);
-    live.onChannelClosed("won the next term");
+    live.onChannelClosed(ReplicaId.NONE, "won the next term");
     live.onVerdict(Verdict.LOST, now);
     assertThat(live.state()).isEqualTo(HALTED);
   }
@@ -211,9 +215,10 @@ class JoinTest {
   void machineRunsOnWhenTheNewerReleaseDies() {
     joinNewerRelease();
     turns(12);
-    live.onChannelClosed("reset");
+    live.onChannelClosed(ReplicaId.NONE, "reset");
     turn();
-    assertThat(liveActions).contains(new Action.ClaimTerm(new Term("machine", 3), false));
+    assertThat(liveActions)
+        .contains(new Action.ClaimTerm(new Term("machine", 3), ReplicaId.NONE, false));
     live.onVerdict(Verdict.WON, now);
     assertThat(live.state()).isEqualTo(UNPROTECTED);
     assertThat(live.mayRun()).isTrue();
@@ -252,7 +257,7 @@ class JoinTest {
   void newerReleaseFollowsOneThatCannotHandOver() {
     connected = false;
     join(release(2));
-    joiner.onMessage(new Hello(release(1), 0, JOIN.arbiter(), false), now);
+    joiner.onMessage(ReplicaId.NONE, new Hello(release(1), 0, JOIN.arbiter(), false), now);
     assertThat(joiner.state()).isEqualTo(JOINING);
     assertThat(joiner.followsOlderRelease()).isTrue();
   }
@@ -318,7 +323,7 @@ class JoinTest {
   }
 
   private static Action question(String servers) {
-    return new Action.AskArbiter(servers, new Term("machine", 2));
+    return new Action.AskArbiter(servers, new Term("machine", 2), ReplicaId.NONE);
   }
 
   @Test
@@ -380,7 +385,7 @@ class JoinTest {
   void eachBackupThatCouldClaimGetsATermOfItsOwn() {
     join(OWN);
     turns(8);
-    live.onChannelClosed("reset");
+    live.onChannelClosed(ReplicaId.NONE, "reset");
     turn();
     assertThat(live.state()).isEqualTo(CLAIMING_TO_STAY_LIVE);
     live.onVerdict(Verdict.WON, now);
@@ -408,7 +413,7 @@ class JoinTest {
     assertThat(alone.refusalOf(JOIN)).isPresent();
     alone.acceptBackup(MACHINE);
     assertThat(alone.refusalOf(JOIN)).isEmpty();
-    alone.onMessage(JOIN, now);
+    alone.onMessage(ReplicaId.NONE, JOIN, now);
     assertThat(alone.state()).isEqualTo(ADDING_BACKUP);
     long expected = ProtocolSettings.defaults().silence().firstLimit().toNanos() / 4;
     assertThat(alone.takeActions())
@@ -425,7 +430,8 @@ class JoinTest {
     now += 2_500 * MS;
     elected.onTick(now);
     // It repeats its claim, so that it learns when another replica has replaced it.
-    Action.AskArbiter question = new Action.AskArbiter(JOIN.arbiter(), new Term("machine", 3));
+    Action.AskArbiter question =
+        new Action.AskArbiter(JOIN.arbiter(), new Term("machine", 3), ReplicaId.NONE);
     assertThat(elected.takeActions())
         .containsExactly(new Action.ShowTerm(new Term("machine", 3)), question);
     elected.onArbiter(question, Verdict.LOST, now);
@@ -470,7 +476,7 @@ class JoinTest {
     assertThat(live.silenceLimitNanos(now)).isZero();
     join(OWN);
     turns(8);
-    joiner.shared.patience().onSilence(700 * MS, now);
+    joiner.shared.patience().with(Peer.UNNAMED).onSilence(700 * MS, now);
     turns(4);
     assertThat(joiner.silenceLimitNanos(now)).isEqualTo(2_800 * MS);
     assertThat(live.silenceLimitNanos(now)).isEqualTo(2_800 * MS);
@@ -478,7 +484,10 @@ class JoinTest {
 
   @Test
   void capOfOneBackupBindsItsPrimaryAndAllLaterReplicas() {
-    live.shared.patience().onSilence(60_000 * MS, now); // without a cap, 10 s from now on
+    live.shared
+        .patience()
+        .with(Peer.UNNAMED)
+        .onSilence(60_000 * MS, now); // without a cap, 10 s from now on
     join(OWN, capped(600));
     turns(8);
     assertThat(live.silenceLimitNanos(now)).isEqualTo(600 * MS);
@@ -505,7 +514,7 @@ class JoinTest {
     stateArrives = false;
     join(OWN, capped(600));
     turns(8);
-    live.onChannelClosed("reset");
+    live.onChannelClosed(ReplicaId.NONE, "reset");
     assertThat(live.silenceCapNanos()).isZero();
   }
 
@@ -535,7 +544,7 @@ class JoinTest {
     joiner = new FollowerProtocol(own, settings, log, false, entry -> {}, (from, to, why) -> {});
     toJoiner.clear();
     joiner.useArbiter(JOIN.arbiter(), now);
-    joiner.join(now);
+    joiner.join(false, now);
     deliver();
   }
 
@@ -581,7 +590,7 @@ class JoinTest {
           joiner.onArbiter(question, Verdict.WON, now);
         }
         if (action instanceof Action.Send send && connected) {
-          live.onMessage(send.message(), now);
+          live.onMessage(ReplicaId.NONE, send.message(), now);
           more = true;
         }
       }
@@ -603,7 +612,7 @@ class JoinTest {
       if (message instanceof Batch && stateArrives) {
         joiner.onRestored();
       }
-      joiner.onMessage(message, now);
+      joiner.onMessage(ReplicaId.NONE, message, now);
     }
     return arrives;
   }

@@ -25,6 +25,7 @@ import vmft.channel.Message.Hello;
 import vmft.channel.Message.Refusal;
 import vmft.channel.Message.Snapshot;
 import vmft.channel.Message.Welcome;
+import vmft.channel.ReplicaId;
 import vmft.core.Term;
 import vmft.engine.GuestClock;
 import vmft.log.Invariants.InvariantViolation;
@@ -78,7 +79,7 @@ class LiveProtocolTest {
 
   @Test
   void channelClosedBeforePairingHalts() {
-    primary.onChannelClosed("reset");
+    primary.onChannelClosed(ReplicaId.NONE, "reset");
     assertThat(primary.state()).isEqualTo(HALTED);
   }
 
@@ -323,7 +324,7 @@ class LiveProtocolTest {
   @Test
   void suspectsBackupWhenChannelCloses() {
     pair();
-    primary.onChannelClosed("reset");
+    primary.onChannelClosed(ReplicaId.NONE, "reset");
     assertThat(primary.state()).isEqualTo(CLAIMING_TO_STAY_LIVE);
   }
 
@@ -354,7 +355,7 @@ class LiveProtocolTest {
     pair();
     output("a");
     turn();
-    primary.onChannelClosed("reset");
+    primary.onChannelClosed(ReplicaId.NONE, "reset");
     acknowledgeEverything();
     turn();
     assertThat(released()).isEmpty();
@@ -367,7 +368,8 @@ class LiveProtocolTest {
       now += 25 * MS;
       turn();
     }
-    assertThat(actions).contains(new Action.ClaimTerm(new Term("machine", 2), true));
+    assertThat(actions)
+        .contains(new Action.ClaimTerm(new Term("machine", 2), ReplicaId.NONE, true));
   }
 
   @Test
@@ -375,9 +377,10 @@ class LiveProtocolTest {
     pair();
     output("a");
     output("b");
-    primary.onChannelClosed("reset");
+    primary.onChannelClosed(ReplicaId.NONE, "reset");
     turn();
-    assertThat(actions).contains(new Action.ClaimTerm(new Term("machine", 2), false));
+    assertThat(actions)
+        .contains(new Action.ClaimTerm(new Term("machine", 2), ReplicaId.NONE, false));
     primary.onVerdict(Verdict.WON, now);
     collect();
     assertThat(primary.state()).isEqualTo(UNPROTECTED);
@@ -391,7 +394,7 @@ class LiveProtocolTest {
   void loserHaltsAndReleasesNothing() {
     pair();
     output("a");
-    primary.onChannelClosed("reset");
+    primary.onChannelClosed(ReplicaId.NONE, "reset");
     turn();
     primary.onVerdict(Verdict.LOST, now);
     acknowledgeEverything();
@@ -406,7 +409,7 @@ class LiveProtocolTest {
   @Test
   void unansweredClaimIsRetried() {
     pair();
-    primary.onChannelClosed("reset");
+    primary.onChannelClosed(ReplicaId.NONE, "reset");
     for (int i = 0; i < 5; i++) {
       turn();
       assertThat(actions).filteredOn(Action.ClaimTerm.class::isInstance).hasSize(i + 1);
@@ -421,7 +424,7 @@ class LiveProtocolTest {
     pair();
     assertThat(terms()).containsExactly(new Term("machine", 1));
     output("a");
-    primary.onChannelClosed("reset");
+    primary.onChannelClosed(ReplicaId.NONE, "reset");
     turn();
     primary.onVerdict(Verdict.WON, now);
     actions.clear();
@@ -579,9 +582,10 @@ class LiveProtocolTest {
   @Test
   void primaryThatHandsOverHaltsOnceTheBackupHasWon() {
     handOver();
-    primary.onChannelClosed("closed by the backup");
+    primary.onChannelClosed(ReplicaId.NONE, "closed by the backup");
     turn();
-    assertThat(actions).contains(new Action.ClaimTerm(new Term("machine", 2), false));
+    assertThat(actions)
+        .contains(new Action.ClaimTerm(new Term("machine", 2), ReplicaId.NONE, false));
     primary.onVerdict(Verdict.LOST, now);
     assertThat(primary.state()).isEqualTo(HALTED);
   }
@@ -610,7 +614,7 @@ class LiveProtocolTest {
     assertThat(primary.unprotect()).isEmpty();
     turn();
     assertThat(actions)
-        .contains(new Action.ClaimTerm(new Term("machine", 2), false))
+        .contains(new Action.ClaimTerm(new Term("machine", 2), ReplicaId.NONE, false))
         .doesNotHaveAnyElementsOfTypes(Action.CloseChannel.class);
     primary.onVerdict(Verdict.WON, now);
     collect();
@@ -726,7 +730,7 @@ class LiveProtocolTest {
     pair();
     primary.useArbiter("t1=a:1", now);
     assertThat(primary.unprotect()).isEmpty();
-    primary.onChannelClosed("reset");
+    primary.onChannelClosed(ReplicaId.NONE, "reset");
     turn();
     primary.onVerdict(Verdict.WON, now);
     assertThat(primary.protectionOff()).isTrue();
@@ -816,7 +820,7 @@ class LiveProtocolTest {
     primary.onMachineOff(count, "switched off");
     turn();
     acknowledgeEverything();
-    primary.onChannelClosed("closed by the backup");
+    primary.onChannelClosed(ReplicaId.NONE, "closed by the backup");
     turn();
     assertThat(primary.state()).isEqualTo(POWERED_OFF);
   }
@@ -827,7 +831,7 @@ class LiveProtocolTest {
     output("bye");
     primary.onMachineOff(count, "switched off");
     turn();
-    primary.onChannelClosed("reset");
+    primary.onChannelClosed(ReplicaId.NONE, "reset");
     turn();
     assertThat(primary.state()).isEqualTo(CLAIMING_TO_STAY_LIVE);
     assertThat(released()).isEmpty();
@@ -851,7 +855,7 @@ class LiveProtocolTest {
   }
 
   private void deliver(Message message) {
-    primary.onMessage(message, now);
+    primary.onMessage(ReplicaId.NONE, message, now);
     collect();
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import org.junit.jupiter.api.Test;
+import vmft.channel.ReplicaId;
 import vmft.core.Term;
 import vmft.log.Invariants.InvariantViolation;
 
@@ -32,7 +33,7 @@ class ProtocolPartsTest {
   }
 
   private static Claim newClaim() {
-    return new Claim(new Term("machine", 1), 100);
+    return new Claim(new Term("machine", 1), ReplicaId.NONE, 100);
   }
 
   // ---- lag -------------------------------------------------------------------------------------

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import vmft.channel.Message;
+import vmft.channel.ReplicaId;
 import vmft.core.Term;
 import vmft.device.disk.RemoteDisk.Use;
 import vmft.log.EntryCodec;
@@ -32,7 +33,8 @@ class FollowerReplicaTest {
     assertThat(backup.needsTurn(0)).isFalse();
 
     byte[] done = EntryCodec.pack(List.of(new LogEntry.DiskDone(1, 0, true)));
-    backup.onMessage(new Message.Batch(LogPosition.START, 1, done, 1, LogPosition.START, 0), 0);
+    backup.onMessage(
+        ReplicaId.NONE, new Message.Batch(LogPosition.START, 1, done, 1, LogPosition.START, 0), 0);
 
     assertThat(backup.state()).isEqualTo(ReplicaState.BACKUP);
     assertThat(backup.needsTurn(0)).isTrue();
@@ -44,9 +46,9 @@ class FollowerReplicaTest {
     FollowerReplica backup =
         new FollowerReplica(
             machine, identity, ProtocolSettings.defaults(), new RecordedPorts(), entry -> {});
-    backup.onMessage(new Message.Hello(identity, 0, "", false), 0);
-    backup.onMessage(new Message.SnapshotPart(new byte[1]), 0);
-    backup.onMessage(new Message.Begin(LogPosition.START), 0);
+    backup.onMessage(ReplicaId.NONE, new Message.Hello(identity, 0, "", false), 0);
+    backup.onMessage(ReplicaId.NONE, new Message.SnapshotPart(new byte[1]), 0);
+    backup.onMessage(ReplicaId.NONE, new Message.Begin(LogPosition.START), 0);
     backup.turn(0);
     assertThat(backup.state()).isEqualTo(ReplicaState.BACKUP);
     return backup;

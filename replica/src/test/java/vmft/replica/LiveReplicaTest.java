@@ -9,6 +9,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import vmft.channel.Message.Acknowledgement;
 import vmft.channel.Message.Welcome;
+import vmft.channel.ReplicaId;
 import vmft.core.Term;
 import vmft.device.disk.DiskAnswer;
 import vmft.device.disk.DiskRequest;
@@ -79,7 +80,7 @@ class LiveReplicaTest {
     for (int tenths = 1; tenths < 405; tenths++) {
       assertThat(replica.state()).isIn(ReplicaState.PRIMARY, ReplicaState.HANDING_OVER);
       long now = tenths * 100_000_000L;
-      replica.onMessage(new Acknowledgement(LogPosition.START, 1, true), now);
+      replica.onMessage(ReplicaId.NONE, new Acknowledgement(LogPosition.START, 1, true), now);
       replica.turn(now);
     }
     assertThat(replica.state()).isEqualTo(ReplicaState.HANDING_OVER);
@@ -92,7 +93,7 @@ class LiveReplicaTest {
     ports.diskReachable = false;
     for (int tenths = 1; tenths < 405; tenths++) {
       long now = tenths * 100_000_000L;
-      replica.onMessage(new Acknowledgement(LogPosition.START, 1, true), now);
+      replica.onMessage(ReplicaId.NONE, new Acknowledgement(LogPosition.START, 1, true), now);
       replica.turn(now);
     }
     assertThat(replica.state()).isEqualTo(ReplicaState.HALTED);
@@ -161,8 +162,8 @@ class LiveReplicaTest {
         LiveStart.powerOn(machine, log::add)
             .elected(true, IDENTITY, "", ProtocolSettings.defaults(), ports, 0);
     replica.turn(1);
-    replica.onMessage(welcome, 2);
-    replica.onMessage(new Acknowledgement(LogPosition.START, 0, true), 3);
+    replica.onMessage(ReplicaId.NONE, welcome, 2);
+    replica.onMessage(ReplicaId.NONE, new Acknowledgement(LogPosition.START, 0, true), 3);
     replica.turn(4);
     return replica;
   }

@@ -5,8 +5,10 @@ import java.util.List;
 import java.util.OptionalLong;
 import vmft.channel.Heartbeat;
 import vmft.channel.Message;
+import vmft.channel.ReplicaId;
 import vmft.core.Term;
 import vmft.device.disk.DiskRequest;
+import vmft.protocol.Action;
 import vmft.protocol.Action.AskArbiter;
 import vmft.replay.Output;
 
@@ -47,19 +49,19 @@ public final class RecordedPorts implements ReplicaPorts {
   public void openDisk(Term term) {}
 
   @Override
-  public void send(Message message) {}
+  public void send(ReplicaId channel, Message message) {}
 
   @Override
-  public void sendHeartbeat(Heartbeat heartbeat) {}
+  public void sendHeartbeat(ReplicaId channel, Heartbeat heartbeat) {}
 
   @Override
-  public void closeChannel(String reason) {}
+  public void closeChannel(ReplicaId channel, String reason) {}
 
   @Override
   public void readChannel(boolean enabled) {}
 
   @Override
-  public boolean channelWritable() {
+  public boolean channelWritable(ReplicaId channel) {
     return channelWritable;
   }
 
@@ -69,7 +71,7 @@ public final class RecordedPorts implements ReplicaPorts {
   }
 
   @Override
-  public void claimTerm(Term term, boolean probeFirst) {}
+  public void claimTerm(Action.ClaimTerm claim) {}
 
   @Override
   public void askArbiter(AskArbiter question) {}

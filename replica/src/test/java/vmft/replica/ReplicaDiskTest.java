@@ -103,9 +103,9 @@ class ReplicaDiskTest {
     live.release(elsewhere);
     live.release(overwrites);
     assertThat(ports.takeSubmitted()).containsExactly(elsewhere.number());
-    live.onBackupExecuted(machine.count());
+    live.onBackupExecuted(machine.count(), false);
     assertThat(ports.takeSubmitted()).as("it may still stand before the completion").isEmpty();
-    live.onBackupExecuted(machine.count() + 1);
+    live.onBackupExecuted(machine.count() + 1, false);
     assertThat(ports.takeSubmitted()).containsExactly(overwrites.number());
   }
 
@@ -159,7 +159,7 @@ class ReplicaDiskTest {
     live.release(write);
     assertThat(ports.takeSubmitted()).isEmpty();
     complete(read);
-    live.onBackupExecuted(machine.count() + 1);
+    live.onBackupExecuted(machine.count() + 1, false);
     assertThat(ports.takeSubmitted()).containsExactly(write.number());
   }
 
@@ -174,7 +174,7 @@ class ReplicaDiskTest {
     live.submitNew();
     live.release(write);
     ports.takeSubmitted();
-    live.onBackupExecuted(Long.MAX_VALUE);
+    live.onBackupExecuted(Long.MAX_VALUE, false);
     assertThat(ports.takeSubmitted()).containsExactly(write.number());
   }
 
@@ -322,10 +322,10 @@ class ReplicaDiskTest {
   @Test
   void dataOfReadsMadeBeforeTheBackupCountsTravelsInTheLog() {
     useDisk(Use.SEPARATE);
-    live.onBackupExecuted(Long.MAX_VALUE);
+    live.onBackupExecuted(Long.MAX_VALUE, false);
     assertThat(dataOf(machine.ask(READ, 0, BLOCK))).isInstanceOf(DiskData.class);
     DiskRequest outstanding = machine.ask(READ, 0, BLOCK);
-    live.onBackupExecuted(machine.count());
+    live.onBackupExecuted(machine.count(), false);
     DiskRequest later = machine.ask(READ, 0, BLOCK);
     assertThat(dataOf(outstanding)).isInstanceOf(DiskData.class);
     assertThat(dataOf(later)).isInstanceOf(DiskDataOmitted.class);

@@ -12,7 +12,7 @@ import java.util.Set;
 import vmft.channel.Message;
 import vmft.channel.Message.Acknowledgement;
 import vmft.channel.Message.Batch;
-import vmft.core.Term;
+import vmft.channel.ReplicaId;
 import vmft.device.disk.DiskAnswer;
 import vmft.device.disk.DiskRequest;
 import vmft.device.disk.DiskRequest.Operation;
@@ -20,6 +20,7 @@ import vmft.engine.Answers;
 import vmft.engine.GuestClock;
 import vmft.engine.StopReason;
 import vmft.log.LogEntry;
+import vmft.protocol.Action;
 import vmft.replay.Output;
 import vmft.replica.Input;
 import vmft.tas.TestAndSet.Verdict;
@@ -40,8 +41,8 @@ final class BrokenRules {
       public SimPorts ports(SimHost host, SimRandom random) {
         return new SimPorts(host, random) {
           @Override
-          public void send(Message message) {
-            super.send(message);
+          public void send(ReplicaId channel, Message message) {
+            super.send(channel, message);
             if (message instanceof Batch batch) {
               acknowledge(host, batch);
             }
@@ -63,7 +64,7 @@ final class BrokenRules {
       public SimPorts ports(SimHost host, SimRandom random) {
         return new SimPorts(host, random) {
           @Override
-          public void claimTerm(Term term, boolean probeFirst) {
+          public void claimTerm(Action.ClaimTerm claim) {
             inject(host, () -> host.depositVerdict(Verdict.WON));
           }
         };

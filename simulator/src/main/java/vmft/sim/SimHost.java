@@ -9,6 +9,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import vmft.channel.Message;
 import vmft.channel.Message.Refusal;
+import vmft.channel.ReplicaId;
 import vmft.protocol.HaltCause;
 import vmft.protocol.Objection;
 import vmft.protocol.Rejection;
@@ -170,7 +171,7 @@ final class SimHost {
           taken.run();
           if (from == channel || admits(from, message, to)) {
             world.checkers.messageReceived(role, message);
-            to.onMessage(message, now);
+            to.onMessage(ReplicaId.NONE, message, now);
           }
         });
   }
@@ -197,7 +198,7 @@ final class SimHost {
         (to, now) -> {
           if (closed == channel) {
             world.log.add(role, "sees the channel closed:", reason);
-            to.onChannelClosed(reason, now);
+            to.onChannelClosed(ReplicaId.NONE, reason, now);
           }
         });
   }

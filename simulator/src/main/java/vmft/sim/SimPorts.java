@@ -3,11 +3,13 @@ package vmft.sim;
 import java.util.List;
 import vmft.channel.Heartbeat;
 import vmft.channel.Message;
+import vmft.channel.ReplicaId;
 import vmft.core.ByteRange;
 import vmft.core.Term;
 import vmft.device.disk.DiskRequest;
 import vmft.log.LogEntry.OutputKind;
 import vmft.nbd.Holder;
+import vmft.protocol.Action;
 import vmft.protocol.Action.AskArbiter;
 import vmft.protocol.HaltCause;
 import vmft.replay.Output;
@@ -35,7 +37,7 @@ class SimPorts implements ReplicaPorts {
   }
 
   @Override
-  public void send(Message message) {
+  public void send(ReplicaId channel, Message message) {
     host.act(
         () -> {
           world.checkers.messageSent(role, message);
@@ -44,12 +46,12 @@ class SimPorts implements ReplicaPorts {
   }
 
   @Override
-  public void sendHeartbeat(Heartbeat heartbeat) {
+  public void sendHeartbeat(ReplicaId channel, Heartbeat heartbeat) {
     host.act(() -> world.network.sendHeartbeat(role, heartbeat));
   }
 
   @Override
-  public void closeChannel(String reason) {
+  public void closeChannel(ReplicaId channel, String reason) {
     host.act(
         () -> {
           world.checkers.channelClosed(role, reason);
@@ -63,16 +65,16 @@ class SimPorts implements ReplicaPorts {
   }
 
   @Override
-  public boolean channelWritable() {
+  public boolean channelWritable(ReplicaId channel) {
     return host.channel().writable(role);
   }
 
   @Override
-  public void claimTerm(Term term, boolean probeFirst) {
+  public void claimTerm(Action.ClaimTerm claim) {
     host.act(
         () -> {
-          world.log.add(role, "claims a term", term);
-          world.arbiter.claim(host, arbiterServers, term);
+          world.log.add(role, "claims a term", claim.term());
+          world.arbiter.claim(host, arbiterServers, claim.term());
         });
   }
 

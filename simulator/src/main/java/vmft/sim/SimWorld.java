@@ -244,9 +244,9 @@ final class SimWorld {
     replica.useArbiter(listOfNewBackup(), host.localNow());
     if (hasDisk() && diskUse == Use.SEPARATE) {
       Holder holder = new Holder(new Term("separate-" + role, ++separateEpoch), true);
-      host.disk().join(holder, disk(role.other()), () -> replica.join(host.localNow()));
+      host.disk().join(holder, disk(role.other()), () -> replica.join(false, host.localNow()));
     } else {
-      replica.join(host.localNow());
+      replica.join(false, host.localNow());
     }
   }
 

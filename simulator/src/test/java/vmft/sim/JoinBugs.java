@@ -12,10 +12,12 @@ import vmft.channel.Message.Begin;
 import vmft.channel.Message.HandOver;
 import vmft.channel.Message.Join;
 import vmft.channel.Message.SnapshotPart;
+import vmft.channel.ReplicaId;
 import vmft.core.ByteRange;
 import vmft.core.Term;
 import vmft.device.disk.DiskRequest;
 import vmft.log.LogEntry.OutputKind;
+import vmft.protocol.Action;
 import vmft.replay.MachineSnapshot;
 import vmft.replay.Output;
 import vmft.replica.LiveReplica;
@@ -71,8 +73,8 @@ final class JoinBugs {
           private boolean begun;
 
           @Override
-          public void send(Message message) {
-            super.send(message);
+          public void send(ReplicaId channel, Message message) {
+            super.send(channel, message);
             begun |= message instanceof Begin;
             if (begun && message instanceof Batch batch) {
               Message early = new Acknowledgement(batch.end(), 0, true);
@@ -106,8 +108,10 @@ final class JoinBugs {
       public SimPorts ports(SimHost host, SimRandom random) {
         return new SimPorts(host, random) {
           @Override
-          public void claimTerm(Term term, boolean probeFirst) {
-            super.claimTerm(new Term(term.machine(), 2), probeFirst);
+          public void claimTerm(Action.ClaimTerm claim) {
+            super.claimTerm(
+                new Action.ClaimTerm(
+                    new Term(claim.term().machine(), 2), claim.heir(), claim.probeFirst()));
           }
         };
       }
@@ -143,8 +147,8 @@ final class JoinBugs {
           }
 
           @Override
-          public void send(Message message) {
-            super.send(message);
+          public void send(ReplicaId channel, Message message) {
+            super.send(channel, message);
             if (message instanceof HandOver && host.role == Role.PRIMARY) {
               held.forEach(super::transmit);
             }
@@ -261,13 +265,13 @@ final class JoinBugs {
       }
       return new SimPorts(host, random) {
         @Override
-        public void send(Message message) {
+        public void send(ReplicaId channel, Message message) {
           changing |= change.first.isInstance(message);
           step(host);
           if (changing && change.last.isInstance(message)) {
             stepsLeft = Math.min(stepsLeft, STEPS_AFTERWARDS);
           }
-          super.send(message);
+          super.send(channel, message);
         }
 
         @Override

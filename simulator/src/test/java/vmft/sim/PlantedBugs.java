@@ -9,6 +9,7 @@ import java.util.Set;
 import vmft.channel.Message;
 import vmft.channel.Message.Acknowledgement;
 import vmft.channel.Message.Batch;
+import vmft.channel.ReplicaId;
 import vmft.core.Term;
 import vmft.device.disk.DiskAnswer;
 import vmft.device.disk.DiskRequest;
@@ -80,14 +81,14 @@ final class PlantedBugs {
       public SimPorts ports(SimHost host, SimRandom random) {
         return new SimPorts(host, random) {
           @Override
-          public void closeChannel(String reason) {
+          public void closeChannel(ReplicaId channel, String reason) {
             closed |= host.role == Role.BACKUP;
-            super.closeChannel(reason);
+            super.closeChannel(channel, reason);
           }
 
           @Override
-          public void send(Message message) {
-            super.send(message);
+          public void send(ReplicaId channel, Message message) {
+            super.send(channel, message);
             if (closed && host.role == Role.PRIMARY && message instanceof Batch batch) {
               Message late = new Acknowledgement(batch.end(), 0, true);
               BrokenRules.inject(host, () -> host.depositMessage(host.channel(), late, () -> {}));
@@ -110,7 +111,7 @@ final class PlantedBugs {
           }
 
           @Override
-          public boolean channelWritable() {
+          public boolean channelWritable(ReplicaId channel) {
             return true;
           }
         };
@@ -386,9 +387,9 @@ final class PlantedBugs {
         }
 
         @Override
-        public void send(Message message) {
+        public void send(ReplicaId channel, Message message) {
           step();
-          super.send(message);
+          super.send(channel, message);
         }
 
         @Override
@@ -398,9 +399,9 @@ final class PlantedBugs {
         }
 
         @Override
-        public void closeChannel(String reason) {
+        public void closeChannel(ReplicaId channel, String reason) {
           step();
-          super.closeChannel(reason);
+          super.closeChannel(channel, reason);
         }
       };
     }

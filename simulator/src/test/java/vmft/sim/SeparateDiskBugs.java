@@ -11,6 +11,7 @@ import vmft.channel.Message;
 import vmft.channel.Message.Acknowledgement;
 import vmft.channel.Message.Begin;
 import vmft.channel.Message.Snapshot;
+import vmft.channel.ReplicaId;
 import vmft.core.Term;
 import vmft.device.disk.DiskAnswer;
 import vmft.device.disk.DiskRequest;
@@ -194,8 +195,8 @@ final class SeparateDiskBugs {
         SimDiskServer disk = host.world.disk(host.role);
         return new SimPorts(host, random) {
           @Override
-          public void send(Message message) {
-            super.send(message);
+          public void send(ReplicaId channel, Message message) {
+            super.send(channel, message);
             if (message instanceof Snapshot && disk != null && disk.mayLosePower()) {
               host.world.time.after(0, disk::losePower);
               host.world.time.after(MILLISECOND, disk::start);

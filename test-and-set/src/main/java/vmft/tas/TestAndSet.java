@@ -1,7 +1,9 @@
 package vmft.tas;
 
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import vmft.core.MachineId;
 import vmft.core.Term;
 
 /**
@@ -28,6 +30,13 @@ public interface TestAndSet extends AutoCloseable {
    * @return always completes normally, at the latest soon after the timeout
    */
   CompletionStage<Boolean> reachable(Duration timeout);
+
+  /**
+   * Reads who has won the newest term of a machine.
+   *
+   * @return always completes normally; empty if that is unknown
+   */
+  CompletionStage<Optional<Claim>> newest(MachineId machine, Duration timeout);
 
   @Override
   void close();

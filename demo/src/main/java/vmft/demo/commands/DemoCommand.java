@@ -13,12 +13,14 @@ import vmft.core.VmftException;
 import vmft.demo.bank.DemoDiskCommand;
 import vmft.demo.hosts.DemoBlackoutCommand;
 import vmft.demo.hosts.DemoShopCommand;
+import vmft.demo.hosts.TwoBackupsDemo;
 import vmft.demo.kv.KvWorkload;
 import vmft.demo.linux.DemoDebianCommand;
 import vmft.demo.linux.DemoLinuxCommand;
 import vmft.demo.linux.DemoLinuxDiskCommand;
 import vmft.demo.scenario.FailoverDemo;
 import vmft.demo.scenario.Workload;
+import vmft.protocol.Roster;
 
 /** {@code vmft demo}: clients of a key-value store keep working when its host fails. */
 @Command(
@@ -62,17 +64,30 @@ public final class DemoCommand extends FailoverDemo {
           "Number of clients, 1 to " + KvWorkload.MAX_CLIENTS + " (default ${DEFAULT-VALUE}).")
   private int clients;
 
+  @Option(
+      names = "--backups",
+      paramLabel = "N",
+      description = "With 2: start five hosts, and kill two primaries in a row (default 1).")
+  private int backups = 1;
+
   public DemoCommand() {
     super(8, 3600, "nothing was lost");
   }
 
   @Override
   public Integer call() throws InterruptedException {
+    Ranges.require("--backups", backups, 1, Roster.MAX_BACKUPS);
+    if (backups > 1
+        && (byHand
+            || choosesFailure()
+            || spec.commandLine().getParseResult().hasMatchedOption("--seconds"))) {
+      throw VmftException.badInput(
+          "--backups 2 has its own failures; combine it only with --clients, --seed, --dir and --json");
+    }
     if (!byHand) {
       return super.call();
     }
-    if (Stream.of("--kill", "--partition", "--freeze", "--hand-over", "--again", "--times")
-        .anyMatch(spec.commandLine().getParseResult()::hasMatchedOption)) {
+    if (choosesFailure()) {
       throw VmftException.badInput(
           "--by-hand leaves the failures to you; remove the other options");
     }
@@ -82,6 +97,18 @@ public final class DemoCommand extends FailoverDemo {
       ByHand.print(System.out);
     }
     return ExitStatus.OK.code();
+  }
+
+  private boolean choosesFailure() {
+    return Stream.of("--kill", "--partition", "--freeze", "--hand-over", "--again", "--times")
+        .anyMatch(spec.commandLine().getParseResult()::hasMatchedOption);
+  }
+
+  @Override
+  protected Result run() throws IOException, InterruptedException {
+    return backups > 1
+        ? new TwoBackupsDemo(folder(), screen(), clients, seed()).run()
+        : super.run();
   }
 
   @Override

@@ -139,7 +139,7 @@ public abstract class FailoverDemo extends Demo {
   }
 
   @Override
-  protected final Result run() throws IOException, InterruptedException {
+  protected Result run() throws IOException, InterruptedException {
     if (failsAgain()) {
       try (Cluster cluster = new Cluster(folder());
           Workload workload = connect(new Run(cluster, seed(), screen()))) {

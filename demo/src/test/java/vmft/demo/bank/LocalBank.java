@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -15,6 +16,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 import vmft.channel.HostAndPort;
 import vmft.core.ByteRange;
+import vmft.core.MachineId;
 import vmft.core.Term;
 import vmft.demo.TestCluster;
 import vmft.demo.bank.TransferHistory.Order;
@@ -162,7 +164,8 @@ final class LocalBank implements AutoCloseable {
 
     Replica startJoining(Replica live) throws IOException {
       running =
-          RunningReplica.join(parts, live.running.address(), TIMEOUT, pair -> entry -> {}, null);
+          RunningReplica.join(
+              parts, live.running.address(), false, TIMEOUT, pair -> entry -> {}, null);
       return this;
     }
 
@@ -298,6 +301,11 @@ final class LocalBank implements AutoCloseable {
       }
       boolean won = winners.computeIfAbsent(term, first -> claimant).equals(claimant);
       return CompletableFuture.completedStage(won ? Verdict.WON : Verdict.LOST);
+    }
+
+    @Override
+    public CompletionStage<Optional<Claim>> newest(MachineId machine, Duration timeout) {
+      throw new AssertionError("only a replica with a name reads");
     }
 
     @Override

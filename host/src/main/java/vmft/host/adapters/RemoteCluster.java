@@ -8,7 +8,7 @@ import java.util.function.Function;
 import vmft.channel.HostAndPort;
 import vmft.control.Registry;
 import vmft.control.ReplicaReport;
-import vmft.control.ReplicaRequest.Kind;
+import vmft.control.ReplicaRequest;
 import vmft.host.files.MachineFolder;
 import vmft.host.files.RemoteOriginal;
 import vmft.host.loops.ClusterClient;
@@ -111,10 +111,10 @@ public record RemoteCluster(EventLoop loop, Registry registry) implements Cluste
 
   @Override
   public Promise<ReplicaReport> order(
-      HostAndPort replica, String machine, Kind kind, Duration patience) {
+      HostAndPort replica, String machine, ReplicaRequest request, Duration patience) {
     return loop.call(
         () ->
             Orders.give(
-                replica, registry.tls(), registry.hosts().machine(machine), kind, patience));
+                replica, registry.tls(), registry.hosts().machine(machine), request, patience));
   }
 }

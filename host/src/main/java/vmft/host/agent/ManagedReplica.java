@@ -265,7 +265,8 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
     String ready;
     if (lifecycle.step() instanceof Join join) {
       Tracing.Origin origin = with.tracing().fromRunningMachine(guestOfTrace(with));
-      replica = ProtectedRun.join(parts, join.live(), ClusterClient.PATIENCE, origin);
+      replica =
+          ProtectedRun.join(parts, join.live(), join.second(), ClusterClient.PATIENCE, origin);
       ready =
           "%s runs at %s. This host copies it to protect it (process %d)."
               .formatted(name(), join.live(), process);

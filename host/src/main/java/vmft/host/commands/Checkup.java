@@ -3,12 +3,16 @@ package vmft.host.commands;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -21,7 +25,6 @@ import vmft.core.MachineId;
 import vmft.host.decisions.ConnectionPromise;
 import vmft.host.decisions.Health;
 import vmft.host.loops.ClusterClient;
-import vmft.host.records.BackupRecord;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Copy;
 import vmft.host.records.Description;
@@ -39,13 +42,13 @@ import vmft.tls.TlsSettings;
  * The {@link Health} of a machine, from one question to each of its replicas.
  *
  * @param holder what the replica at the holder's address has said, if it is one of this machine
- * @param backup the same for the backup
+ * @param backups the same for the backups, by host
  */
 public record Checkup(
     MachineRecord machine,
     Health health,
     Optional<ReplicaReport> holder,
-    Optional<ReplicaReport> backup) {
+    Map<String, ReplicaReport> backups) {
   private static final int THREADS = 32;
 
   /**
@@ -60,10 +63,10 @@ public record Checkup(
     MachineRecord machine = fleet.machine(name);
     MachineId id = registry.hosts().machine(name);
     TlsSettings tls = registry.tls();
-    Optional<ReplicaReport> holder = machine.holder().address().flatMap(at -> ask(at, id, tls));
-    Optional<ReplicaReport> backup =
-        machine.backup().flatMap(BackupRecord::address).flatMap(at -> ask(at, id, tls));
-    return of(fleet, true, voting.get(), name, holder, backup);
+    Map<HostAndPort, ReplicaReport> answers = new HashMap<>();
+    Stream.concat(machine.holder().address().stream(), machine.backupAddresses().values().stream())
+        .forEach(at -> ask(at, id, tls).ifPresent(it -> answers.put(at, it)));
+    return of(fleet, true, voting.get(), name, at -> Optional.ofNullable(answers.get(at)));
   }
 
   /**
@@ -76,13 +79,33 @@ public record Checkup(
       boolean fresh,
       Set<String> voting,
       String name,
-      Optional<ReplicaReport> holder,
-      Optional<ReplicaReport> backup) {
+      Function<HostAndPort, Optional<ReplicaReport>> answers) {
     MachineRecord machine = fleet.machine(name);
+    Optional<ReplicaReport> holder = machine.holder().address().flatMap(answers);
+    Map<String, ReplicaReport> backups = new LinkedHashMap<>();
+    machine
+        .backupAddresses()
+        .forEach((host, at) -> answers.apply(at).ifPresent(it -> backups.put(host, it)));
+    Map<String, Health.Sighting> sightings = new LinkedHashMap<>();
+    backups.forEach((host, it) -> sightings.put(host, sighting(it)));
     Health.Evidence evidence =
-        new Health.Evidence(
-            fleet, fresh, voting, holder.map(Checkup::sighting), backup.map(Checkup::sighting));
-    return new Checkup(machine, Health.of(machine, evidence), holder, backup);
+        new Health.Evidence(fleet, fresh, voting, holder.map(Checkup::sighting), sightings);
+    return new Checkup(machine, Health.of(machine, evidence), holder, backups);
+  }
+
+  /** The first of the backups. */
+  public Optional<ReplicaReport> backup() {
+    return backups.values().stream().findFirst();
+  }
+
+  /** Those that have answered, the holder first. */
+  public Stream<ReplicaReport> replicas() {
+    return Stream.concat(holder.stream(), backups.values().stream());
+  }
+
+  /** See {@link Health#tolerance}. */
+  public String tolerance() {
+    return health.tolerance(machine);
   }
 
   /** Checks many machines at once, because each silent host costs seconds. */
@@ -108,8 +131,7 @@ public record Checkup(
 
   /** What its replicas have said; empty if none has answered. */
   public Optional<MachineReport> report() {
-    return MachineReport.of(Stream.concat(holder.stream(), backup.stream()).toList()).stream()
-        .findFirst();
+    return MachineReport.of(replicas().toList()).stream().findFirst();
   }
 
   public String sentence() {
@@ -133,9 +155,12 @@ public record Checkup(
   /** Where the replicas are and where clients find the machine, for people. */
   public String places(Fleet fleet) {
     StringBuilder text = new StringBuilder("it runs on " + machine.holder().host());
-    machine.backup().ifPresent(it -> text.append(", ").append(it.host()).append(" follows"));
-    List<String> spares = new ArrayList<>(fleet.candidates(machine));
-    machine.backup().ifPresent(it -> spares.remove(it.host()));
+    if (!machine.backups().isEmpty()) {
+      text.append(", ")
+          .append(String.join(" and ", machine.backupHosts()))
+          .append(machine.backups().size() == 1 ? " follows" : " follow");
+    }
+    List<String> spares = new ArrayList<>(fleet.spares(machine));
     if (!spares.isEmpty() && machine.described().filter(Description::detached).isPresent()) {
       Collections.sort(spares);
       text.append(", ")
@@ -160,8 +185,8 @@ public record Checkup(
   /** What keeps some clients out, and is no gap in the machine's health. */
   public List<String> networkWarnings(Fleet fleet) {
     Stream<String> ofAddress =
-        Stream.of(holder, backup)
-            .flatMap(it -> it.map(ReplicaReport::reach).map(Reach::addressWarning).stream());
+        replicas()
+            .flatMap(it -> Optional.ofNullable(it.reach()).map(Reach::addressWarning).stream());
     return Stream.concat(ofAddress.distinct(), closedHosts(fleet)).toList();
   }
 

@@ -16,6 +16,7 @@ import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.host.adapters.RemoteCluster;
 import vmft.host.decisions.Health;
+import vmft.host.decisions.Relief;
 import vmft.host.files.MachineFolder;
 import vmft.host.loops.Notes;
 import vmft.host.loops.Poll;
@@ -64,7 +65,7 @@ public record Outcome(Registry registry, String name, Consumer<String> progress)
       Checkup now = Checkup.of(registry, fleet, name);
       Health health = now.health();
       if (health.level() == Health.Level.PROTECTED) {
-        return "%s is PROTECTED: %s".formatted(name, now.places(fleet));
+        return now.machine().wantedBackups() > 1 ? secondBackup() : protectedLine(now, fleet);
       }
       if (health.gaps().isEmpty() || now.machine().described().isEmpty()) {
         throw new VmftException(Failure.FAILED, "another command has stopped " + name);
@@ -104,6 +105,36 @@ public record Outcome(Registry registry, String name, Consumer<String> progress)
       if (now.machine().backup().isEmpty()) {
         var unused = registry.awaitChange(WATCH);
       }
+    }
+  }
+
+  private String protectedLine(Checkup now, Fleet fleet) {
+    return "%s is PROTECTED: %s".formatted(name, now.places(fleet));
+  }
+
+  /** Waits for the second backup of a protected machine, unless no host could run it. */
+  private String secondBackup() throws IOException, InterruptedException {
+    Notes notes = new Notes(System::nanoTime, progress);
+    long since = System.nanoTime();
+    while (true) {
+      Fleet fleet = RemoteCluster.run(registry, progress, Poll::readAfterCommand);
+      Checkup now = Checkup.of(registry, fleet, name);
+      boolean joins = now.holder().filter(it -> it.status().roster().joining()).isPresent();
+      since = joins ? System.nanoTime() : since;
+      boolean late = System.nanoTime() - since >= REPLICA.toNanos();
+      boolean mayCome =
+          now.backups().size() < 2 && (joins || Relief.obstacle(fleet, now.machine()).isEmpty());
+      if (now.health().level() == Health.Level.PROTECTED && (late || !mayCome)) {
+        progress.accept(
+            (now.health().toleratedFailures() < 2 ? "WARNING: " : "") + now.tolerance());
+        return protectedLine(now, fleet);
+      }
+      if (late) {
+        throw new VmftException(Failure.FAILED, now.sentence());
+      }
+      notes.onceItLasts("WAITING for the second backup of " + name);
+      TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+      var unused = registry.awaitChange(WATCH);
     }
   }
 

@@ -112,7 +112,8 @@ public record Adoption(
     boolean detached = machine.described().map(Description::detached).orElse(true);
     return new Adopt(
         new Description(
-            machine.version() + 1, Wanted.RUNNING, detached && !old.hasSeparateDisks(), next),
+                machine.version() + 1, Wanted.RUNNING, detached && !old.hasSeparateDisks(), next)
+            .withBackups(machine.wantedBackups()),
         copy,
         machine.hasReplica() ? Reliance.DESCRIPTION_AND_SILENCE : Reliance.DESCRIPTION);
   }

@@ -377,4 +377,10 @@ public final class Advice {
     return "the link %s is broken, although these hosts run. Check their firewalls, routes and MTU"
         .formatted(links.stream().map(BrokenLink::toString).collect(Collectors.joining(", and ")));
   }
+
+  /** A replica leaves, although no further backup has joined. */
+  public static String gap(String machine, String why) {
+    return "%s will be NOT PROTECTED until it has a new backup, because %s."
+        .formatted(machine, why);
+  }
 }

@@ -75,7 +75,8 @@ public sealed interface Change {
     Description now = machine.described().orElseThrow();
     return now.detached() && now.wanted() == Wanted.RUNNING && machine.hasReplica()
         ? new Describe(
-            new Description(now.version() + 1, Wanted.RUNNING, true, now.blueprint(), true),
+            new Description(
+                now.version() + 1, Wanted.RUNNING, true, now.blueprint(), true, now.backups()),
             Reliance.DESCRIPTION)
         : new None();
   }

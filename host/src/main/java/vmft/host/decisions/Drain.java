@@ -31,6 +31,15 @@ public record Drain(Fleet fleet, String host) {
     return machine.hasReplica() && machine.holder().host().equals(host) && !machine.isLost();
   }
 
+  /** One line for each machine that is known to lose its protection. */
+  public List<String> gaps() {
+    return fleet.machinesOn(host).stream()
+        .map(fleet::machine)
+        .filter(it -> it.backups().size() == 1)
+        .flatMap(it -> Relief.obstacle(fleet, it).map(why -> Advice.gap(it.name(), why)).stream())
+        .toList();
+  }
+
   /** One line about a machine whose replica has left. */
   public String whereabouts(MachineRecord machine) {
     boolean here = machine.holder().host().equals(host);
@@ -39,12 +48,18 @@ public record Drain(Fleet fleet, String host) {
       text =
           here
               ? "The replica of %s has ended here, and no other host runs it; see ./vmft status"
-              : "%s runs on %s.";
+              : "%s runs on %s.%s";
     } else if (here) {
       text =
           "%s is SAVED here, because no other host could take it. It continues when this host does.";
     }
-    return text.formatted(machine.name(), machine.holder().host());
+    return text.formatted(machine.name(), machine.holder().host(), protection(machine));
+  }
+
+  private static String protection(MachineRecord machine) {
+    return machine.backups().isEmpty()
+        ? " It has no backup yet."
+        : " Its backup is on " + String.join(" and ", machine.backupHosts()) + ".";
   }
 
   /**

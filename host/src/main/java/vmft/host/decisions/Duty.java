@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
-import vmft.host.records.BackupRecord;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Description;
 import vmft.host.records.Description.Wanted;
@@ -13,7 +12,10 @@ import vmft.host.records.HostRecord;
 import vmft.host.records.MachineRecord;
 import vmft.protocol.ReplicaState;
 
-/** What a running replica does next about the operators' commands. */
+/**
+ * What a running replica does next about the operators' commands. Before one leaves, {@link Relief}
+ * may find it a replacement.
+ */
 public enum Duty {
   CONTINUE,
   /** Let the backup take over. */
@@ -134,16 +136,22 @@ public enum Duty {
         fleet.candidates(machine).stream()
             .filter(it -> fleet.host(it).filter(HostRecord::takesReplicas).isPresent())
             .toList();
-    String backup = machine.backup().map(BackupRecord::host).orElse("");
-    if (able.stream().allMatch(backup::equals)) {
+    List<String> backups = machine.backupHosts();
+    if (backups.size() < 2 && backups.containsAll(able)) {
       return CONTINUE;
     }
     return switch (state) {
       case PRIMARY -> {
-        if (backup.isEmpty()) {
+        if (backups.isEmpty()) {
           yield CONTINUE; // it has not said yet that it could take over
         }
-        yield fleet.host(backup).filter(it -> it.hasSickDisk() || it.isDraining()).isPresent()
+        yield backups.stream()
+                .allMatch(
+                    host ->
+                        fleet
+                            .host(host)
+                            .filter(it -> it.hasSickDisk() || it.isDraining())
+                            .isPresent())
             ? DROP_BACKUP
             : HAND_OVER;
       }
@@ -163,7 +171,9 @@ public enum Duty {
           // can, the primary refuses to save, and the backup takes over as after a failure.
           yield after.test(PRIMARY_PATIENCE.plus(BACKUP_PATIENCE)) ? END : SAVE;
         }
-        boolean backupStays = machine.backup().filter(it -> fleet.isDraining(it.host())).isEmpty();
+        boolean backupStays =
+            machine.backups().isEmpty()
+                || !machine.backupHosts().stream().allMatch(fleet::isDraining);
         yield backupStays ? HAND_OVER : DROP_BACKUP;
       }
       case UNPROTECTED -> {
@@ -178,7 +188,7 @@ public enum Duty {
       case BACKUP -> urgent && after.test(BACKUP_PATIENCE) ? END : ASK_TO_BE_DROPPED;
       case PAIRING, JOINING -> END;
       case CLAIMING_TO_TAKE_OVER -> overdue ? END : CONTINUE;
-      case HANDING_OVER, CATCHING_UP, POWERED_OFF, HALTED -> CONTINUE;
+      case HANDING_OVER, AWAITING_HEIR, REJOINING, CATCHING_UP, POWERED_OFF, HALTED -> CONTINUE;
     };
   }
 }

@@ -1,8 +1,11 @@
 package vmft.host.decisions;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -28,8 +31,15 @@ import vmft.replica.ReplicaStatus;
  * loss of any one host. Status, {@code /health}, metrics and events only show this judgement.
  *
  * @param gaps what is missing, the worst first; empty if the machine is protected or stopped
+ * @param limit why a protected machine would not survive the loss of two hosts; empty if it would
  */
-public record Health(Level level, List<Gap> gaps) {
+public record Health(Level level, List<Gap> gaps, @JsonIgnore Optional<String> limit) {
+  static final String ONE_BACKUP = "it has one backup";
+
+  public Health(Level level, List<Gap> gaps) {
+    this(level, gaps, Optional.of(ONE_BACKUP));
+  }
+
   /** The first word of a status. */
   public enum Level {
     PROTECTED,
@@ -87,14 +97,35 @@ public record Health(Level level, List<Gap> gaps) {
    * @param fresh whether the arbiter has answered within the last seconds
    * @param voting the hosts whose part of the arbiter runs
    * @param holder the replica at the holder's address, if it answers
-   * @param backup the same for the backup
+   * @param backups the same for the backups, by host
    */
   public record Evidence(
       Fleet fleet,
       boolean fresh,
       Set<String> voting,
       Optional<Sighting> holder,
-      Optional<Sighting> backup) {}
+      Map<String, Sighting> backups) {}
+
+  /** How many hosts may fail at once, whichever they are. Their votes count, too. */
+  @JsonProperty
+  public int toleratedFailures() {
+    if (level != Level.PROTECTED) {
+      return 0;
+    }
+    return limit.isEmpty() ? 2 : 1;
+  }
+
+  /** That number in one sentence, with its reason if the operator wants more. */
+  public String tolerance(MachineRecord machine) {
+    return switch (toleratedFailures()) {
+      case 0 -> "It tolerates no failure.";
+      case 1 ->
+          machine.wantedBackups() == 1
+              ? "It tolerates 1 failed host."
+              : "It tolerates only 1 failed host: %s.".formatted(limit.orElseThrow());
+      default -> "It tolerates 2 failed hosts.";
+    };
+  }
 
   /**
    * The level and all gaps, in one line.
@@ -130,7 +161,7 @@ public record Health(Level level, List<Gap> gaps) {
       gaps.add(new Gap(Kind.ARBITER, Advice.NO_MAJORITY));
     }
     Optional<Sighting> live =
-        Stream.concat(seen.holder().stream(), seen.backup().stream())
+        Stream.concat(seen.holder().stream(), seen.backups().values().stream())
             .filter(it -> machine.hasReplica() && it.status().term() >= machine.term())
             .filter(it -> it.status().state().isLive() || it.status().state().isClaiming())
             .max(
@@ -151,7 +182,10 @@ public record Health(Level level, List<Gap> gaps) {
     gaps.addAll(hostDisks(machine, seen.fleet(), !gaps.isEmpty()));
     gaps.sort(Comparator.comparing(Gap::kind));
     return new Health(
-        gaps.isEmpty() ? Level.PROTECTED : gaps.get(0).kind().level, List.copyOf(gaps));
+        gaps.isEmpty() ? Level.PROTECTED : gaps.get(0).kind().level,
+        List.copyOf(gaps),
+        live.flatMap(
+            it -> new SecondFailure(new Inspection(machine, seen, it, List.of())).limit()));
   }
 
   /** The arbiter hears from a replica, and the observer may be at the far end of a broken link. */

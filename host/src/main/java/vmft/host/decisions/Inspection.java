@@ -1,6 +1,8 @@
 package vmft.host.decisions;
 
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -21,6 +23,7 @@ import vmft.host.records.StoreRecord;
 import vmft.host.records.VolumeReport;
 import vmft.nbd.NbdUri;
 import vmft.protocol.ReplicaState;
+import vmft.protocol.Roster;
 import vmft.replica.Durability;
 import vmft.replica.ReplicaStatus;
 import vmft.tas.Majority;
@@ -40,11 +43,11 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
         .map(Reach::diskFault)
         .ifPresent(fault -> add(Kind.DISK, "its disk does not answer: %s", fault));
     damage(live, machine.holder().host());
-    follower().ifPresent(it -> machine.backup().ifPresent(backup -> damage(it, backup.host())));
+    followers().forEach((host, it) -> damage(it, host));
     machine.described().map(Description::blueprint).ifPresent(this::services);
     if (machine.described().filter(it -> it.blueprint().isDurable()).isPresent()) {
       store(live, machine.holder().host());
-      follower().ifPresent(it -> machine.backup().ifPresent(backup -> store(it, backup.host())));
+      followers().forEach((host, it) -> store(it, host));
     }
   }
 
@@ -105,20 +108,32 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
       add(Kind.BACKUP, "%s", status.weakness());
     } else if (live.reach().isPresent() && status.term() == machine.term()) {
       // Backups of older releases do not record themselves, and follow only their own release.
-      if (machine.backup().isEmpty() || follower().isEmpty()) {
+      if (machine.backups().isEmpty() || followers().isEmpty()) {
         add(Kind.BACKUP, "its backup has not confirmed that it could take over");
-      } else if (machine.backup().get().host().equals(machine.holder().host())) {
+      } else if (machine.backupHosts().equals(List.of(machine.holder().host()))) {
         add(Kind.BACKUP, "its backup runs on the same host; stop one of them");
       }
-    } else if (status.term() != machine.term()) {
+    } else if (status.term() != machine.term() && followers().isEmpty()) {
       add(Kind.BACKUP, "it has just lost a replica");
     }
   }
 
-  private Optional<Sighting> follower() {
-    return seen.backup()
-        .filter(it -> it.status().state() == ReplicaState.BACKUP)
-        .filter(it -> it.status().term() == live.status().term());
+  /** By host. A backup that the primary names may not have heard of its term yet. */
+  Map<String, Sighting> followers() {
+    List<String> named =
+        live.status().roster().backups().stream()
+            .map(Roster.Entry::replica)
+            .filter(it -> !it.isEmpty())
+            .toList();
+    Map<String, Sighting> followers = new TreeMap<>(seen.backups());
+    followers
+        .values()
+        .removeIf(
+            it ->
+                it.status().state() != ReplicaState.BACKUP
+                    || (it.status().term() != live.status().term()
+                        && !named.contains(it.status().roster().replica())));
+    return followers;
   }
 
   private String howToProtect(ReplicaStatus status) {
@@ -199,22 +214,23 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
   }
 
   /** An observer cannot ask a host beyond a broken link, so the host's record has to do. */
-  private boolean votes(HostRecord host) {
+  boolean votes(HostRecord host) {
     return seen.voting().contains(host.name())
         || (host.votes() && seen.fleet().hasBrokenLink(host.name()));
   }
 
   private void services(Blueprint blueprint) {
-    Optional<Reach> spare = follower().flatMap(Sighting::reach);
+    List<Reach> spares = followers().values().stream().flatMap(it -> it.reach().stream()).toList();
     if (blueprint.usesGateways()) {
-      gateways(blueprint, spare);
+      gateways(blueprint, spares);
     } else if (blueprint.sharesCard()
         || blueprint.get(Setting.SWITCH).or(() -> blueprint.get(Setting.BRIDGE)).isPresent()) {
-      cable(blueprint, spare);
+      cable(blueprint, spares);
     }
-    spare
+    spares.stream()
         .map(Reach::diskFault)
-        .ifPresent(fault -> add(Kind.SPARE_DISK, "the backup's disk does not answer: %s", fault));
+        .filter(Objects::nonNull)
+        .forEach(fault -> add(Kind.SPARE_DISK, "the backup's disk does not answer: %s", fault));
     blueprint
         .sharedDisk()
         .flatMap(disk -> memberAt(NbdUri.parse(disk.replaceFirst(",.*", "")).host()))
@@ -226,7 +242,7 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
                     host));
   }
 
-  private void gateways(Blueprint blueprint, Optional<Reach> spare) {
+  private void gateways(Blueprint blueprint, List<Reach> spares) {
     Optional<Fleet.Conflict> conflict = seen.fleet().conflict(machine.name(), blueprint);
     if (conflict.isPresent()) {
       add(
@@ -256,13 +272,13 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
       return; // a port can be opened only once there
     } else if (serving.size() == 1) {
       add(Kind.SPARE_NETWORK, "only %s publishes its ports%s", serving.get(0), faults);
-    } else if (spare.isPresent()
-        && spare.get().serving().stream().allMatch(machine.holder().host()::equals)) {
+    } else if (spares.stream()
+        .anyMatch(it -> it.serving().stream().allMatch(machine.holder().host()::equals))) {
       add(Kind.SPARE_NETWORK, "the backup reaches no other host that publishes its ports");
     }
   }
 
-  private void cable(Blueprint blueprint, Optional<Reach> spare) {
+  private void cable(Blueprint blueprint, List<Reach> spares) {
     String cable =
         blueprint
             .get(Setting.BRIDGE)
@@ -271,7 +287,7 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
             .orElseGet(() -> "its switch at " + blueprint.get(Setting.SWITCH).orElseThrow());
     if (live.reach().filter(it -> !it.connected()).isPresent()) {
       add(Kind.NETWORK, "it does not reach %s", cable);
-    } else if (spare.filter(it -> !it.connected()).isPresent()) {
+    } else if (spares.stream().anyMatch(it -> !it.connected())) {
       add(Kind.SPARE_NETWORK, "the backup does not reach %s", cable);
     }
     String cure =

@@ -30,8 +30,12 @@ public sealed interface NextStep {
    */
   record Recover(Copy store, Optional<Copy> copy) implements NextStep {}
 
-  /** The machine runs without a backup: become it. */
-  record Join(HostAndPort live) implements NextStep {}
+  /**
+   * The machine lacks a backup: become it.
+   *
+   * @param second whether it has another one
+   */
+  record Join(HostAndPort live, boolean second) implements NextStep {}
 
   /** A replica has saved the machine here and could not tell the arbiter: do that now. */
   record RecordSaved() implements NextStep {}

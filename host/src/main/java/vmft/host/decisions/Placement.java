@@ -1,6 +1,7 @@
 package vmft.host.decisions;
 
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import vmft.host.decisions.NextStep.Reason;
@@ -135,22 +136,37 @@ public record Placement(
       return new Wait(Reason.PROTECTION_OFF);
     }
     // A replica of another term is not the holder, so this host's copy may still be current.
-    if (status.state() != ReplicaState.UNPROTECTED || status.term() != machine.term()) {
+    if (!needsBackup(fleet, machine, status) || status.term() != machine.term()) {
       return new Wait(Reason.SPARE);
     }
-    if (isHoldersHost()) {
+    boolean second = status.state() == ReplicaState.PRIMARY;
+    if (isHoldersHost() || (second && machine.hasReplicaOn(here.host()))) {
       return new Wait(Reason.NOT_THIS_HOST);
     }
-    int place = fleet.candidates(machine).indexOf(here.host());
+    String slow = status.roster().slowHost();
+    int place =
+        (second ? fleet.spares(machine) : fleet.candidates(machine))
+            .stream().sorted(Comparator.comparing(slow::equals)).toList().indexOf(here.host());
     boolean isFavoured =
         !here.copies().isEmpty()
+            && !slow.equals(here.host())
             && !fleet.hasBrokenLink(here.host())
             && fleet.host(here.host()).filter(HostRecord::hasSickDisk).isEmpty();
-    Duration turn = waitForRecentCopy().plus(JOIN.multipliedBy(isFavoured ? 0 : place));
+    Duration turn = waitForRecentCopy(slow).plus(JOIN.multipliedBy(isFavoured ? 0 : place));
     boolean inTurn = place >= 0 && vacant.compareTo(turn) >= 0;
     return invited || inTurn
-        ? new NextStep.Join(machine.holder().address().orElseThrow())
+        ? new NextStep.Join(machine.holder().address().orElseThrow(), second)
         : new Wait(Reason.TURN);
+  }
+
+  /**
+   * A second backup joins only beside a recorded one, so every host knows which copies are current.
+   */
+  public static boolean needsBackup(Fleet fleet, MachineRecord machine, ReplicaStatus live) {
+    return live.state() == ReplicaState.UNPROTECTED
+        || (live.state() == ReplicaState.PRIMARY
+            && live.roster().hasRoomForSecond()
+            && fleet.wantsSecondBackup(machine));
   }
 
   /**
@@ -158,7 +174,7 @@ public record Placement(
    * wait for it as long as their own copy would take, which at most doubles the time without a
    * backup if that host never returns.
    */
-  private Duration waitForRecentCopy() {
+  private Duration waitForRecentCopy(String slowHost) {
     Duration copy = Duration.ofSeconds(Math.min(RETURN.toSeconds(), usedBytes / COPIED_PER_SECOND));
     boolean waits =
         machine.olderCopies().stream()
@@ -166,6 +182,7 @@ public record Placement(
             .map(KnownCopy::copy)
             .flatMap(it -> fleet.host(it.host()))
             .filter(it -> !it.name().equals(here.host()) && !it.isDraining() && !it.hasSickDisk())
+            .filter(it -> !it.name().equals(slowHost))
             .filter(it -> it.silence().compareTo(copy) < 0)
             .isPresent();
     return waits && copy.compareTo(TURN) >= 0 ? copy : Duration.ZERO;

@@ -51,13 +51,57 @@ public record Up(
   private static final int MAX_FORMER_LIVES = 8;
 
   public Change change() {
+    Optional<String> refusal = refusalOfBackups();
+    if (refusal.isPresent()) {
+      return new Refuse(refusal.get());
+    }
     return checked(
-        switch (machine.state()) {
-          case UNKNOWN, REMOVED -> ofAbsent();
-          case UNDESCRIBED -> ofUndescribed();
-          case UNCLAIMED, BOOTING, RUNNING, LOST, SAVED, OFF, REPLACING ->
-              ofDescribed(machine.description().orElseThrow());
-        });
+        withBackups(
+            switch (machine.state()) {
+              case UNKNOWN, REMOVED -> ofAbsent();
+              case UNDESCRIBED -> ofUndescribed();
+              case UNCLAIMED, BOOTING, RUNNING, LOST, SAVED, OFF, REPLACING ->
+                  ofDescribed(machine.description().orElseThrow());
+            }));
+  }
+
+  /** Why the hosts cannot give the machine as many backups as the request names. */
+  private Optional<String> refusalOfBackups() {
+    if (request.backups() < 2) {
+      return Optional.empty();
+    }
+    long able =
+        fleet.hosts().stream()
+            .filter(it -> it.facts().filter(HostFacts::witness).isEmpty())
+            .count();
+    return fleet
+        .oldHost()
+        .map(
+            "--backups 2 is refused, because %s runs release 1.0.0 or earlier, which allows only one backup; upgrade that host first"
+                ::formatted)
+        .or(
+            () ->
+                Optional.of(
+                        "--backups 2 needs three hosts that take machines, found %d; add one with ./vmft certs"
+                            .formatted(able))
+                    .filter(it -> able < 3));
+  }
+
+  /** The number of backups can change while the machine runs, and outlasts a boot. */
+  private Change withBackups(Change change) {
+    int count = request.backups() > 0 ? request.backups() : machine.wantedBackups();
+    if (change instanceof Boot boot) {
+      return new Boot(boot.next().withBackups(count), boot.copies(), boot.seed(), boot.reliance());
+    }
+    if (change instanceof Describe describe) {
+      return new Describe(describe.next().withBackups(count), describe.reliance());
+    }
+    return machine
+        .described()
+        .filter(now -> change instanceof None && now.backups() != count)
+        .<Change>map(
+            now -> new Describe(now.changed(now.wanted()).withBackups(count), Reliance.DESCRIPTION))
+        .orElse(change);
   }
 
   private Change ofAbsent() {

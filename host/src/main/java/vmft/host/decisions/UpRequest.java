@@ -19,6 +19,7 @@ import vmft.host.records.Setting;
  * @param discardedDisks the hosts whose copies of the disk may be given up
  * @param restores whether a file replaces the content of the volume
  * @param stocked other hosts that have been given the guest
+ * @param backups how many the machine should have; 0 for as many as before
  */
 public record UpRequest(
     Map<Setting, String> given,
@@ -28,7 +29,8 @@ public record UpRequest(
     boolean discardsMemory,
     Set<String> discardedDisks,
     boolean restores,
-    Set<String> stocked) {
+    Set<String> stocked,
+    int backups) {
   /** As it is typed. */
   public UpRequest(
       Map<Setting, String> given,
@@ -38,18 +40,23 @@ public record UpRequest(
       boolean discardsMemory,
       Set<String> discardedDisks,
       boolean restores) {
-    this(given, guest, detach, anew, discardsMemory, discardedDisks, restores, Set.of());
+    this(given, guest, detach, anew, discardsMemory, discardedDisks, restores, Set.of(), 0);
   }
 
   /** The same request for a machine that has powered off, after these hosts have got the guest. */
   public UpRequest booting(Set<String> hosts) {
     return new UpRequest(
-        given, guest, detach, true, discardsMemory, discardedDisks, restores, hosts);
+        given, guest, detach, true, discardsMemory, discardedDisks, restores, hosts, backups);
   }
 
   /** The same request once the run that {@code --new} meant has been replaced or continued. */
   public UpRequest lapsed() {
-    return new UpRequest(given, guest, detach, false, false, Set.of(), false);
+    return new UpRequest(given, guest, detach, false, false, Set.of(), false, Set.of(), backups);
+  }
+
+  public UpRequest withBackups(int count) {
+    return new UpRequest(
+        given, guest, detach, anew, discardsMemory, discardedDisks, restores, stocked, count);
   }
 
   /** Whether this host has a guest of the machine's name that is not the machine's. */

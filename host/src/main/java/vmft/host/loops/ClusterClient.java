@@ -5,7 +5,7 @@ import java.util.List;
 import vmft.channel.HostAndPort;
 import vmft.control.Registry;
 import vmft.control.ReplicaReport;
-import vmft.control.ReplicaRequest.Kind;
+import vmft.control.ReplicaRequest;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Fleet;
 import vmft.host.records.KeptCopy;
@@ -65,5 +65,6 @@ public interface ClusterClient {
   Promise<Original> original(HostAndPort host, String machine, KeptCopy files);
 
   /** A replica of another machine refuses the order. */
-  Promise<ReplicaReport> order(HostAndPort replica, String machine, Kind kind, Duration patience);
+  Promise<ReplicaReport> order(
+      HostAndPort replica, String machine, ReplicaRequest request, Duration patience);
 }

@@ -1,5 +1,6 @@
 package vmft.host.loops;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import vmft.control.ReplicaReport;
@@ -8,6 +9,7 @@ import vmft.host.decisions.Duty;
 import vmft.host.decisions.Identity;
 import vmft.host.decisions.NextStep;
 import vmft.host.decisions.Placement;
+import vmft.host.decisions.Relief;
 import vmft.host.decisions.Retention;
 import vmft.host.decisions.Transition;
 import vmft.host.decisions.Up;
@@ -58,5 +60,10 @@ public interface Decisions {
 
   default Duty duty(Fleet fleet, MachineRecord machine, Duty.Replica replica) {
     return Duty.of(fleet, machine, replica);
+  }
+
+  default Relief.Step beforeLeaving(
+      Relief relief, String host, Duty.Departure departure, Duration shuttingDown) {
+    return relief.beforeLeaving(host, departure, shuttingDown);
   }
 }

@@ -59,6 +59,7 @@ public final class DrainCommand {
   private void begin(Drain first) throws IOException {
     host.requestDrain();
     findReplicas(first);
+    first.gaps().forEach(context.log());
   }
 
   private Promise<Drain> read() {

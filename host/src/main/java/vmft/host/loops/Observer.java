@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Optional;
 import vmft.channel.HostAndPort;
 import vmft.control.ReplicaReport;
+import vmft.host.decisions.Placement;
 import vmft.host.records.Fleet;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.Watch;
@@ -59,7 +60,10 @@ public final class Observer {
                     machine,
                     holder,
                     watch.watched(),
-                    watch.vacant(holder.map(ReplicaReport::status))));
+                    watch.vacant(
+                        holder
+                            .filter(it -> Placement.needsBackup(fleet, machine, it.status()))
+                            .isPresent())));
   }
 
   private Promise<Optional<ReplicaReport>> ask(Optional<HostAndPort> address, Duration patience) {

@@ -3,12 +3,16 @@ package vmft.host.loops;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import vmft.channel.HostAndPort;
+import vmft.control.ReplicaRequest;
 import vmft.control.ReplicaRequest.Kind;
 import vmft.host.decisions.Duty;
 import vmft.host.decisions.Duty.Departure;
+import vmft.host.decisions.Relief;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Copy;
+import vmft.host.records.Description.Wanted;
 import vmft.host.records.Holder;
 import vmft.host.records.HostRecord;
 import vmft.protocol.ReplicaState;
@@ -25,6 +29,9 @@ final class ReplicaController {
   /** Between two turns while something is under way. */
   private static final Duration TICK = Duration.ofMillis(100);
 
+  /** A backup that waits for its replacement asks the primary each time. */
+  private static final Duration RELIEF_POLL = Duration.ofMillis(300);
+
   /** Each attempt pauses the guest. */
   private static final Duration SAVE_RETRY = Duration.ofSeconds(5);
 
@@ -32,6 +39,7 @@ final class ReplicaController {
   private final EventLoop loop;
   private final ClusterClient cluster;
   private final ReplicaRecords records;
+  private final ReliefController relief;
   private final VolumeLabel label;
   private final String name;
   private final Blueprint blueprint;
@@ -83,6 +91,7 @@ final class ReplicaController {
     this.shuttingDown = shuttingDown;
     this.notes = context.notes();
     this.records = new ReplicaRecords(context, files, disposal, seen, self, replica, store);
+    this.relief = new ReliefController(context, name);
     this.shuttingDownSince = loop.now();
   }
 
@@ -93,7 +102,7 @@ final class ReplicaController {
     }
     ReplicaStatus status = replica.status();
     wasLive |= status.state().isLive();
-    records.tick(status, departure() != Departure.NONE);
+    records.tick(status, departure() != Departure.NONE || relief.isUnderWay());
     label.retry();
     store.ifPresent(StoreController::tick);
     if (!acting.isPending() && !endedReplica && !replica.isSaved()) {
@@ -113,6 +122,7 @@ final class ReplicaController {
         && records.areSettledIn(status.term())
         && departure() == Departure.NONE
         && !acting.isPending()
+        && !relief.isUnderWay()
         && label.isWritten()
         && store.stream().allMatch(StoreController::isSettled);
   }
@@ -184,17 +194,35 @@ final class ReplicaController {
   private Promise<Void> carryOut(Duty duty) {
     if (duty == Duty.CONTINUE) {
       notes.clear();
-      return Promise.done();
+      return relief.whileStaying(records.fleet(), replica.status()).map(step -> null);
     }
     Promise<Void> action =
         switch (duty) {
-          case HAND_OVER -> change(Kind.FAILOVER);
-          case DROP_BACKUP -> change(Kind.DROP_BACKUP);
+          case HAND_OVER -> leave(replica.status(), () -> change(Kind.FAILOVER));
+          case DROP_BACKUP -> leave(replica.status(), () -> change(Kind.DROP_BACKUP));
           case ASK_TO_BE_DROPPED -> askToBeDropped();
           case SAVE -> save();
           case END, CONTINUE -> end();
         };
     return action.then(done -> loop.delay(TICK));
+  }
+
+  /** Gives up the machine's protection only if that is to stop, or no further backup will come. */
+  private Promise<Void> leave(ReplicaStatus live, Supplier<Promise<Void>> change) {
+    if (records.fleet().machine(name).isWanted(Wanted.STOPPED)) {
+      return change.get();
+    }
+    return relief
+        .beforeLeaving(
+            records.fleet(), live, cluster.self(), departure(), loop.since(shuttingDownSince))
+        .then(
+            step -> {
+              if (step == Relief.Plain.SEEK || step == Relief.Plain.WAIT) {
+                stateSince = loop.now(); // the patience of a duty begins after the relief
+                return loop.delay(RELIEF_POLL);
+              }
+              return step == Relief.Plain.PROCEED ? change.get() : Promise.done();
+            });
   }
 
   /** A claim may never be answered. The next duty then follows from the replica's state. */
@@ -220,15 +248,17 @@ final class ReplicaController {
     if (live.isEmpty()) {
       return Promise.done();
     }
+    ReplicaRequest drop = new ReplicaRequest(Kind.DROP_BACKUP, null);
     return cluster
         .status(live.get(), ANSWER)
         .then(
             report ->
                 report.status().term() > replica.status().term() || stopped
-                    ? Promise.of(report)
-                    : cluster.order(live.get(), name, Kind.DROP_BACKUP, ANSWER))
-        .handle(
-            report -> Promise.done(),
+                    ? Promise.done()
+                    : leave(
+                        report.status(),
+                        () -> cluster.order(live.get(), name, drop, ANSWER).map(after -> null)))
+        .recover(
             e -> {
               notes.onceItLasts(
                   "WAITING: the backup of %s cannot leave yet: %s".formatted(name, e.getMessage()));

@@ -119,6 +119,10 @@ public final class ReplicaLifecycle {
     return seen;
   }
 
+  public String id() {
+    return id;
+  }
+
   public NextStep step() {
     return step;
   }

@@ -71,6 +71,13 @@ final class ReplicaRecords {
   private long reportedAt;
   private long copyRecordedTerm;
   private long reportedTerm;
+
+  /**
+   * The last term in which this backup has recorded itself, and that in which it was the second.
+   */
+  private long backupTerm;
+
+  private long secondInTerm;
   private boolean deletedOutdated;
   private boolean stopped;
 
@@ -138,18 +145,20 @@ final class ReplicaRecords {
         copy.isPresent()
             && (couldTakeOver || status.state().isLive())
             && status.term() > copyRecordedTerm;
-    boolean renews = couldTakeOver && loop.since(renewedAt).compareTo(RENEWAL) >= 0;
+    boolean renews =
+        couldTakeOver
+            && (status.term() > backupTerm || loop.since(renewedAt).compareTo(RENEWAL) >= 0);
 
     // A new term may have been won at a new arbiter, which lacks the description.
     boolean reads =
         hasNews
-            || (status.state().isLive() && status.term() > reportedTerm)
+            || ((couldTakeOver || status.state().isLive()) && status.term() > reportedTerm)
             || loop.since(readAt).compareTo(period) >= 0;
     boolean reports =
         (couldTakeOver || status.state().isLive())
             && (status.term() > reportedTerm || loop.since(reportedAt).compareTo(REPORT) >= 0);
     return when(newCopy, () -> changeFiles(() -> markCurrent(status.term())))
-        .then(done -> when(renews, () -> recordBackup(status.term())))
+        .then(done -> when(renews, () -> recordBackup(status)))
         .then(done -> when(newCopy, () -> recordCopy(status.term())))
         .then(done -> when(reads, this::read))
         .then(
@@ -229,25 +238,46 @@ final class ReplicaRecords {
                     }));
   }
 
-  private Promise<Void> recordBackup(long term) {
+  /** The first record of a term is the one that older releases read, so each backup tries that. */
+  private Promise<Void> recordBackup(ReplicaStatus status) {
     long began = loop.now();
+    long term = status.term();
     BackupRecord backup =
-        new BackupRecord(files.host(), Optional.of(replica.address()), copy, self.store());
-    return write(cluster.records().backup(name, term, backup), () -> renewedAt = began);
+        new BackupRecord(
+            files.host(),
+            Optional.of(replica.address()),
+            copy,
+            self.store(),
+            status.roster().replica());
+    boolean second = secondInTerm == term;
+    Write record =
+        second
+            ? cluster.records().secondBackup(name, term, backup)
+            : cluster.records().backup(name, term, backup);
+    return cluster
+        .attempt(record, ReplicaController.ANSWER)
+        .then(
+            verdict -> {
+              if (verdict == Verdict.LOST && !second && !status.roster().heir().isEmpty()) {
+                secondInTerm = term;
+                return recordBackup(status);
+              }
+              if (verdict != Verdict.UNKNOWN) {
+                renewedAt = began;
+                backupTerm = term;
+              }
+              return Promise.done();
+            });
   }
 
   private Promise<Void> recordCopy(long term) {
     KnownCopy known = new KnownCopy(copy.orElseThrow(), blueprint.life(), term);
-    return write(cluster.records().copy(name, known), () -> copyRecordedTerm = term);
-  }
-
-  private Promise<Void> write(Write record, Runnable onVerdict) {
     return cluster
-        .attempt(record, ReplicaController.ANSWER)
+        .attempt(cluster.records().copy(name, known), ReplicaController.ANSWER)
         .map(
             verdict -> {
               if (verdict != Verdict.UNKNOWN) {
-                onVerdict.run();
+                copyRecordedTerm = term;
               }
               return null;
             });

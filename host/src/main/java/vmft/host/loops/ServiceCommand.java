@@ -137,7 +137,7 @@ public final class ServiceCommand {
       throws IOException, InterruptedException {
     Map<String, HostAndPort> replicas = new LinkedHashMap<>();
     replicas.put(machine.holder().host(), machine.holder().address().orElseThrow());
-    machine.backup().ifPresent(it -> it.address().ifPresent(at -> replicas.put(it.host(), at)));
+    replicas.putAll(machine.backupAddresses());
     replicas.remove(context.cluster().self());
     Set<String> delivered = new TreeSet<>();
     for (String host : replicas.keySet()) {

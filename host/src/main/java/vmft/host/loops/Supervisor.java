@@ -8,10 +8,10 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import vmft.channel.HostAndPort;
+import vmft.control.ReplicaRequest;
 import vmft.control.ReplicaRequest.Kind;
 import vmft.host.decisions.Advice;
 import vmft.host.decisions.NextStep;
-import vmft.host.records.BackupRecord;
 import vmft.host.records.Copy;
 import vmft.host.records.Description;
 import vmft.host.records.Fleet;
@@ -111,6 +111,10 @@ public final class Supervisor {
     }
   }
 
+  private static boolean hasAllBackups(Fleet fleet, MachineRecord machine) {
+    return !machine.backups().isEmpty() && !fleet.wantsSecondBackup(machine);
+  }
+
   /** One machine. A slow disk or a silent holder delays no other one. */
   private final class Supervised {
     private final String name;
@@ -152,13 +156,15 @@ public final class Supervisor {
                           () -> new Folder(files.exists(), child != null || files.isLocked())))
               .then(
                   folder -> {
-                    if (!folder.locked || machine.backup().isPresent()) {
+                    if (!folder.locked
+                        || hasAllBackups(fleet, machine)
+                        || machine.backupHosts().contains(files.host())) {
                       joins.ended(name);
                     }
                     if (folder.locked) {
                       return deliver(news, machine);
                     }
-                    return needsAttention(machine, folder.exists)
+                    return needsAttention(fleet, machine, folder.exists)
                         ? observer
                             .observe(fleet, began, ended, ClusterClient.PATIENCE)
                             .then(this::decide)
@@ -197,19 +203,13 @@ public final class Supervisor {
 
     /** Tells this host's replica to read the arbiter. One that does not answer is told again. */
     private Promise<Void> deliver(News news, MachineRecord machine) {
-      Optional<HostAndPort> replica =
-          machine.holder().host().equals(files.host())
-              ? machine.holder().address()
-              : machine
-                  .backup()
-                  .filter(it -> it.host().equals(files.host()))
-                  .flatMap(BackupRecord::address);
+      Optional<HostAndPort> replica = machine.addressOn(files.host());
       if (news.equals(delivered) || replica.isEmpty()) {
         return Promise.done();
       }
       return context
           .cluster()
-          .order(replica.get(), name, Kind.LOOK, ClusterClient.PATIENCE)
+          .order(replica.get(), name, new ReplicaRequest(Kind.LOOK, null), ClusterClient.PATIENCE)
           .handle(
               report -> {
                 delivered = news;
@@ -219,11 +219,11 @@ public final class Supervisor {
     }
 
     /** Spares the holders the questions of every host about machines that need nothing. */
-    private boolean needsAttention(MachineRecord machine, boolean hasFolder) {
+    private boolean needsAttention(Fleet fleet, MachineRecord machine, boolean hasFolder) {
       Description description = machine.description().orElseThrow();
       boolean hasBackup =
           machine.hasReplica()
-              && machine.backup().isPresent()
+              && hasAllBackups(fleet, machine)
               && machine.silence().compareTo(HostFacts.DEAD) < 0;
       boolean hasStore = Copy.on(files.host(), machine.stores()).isPresent();
       return description.wanted() == Description.Wanted.REMOVED

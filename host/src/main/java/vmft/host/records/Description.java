@@ -6,11 +6,17 @@ package vmft.host.records;
  * @param version counts changes from 1
  * @param detached whether {@code vmft host} runs the replicas; otherwise {@code vmft up} does
  * @param replacing whether an {@code up} is powering the machine off in order to boot it again
+ * @param backups how many the machine should have, 1 or 2
  */
 public record Description(
-    long version, Wanted wanted, boolean detached, Blueprint blueprint, boolean replacing) {
+    long version,
+    Wanted wanted,
+    boolean detached,
+    Blueprint blueprint,
+    boolean replacing,
+    int backups) {
   public Description(long version, Wanted wanted, boolean detached, Blueprint blueprint) {
-    this(version, wanted, detached, blueprint, false);
+    this(version, wanted, detached, blueprint, false, 1);
   }
 
   /** The state that hosts bring the machine into. */
@@ -22,10 +28,14 @@ public record Description(
 
   /** The next version. */
   public Description changed(Wanted state, boolean detach, Blueprint parts) {
-    return new Description(version + 1, state, detach, parts);
+    return new Description(version + 1, state, detach, parts, false, backups);
   }
 
   public Description changed(Wanted state) {
     return changed(state, detached, blueprint);
+  }
+
+  public Description withBackups(int count) {
+    return new Description(version, wanted, detached, blueprint, replacing, count);
   }
 }

@@ -120,6 +120,30 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
         .toList();
   }
 
+  /** The candidates without a replica of the machine. */
+  public List<String> spares(MachineRecord machine) {
+    return candidates(machine).stream().filter(it -> !machine.hasReplicaOn(it)).toList();
+  }
+
+  /** A host of release 1.0.0 or earlier. It would overlook a second backup and its copy. */
+  public Optional<String> oldHost() {
+    return hosts.stream()
+        .filter(
+            host ->
+                host.facts()
+                    .filter(it -> it.addresses() == OwnAddress.Support.OLD_RELEASE)
+                    .isPresent())
+        .map(HostRecord::name)
+        .findFirst();
+  }
+
+  /** Whether a spare should join beside the machine's one backup. */
+  public boolean wantsSecondBackup(MachineRecord machine) {
+    return (machine.wantedBackups() > 1 || machine.hasVacancy())
+        && machine.backups().size() == 1
+        && oldHost().isEmpty();
+  }
+
   /** What keeps the host of a running machine from saving it, in a few words. */
   public Optional<String> obstacleToSaving(MachineRecord machine) {
     // The last checkpoint of a durable machine has only the latest changes.

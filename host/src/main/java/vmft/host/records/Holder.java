@@ -27,6 +27,7 @@ public sealed interface Holder {
    * A replica runs the machine, or did until it fell silent.
    *
    * @param booted whether the replica has booted the machine, rather than continued it
+   * @param heir the id of the backup that the claim has kept; else empty
    */
   record Running(
       String replica,
@@ -34,11 +35,12 @@ public sealed interface Holder {
       Optional<HostAndPort> address,
       List<Copy> copies,
       boolean booted,
-      String store)
+      String store,
+      String heir)
       implements Holder {
     /** The same replica with a store. */
     public Running storedIn(String id) {
-      return new Running(replica, host, address, copies, booted, id);
+      return new Running(replica, host, address, copies, booted, id, heir);
     }
 
     /** The same replica after it has saved the machine. */
@@ -49,7 +51,7 @@ public sealed interface Holder {
     /** Older releases read the address after the first blank. */
     @Override
     public String text() {
-      return withFiles(Fields.of(replica).put("booted", booted ? true : ""), this)
+      return withFiles(Fields.of(replica).put("booted", booted ? true : "").put("heir", heir), this)
           + address.map(it -> " " + it).orElse("");
     }
   }
@@ -72,7 +74,7 @@ public sealed interface Holder {
 
   /** The replica appends its address to the {@link #text}. */
   static Running running(String replica, String host, Optional<Copy> copy, boolean booted) {
-    return new Running(replica, host, Optional.empty(), copy.stream().toList(), booted, "");
+    return new Running(replica, host, Optional.empty(), copy.stream().toList(), booted, "", "");
   }
 
   /** The copies of the disk that are current; empty if the machine has none. */
@@ -93,6 +95,11 @@ public sealed interface Holder {
 
   /** The id of that replica's store; else empty. */
   default String store() {
+    return "";
+  }
+
+  /** The id of the backup that a running replica has kept from the term before; else empty. */
+  default String heir() {
     return "";
   }
 

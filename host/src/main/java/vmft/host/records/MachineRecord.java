@@ -2,11 +2,14 @@ package vmft.host.records;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import vmft.channel.HostAndPort;
 import vmft.host.records.Blueprint.Storage;
 import vmft.host.records.Description.Wanted;
 import vmft.host.records.StoreRecord.State;
@@ -17,9 +20,11 @@ import vmft.host.records.StoreRecord.State;
  *
  * @param name as operators type it
  * @param term the newest one; 0 if there is none
- * @param backup of that term
+ * @param backups of that term, at most two
+ * @param hasVacancy whether a replica has lately asked for another backup, in order to leave or to
+ *     replace one
  * @param lastBackup the host of the last backup of any term; empty if there was none
- * @param silence since the holder or that backup has last repeated its claim
+ * @param silence since the holder or a backup has last repeated its claim
  */
 public record MachineRecord(
     String name,
@@ -28,7 +33,8 @@ public record MachineRecord(
     Optional<Description> description,
     long term,
     Holder holder,
-    Optional<BackupRecord> backup,
+    List<BackupRecord> backups,
+    boolean hasVacancy,
     String lastBackup,
     Duration silence,
     CopyReports reports) {
@@ -44,22 +50,33 @@ public record MachineRecord(
       Optional<Description> description,
       long term,
       Holder holder,
-      Optional<BackupRecord> backup,
+      List<BackupRecord> backups,
+      boolean hasVacancy,
       String lastBackup,
       Duration silence,
       CopyReports reports) {
     MachineState state = MachineState.of(description, term, holder, silence);
-    List<Copy> current = stores(holder, backup);
+    List<Copy> current = stores(holder, backups);
     current.removeIf(reports::hasLapsed);
     boolean areStores = !current.isEmpty();
     boolean hasVolumes =
         description.filter(it -> it.blueprint().storage() == Storage.COPIES).isPresent();
     if (!areStores && hasVolumes && state != MachineState.REMOVED) {
-      current = volumes(holder, backup);
+      current = volumes(holder, backups);
     }
     Copies copies = Copies.rank(current, areStores, reports, lifeOf(description), term);
     return new MachineRecord(
-        name, state, copies, description, term, holder, backup, lastBackup, silence, reports);
+        name,
+        state,
+        copies,
+        description,
+        term,
+        holder,
+        backups,
+        hasVacancy,
+        lastBackup,
+        silence,
+        reports);
   }
 
   public static MachineRecord unknown(String name) {
@@ -73,7 +90,8 @@ public record MachineRecord(
         description,
         0,
         new Holder.Off(List.of()),
-        Optional.empty(),
+        List.of(),
+        false,
         "",
         Duration.ZERO,
         CopyReports.NONE);
@@ -81,7 +99,7 @@ public record MachineRecord(
 
   /** The same machine after a claim of this process has won. */
   public MachineRecord claimed(long won, Holder claim) {
-    return of(name, description, won, claim, Optional.empty(), lastBackup, Duration.ZERO, reports);
+    return of(name, description, won, claim, List.of(), false, lastBackup, Duration.ZERO, reports);
   }
 
   /**
@@ -90,7 +108,7 @@ public record MachineRecord(
    */
   public MachineRecord watchedFor(Duration time) {
     return time.compareTo(silence) < 0
-        ? of(name, description, term, holder, backup, lastBackup, time, reports)
+        ? of(name, description, term, holder, backups, hasVacancy, lastBackup, time, reports)
         : this;
   }
 
@@ -119,6 +137,10 @@ public record MachineRecord(
     return described().filter(Description::detached).isPresent();
   }
 
+  public int wantedBackups() {
+    return described().map(Description::backups).orElse(1);
+  }
+
   /** 0 without a description. */
   public long version() {
     return description.map(Description::version).orElse(0L);
@@ -137,8 +159,30 @@ public record MachineRecord(
 
   /** Whether that replica or its backup is on a host. */
   public boolean hasReplicaOn(String host) {
-    return hasReplica()
-        && (holder.host().equals(host) || backup.map(BackupRecord::host).equals(Optional.of(host)));
+    return hasReplica() && (holder.host().equals(host) || backupHosts().contains(host));
+  }
+
+  /** The first of the backups. */
+  public Optional<BackupRecord> backup() {
+    return backups.stream().findFirst();
+  }
+
+  public List<String> backupHosts() {
+    return backups.stream().map(BackupRecord::host).toList();
+  }
+
+  /** Where the backups listen, by host. */
+  public Map<String, HostAndPort> backupAddresses() {
+    Map<String, HostAndPort> addresses = new LinkedHashMap<>();
+    backups.forEach(it -> it.address().ifPresent(at -> addresses.put(it.host(), at)));
+    return addresses;
+  }
+
+  /** Where the replica on a host listens. */
+  public Optional<HostAndPort> addressOn(String host) {
+    return holder.host().equals(host)
+        ? holder.address()
+        : Optional.ofNullable(backupAddresses().get(host));
   }
 
   /** Whether that replica has booted the machine, rather than continued it. */
@@ -169,12 +213,12 @@ public record MachineRecord(
 
   /** The copies of the disk that have everything that clients were told. */
   public List<Copy> currentCopies() {
-    return volumes(holder, backup);
+    return volumes(holder, backups);
   }
 
-  private static List<Copy> volumes(Holder holder, Optional<BackupRecord> backup) {
+  private static List<Copy> volumes(Holder holder, List<BackupRecord> backups) {
     List<Copy> volumes = new ArrayList<>(holder.copies());
-    backup.flatMap(BackupRecord::copy).ifPresent(volumes::add);
+    backups.forEach(it -> it.copy().ifPresent(volumes::add));
     return volumes;
   }
 
@@ -185,13 +229,13 @@ public record MachineRecord(
 
   /** The stores of the holder and its backup, in this order, also if they have lapsed. */
   public List<Copy> stores() {
-    return stores(holder, backup);
+    return stores(holder, backups);
   }
 
-  private static List<Copy> stores(Holder holder, Optional<BackupRecord> backup) {
+  private static List<Copy> stores(Holder holder, List<BackupRecord> backups) {
     List<Copy> stores = new ArrayList<>();
     stores.add(new Copy(holder.host(), holder.store()));
-    backup.ifPresent(it -> stores.add(new Copy(it.host(), it.store())));
+    backups.forEach(it -> stores.add(new Copy(it.host(), it.store())));
     stores.removeIf(it -> it.id().isEmpty());
     return stores;
   }
@@ -204,8 +248,7 @@ public record MachineRecord(
   /** The hosts with the memory and the disk of a machine that does not run. */
   public List<String> keepers() {
     if (holder instanceof Holder.Saved) {
-      return Stream.concat(Stream.of(holder.host()), backup.map(BackupRecord::host).stream())
-          .toList();
+      return Stream.concat(Stream.of(holder.host()), backupHosts().stream()).toList();
     }
     return hasReplica() ? List.of() : copies.current().stream().map(Copy::host).toList();
   }

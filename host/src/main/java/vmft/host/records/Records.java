@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -17,6 +16,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiFunction;
+import java.util.function.BinaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -39,6 +39,8 @@ import vmft.tls.Hosts.Host;
  * key                 number    text
  * NAME                term      {@link Holder}
  * NAME+backup         term      {@link BackupRecord}
+ * NAME+backup2        term      the same, of a second backup
+ * NAME+vacancy        term      a request for a further backup, which holds while it is repeated
  * NAME+copy/CHECKSUM  term      {@link KnownCopy} of the host with that checksum
  * NAME+store/CHECKSUM version   {@link StoreRecord} of the host with that checksum
  * NAME+has/CHECKSUM   version   {@link ProgressRecord} of the host with that checksum
@@ -58,6 +60,8 @@ public final class Records {
   public static final Range HOSTS = new Range("~host/", "~host0");
 
   private static final String BACKUP = "+backup";
+  private static final String SECOND_BACKUP = "+backup2";
+  private static final String VACANCY = "+vacancy";
   private static final String COPY = "+copy/";
   private static final String STORE = "+store/";
   private static final String HAS = "+has/";
@@ -123,6 +127,7 @@ public final class Records {
         Fields.of(next.wanted().name().toLowerCase(Locale.ROOT))
             .put("detached", next.detached())
             .put("replacing", next.replacing() ? true : "")
+            .put("backups", next.backups() > 1 ? next.backups() : "")
             .put("blueprint", Texts.digest(encode(next.blueprint())));
     return new Write(
         new Term(key(seen.name() + WANT), next.version()),
@@ -142,7 +147,8 @@ public final class Records {
     return List.of(
         described,
         new Condition(key(seen.name()).name(), seen.term(), MachineRecord.LOST),
-        new Condition(key(seen.name() + BACKUP).name(), seen.term(), MachineRecord.LOST));
+        new Condition(key(seen.name() + BACKUP).name(), seen.term(), MachineRecord.LOST),
+        new Condition(key(seen.name() + SECOND_BACKUP).name(), seen.term(), MachineRecord.LOST));
   }
 
   /** Stores a blueprint. Equal blueprints share their parts. */
@@ -160,6 +166,16 @@ public final class Records {
   /** Records the backup of a term, or repeats that. */
   public Write backup(String machine, long term, BackupRecord backup) {
     return new Write(new Term(key(machine + BACKUP), term), backup.text(), List.of());
+  }
+
+  /** The same for a backup that has found that record taken. */
+  public Write secondBackup(String machine, long term, BackupRecord backup) {
+    return new Write(new Term(key(machine + SECOND_BACKUP), term), backup.text(), List.of());
+  }
+
+  /** Asks the spare hosts for a further backup, or repeats that. */
+  public Write vacancy(MachineRecord seen) {
+    return new Write(new Term(key(seen.name() + VACANCY), seen.term()), "vacancy", List.of());
   }
 
   /** Records the second copy of a machine that does not run, unless that has changed. */
@@ -299,15 +315,25 @@ public final class Records {
       return MachineRecord.unclaimed(name, description);
     }
     Optional<Winner> last = Optional.ofNullable(byKey.get(name + BACKUP));
-    Optional<Winner> backup = last.filter(it -> numberOf(it) == numberOf(held));
+    Holder holder = holder(held.claim().claimant(), members);
+    List<Winner> backups =
+        Stream.concat(last.stream(), Stream.ofNullable(byKey.get(name + SECOND_BACKUP)))
+            .filter(it -> numberOf(it) == numberOf(held) || isHeir(it, holder))
+            .toList();
+    Winner vacancy = byKey.get(name + VACANCY);
     return MachineRecord.of(
         name,
         description,
         numberOf(held),
-        holder(held.claim().claimant(), members),
-        backup.map(it -> BackupRecord.parse(it.claim().claimant())),
+        holder,
+        backups.stream().map(it -> BackupRecord.parse(it.claim().claimant())).distinct().toList(),
+        vacancy != null
+            && numberOf(vacancy) == numberOf(held)
+            && vacancy.silence().compareTo(MachineRecord.LOST) < 0,
         last.map(it -> BackupRecord.parse(it.claim().claimant()).host()).orElse(""),
-        Collections.min(List.of(held.silence(), backup.orElse(held).silence())),
+        backups.stream()
+            .map(Winner::silence)
+            .reduce(held.silence(), BinaryOperator.minBy(Duration::compareTo)),
         new CopyReports(
             parseAll(byKey, name + COPY, KnownCopy::parse).stream()
                 .filter(
@@ -317,6 +343,12 @@ public final class Records {
             parseAll(byKey, name + STORE, StoreRecord::parse),
             parseAll(byKey, name + HAS, ProgressRecord::parse),
             parseAll(byKey, name + FORK, Fork::parse)));
+  }
+
+  /** Outputs have waited for an heir without a break, so its copies have stayed current. */
+  private static boolean isHeir(Winner backup, Holder holder) {
+    return !holder.heir().isEmpty()
+        && BackupRecord.parse(backup.claim().claimant()).replica().equals(holder.heir());
   }
 
   private static Holder holder(String text, List<Host> members) {
@@ -339,7 +371,7 @@ public final class Records {
           copies = List.of(new Copy(host, Copy.UNNAMED));
         }
         yield new Holder.Running(
-            fields.word(), host, address, copies, fields.flag("booted"), store);
+            fields.word(), host, address, copies, fields.flag("booted"), store, fields.get("heir"));
       }
     };
   }
@@ -366,7 +398,8 @@ public final class Records {
                     it,
                     fields.flag("detached"),
                     blueprint,
-                    fields.flag("replacing")))
+                    fields.flag("replacing"),
+                    fields.number("backups") > 1 ? 2 : 1))
         .findFirst();
   }
 

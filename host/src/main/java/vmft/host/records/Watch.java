@@ -1,11 +1,8 @@
 package vmft.host.records;
 
 import java.time.Duration;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
-import vmft.protocol.ReplicaState;
-import vmft.replica.ReplicaStatus;
 
 /**
  * For how long one process has watched one machine without a gap. Replicas cannot repeat their
@@ -23,6 +20,7 @@ public final class Watch {
 
   private long term = NO_TERM;
   private long version;
+  private int backups;
   private long since;
   private long readAt;
   private OptionalLong vacantSince = OptionalLong.empty();
@@ -43,6 +41,10 @@ public final class Watch {
       since = now;
       vacantSince = OptionalLong.empty();
     }
+    if (machine.backups().size() != backups) { // the hosts take turns anew for the second one
+      backups = machine.backups().size();
+      vacantSince = OptionalLong.empty();
+    }
     readAt = now;
     return machine.watchedFor(watched());
   }
@@ -60,11 +62,10 @@ public final class Watch {
   /**
    * For how long the machine has waited for a backup.
    *
-   * @param holder what it says after the last read; empty if it does not answer
+   * @param hasRoom whether its live replica would accept one after the last read
    */
-  public Duration vacant(Optional<ReplicaStatus> holder) {
-    if (holder.filter(it -> it.state() == ReplicaState.UNPROTECTED).isPresent()
-        && vacantSince.isEmpty()) {
+  public Duration vacant(boolean hasRoom) {
+    if (hasRoom && vacantSince.isEmpty()) {
       vacantSince = OptionalLong.of(readAt);
     }
     return Duration.ofNanos(readAt - vacantSince.orElse(readAt));

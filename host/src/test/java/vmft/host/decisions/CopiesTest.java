@@ -46,7 +46,7 @@ class CopiesTest {
 
   private String status() {
     Health.Evidence seen =
-        new Health.Evidence(hosts.fleet(), true, Set.of(), Optional.empty(), Optional.empty());
+        new Health.Evidence(hosts.fleet(), true, Set.of(), Optional.empty(), Map.of());
     return Health.of(hosts.machine(), seen).sentence(NAME, "");
   }
 

@@ -33,7 +33,7 @@ class HealthTest {
             fresh,
             voting,
             seen.apply(ReplicaState.PRIMARY),
-            seen.apply(ReplicaState.BACKUP)));
+            seen.apply(ReplicaState.BACKUP).map(it -> Map.of("b", it)).orElse(Map.of())));
   }
 
   private static void assertGap(Health health, Health.Level level, String text) {
@@ -130,8 +130,7 @@ class HealthTest {
   }
 
   private static String silent(Situation at, Fleet fleet) {
-    Health.Evidence nobody =
-        new Health.Evidence(fleet, true, ALL, Optional.empty(), Optional.empty());
+    Health.Evidence nobody = new Health.Evidence(fleet, true, ALL, Optional.empty(), Map.of());
     return Health.of(at.machine(), nobody).sentence(Situation.NAME, "noon");
   }
 
@@ -154,8 +153,7 @@ class HealthTest {
   private static Health ofOnly(Situation at, ReplicaState state, Reach reach) {
     Optional<Health.Sighting> seen =
         Optional.of(new Health.Sighting(at.status(state), Optional.of(reach)));
-    return Health.of(
-        at.machine(), new Health.Evidence(at.fleet(), true, ALL, seen, Optional.empty()));
+    return Health.of(at.machine(), new Health.Evidence(at.fleet(), true, ALL, seen, Map.of()));
   }
 
   @Test

@@ -57,7 +57,7 @@ class NextStepTest {
 
     assertThat(alone.step(Situation.here("a"), true, live)).isEqualTo(waits(Reason.NOT_THIS_HOST));
     assertThat(alone.step(Situation.here("b"), true, live))
-        .isEqualTo(new NextStep.Join(Situation.at("a")));
+        .isEqualTo(new NextStep.Join(Situation.at("a"), false));
   }
 
   @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -73,7 +74,7 @@ class ReturningHostTest {
         new Health.Sighting(at.status(ReplicaState.ADDING_BACKUP), Optional.of(reach));
     Health.Evidence seen =
         new Health.Evidence(
-            at.fleet(), true, Set.of("a", "b", "c", "w"), Optional.of(live), Optional.empty());
+            at.fleet(), true, Set.of("a", "b", "c", "w"), Optional.of(live), Map.of());
 
     assertThat(Health.of(at.machine(), seen).sentence("bank", ""))
         .contains("It has copied 1,024 of 3,072 MiB of the volume, and needs about 20 s more");

@@ -54,7 +54,7 @@ class SickDiskTest {
             true,
             Set.of("a", "b", "c", "w"),
             seen.apply(ReplicaState.PRIMARY),
-            seen.apply(ReplicaState.BACKUP));
+            seen.apply(ReplicaState.BACKUP).map(it -> Map.of("b", it)).orElse(Map.of()));
     return Health.of(at.machine(), evidence).sentence(Situation.NAME, "noon");
   }
 

@@ -3,6 +3,7 @@ package vmft.host.records;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -26,7 +27,8 @@ class RecordsTest {
                 Optional.of(Situation.at("b")),
                 List.of(new Copy("b", Copy.UNNAMED)),
                 false,
-                ""));
+                "",
+                "heir1"));
   }
 
   @Test
@@ -87,7 +89,7 @@ class RecordsTest {
       Write host = hostile.records.host(hostile.fleet().hosts().get(0), HostFacts.parse(""));
       hostile.write(new Write(host.term(), text, List.of())).passes(60);
       Health.Evidence nothing =
-          new Health.Evidence(hostile.fleet(), true, Set.of(), Optional.empty(), Optional.empty());
+          new Health.Evidence(hostile.fleet(), true, Set.of(), Optional.empty(), Map.of());
 
       assertThat(hostile.step(new Inventory("c", Set.of(), Optional.empty(), true)))
           .isInstanceOf(NextStep.Wait.class);
@@ -136,7 +138,7 @@ class RecordsTest {
     assertState(hosts.claimed("saved;replica=ra;host=a"), MachineState.SAVED);
     Description replacing =
         new Description(
-            3, Description.Wanted.RUNNING, true, Situation.blueprint(Situation.VOLUME), true);
+            3, Description.Wanted.RUNNING, true, Situation.blueprint(Situation.VOLUME), true, 2);
     hosts.write(hosts.records.describe(hosts.machine(), replacing, Records.Reliance.NOTHING));
     assertState(hosts.claimed("off"), MachineState.REPLACING);
     assertState(hosts.wanted(Description.Wanted.REMOVED), MachineState.REMOVED);

@@ -22,6 +22,7 @@ import vmft.host.records.Description.Wanted;
 import vmft.host.records.Records.Reliance;
 import vmft.host.records.Records.Write;
 import vmft.protocol.ReplicaState;
+import vmft.protocol.Roster;
 import vmft.replica.ReplicaStatus;
 import vmft.tas.TestAndSet.Verdict;
 import vmft.tas.TestAndSet.Winner;
@@ -198,7 +199,8 @@ public final class Situation {
         false,
         null,
         null,
-        ReplicaStatus.Tolerance.NONE);
+        ReplicaStatus.Tolerance.NONE,
+        Roster.UNKNOWN);
   }
 
   public static UpRequest request(Map<Setting, String> given, boolean anew, String... discarded) {

@@ -62,6 +62,17 @@ public final class ChannelClient implements AutoCloseable {
     }
   }
 
+  /** Like {@link #connect}, for a replica that listens already or never will. */
+  public LogChannel connectOnce(
+      HostAndPort replica, long term, Duration timeout, LogChannel.Listener listener)
+      throws IOException {
+    ChannelFuture attempt = connect(replica.toSocketAddress(), term, timeout, listener);
+    if (!attempt.awaitUninterruptibly().isSuccess()) {
+      throw new IOException(Sockets.describe(attempt.cause()));
+    }
+    return channel;
+  }
+
   private ChannelFuture connect(
       InetSocketAddress replica, long term, Duration timeout, LogChannel.Listener listener) {
     Consumer<Channel> encryption = tls.connecting(replica);

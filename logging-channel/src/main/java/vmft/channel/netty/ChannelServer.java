@@ -5,8 +5,10 @@ import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -17,17 +19,21 @@ import vmft.channel.Message.Hello;
 import vmft.channel.Message.Join;
 import vmft.channel.Message.Question;
 import vmft.channel.Message.Refusal;
+import vmft.channel.Message.Rejoin;
 import vmft.tls.Newcomers;
 import vmft.tls.Sockets;
 import vmft.tls.TlsSettings;
 
 /**
- * The listening end of the logging channel: accepts one partner at a time. To a backup that is a
- * primary, to an unprotected live replica a new backup. Port scanners, garbage and a second partner
- * are turned away without disturbing the first. Other hosts may ask questions at any time.
+ * The listening end of the logging channel: a backup accepts its primary here, and a live replica
+ * its backups. Port scanners, garbage and further partners are turned away without disturbing
+ * those. Other hosts may ask questions at any time.
  */
 public final class ChannelServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ChannelServer.class);
+
+  /** Two backups, and the closing channel of a third one. */
+  private static final int MAX_NAMED_PARTNERS = 3;
 
   private final EventLoopGroup network = Sockets.thread("channel-server");
   private final Consumer<Channel> encryption;
@@ -36,8 +42,8 @@ public final class ChannelServer implements AutoCloseable {
   private final Visitors visitors;
   private Channel socket;
 
-  /** The connected partner; null if there is none. Written on the network thread. */
-  private volatile LogChannel partner;
+  /** Those that are connected. Changed on the network thread. */
+  private final List<LogChannel> partners = new CopyOnWriteArrayList<>();
 
   private ChannelServer(
       Consumer<Channel> encryption,
@@ -56,8 +62,8 @@ public final class ChannelServer implements AutoCloseable {
    * @param address with port 0, the operating system chooses one; see {@link #port()}
    * @param tls decides whether other hosts need a certificate
    * @param answers to questions of hosts that are no partners
-   * @param onPartner called on the network thread when a partner has sent Hello or Join. The
-   *     listener it returns receives that message first.
+   * @param onPartner called on the network thread when a partner has sent Hello, Join or Rejoin.
+   *     The listener it returns receives that message first.
    */
   public static ChannelServer listen(
       HostAndPort address,
@@ -88,14 +94,11 @@ public final class ChannelServer implements AutoCloseable {
     return ((InetSocketAddress) socket.localAddress()).getPort();
   }
 
-  /** Stops listening and closes the connection to the partner. Blocks until both are closed. */
+  /** Stops listening and closes the connections to partners. Blocks until all are closed. */
   @Override
   public void close() {
     socket.close().awaitUninterruptibly();
-    LogChannel connected = partner;
-    if (connected != null) {
-      connected.closeAndWait();
-    }
+    partners.forEach(LogChannel::closeAndWait);
     visitors.close();
     Sockets.stop(network);
   }
@@ -105,13 +108,7 @@ public final class ChannelServer implements AutoCloseable {
     LogChannel channel =
         new LogChannel(connection, 0, (InetSocketAddress) connection.remoteAddress());
     channel.setListener(new Newcomer(connection, channel));
-    connection.closeFuture().addListener(closed -> forget(channel));
-  }
-
-  private void forget(LogChannel channel) {
-    if (channel == partner) {
-      partner = null;
-    }
+    connection.closeFuture().addListener(closed -> partners.remove(channel));
   }
 
   /** Listens to a connection until it has sent its first message. */
@@ -135,15 +132,16 @@ public final class ChannelServer implements AutoCloseable {
         if (questions.size() == 1) {
           answerNext();
         }
-      } else if (asked || !(message instanceof Hello || message instanceof Join)) {
+      } else if (asked
+          || !(message instanceof Hello || message instanceof Join || message instanceof Rejoin)) {
         channel.close(
             "expected Hello, Join or one Question, found " + message.getClass().getSimpleName());
-      } else if (partner != null) {
-        String reason = "it already has a partner, at " + partner.peer();
+      } else if (partners.size() >= (message.channel().isNamed() ? MAX_NAMED_PARTNERS : 1)) {
+        String reason = "it already has a partner, at " + partners.get(0).peer();
         channel.send(new Refusal(reason));
         channel.close(reason);
       } else {
-        partner = channel;
+        partners.add(channel);
         newcomers.admit(connection);
         LogChannel.Listener listener = onPartner.apply(channel);
         channel.setListener(listener);

@@ -10,6 +10,7 @@ import java.nio.channels.UnresolvedAddressException;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
@@ -42,37 +43,39 @@ public final class HeartbeatSocket implements AutoCloseable {
   private final DatagramChannel socket;
 
   private final Selector arrivals;
-  private final Supplier<byte[]> key;
+  private final Supplier<List<byte[]>> keys;
 
   /** Set up for {@link #macSecret}, which costs more than a heartbeat. Guarded by this. */
   private Mac mac;
 
   private byte[] macSecret;
 
-  private HeartbeatSocket(DatagramChannel socket, Supplier<byte[]> key) throws IOException {
+  private HeartbeatSocket(DatagramChannel socket, Supplier<List<byte[]>> keys) throws IOException {
     this.socket = socket;
     this.arrivals = Selector.open();
     socket.register(arrivals, SelectionKey.OP_READ);
-    this.key = key;
+    this.keys = keys;
   }
 
   /**
    * Opens a socket.
    *
    * @param address with port 0, the operating system chooses one; see {@link #port()}
-   * @param key returns the secret shared with the present partner; null if heartbeats are not
+   * @param keys returns the secrets shared with the present partners; none if heartbeats are not
    *     authenticated. See {@link LogChannel#heartbeatKey}.
    * @param listener receives each heartbeat and its sender's address, on the network thread. It
    *     must check machine and term.
    */
   public static HeartbeatSocket open(
-      HostAndPort address, Supplier<byte[]> key, BiConsumer<Heartbeat, InetSocketAddress> listener)
+      HostAndPort address,
+      Supplier<List<byte[]>> keys,
+      BiConsumer<Heartbeat, InetSocketAddress> listener)
       throws IOException {
     InetSocketAddress own = address.toListenAddress();
     DatagramChannel socket = DatagramChannel.open();
     try {
       socket.bind(own).configureBlocking(false);
-      HeartbeatSocket opened = new HeartbeatSocket(socket, key);
+      HeartbeatSocket opened = new HeartbeatSocket(socket, keys);
       Daemon.start("heartbeat", () -> opened.receive(listener));
       return opened;
     } catch (IOException | UnresolvedAddressException e) {
@@ -101,9 +104,11 @@ public final class HeartbeatSocket implements AutoCloseable {
     return socket.socket().getLocalPort();
   }
 
-  public void send(Heartbeat heartbeat, InetSocketAddress to) {
+  /**
+   * @param secret shared with that partner; null if heartbeats are not authenticated
+   */
+  public void send(Heartbeat heartbeat, InetSocketAddress to, byte[] secret) {
     byte[] content = heartbeat.encode();
-    byte[] secret = key.get();
     ByteBuffer datagram = ByteBuffer.allocate(content.length + MAC_BYTES).put(content);
     if (secret != null) {
       datagram.put(mac(secret, ByteBuffer.wrap(content)));
@@ -129,10 +134,10 @@ public final class HeartbeatSocket implements AutoCloseable {
     }
   }
 
-  /** Returns the content of a datagram; empty if the present partner has not sent it. */
+  /** Returns the content of a datagram; empty if no present partner has sent it. */
   private Optional<ByteBuffer> authenticate(ByteBuffer datagram) {
-    byte[] secret = key.get();
-    if (secret == null) {
+    List<byte[]> secrets = keys.get();
+    if (secrets.isEmpty()) {
       return Optional.of(datagram);
     }
     int end = datagram.remaining() - MAC_BYTES;
@@ -142,7 +147,8 @@ public final class HeartbeatSocket implements AutoCloseable {
     byte[] found = new byte[MAC_BYTES];
     datagram.get(end, found);
     ByteBuffer content = datagram.slice(0, end);
-    return MessageDigest.isEqual(found, mac(secret, content.duplicate()))
+    return secrets.stream()
+            .anyMatch(secret -> MessageDigest.isEqual(found, mac(secret, content.duplicate())))
         ? Optional.of(content)
         : Optional.empty();
   }

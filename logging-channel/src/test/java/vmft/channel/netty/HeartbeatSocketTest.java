@@ -9,6 +9,7 @@ import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -32,13 +33,13 @@ class HeartbeatSocketTest {
   void heartbeatArrivesWithReplyAddress() throws Exception {
     try (HeartbeatSocket backup = open();
         HeartbeatSocket primary = open()) {
-      primary.send(BEAT, address(backup));
+      primary.send(BEAT, address(backup), null);
       Heard first = next();
       assertThat(first.heartbeat()).isEqualTo(BEAT);
       assertThat(first.from().getPort()).isEqualTo(primary.port());
 
       Heartbeat answer = new Heartbeat(new Term("demo", 1), Sender.BACKUP, 1);
-      backup.send(answer, first.from());
+      backup.send(answer, first.from(), null);
       assertThat(next().heartbeat()).isEqualTo(answer);
     }
   }
@@ -53,21 +54,21 @@ class HeartbeatSocketTest {
           new DatagramPacket(
               garbage, garbage.length, InetAddress.getLoopbackAddress(), backup.port()));
 
-      primary.send(BEAT, address(backup));
+      primary.send(BEAT, address(backup), null);
       assertThat(next().heartbeat()).isEqualTo(BEAT);
     }
   }
 
   @Test
   void ignoresForgedHeartbeats() throws Exception {
-    try (HeartbeatSocket backup = open(new byte[] {1});
+    try (HeartbeatSocket backup = open(new byte[] {3}, new byte[] {1});
         HeartbeatSocket primary = open(new byte[] {1});
         HeartbeatSocket otherKey = open(new byte[] {2});
         HeartbeatSocket withoutKey = open()) {
       Heartbeat forged = new Heartbeat(new Term("demo", 1), Sender.PRIMARY, 1_000);
-      otherKey.send(forged, address(backup));
-      withoutKey.send(forged, address(backup));
-      primary.send(BEAT, address(backup));
+      otherKey.send(forged, address(backup), new byte[] {2});
+      withoutKey.send(forged, address(backup), null);
+      primary.send(BEAT, address(backup), new byte[] {1});
       assertThat(next().heartbeat()).isEqualTo(BEAT);
     }
   }
@@ -76,7 +77,7 @@ class HeartbeatSocketTest {
   void reportsPortInUse() throws Exception {
     try (HeartbeatSocket holder = open()) {
       HostAndPort taken = new HostAndPort("127.0.0.1", holder.port());
-      assertThatThrownBy(() -> HeartbeatSocket.open(taken, () -> null, (beat, from) -> {}))
+      assertThatThrownBy(() -> HeartbeatSocket.open(taken, List::of, (beat, from) -> {}))
           .isInstanceOf(IOException.class)
           .hasMessageStartingWith("cannot listen on " + taken + ": ");
     }
@@ -90,20 +91,16 @@ class HeartbeatSocketTest {
       InetSocketAddress closed = address(gone);
       gone.close();
       for (int i = 0; i < 10; i++) {
-        primary.send(BEAT, closed);
+        primary.send(BEAT, closed, null);
       }
-      primary.send(BEAT, address(backup));
+      primary.send(BEAT, address(backup), null);
       assertThat(next().heartbeat()).isEqualTo(BEAT);
     }
   }
 
-  private HeartbeatSocket open() throws IOException {
-    return open(null);
-  }
-
-  private HeartbeatSocket open(byte[] key) throws IOException {
+  private HeartbeatSocket open(byte[]... keys) throws IOException {
     return HeartbeatSocket.open(
-        FREE_PORT, () -> key, (beat, from) -> heard.add(new Heard(beat, from)));
+        FREE_PORT, () -> List.of(keys), (beat, from) -> heard.add(new Heard(beat, from)));
   }
 
   private static InetSocketAddress address(HeartbeatSocket socket) {

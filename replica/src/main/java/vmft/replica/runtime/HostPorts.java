@@ -4,14 +4,17 @@ import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import vmft.channel.Heartbeat;
 import vmft.channel.Message;
+import vmft.channel.ReplicaId;
+import vmft.channel.netty.LogChannel;
 import vmft.core.ByteRange;
+import vmft.core.MachineId;
 import vmft.core.Term;
 import vmft.device.disk.DiskRequest;
 import vmft.log.LogEntry.OutputKind;
+import vmft.protocol.Action;
 import vmft.protocol.Action.AskArbiter;
 import vmft.replay.MachineSnapshot;
 import vmft.replay.Output;
@@ -22,11 +25,10 @@ import vmft.replica.Tether;
 
 /** Connects a replica to the sockets, the console and the disk of a real host. */
 final class HostPorts implements ReplicaPorts, AutoCloseable {
-  private final PartnerConnection partner;
+  private final Partners partners;
   private final World world;
   private final Alarm alarm;
-  private final BiConsumer<Term, Boolean> claim;
-  private final Consumer<AskArbiter> ask;
+  private final ArbiterConnection arbiter;
   private final Consumer<Milestone> milestones;
   private final Runnable wake;
   private final NetworkOutput network;
@@ -41,23 +43,19 @@ final class HostPorts implements ReplicaPorts, AutoCloseable {
 
   /**
    * @param alarm stops the running guest
-   * @param claim claims a term and deposits the verdict
-   * @param ask asks the arbiter and deposits the answer
    * @param wake makes the replica take a turn
    */
   HostPorts(
-      PartnerConnection partner,
+      Partners partners,
       World world,
       Alarm alarm,
-      BiConsumer<Term, Boolean> claim,
-      Consumer<AskArbiter> ask,
+      ArbiterConnection arbiter,
       Consumer<Milestone> milestones,
       Runnable wake) {
-    this.partner = partner;
+    this.partners = partners;
     this.world = world;
     this.alarm = alarm;
-    this.claim = claim;
-    this.ask = ask;
+    this.arbiter = arbiter;
     this.milestones = milestones;
     this.wake = wake;
     this.network =
@@ -66,32 +64,41 @@ final class HostPorts implements ReplicaPorts, AutoCloseable {
             note ->
                 milestones.accept(
                     new Milestone(Milestone.Kind.of(note), System.nanoTime(), note.text())));
-    partner.answerWith(world.answers());
+    partners.answerWith(world.answers());
   }
 
   @Override
-  public void send(Message message) {
-    partner.send(message);
+  public void send(ReplicaId channel, Message message) {
+    partners.at(channel).ifPresent(it -> it.send(message));
   }
 
   @Override
-  public void sendHeartbeat(Heartbeat heartbeat) {
-    partner.sendHeartbeat(heartbeat);
+  public void sendHeartbeat(ReplicaId channel, Heartbeat heartbeat) {
+    partners.sendHeartbeat(channel, heartbeat);
   }
 
   @Override
-  public void closeChannel(String reason) {
-    partner.closeChannel(reason);
+  public void closeChannel(ReplicaId channel, String reason) {
+    partners.at(channel).ifPresent(it -> it.close(reason));
+  }
+
+  @Override
+  public void connect(Action.Connect wanted) {
+    partners.connect(wanted);
   }
 
   @Override
   public void readChannel(boolean enabled) {
-    partner.setReading(enabled);
+    partners.at(ReplicaId.NONE).ifPresent(it -> it.setReading(enabled));
   }
 
   @Override
-  public boolean channelWritable() {
-    return partner.isWritable();
+  public boolean channelWritable(ReplicaId channel) {
+    return partners
+        .at(channel)
+        .flatMap(PartnerConnection::channel)
+        .map(LogChannel::isWritable)
+        .orElse(true);
   }
 
   @Override
@@ -123,13 +130,18 @@ final class HostPorts implements ReplicaPorts, AutoCloseable {
   }
 
   @Override
-  public void claimTerm(Term term, boolean probeFirst) {
-    claim.accept(term, probeFirst);
+  public void claimTerm(Action.ClaimTerm claim) {
+    arbiter.claim(claim);
+  }
+
+  @Override
+  public void readHolder(MachineId machine) {
+    arbiter.readHolder(machine);
   }
 
   @Override
   public void askArbiter(AskArbiter question) {
-    ask.accept(question);
+    arbiter.ask(question);
   }
 
   @Override

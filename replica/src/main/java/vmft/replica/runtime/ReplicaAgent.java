@@ -231,6 +231,7 @@ final class ReplicaAgent implements AutoCloseable {
     boolean changed =
         next.state() != status.state()
             || next.term() != status.term()
+            || next.roster().backups().size() != status.roster().backups().size()
             || replica.storeStage() != storeStage;
     if (next.isProtected() != status.isProtected()) {
       onProtectionChanged(next, after);

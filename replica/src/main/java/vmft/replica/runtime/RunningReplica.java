@@ -3,7 +3,6 @@ package vmft.replica.runtime;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
@@ -12,16 +11,14 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import vmft.channel.HostAndPort;
+import vmft.channel.netty.LogChannel;
 import vmft.console.ConsoleState;
 import vmft.console.GuestConsole.Keyboard;
-import vmft.core.Term;
 import vmft.device.disk.DiskAnswer;
 import vmft.log.LogEntry;
 import vmft.log.MachineIdentity;
-import vmft.protocol.Action.AskArbiter;
 import vmft.protocol.Objection;
 import vmft.protocol.ProtocolSettings;
-import vmft.protocol.Rejection;
 import vmft.protocol.ReplicaState;
 import vmft.replay.DigestSchedule;
 import vmft.replay.MachineSnapshot;
@@ -36,7 +33,6 @@ import vmft.replica.Replica;
 import vmft.replica.ReplicaStatus;
 import vmft.snapshot.Checkpoint;
 import vmft.store.Store;
-import vmft.tas.TestAndSet.Verdict;
 import vmft.tls.TlsException;
 import vmft.tls.TlsSettings;
 
@@ -49,28 +45,13 @@ public final class RunningReplica implements AutoCloseable {
   /** The arbiter may start later than the replicas of a new machine. */
   private static final Duration ARBITER_START = Duration.ofSeconds(30);
 
-  /** What the arbiter's log can hold, in bytes; host names have no others than ASCII. */
-  private static final int MAX_CLAIMANT = 255;
-
   private static final Optional<Objection> ENDED =
       Optional.of(new Objection(Objection.Cause.MACHINE_OFF, "the machine has ended"));
 
   private final ReplicaAgent agent;
-  private final PartnerConnection partner;
+  private final Partners partners;
+  private final ArbiterConnection arbiter;
   private final HostPorts ports;
-
-  /**
-   * Claims terms under this name, whichever servers decide. Ends with the replica's address, so
-   * that the newest term of a machine tells where it runs.
-   */
-  private String claimant = UUID.randomUUID().toString();
-
-  private Function<String, TermClaimer> arbiters;
-
-  /** See {@link #arbiter()}. */
-  private volatile String arbiter = "";
-
-  private TermClaimer claimer;
 
   /** Whether this replica began as a backup. */
   private volatile boolean follower;
@@ -107,10 +88,10 @@ public final class RunningReplica implements AutoCloseable {
       String claimant,
       Consumer<Milestone> milestones) {
     public Parts {
-      if (!claimant.matches("\\p{Graph}{1," + MAX_CLAIMANT + "}")) {
+      if (!claimant.matches("\\p{Graph}{1," + ArbiterConnection.MAX_CLAIMANT + "}")) {
         throw new IllegalArgumentException(
             "claimant: expected 1 to %d ASCII characters without a blank, found '%s'"
-                .formatted(MAX_CLAIMANT, claimant));
+                .formatted(ArbiterConnection.MAX_CLAIMANT, claimant));
       }
     }
 
@@ -141,20 +122,16 @@ public final class RunningReplica implements AutoCloseable {
       NetworkInput network,
       Consumer<Milestone> milestones) {
     agent = new ReplicaAgent(machine, world.console());
-    partner = new PartnerConnection(agent, join -> useArbiter(join.arbiter()));
-    ports =
-        new HostPorts(
-            partner, world, agent.alarm(), this::claim, this::ask, milestones, this::wake);
+    arbiter = new ArbiterConnection(agent);
+    partners = new Partners(agent, join -> arbiter.use(join.arbiter()));
+    ports = new HostPorts(partners, world, agent.alarm(), arbiter, milestones, this::wake);
     network.connect(agent::deposit);
     world.disk().ifPresent(disk -> disk.listen(new DiskInput(agent)));
   }
 
   private RunningReplica(Parts parts) {
     this(parts.machine(), parts.world(), parts.network(), parts.milestones());
-    arbiters = parts.arbiters();
-    claimer = parts.claimer();
-    arbiter = parts.arbiter();
-    claimant = parts.claimant();
+    arbiter.begin(parts);
   }
 
   /** Deposits answers of the remote disk. The device bounds the number of outstanding requests. */
@@ -221,25 +198,27 @@ public final class RunningReplica implements AutoCloseable {
     running.open(
         parts,
         () -> {
-          if (!running.claimer.awaitAnswer(ARBITER_START)) {
+          if (!parts.claimer().awaitAnswer(ARBITER_START)) {
             throw new IOException(
                 "the arbiter does not answer at %s; start its servers with exactly this list"
                     .formatted(parts.arbiter()));
           }
-          running.partner.connect(backup, parts.tls(), parts.own().term().number(), patience);
+          running.partners.connect(backup, parts.own().term().number(), patience);
         });
     return running.startIfElected(parts, LiveStart.powerOn(parts.machine(), trace), true);
   }
 
   private Optional<RunningReplica> startIfElected(
       Parts parts, LiveStart start, boolean protectedFirst) {
-    if (!claimer.awaitVerdict(parts.own().term(), claimant)) {
+    if (!arbiter.winsStart(parts.own().term())) {
       close();
       return Optional.empty();
     }
     long now = System.nanoTime();
-    agent.drive(
-        start.elected(protectedFirst, parts.own(), parts.arbiter(), parts.settings(), ports, now));
+    LiveReplica live =
+        start.elected(protectedFirst, parts.own(), parts.arbiter(), parts.settings(), ports, now);
+    live.introduceAs(arbiter.self());
+    agent.drive(live);
     agent.start("primary");
     return Optional.of(this);
   }
@@ -262,7 +241,8 @@ public final class RunningReplica implements AutoCloseable {
   /**
    * Starts a backup for a machine that runs already.
    *
-   * @param live where its unprotected replica listens
+   * @param live where its live replica listens
+   * @param second whether to join beside a backup
    * @param patience how long to retry the connection
    * @param trace creates the receiver of log entries once the pairing is known
    * @param origin receives the state with which the trace starts, and closes it; called after
@@ -273,6 +253,7 @@ public final class RunningReplica implements AutoCloseable {
   public static RunningReplica join(
       Parts parts,
       HostAndPort live,
+      boolean second,
       Duration patience,
       Function<MachineIdentity, Consumer<LogEntry>> trace,
       BiConsumer<Checkpoint, MachineSnapshot> origin)
@@ -288,8 +269,9 @@ public final class RunningReplica implements AutoCloseable {
           });
     }
     running.agent.drive(replica);
-    running.open(parts, () -> running.partner.connect(live, parts.tls(), 0, patience));
-    replica.join(System.nanoTime());
+    running.open(parts, () -> running.partners.connect(live, 0, patience));
+    replica.introduceAs(running.arbiter.self());
+    replica.join(second, System.nanoTime());
     running.agent.start("backup");
     return running;
   }
@@ -311,10 +293,10 @@ public final class RunningReplica implements AutoCloseable {
       throws IOException {
     agent.deposit(
         (to, now) -> {
-          arbiters = claimers;
+          arbiter.connectLaterWith(claimers);
           ((LiveReplica) to).acceptBackup(machine);
         });
-    partner.listen(listen, tls);
+    partners.listen(listen, tls);
   }
 
   private LateTrace follower(Parts parts, Function<MachineIdentity, Consumer<LogEntry>> trace) {
@@ -350,57 +332,13 @@ public final class RunningReplica implements AutoCloseable {
   }
 
   /**
-   * Connects to these arbiter replicas, unless it is connected to them.
-   *
-   * @return why not, if the text names none
-   */
-  private Optional<Rejection> useArbiter(String wanted) {
-    if (claimer == null || !wanted.equals(arbiter)) {
-      try {
-        TermClaimer next = arbiters.apply(wanted);
-        closeClaimer();
-        claimer = next;
-        arbiter = wanted;
-      } catch (IllegalArgumentException e) {
-        return Optional.of(new Rejection(Rejection.Cause.UNUSABLE_ARBITER, e.getMessage()));
-      }
-    }
-    return Optional.empty();
-  }
-
-  private void claim(Term term, boolean probeFirst) {
-    claimer.claim(
-        term,
-        claimant,
-        probeFirst,
-        verdict -> agent.deposit((to, now) -> to.onVerdict(verdict, now)));
-  }
-
-  private void ask(AskArbiter question) {
-    Consumer<Verdict> answer =
-        verdict -> agent.deposit((to, now) -> to.onArbiter(question, verdict, now));
-    if (useArbiter(question.servers()).isPresent()) {
-      answer.accept(Verdict.UNKNOWN);
-    } else {
-      claimer.ask(question.won(), claimant, answer);
-    }
-  }
-
-  private void closeClaimer() {
-    if (claimer != null) {
-      claimer.close();
-    }
-  }
-
-  /**
    * Listens for other replicas, tells the arbiter from now on where that is, and opens further
    * connections. Closes everything if that fails.
    */
   private void open(Parts parts, Opening connections) throws IOException {
     try {
-      partner.listen(parts.listen(), parts.tls());
-      String withAddress = claimant + " " + partner.address();
-      claimant = withAddress.length() <= MAX_CLAIMANT ? withAddress : claimant;
+      partners.listen(parts.listen(), parts.tls());
+      arbiter.listensAt(partners.address());
       connections.run();
     } catch (IOException | TlsException e) {
       close();
@@ -438,12 +376,12 @@ public final class RunningReplica implements AutoCloseable {
 
   /** Where this replica waits for another one; null if it does not. */
   public HostAndPort address() {
-    return partner.address();
+    return partners.address();
   }
 
   /** Where the other replica listens, also after its death; null if there was none. */
   public HostAndPort partnerAddress() {
-    return partner.partnerAddress();
+    return partners.partnerAddress();
   }
 
   /**
@@ -451,7 +389,7 @@ public final class RunningReplica implements AutoCloseable {
    * can bring others.
    */
   public String arbiter() {
-    return arbiter;
+    return arbiter.servers();
   }
 
   /** When the machine became protected or lost its protection, in monotonic nanoseconds. */
@@ -466,12 +404,12 @@ public final class RunningReplica implements AutoCloseable {
 
   /** Bytes on the logging channel in both directions, framing included. */
   public long channelBytes() {
-    return partner.bytesSent() + partner.bytesReceived();
+    return partners.sum(LogChannel::bytesSent) + partners.sum(LogChannel::bytesReceived);
   }
 
   /** Bytes that this replica has sent on the logging channel, framing included. */
   public long channelBytesSent() {
-    return partner.bytesSent();
+    return partners.sum(LogChannel::bytesSent);
   }
 
   public void input(Input input) {
@@ -687,10 +625,10 @@ public final class RunningReplica implements AutoCloseable {
   @Override
   public void close() {
     agent.close();
-    closeClaimer();
+    arbiter.close();
     ports.close();
     try {
-      partner.close();
+      partners.close();
     } catch (Exception e) {
       throw new IllegalStateException("cannot close the connection to the partner", e);
     }

@@ -3,6 +3,7 @@ package vmft.replica.runtime;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -12,7 +13,9 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.LoggerFactory;
 import vmft.core.Daemon;
+import vmft.core.MachineId;
 import vmft.core.Term;
+import vmft.protocol.TermHolder;
 import vmft.tas.TestAndSet;
 import vmft.tas.TestAndSet.Verdict;
 
@@ -77,6 +80,19 @@ public final class TermClaimer implements AutoCloseable {
                   return verdict != Verdict.UNKNOWN;
                 })
             .thenAcceptAsync(probes); // it may look for the cause
+  }
+
+  /**
+   * @param answer called once, on another thread; empty if no majority answered
+   */
+  void readHolder(MachineId machine, Consumer<Optional<TermHolder>> answer) {
+    var unused =
+        arbiter
+            .thenCompose(service -> service.newest(machine, timeout))
+            .thenApply(
+                claim -> claim.map(it -> TermHolder.parse(it.term().number(), it.claimant())))
+            .exceptionally(failure -> Optional.empty())
+            .thenAccept(answer);
   }
 
   /** Blocks until a majority answers, but not much longer than a timeout. */

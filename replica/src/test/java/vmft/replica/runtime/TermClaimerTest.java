@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import vmft.core.MachineId;
 import vmft.core.Term;
 import vmft.tas.TestAndSet;
 
@@ -21,6 +23,11 @@ final class TermClaimerTest {
     @Override
     public CompletionStage<Verdict> testAndSet(Term term, String claimant, Duration timeout) {
       return completedStage(Verdict.WON);
+    }
+
+    @Override
+    public CompletionStage<Optional<Claim>> newest(MachineId machine, Duration timeout) {
+      throw new AssertionError("only a replica with a name reads");
     }
 
     @Override

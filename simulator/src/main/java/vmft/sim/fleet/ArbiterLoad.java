@@ -112,6 +112,7 @@ public record ArbiterLoad(int machines, int hosts, long reads, long claims, long
     commit.accept(records.claim(machine, primary.claimant(), Reliance.NOTHING));
     primary.term = 1;
     backup.pairWith(primary);
+    primary.backups = List.of(backup);
     for (ModelReplica replica : List.of(primary, backup)) {
       Copy copy = replica.lifecycle.holder().copies().get(0);
       commit.accept(records.copy(name, new KnownCopy(copy, blueprint.life(), 1)));
@@ -120,7 +121,12 @@ public record ArbiterLoad(int machines, int hosts, long reads, long claims, long
             records.backup(
                 name,
                 1,
-                new BackupRecord(second.name, Optional.of(backup.address()), Optional.of(copy))));
+                new BackupRecord(
+                    second.name,
+                    Optional.of(backup.address()),
+                    Optional.of(copy),
+                    "",
+                    backup.lifecycle.id())));
       }
       replica.process.replica = replica;
       replica.process.after(0, replica::onStarted);

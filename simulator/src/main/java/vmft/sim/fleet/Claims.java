@@ -1,7 +1,6 @@
 package vmft.sim.fleet;
 
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 import vmft.host.records.BackupRecord;
 import vmft.host.records.Copy;
@@ -13,13 +12,14 @@ import vmft.host.records.StoreRecord;
  * What the hosts have told the arbiter about one machine, without any conclusion of vmft. The
  * checkers need it to know which files other hosts can have heard of.
  */
-record Claims(long term, Holder holder, Optional<BackupRecord> backup, List<StoreRecord> states) {
+record Claims(long term, Holder holder, List<BackupRecord> backups, List<StoreRecord> states) {
   Claims(MachineRecord machine) {
-    this(machine.term(), machine.holder(), machine.backup(), machine.reports().stores());
+    this(machine.term(), machine.holder(), machine.backups(), machine.reports().stores());
   }
 
   List<Copy> volumes() {
-    return Stream.concat(holder.copies().stream(), backup.flatMap(BackupRecord::copy).stream())
+    return Stream.concat(
+            holder.copies().stream(), backups.stream().flatMap(it -> it.copy().stream()))
         .toList();
   }
 
@@ -27,7 +27,7 @@ record Claims(long term, Holder holder, Optional<BackupRecord> backup, List<Stor
   List<Copy> stores() {
     return Stream.concat(
             Stream.of(new Copy(holder.host(), holder.store())),
-            backup.map(it -> new Copy(it.host(), it.store())).stream())
+            backups.stream().map(it -> new Copy(it.host(), it.store())))
         .filter(it -> !it.id().isEmpty() && !says(it, StoreRecord.State.LAPSED))
         .toList();
   }

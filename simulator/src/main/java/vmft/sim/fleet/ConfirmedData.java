@@ -117,12 +117,8 @@ final class ConfirmedData {
 
   /** The ids of the files from which the present run can continue. */
   Set<String> memoryOnDisks() {
-    SimReplica holder = truth.holder;
-    Set<String> ids = holder == null ? new HashSet<>() : holder.memoryIds();
-    SimReplica backup = holder == null ? null : holder.partner;
-    if (backup != null && backup.partner == holder && backup.term == holder.term) {
-      ids.addAll(backup.memoryIds());
-    }
+    Set<String> ids = new HashSet<>();
+    truth.members().forEach(it -> ids.addAll(it.memoryIds()));
     originals.forEach(
         (copy, store) -> {
           if (ids.contains(store)) {

@@ -4,13 +4,19 @@ import static vmft.sim.EventQueue.MICROSECOND;
 import static vmft.sim.EventQueue.MILLISECOND;
 
 import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import vmft.channel.Heartbeat;
 import vmft.channel.Message;
 import vmft.channel.Message.Acknowledgement;
+import vmft.channel.ReplicaId;
+import vmft.core.MachineId;
 import vmft.core.Term;
 import vmft.device.disk.DiskAnswer;
 import vmft.device.disk.DiskRequest;
+import vmft.protocol.Action;
 import vmft.protocol.Action.AskArbiter;
 import vmft.replay.Output;
 import vmft.replica.Durability;
@@ -26,7 +32,7 @@ import vmft.sim.Stream;
 import vmft.sim.Violation;
 import vmft.tas.TestAndSet.Verdict;
 
-/** Connects a {@link DurableReplica} to its partner, the arbiter, its volume and the clients. */
+/** Connects a {@link DurableReplica} to its partners, the arbiter, its volume and the clients. */
 final class DurablePorts implements ReplicaPorts {
   private final DurableReplica own;
   private final World world;
@@ -35,8 +41,8 @@ final class DurablePorts implements ReplicaPorts {
   /** Requests to the volume. A joining backup's first one copies it. */
   private final Stream requests;
 
-  /** Null without a partner. */
-  private End channel;
+  /** Those that are open. */
+  private final Map<ReplicaId, End> channels = new LinkedHashMap<>();
 
   boolean diskCurrent;
 
@@ -46,17 +52,25 @@ final class DurablePorts implements ReplicaPorts {
         new Stream(world.queue, () -> this.other.replica().node.reaches(own.node));
     private End other;
 
+    /** Null until the replica has accepted it. */
+    private ReplicaId id;
+
     void receive(Message message) {
       incoming.send(delay(), () -> own.deposit((to, now) -> onMessage(message, to, now)));
     }
 
     private void onMessage(Message message, Replica to, long now) {
-      if (channel != this && message instanceof Message.Join && to.refusalOf(message).isEmpty()) {
-        channel = this;
-        other.replica().pairWith(own);
+      if (id == null && to.refusalOf(message).isEmpty()) {
+        id = message.channel();
+        channels.put(id, this);
+        if (message instanceof Message.Join) {
+          other.replica().pairWith(own);
+        } else {
+          other.replica().primary = own;
+        }
       }
-      if (channel == this) {
-        to.onMessage(message, now);
+      if (channels.get(id) == this) {
+        to.onMessage(id, message, now);
       } else {
         other.onClosed();
       }
@@ -67,9 +81,8 @@ final class DurablePorts implements ReplicaPorts {
     }
 
     private void onEnd(Replica to, long now) {
-      if (channel == this) {
-        channel = null;
-        to.onChannelClosed("closed", now);
+      if (channels.remove(id, this)) {
+        to.onChannelClosed(id, "closed", now);
       }
     }
 
@@ -92,15 +105,33 @@ final class DurablePorts implements ReplicaPorts {
   }
 
   void connect(DurablePorts live) {
-    channel = new End();
-    channel.other = live.new End();
-    channel.other.other = channel;
+    End end = new End();
+    end.id = ReplicaId.NONE;
+    end.other = live.new End();
+    end.other.other = end;
+    channels.put(end.id, end);
+  }
+
+  /** A replica that cannot be reached lets the protocol's time run out. */
+  @Override
+  public void connect(Action.Connect wanted) {
+    if (world.replicaAt(own.node, wanted.primary(), own.truth.name).orElse(null)
+        instanceof DurableReplica winner) {
+      connect(winner.ports);
+      send(ReplicaId.NONE, wanted.first());
+    }
+  }
+
+  @Override
+  public void readHolder(MachineId machine) {
+    own.readHolder()
+        .listen(it -> own.deposit((to, now) -> to.onHolder(it, now)), own.process::fail);
   }
 
   /** Delivers what has waited for the end of a partition or a freeze. */
   void pump() {
     requests.pump();
-    if (channel != null) {
+    for (End channel : channels.values()) {
       channel.incoming.pump();
       channel.other.incoming.pump();
     }
@@ -110,10 +141,10 @@ final class DurablePorts implements ReplicaPorts {
    * @param noticed false after a power cut
    */
   void disconnect(boolean noticed) {
-    if (channel != null && noticed) {
-      channel.other.onClosed();
+    if (noticed) {
+      channels.values().forEach(it -> it.other.onClosed());
     }
-    channel = null;
+    channels.clear();
   }
 
   @Override
@@ -122,7 +153,8 @@ final class DurablePorts implements ReplicaPorts {
   }
 
   @Override
-  public void send(Message message) {
+  public void send(ReplicaId id, Message message) {
+    End channel = channels.get(id);
     if (channel == null) {
       return;
     }
@@ -134,7 +166,8 @@ final class DurablePorts implements ReplicaPorts {
   }
 
   @Override
-  public void sendHeartbeat(Heartbeat heartbeat) {
+  public void sendHeartbeat(ReplicaId id, Heartbeat heartbeat) {
+    End channel = channels.get(id);
     if (channel != null && own.node.deliversTo(channel.other.replica().node)) {
       DurableReplica other = channel.other.replica();
       world.queue.after(delay(), () -> other.deposit((to, now) -> to.onHeartbeat(heartbeat, now)));
@@ -142,8 +175,8 @@ final class DurablePorts implements ReplicaPorts {
   }
 
   @Override
-  public void closeChannel(String reason) {
-    disconnect(true);
+  public void closeChannel(ReplicaId id, String reason) {
+    Optional.ofNullable(channels.remove(id)).ifPresent(it -> it.other.onClosed());
   }
 
   /** The main simulation covers flow control. */
@@ -151,27 +184,30 @@ final class DurablePorts implements ReplicaPorts {
   public void readChannel(boolean enabled) {}
 
   @Override
-  public boolean channelWritable() {
+  public boolean channelWritable(ReplicaId id) {
     return true;
   }
 
   @Override
-  public void claimTerm(Term term, boolean probeFirst) {
-    ask(term, it -> own.deposit((to, now) -> to.onVerdict(it, now)));
+  public void claimTerm(Action.ClaimTerm claim) {
+    ask(claim.term(), claim.heir(), it -> own.deposit((to, now) -> to.onVerdict(it, now)));
   }
 
   @Override
   public void askArbiter(AskArbiter question) {
-    ask(question.won(), it -> own.deposit((to, now) -> to.onArbiter(question, it, now)));
+    ask(
+        question.won(),
+        question.heir(),
+        it -> own.deposit((to, now) -> to.onArbiter(question, it, now)));
   }
 
   /**
    * @param term null for a probe
    */
-  private void ask(Term term, Consumer<Verdict> answer) {
+  private void ask(Term term, ReplicaId heir, Consumer<Verdict> answer) {
     Duration timeout = world.durables.settings().questions().timeout();
     if (term != null) {
-      own.claim(term.number(), timeout).listen(answer, own.process::fail);
+      own.claim(term.number(), heir, timeout).listen(answer, own.process::fail);
     } else if (world.arbiter.answers(own.node)) {
       own.process.after(delay(), () -> answer.accept(Verdict.WON));
     } else {
@@ -186,6 +222,7 @@ final class DurablePorts implements ReplicaPorts {
 
   @Override
   public void submit(DiskRequest request) {
+    End channel = channels.get(ReplicaId.NONE);
     boolean copies = request.number() == -1 && channel != null;
     SimVolume source = copies ? channel.other.replica().disk.blocks : null;
     Runnable execution =

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
+import vmft.channel.ReplicaId;
 import vmft.control.ReplicaRequest.Kind;
 import vmft.core.Term;
 import vmft.device.disk.DiskRequest;
@@ -71,7 +72,7 @@ final class DurableReplica extends SimReplica {
   SimMachine machine;
 
   private final SimRandom random;
-  private final DurablePorts ports;
+  final DurablePorts ports;
   private final List<Stream> workers = new ArrayList<>();
   private final Deque<ObjLongConsumer<Replica>> inbox = new ArrayDeque<>();
   private final String storeId;
@@ -103,7 +104,7 @@ final class DurableReplica extends SimReplica {
 
   @Override
   public void follow(Optional<Copy> overwritten) throws IOException {
-    if (!(partner instanceof DurableReplica live)) {
+    if (!(primary instanceof DurableReplica live)) {
       throw new IOException("the machine has just been replaced by one without a store");
     }
     openVolume(overwritten);
@@ -265,20 +266,22 @@ final class DurableReplica extends SimReplica {
 
   @Override
   boolean join(SimReplica live) {
-    if (live != partner || (live.disk == null) != (disk == null)) {
+    if (live != primary || (live.disk == null) != (disk == null)) {
       return false;
     }
     FollowerReplica follower =
         new FollowerReplica(machine, IDENTITY, world.durables.settings(), ports, entry -> {});
     ports.connect(((DurableReplica) live).ports);
     follower.useArbiter(ARBITER, now());
-    follower.join(now());
+    follower.introduceAs(peer());
+    follower.join(joinsAsSecond(), now());
     begin(follower);
     return true;
   }
 
   private void begin(Replica first) {
     replica = first;
+    replica.introduceAs(peer());
     become(first.state());
     wakeAt(world.now());
     serveClients();
@@ -377,8 +380,13 @@ final class DurableReplica extends SimReplica {
   /** Keeps what the checkers know of this replica up to date. */
   private void observe() {
     ReplicaState next = replica.state();
-    if (next != state) {
-      term = status().term();
+    ReplicaStatus status = status();
+    if (next != state
+        || (status.term() != term && status.term() > 0)
+        || status.roster().backups().size() != backups.size()) {
+      term = status.term();
+      backups =
+          status.roster().backups().stream().map(it -> truth.replicas.get(it.replica())).toList();
       Violation.unless(
           replica.haltCause() != HaltCause.DIVERGED, "replicas never diverge", replica::reason);
       if (next.isFinal()) {
@@ -396,7 +404,7 @@ final class DurableReplica extends SimReplica {
       copied = true;
       onCopied();
     }
-    partner = state == ReplicaState.UNPROTECTED ? null : partner;
+    primary = state.isLive() ? null : primary;
   }
 
   // ---- what its controllers ask ----------------------------------------------------------------
@@ -416,20 +424,18 @@ final class DurableReplica extends SimReplica {
           if (to instanceof LiveReplica live && kind == Kind.FAILOVER) {
             live.handOver(answer);
           } else if (to instanceof LiveReplica live && live.state() == ReplicaState.PRIMARY) {
-            live.unprotect(answer.andThen(it -> reprotect()));
+            live.dropBackups(answer);
           }
         });
     return obstacle;
   }
 
-  /** A replica that has dropped its backup takes a new one. */
-  private void reprotect() {
+  @Override
+  void dismiss(ReplicaId backup) {
     deposit(
         (to, now) -> {
-          if (to.state().isClaiming()) {
-            process.after(50 * MILLISECOND, this::reprotect);
-          } else if (to instanceof LiveReplica live && status().protectionOff()) {
-            live.reprotect(it -> {});
+          if (to instanceof LiveReplica live) {
+            live.dismiss(backup, objection -> {});
           }
         });
   }

@@ -110,21 +110,23 @@ final class Inspector {
 
   /** Why the loss of one host could end the service. */
   private Optional<String> flaw(Truth truth) {
-    List<SimReplica> pair = truth.survivors();
-    if (pair.size() < 2 || !pair.get(0).node.reaches(pair.get(1).node)) {
+    List<SimReplica> replicas = truth.survivors();
+    if (replicas.size() < 2
+        || !replicas.stream().allMatch(it -> it.node.reaches(truth.holder.node))) {
       return Optional.of("it has no two replicas");
     }
-    if (pair.stream().anyMatch(it -> it.blueprint.needsHostDisk() && it.hasSickDisk())) {
+    if (replicas.stream().anyMatch(it -> it.blueprint.needsHostDisk() && it.hasSickDisk())) {
       return Optional.of("a replica has a sick disk");
     }
 
-    SimReplica live = pair.get(pair.get(0).state.isLive() ? 0 : 1);
+    SimReplica live =
+        replicas.stream().filter(it -> it.state.isLive()).findFirst().orElse(replicas.get(1));
     for (Node lost : world.nodes) {
       long votes = world.nodes.stream().filter(it -> it != lost && it.votes()).count();
       if (2 * votes <= world.nodes.size()) {
         return Optional.of("no majority remains without " + lost);
       }
-      SimReplica serving = live.node == lost ? pair.get(1 - pair.indexOf(live)) : live;
+      SimReplica serving = live.node == lost ? replicas.get(replicas.get(0) == live ? 1 : 0) : live;
       if (serving.blueprint.usesGateways()
           && world.nodes.stream().noneMatch(it -> it != lost && it.serves(serving))) {
         return Optional.of("no host publishes its ports without " + lost);
@@ -168,6 +170,12 @@ final class Inspector {
     }
     if (flaw(truth).isPresent() || !status.saysProtected(truth.name, world.nodes.get(0))) {
       return Optional.of(status.sentence(truth.name));
+    }
+    long able = world.nodes.stream().filter(it -> !it.witness).count();
+    int backups = truth.survivors().size() - 1;
+    if (backups > truth.description.backups()
+        || backups < Math.min(truth.description.backups(), able - 1)) {
+      return Optional.of("%s has %d backups".formatted(truth.name, backups));
     }
     if (truth.survivors().get(0) instanceof DurableReplica it
         && it.run.answers() < answers.computeIfAbsent(it.run, GuestRun::answers) + LAST_ANSWERS) {

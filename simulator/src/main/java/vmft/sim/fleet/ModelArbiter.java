@@ -245,7 +245,7 @@ final class ModelArbiter {
     int plus = key.indexOf('+');
     String name = key.startsWith(HOSTS) ? HOSTS : plus < 0 ? key : key.substring(0, plus);
     Part part = parts.computeIfAbsent(name, it -> new Part());
-    if (plus < 0 || key.endsWith("+backup")) {
+    if (plus < 0 || key.contains("+backup") || key.endsWith("+vacancy")) {
       part.renewed.add(id);
     }
     part.decoded = null;

@@ -63,7 +63,11 @@ final class Operators {
       }
       boolean detach = random.chance(65);
       Node first = oneOf(world.nodes.stream().filter(it -> !it.witness).toList());
-      CommandProcess.up(world, first, name, request(first, given, detach, false, false, Set.of()));
+      CommandProcess.up(
+          world,
+          first,
+          name,
+          request(first, given, detach, false, false, Set.of()).withBackups(anyBackups()));
       for (Node node : world.nodes) {
         if (!detach && node != first && !node.witness && random.chance(80)) {
           world.queue.after(random.between(0, 3 * SECOND), () -> plainUp(node, name));
@@ -128,6 +132,11 @@ final class Operators {
     }
     UpRequest plain = request(node, Map.of(), false, false, false, Set.of());
     return Optional.of(CommandProcess.up(world, node, name, plain));
+  }
+
+  /** 0 leaves the option out. */
+  private int anyBackups() {
+    return world.nodes.stream().filter(it -> !it.witness).count() < 3 ? 0 : random.below(3);
   }
 
   private void addDisk(Map<Setting, String> given) {
@@ -281,6 +290,9 @@ final class Operators {
     on(
         node ->
             CommandProcess.up(
-                world, node, name, request(node, given, detach, anew, memory, disks)));
+                world,
+                node,
+                name,
+                request(node, given, detach, anew, memory, disks).withBackups(anyBackups())));
   }
 }

@@ -12,7 +12,8 @@ import vmft.sim.Violation;
 
 /**
  * Takes PROTECTED at its word. Links break for good, and a host becomes slow. Once the status has
- * settled, any host dies, and each machine that was called protected must go on.
+ * settled, any host dies, and each machine that was called protected must go on. So it must during
+ * a drain, and after the death of two hosts if status has promised that.
  */
 record PromiseTrial(World world, HostFaults faults) {
   static final String SURVIVAL = "a machine that is called PROTECTED survives the loss of any host";
@@ -25,13 +26,16 @@ record PromiseTrial(World world, HostFaults faults) {
   /** The silence limit, an election and a claim, all on slow hosts. */
   private static final long TAKEOVER = 30 * SECOND;
 
+  /** About as long as a drain takes. */
+  private static final long DRAIN = 20 * SECOND;
+
   /** A slow host runs for a tenth of each such period. */
   private static final long STALL_PERIOD = 500 * MILLISECOND;
 
-  /** A machine that was called protected, and the replicas that it had then. */
-  private record Promised(Truth truth, List<SimReplica> replicas) {}
+  /** A machine that was called protected, and its {@link Truth#starts} at that time. */
+  private record Promised(Truth truth, int starts) {}
 
-  /** Begins with healthy hosts, and leaves one dead. */
+  /** Begins with healthy hosts, and leaves one or two dead. */
   void run() {
     SimRandom random = world.random;
     for (int left = random.below(3); left > 0; left--) {
@@ -46,21 +50,54 @@ record PromiseTrial(World world, HostFaults faults) {
     if (random.chance(50)) { // a disagreement ends the run, and would hide what the kill shows
       world.machines.values().stream().filter(Truth::exists).forEach(this::compareAnswers);
     }
+    killHosts();
+  }
+
+  private void killHosts() {
+    boolean twice = !promised(2).isEmpty();
+    List<Promised> promised = promised(twice ? 2 : 1);
+    if (!twice && hasSpareForDrain() && world.random.chance(70)) {
+      promised.removeIf(it -> !it.truth.description.detached());
+      Node drained = anyHost();
+      faults.begin(drained, "drains");
+      var unused = new DrainProcess(world, drained);
+      world.runFor(world.random.between(0, DRAIN));
+    }
     killAnyHost();
+    if (twice) {
+      world.runFor(world.random.between(0, world.random.chance(50) ? SECOND / 10 : 8 * SECOND));
+      killAnyHost();
+    }
+    long lastWrite = world.nextNumber();
+    promised.forEach(it -> requireSurvival(it, lastWrite));
+  }
+
+  private boolean hasSpareForDrain() {
+    return linksAreIntact() && world.nodes.stream().filter(it -> !it.witness).count() >= 3;
+  }
+
+  private boolean linksAreIntact() {
+    return world.nodes.stream().allMatch(it -> it.cutFrom.isEmpty());
+  }
+
+  private List<Promised> promised(int failures) {
+    List<Promised> promised = new ArrayList<>();
+    for (Truth truth : world.machines.values()) {
+      if (truth.exists()
+          && truth.description.backups() >= failures
+          && observers().stream()
+              .anyMatch(it -> new Status(world).toleratedFailures(truth.name, it) >= failures)) {
+        promised.add(new Promised(truth, truth.starts));
+      }
+    }
+    return promised;
   }
 
   private void killAnyHost() {
-    List<Promised> promised = new ArrayList<>();
-    for (Truth truth : world.machines.values()) {
-      if (truth.exists() && !callingProtected(truth).isEmpty()) {
-        promised.add(new Promised(truth, truth.survivors()));
-      }
-    }
-    Node victim = anyHost();
+    List<Node> alive = world.nodes.stream().filter(it -> it.powered).toList();
+    Node victim = alive.get(world.random.below(alive.size()));
     faults.begin(victim, "dies for good");
     victim.cutPower();
-    long lastWrite = world.nextNumber();
-    promised.forEach(it -> requireSurvival(it, victim, lastWrite));
   }
 
   private Node anyHost() {
@@ -83,8 +120,8 @@ record PromiseTrial(World world, HostFaults faults) {
   }
 
   private void awaitSettling() {
-    boolean isIntact = world.nodes.stream().allMatch(it -> it.cutFrom.isEmpty());
-    world.runFor(isIntact ? world.random.between(0, SETTLING / 3) : SETTLING);
+
+    world.runFor(linksAreIntact() ? world.random.between(0, SETTLING / 3) : SETTLING);
   }
 
   private List<Node> observers() {
@@ -127,20 +164,21 @@ record PromiseTrial(World world, HostFaults faults) {
     }
   }
 
-  private void requireSurvival(Promised machine, Node victim, long lastWrite) {
+  private void requireSurvival(Promised machine, long lastWrite) {
     world.log.count(Report.Figure.PROMISES_TRIED);
     long deadline = world.disturbedAt + TAKEOVER;
-    while (machine.replicas.stream().noneMatch(it -> goesOn(it, victim, lastWrite))) {
+    while (machine.truth.starts != machine.starts
+        || machine.truth.survivors().stream().noneMatch(it -> goesOn(it, lastWrite))) {
       Violation.unless(
           world.now() < deadline,
           SURVIVAL,
-          () -> "%s serves no client without %s".formatted(machine.truth.name, victim));
+          () -> machine.truth.name + " serves no client from its memory");
       world.runFor(SECOND);
     }
   }
 
-  private boolean goesOn(SimReplica replica, Node victim, long lastWrite) {
-    boolean reliesOnVictim = replica.status().isProtected() && replica.partner.node == victim;
+  private boolean goesOn(SimReplica replica, long lastWrite) {
+    boolean reliesOnVictim = replica.backups.stream().anyMatch(it -> !it.node.powered);
     return replica.isAlive()
         && replica.state.isLive()
         && replica.memory > lastWrite

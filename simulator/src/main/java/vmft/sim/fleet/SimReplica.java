@@ -7,9 +7,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import vmft.channel.HostAndPort;
+import vmft.channel.Peer;
+import vmft.channel.ReplicaId;
 import vmft.control.ReplicaReport;
-import vmft.control.ReplicaRequest.Kind;
+import vmft.control.ReplicaRequest;
 import vmft.host.decisions.NextStep;
 import vmft.host.loops.LocalReplica;
 import vmft.host.loops.Promise;
@@ -24,6 +27,7 @@ import vmft.host.records.Reach;
 import vmft.host.records.Records.Reliance;
 import vmft.host.records.Records.Write;
 import vmft.protocol.ReplicaState;
+import vmft.protocol.TermHolder;
 import vmft.run.Clearance;
 import vmft.run.ReplicaEnd;
 import vmft.sim.fleet.Folder.Disk;
@@ -47,8 +51,11 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
   /** The writes that it continues; null without a disk. */
   Ledger ledger;
 
-  /** The other replica of its term; null if there is none. */
-  SimReplica partner;
+  /** The live replica that it joins or follows; null once it is live itself. */
+  SimReplica primary;
+
+  /** Those that its outputs wait for. */
+  List<SimReplica> backups = List.of();
 
   /** What it has saved; null until it has. */
   Saved saved;
@@ -88,6 +95,8 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
    * @return false if the live replica turns it away
    */
   abstract boolean join(SimReplica live);
+
+  abstract void dismiss(ReplicaId backup);
 
   /** The guest switches its machine off. */
   abstract void powerOff();
@@ -142,12 +151,12 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
   }
 
   private boolean joinAt(HostAndPort live) throws IOException {
-    if (world.replicaAt(node, live, truth.name).filter(it -> it == partner).isEmpty()) {
+    if (world.replicaAt(node, live, truth.name).filter(it -> it == primary).isEmpty()) {
       return false;
     }
     clearance.beforeWrite();
     follow(overwritten);
-    return join(partner);
+    return join(primary);
   }
 
   @Override
@@ -176,10 +185,33 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
     process.afterMillis(1, 300).listen(over -> ended.complete(end), ended::fail);
   }
 
-  final Promise<Verdict> claim(long number, Duration timeout) {
+  final Promise<Verdict> claim(long number, ReplicaId heir, Duration timeout) {
     Write claim =
-        process.records().claim(lifecycle.seen().machine(), number, claimant(), Reliance.NOTHING);
+        process
+            .records()
+            .claim(
+                lifecycle.seen().machine(),
+                number,
+                TermHolder.naming(heir, claimant()),
+                Reliance.NOTHING);
     return process.attempt(claim, timeout);
+  }
+
+  /** Empty without a majority. */
+  final Promise<Optional<TermHolder>> readHolder() {
+    return process
+        .read(truth.name)
+        .map(it -> it.machine(truth.name))
+        .map(it -> Optional.of(TermHolder.parse(it.term(), it.holder().text())))
+        .recover(failure -> Promise.of(Optional.empty()));
+  }
+
+  final Peer peer() {
+    return new Peer(new ReplicaId(lifecycle.id()), node.name);
+  }
+
+  final boolean joinsAsSecond() {
+    return lifecycle.step() instanceof NextStep.Join join && join.second();
   }
 
   final String claimant() {
@@ -190,7 +222,7 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
 
   @Override
   public void fetch(HostAndPort live) throws IOException {
-    partner = world.replicaAt(node, live, truth.name).orElseThrow(() -> world.silence);
+    primary = world.replicaAt(node, live, truth.name).orElseThrow(() -> world.silence);
     process.folder.addGuest(blueprint);
   }
 
@@ -262,8 +294,8 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
 
   /** The live replica has accepted this one, and begins to overwrite its copy. */
   final void pairWith(SimReplica live) {
-    partner = live;
-    live.partner = this;
+    primary = live;
+
     term = live.term;
     ledger = live.ledger;
     if (blueprint.storage() == Storage.COPIES) {
@@ -271,13 +303,13 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
     }
   }
 
-  /** This replica has got the memory and the disk of its partner. */
+  /** This replica has got the memory and the disk of its primary. */
   final void onCopied() {
-    memory = partner.memory;
+    memory = primary.memory;
     if (blueprint.storage() == Storage.COPIES) {
-      disk.ledger = partner.disk.ledger;
-      disk.content = partner.disk.content;
-      disk.progress = new Progress(0, partner.disk.progress.count());
+      disk.ledger = primary.disk.ledger;
+      disk.content = primary.disk.content;
+      disk.progress = new Progress(0, primary.disk.progress.count());
       disk.synced = true;
     }
     truth.onProtected(this);
@@ -286,8 +318,7 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
   /** A client is told of a write, once every replica has it. */
   final void acknowledge() {
     long number = world.nextNumber();
-    boolean both = state == ReplicaState.PRIMARY;
-    for (SimReplica it : both ? List.of(this, partner) : List.of(this)) {
+    for (SimReplica it : withBackups()) {
       it.memory = number;
       if (it.disk != null) {
         it.disk.content = number;
@@ -296,7 +327,16 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
         it.disk.progress = new Progress(term, count);
       }
     }
-    truth.onAcknowledged(this, number, both);
+    truth.onAcknowledged(this, number);
+  }
+
+  final List<SimReplica> withBackups() {
+    return Stream.concat(Stream.of(this), backups.stream()).toList();
+  }
+
+  /** The replicas at the other ends of its channels. */
+  final List<SimReplica> partners() {
+    return primary == null ? backups : List.of(primary);
   }
 
   // ---- as others see it ------------------------------------------------------------------------
@@ -326,9 +366,15 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
         null, 0, machine, 0, null, null, null, false, 0, null, status(), reach, null, null, null);
   }
 
-  final boolean obeys(String machine, Kind order) {
+  final boolean obeys(String machine, ReplicaRequest order) {
     if (machine.equals(truth.name)) {
-      process.after(0, order == Kind.LOOK ? lifecycle::onNews : () -> change(order));
+      process.after(
+          0,
+          switch (order.kind()) {
+            case LOOK -> lifecycle::onNews;
+            case DISMISS -> () -> dismiss(new ReplicaId(order.argument()));
+            default -> () -> change(order.kind());
+          });
     }
     return machine.equals(truth.name);
   }

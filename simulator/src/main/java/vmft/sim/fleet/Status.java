@@ -5,12 +5,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Function;
 import vmft.channel.HostAndPort;
 import vmft.host.decisions.Advice;
 import vmft.host.decisions.Health;
 import vmft.host.decisions.NextStep;
-import vmft.host.records.BackupRecord;
 import vmft.host.records.Fleet;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.Reach;
@@ -20,6 +20,10 @@ import vmft.net.Publication;
 record Status(World world) {
   boolean saysProtected(String name, Node observer) {
     return health(name, observer).level() == Health.Level.PROTECTED;
+  }
+
+  int toleratedFailures(String name, Node observer) {
+    return health(name, observer).toleratedFailures();
   }
 
   String sentence(String name) {
@@ -48,14 +52,13 @@ record Status(World world) {
         voting.add(node.name);
       }
     }
+    Map<String, Health.Sighting> backups = new TreeMap<>();
+    machine
+        .backupAddresses()
+        .forEach((host, at) -> ask.apply(at).ifPresent(it -> backups.put(host, it)));
     return world.bugs.health(
         machine,
-        new Health.Evidence(
-            fleet,
-            true,
-            voting,
-            machine.holder().address().flatMap(ask),
-            machine.backup().flatMap(BackupRecord::address).flatMap(ask)));
+        new Health.Evidence(fleet, true, voting, machine.holder().address().flatMap(ask), backups));
   }
 
   private Health.Sighting sighting(SimReplica replica) {

@@ -12,7 +12,7 @@ import java.util.OptionalInt;
 import java.util.function.Predicate;
 import vmft.channel.HostAndPort;
 import vmft.control.ReplicaReport;
-import vmft.control.ReplicaRequest.Kind;
+import vmft.control.ReplicaRequest;
 import vmft.core.VmftException;
 import vmft.host.loops.ClusterClient;
 import vmft.host.loops.Context;
@@ -244,8 +244,8 @@ abstract class Task implements EventLoop, ClusterClient {
 
   @Override
   public final Promise<ReplicaReport> order(
-      HostAndPort address, String machine, Kind kind, Duration patience) {
-    return ask(address, patience, replica -> replica.obeys(machine, kind));
+      HostAndPort address, String machine, ReplicaRequest request, Duration patience) {
+    return ask(address, patience, replica -> replica.obeys(machine, request));
   }
 
   @Override

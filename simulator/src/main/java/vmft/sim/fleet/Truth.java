@@ -56,6 +56,12 @@ final class Truth {
   /** The winner of the newest term; null if that is no replica. */
   SimReplica holder;
 
+  /** The backup that its claim has named; null for none. */
+  private SimReplica heir;
+
+  /** How often a replica has begun from files, rather than from the memory of another one. */
+  int starts;
+
   /** The last write that a client was told of in this run of the guest. */
   private long memory;
 
@@ -109,9 +115,11 @@ final class Truth {
     } else if (claim instanceof Holder.Running running) {
       SimReplica replica = replicas.get(claim.replica());
       if (replica.term == 0) {
+        starts++;
         onStart(replica, running.booted());
       } else {
         onTakeover(replica);
+        heir = replicas.get(running.heir());
       }
     } else {
       hold(null);
@@ -134,7 +142,7 @@ final class Truth {
 
   // ---- replicas --------------------------------------------------------------------------------
 
-  void onAcknowledged(SimReplica live, long write, boolean withBackup) {
+  void onAcknowledged(SimReplica live, long write) {
     memory = live == holder ? write : memory;
     // A start and a removal can both win. The replica then ends as soon as it reads that.
     boolean removed = !exists() || !live.blueprint.life().equals(life());
@@ -145,10 +153,7 @@ final class Truth {
     if (live.ledger != null) {
       live.ledger.acknowledged = write;
       live.ledger.hosts.clear();
-      live.ledger.hosts.add(live.node.name);
-      if (withBackup) {
-        live.ledger.hosts.add(live.partner.node.name);
-      }
+      live.withBackups().forEach(it -> live.ledger.hosts.add(it.node.name));
     }
   }
 
@@ -156,7 +161,7 @@ final class Truth {
     if (backup.ledger != null) {
       backup.ledger.hosts.add(backup.node.name);
     }
-    setback = backup.partner == holder ? null : setback;
+    setback = backup.primary == holder ? null : setback;
   }
 
   private void onStart(SimReplica replica, boolean boots) {
@@ -255,7 +260,12 @@ final class Truth {
   }
 
   private void onTakeover(SimReplica replica) {
-    boolean isStale = replica.memory < memory || (replica != holder && replica.partner != holder);
+    boolean isStale =
+        replica.memory < memory
+            || (replica != holder
+                && replica != heir
+                && replica.partners().stream().noneMatch(it -> it == holder)
+                && (holder != null || !replica.partners().isEmpty()));
     if (replica.decidedAt < world.foundedAt && isStale) {
       world.log.count(Waiver.NEW_ARBITER);
       continueOtherHistory(replica);
@@ -276,6 +286,7 @@ final class Truth {
     setback = setback().orElse(null);
     data.originals.clear();
     holder = replica;
+    heir = null;
     memory = replica == null ? 0 : replica.memory;
     booter = null;
     saveRecorded = false;
@@ -284,10 +295,15 @@ final class Truth {
   /** The replicas from whose memory the machine could go on. */
   List<SimReplica> survivors() {
     return world.replicas(name).stream()
-        .filter(it -> holder != null && it.hasMachine())
-        .filter(it -> it == holder || (it.partner == holder && holder.partner == it))
-        .filter(it -> it == holder || it.term == holder.term)
+        .filter(it -> it.hasMachine() && members().contains(it))
         .toList();
+  }
+
+  /** The holder and the backups of the newest term, dead or alive. */
+  List<SimReplica> members() {
+    return holder == null
+        ? List.of()
+        : Stream.concat(holder.withBackups().stream(), Stream.ofNullable(heir)).toList();
   }
 
   /** Whether the holder has saved the memory, and its host still has that. */
@@ -309,7 +325,8 @@ final class Truth {
 
   /** A replica ends because its host shuts down or drains. */
   void onOrderlyEnd(SimReplica replica) {
-    boolean struck = replica.partner != null && replica.partner.crashed;
+    boolean struck =
+        Stream.concat(replica.partners().stream(), members().stream()).anyMatch(it -> it.crashed);
     // Its partner saves the machine, or has done so. Only a failure can take that file.
     boolean saving =
         holder != null && holder != replica && (holder.process.isAlive() || holder.isSaved());

@@ -244,7 +244,7 @@ class FleetSimulationTest {
                 seen.fleet().hosts().stream().map(HostRecord::name).collect(Collectors.toSet());
             return Health.of(
                 machine,
-                new Health.Evidence(seen.fleet(), true, all, seen.holder(), seen.backup()));
+                new Health.Evidence(seen.fleet(), true, all, seen.holder(), seen.backups()));
           }
         });
   }

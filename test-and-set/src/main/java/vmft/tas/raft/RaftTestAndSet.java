@@ -25,6 +25,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import vmft.core.Daemon;
+import vmft.core.MachineId;
 import vmft.core.Term;
 import vmft.tas.Condition;
 import vmft.tas.Reached;
@@ -191,6 +192,12 @@ public final class RaftTestAndSet implements TestAndSet {
     var unused = empty.next().encode(); // checks the names
     Question<List<Winner>> question = (member, group) -> read(member, group, empty, expected);
     return send(empty.next(), question, Pace.PATIENT, timeout).minimalCompletionStage();
+  }
+
+  @Override
+  public CompletionStage<Optional<Claim>> newest(MachineId machine, Duration timeout) {
+    return winners(machine.name(), machine.name() + "!", 1, timeout)
+        .thenApply(found -> found.flatMap(it -> it.stream().findFirst()).map(Winner::claim));
   }
 
   private List<Winner> read(Member member, UUID group, Mirror empty, int expected)

@@ -1,0 +1,85 @@
+package vmft.demo.hosts;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import vmft.channel.HostAndPort;
+import vmft.cli.JavaCommand;
+import vmft.cluster.Cluster;
+import vmft.cluster.HostGroup;
+import vmft.demo.kv.KvWorkload;
+import vmft.demo.scenario.Demo;
+import vmft.demo.scenario.Proof;
+import vmft.demo.scenario.Screen;
+import vmft.host.records.BackupRecord;
+import vmft.host.records.MachineRecord;
+import vmft.picture.PictureData.Check;
+
+/** {@code vmft demo --backups 2}: a machine loses its primary, and then the one that took over. */
+public record TwoBackupsDemo(Path folder, Screen screen, int clientCount, long seed) {
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
+
+  /** Before the first failure and after the second one. */
+  private static final int ANSWERS = 400;
+
+  /** The outcome, also printed by {@code --json}. */
+  private record Results(boolean verdict, double longestPauseMillis, List<Check> checks)
+      implements Demo.Result {}
+
+  public Demo.Result run() throws IOException, InterruptedException {
+    try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LOOPBACK, FiveHosts.NAMES)) {
+      hosts.use(arguments -> JavaCommand.of(Cluster.SMALL_JVM, arguments));
+      screen.progress("five hosts start");
+      HostAndPort network = hosts.startSwitch();
+      hosts.startAll().up("a", List.of("kv", "--backups=2", "--switch=" + network));
+      screen.announceProtection("the primary and two backups are in step");
+      try (KvWorkload clients = KvWorkload.attach(network, hosts.tls(), clientCount, seed)) {
+        screen.heading(clientCount + " clients send random requests to the guest kv");
+        return killTwo(new FiveHosts(hosts, new Random(seed)), clients.patient(PATIENCE));
+      }
+    }
+  }
+
+  private Demo.Result killTwo(FiveHosts five, KvWorkload clients)
+      throws IOException, InterruptedException {
+    clients.start();
+    clients.awaitAnswers(ANSWERS + five.random().nextInt(ANSWERS), PATIENCE);
+    MachineRecord first = five.awaitFullProtection();
+    long start = System.nanoTime();
+    MachineRecord second = killPrimary(five, first);
+    clients.awaitAnswers(clientCount + 1, PATIENCE);
+    MachineRecord third = killPrimary(five, second);
+    clients.awaitAnswers(ANSWERS, PATIENCE);
+
+    Proof proof = new Proof();
+    List<String> backups = first.backups().stream().map(BackupRecord::replica).toList();
+    proof.check(
+        backups.contains(second.holder().heir()),
+        "the other backup followed the new primary without a new copy",
+        "the machine ran on %s, %s and %s"
+            .formatted(first.holder().host(), second.holder().host(), third.holder().host()));
+    double pause = clients.answers().delays(start, System.nanoTime()).pauseMillis();
+    clients.check(proof);
+    screen.conclude(
+        proof,
+        Demo.text(
+            "two primaries died in a row; nothing was lost, and clients waited at most %.1f s.",
+            pause / 1e3));
+    return new Results(proof.passed(), pause, proof.checks());
+  }
+
+  /** Returns the machine after the takeover. */
+  private MachineRecord killPrimary(FiveHosts five, MachineRecord before)
+      throws IOException, InterruptedException {
+    String host = before.holder().host();
+    five.hosts().cutPower(host);
+    screen.progress("KILLED: host %s, with the primary", host);
+    five.requireSurvival(before, List.of(host));
+    MachineRecord after =
+        five.hosts().awaitFleet("the arbiter did not answer", fleet -> true).machine(before.name());
+    screen.progress("%s has taken over", after.holder().host());
+    return after;
+  }
+}

@@ -1,0 +1,187 @@
+package vmft.host.decisions;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import vmft.host.decisions.Duty.Departure;
+import vmft.host.records.Blueprint;
+import vmft.host.records.BrokenLink;
+import vmft.host.records.Fleet;
+import vmft.host.records.MachineRecord;
+import vmft.protocol.ReplicaState;
+import vmft.protocol.Roster;
+import vmft.replica.ReplicaStatus;
+
+/**
+ * Decides how a replica is replaced without a gap in protection: a further backup joins, and only
+ * then does the old replica leave. The same replaces a slow backup. Both backups then run side by
+ * side for some seconds, and the newcomer stays only if it is prompt.
+ *
+ * @param machine as last read
+ * @param live what its live replica has just said
+ * @param sought for how long a further backup has been asked for in this term, while none was
+ *     joining
+ * @param doubled for how long the machine has been seen with two backups
+ */
+public record Relief(
+    Fleet fleet, MachineRecord machine, ReplicaStatus live, Duration sought, Duration doubled) {
+  /** Spares take turns, and each starts only a few backups at a time. */
+  private static final Duration SPARES = Duration.ofMinutes(2);
+
+  /** A waiting {@code vmft up} joins at once, so a longer wait would bring no backup. */
+  private static final Duration INVITED_SPARES = Duration.ofSeconds(5);
+
+  /** Leaves a shutdown the time to hand the machine over, or to save it. */
+  private static final Duration SHUTDOWN = Duration.ofSeconds(40);
+
+  /**
+   * By then every host's status knows the new backup, and raises no alarm when the old one leaves.
+   */
+  private static final Duration OVERLAP = Duration.ofSeconds(3);
+
+  /** A new backup records its copy within seconds, unless its host is sick. */
+  private static final Duration RECORD = Duration.ofSeconds(30);
+
+  /** What happens next. */
+  public sealed interface Step {}
+
+  public enum Plain implements Step {
+    /** No further backup is needed, or none will come. */
+    PROCEED,
+    /** Ask the spares for a further backup. */
+    SEEK,
+    /** The further backup is almost ready. */
+    WAIT,
+    /** The members are changing, so the records are out of date. */
+    LOOK_AGAIN
+  }
+
+  /** Let the live replica continue without one of its two backups. */
+  public record Dismiss(Roster.Entry backup) implements Step {}
+
+  /** Why no further backup could join, as far as the records show; a few words. */
+  public static Optional<String> obstacle(Fleet fleet, MachineRecord machine) {
+    boolean hasSpare =
+        fleet.spares(machine).stream()
+            .flatMap(it -> fleet.host(it).stream())
+            .anyMatch(
+                it ->
+                    it.takesReplicas()
+                        && !fleet
+                            .brokenLinks()
+                            .contains(BrokenLink.between(it.name(), machine.holder().host())));
+    return fleet
+        .oldHost()
+        .map("%s runs release 1.0.0 or earlier, which allows only one backup"::formatted)
+        .or(() -> Optional.of("no other host is free").filter(it -> !hasSpare));
+  }
+
+  /** The same with what the live replica knows. */
+  public Optional<String> obstacle() {
+    if (live.roster().joining() || backups().size() > 1) {
+      return Optional.empty();
+    }
+    Optional<String> ofRelease =
+        switch (live.roster().second()) {
+          case POSSIBLE -> Optional.empty();
+          case UNSUPPORTED ->
+              Optional.of("a replica runs release 1.0.0 or earlier, which allows only one backup");
+          case OTHER_RELEASE -> Optional.of("the release of a spare has other guest behaviour");
+        };
+    return obstacle(fleet, machine)
+        .or(() -> ofRelease)
+        .or(() -> Optional.ofNullable(live.weakness()))
+        .or(() -> Optional.of("no spare has joined in time").filter(it -> hasSoughtInVain()));
+  }
+
+  public boolean hasSoughtInVain() {
+    return sought.compareTo(machine.isDetached() ? SPARES : INVITED_SPARES) >= 0;
+  }
+
+  /**
+   * For a replica whose {@link Duty} is to leave. One that harms the machine waits for nobody.
+   *
+   * @param shuttingDown for how long its host has been doing that
+   */
+  public Step beforeLeaving(String host, Departure departure, Duration shuttingDown) {
+    if (live.roster().second() == Roster.Second.UNSUPPORTED) {
+      return Plain.PROCEED;
+    }
+    if (!isSteady()) {
+      return Plain.LOOK_AGAIN;
+    }
+    boolean patient =
+        departure == Departure.DRAINING
+            || (departure == Departure.SHUTTING_DOWN && shuttingDown.compareTo(SHUTDOWN) < 0);
+    if (backups().size() < 2) {
+      return patient && obstacle().isEmpty() ? Plain.SEEK : Plain.PROCEED;
+    }
+    if (patient && doubled.compareTo(areRecorded() ? OVERLAP : RECORD) < 0) {
+      return Plain.WAIT;
+    }
+    return find(it -> it.host().equals(host))
+        .or(() -> find(this::isLeaving))
+        .<Step>map(Dismiss::new)
+        .orElse(Plain.PROCEED);
+  }
+
+  /**
+   * For a primary that stays.
+   *
+   * @param mayReplace false for a while after each attempt to replace a slow backup
+   */
+  public Step whileStaying(boolean mayReplace) {
+    Optional<Roster.Entry> slow = find(it -> it.pace() == Roster.Pace.SLOW);
+    if (!isSteady()) {
+      return Plain.PROCEED;
+    }
+    if (backups().size() < 2) {
+      return slow.isPresent() && mayReplace && obstacle().isEmpty() ? Plain.SEEK : Plain.PROCEED;
+    }
+    if (!areRecorded()) {
+      return Plain.WAIT;
+    }
+    boolean keepsBoth = machine.wantedBackups() > 1 && fleet.oldHost().isEmpty();
+    boolean otherIsBetter =
+        find(it -> it.pace() == Roster.Pace.PROMPT && !isLeaving(it)).isPresent();
+    if (slow.isPresent()
+        && otherIsBetter
+        && (!keepsBoth || (mayReplace && obstacle(fleet, machine).isEmpty()))) {
+      return new Dismiss(slow.get());
+    }
+    if (keepsBoth) {
+      return Plain.PROCEED;
+    }
+    return machine.hasVacancy()
+        ? Plain.WAIT
+        : new Dismiss(find(it -> isLeaving(it) || !it.fit()).orElse(backups().get(1)));
+  }
+
+  private boolean isSteady() {
+    return live.state() == ReplicaState.PRIMARY && live.term() == machine.term();
+  }
+
+  /**
+   * Only then are both copies current, and only then was the last read made after both had joined.
+   */
+  private boolean areRecorded() {
+    return machine.backups().size() == backups().size();
+  }
+
+  private boolean isLeaving(Roster.Entry backup) {
+    return fleet
+        .host(backup.host())
+        .filter(
+            it -> it.isDraining() || (it.hasSickDisk() && machine.has(Blueprint::needsHostDisk)))
+        .isPresent();
+  }
+
+  private Optional<Roster.Entry> find(Predicate<Roster.Entry> wanted) {
+    return backups().stream().filter(wanted).findFirst();
+  }
+
+  private List<Roster.Entry> backups() {
+    return live.roster().backups();
+  }
+}

@@ -1,0 +1,102 @@
+package vmft.protocol;
+
+import java.util.concurrent.TimeUnit;
+import vmft.log.LogPosition;
+
+/**
+ * Judges whether one backup holds clients up. A second is bad if the backup was late for a fifth of
+ * it. A second in which the primary stood still itself does not count, so hosts that are equally
+ * busy blame nobody. Times are monotonic nanoseconds.
+ */
+final class Lateness {
+  /** A healthy host is no later with a heartbeat or a turn. */
+  private static final long JITTER = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /** A healthy backup lets no output wait longer, apart from the round trip. */
+  private static final long MAX_HOLD = TimeUnit.MILLISECONDS.toNanos(200);
+
+  private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
+  private static final int RECENT_SECONDS = 5;
+  private static final int JUDGED_SECONDS = 20;
+
+  /** More than a new process needs to warm up. */
+  private static final int SLOW_SECONDS = 15;
+
+  private final long longestGap;
+
+  /** One bit for each counted second, the newest one lowest; set if it was bad. */
+  private int history;
+
+  private int counted;
+  private long secondBegan;
+  private long lastTurn;
+  private long lateFor;
+  private boolean stoodStill;
+  private long heardAt;
+
+  /** The entry of one output that waits for the backup; null if none is timed. */
+  private LogPosition timed;
+
+  private long timedCount;
+  private long timedSince;
+
+  Lateness(long heartbeatInterval, long now) {
+    longestGap = heartbeatInterval + JITTER;
+    secondBegan = now;
+    lastTurn = now;
+    heardAt = now;
+  }
+
+  void onHeard(long now) {
+    heardAt = now;
+  }
+
+  void onOutput(LogPosition entry, long awaitedCount) {
+    if (timed == null) {
+      timed = entry;
+      timedCount = awaitedCount;
+      timedSince = lastTurn;
+    }
+  }
+
+  void onAcknowledged(LogPosition storedEnd, long executed) {
+    if (timed != null && !timed.isAtLeast(storedEnd) && executed >= timedCount) {
+      timed = null;
+    }
+  }
+
+  /**
+   * @param slowsGuest whether the guest loses much of its CPU to this backup's lag
+   * @param ownStoreEnd an output that waits for the primary's store is not the backup's fault
+   */
+  void onTurn(long now, long roundTrip, boolean slowsGuest, LogPosition ownStoreEnd) {
+    if (timed == null || timed.isAtLeast(ownStoreEnd)) {
+      timedSince = now;
+    }
+    if (slowsGuest || now - heardAt > longestGap || now - timedSince > MAX_HOLD + roundTrip) {
+      lateFor += now - lastTurn;
+    }
+    stoodStill |= now - lastTurn > longestGap;
+    lastTurn = now;
+    if (now - secondBegan >= SECOND) {
+      if (!stoodStill) {
+        history = (history << 1) | (lateFor >= SECOND / 5 ? 1 : 0);
+        counted = Math.min(counted + 1, JUDGED_SECONDS);
+      }
+      secondBegan = now;
+      lateFor = 0;
+      stoodStill = false;
+    }
+  }
+
+  Roster.Pace pace() {
+    if (counted >= RECENT_SECONDS && badOfLast(RECENT_SECONDS) <= 1) {
+      return Roster.Pace.PROMPT;
+    }
+    return badOfLast(JUDGED_SECONDS) >= SLOW_SECONDS ? Roster.Pace.SLOW : Roster.Pace.UNCLEAR;
+  }
+
+  private int badOfLast(int seconds) {
+    return Integer.bitCount(history & ((1 << seconds) - 1));
+  }
+}
