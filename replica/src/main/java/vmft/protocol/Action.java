@@ -38,7 +38,8 @@ public sealed interface Action {
    *
    * @param heir the backup that stays a member; {@link ReplicaId#NONE} if none does
    * @param probeFirst whether the arbiter must answer a probe first. The partner was silent, so
-   *     this host may be unable to receive, and it could win without learning of it
+   *     this host may be unable to receive, and it could win without learning of it. Or its link
+   *     may drop full packets, and no backup could join it
    */
   record ClaimTerm(Term term, ReplicaId heir, boolean probeFirst) implements Action {}
 

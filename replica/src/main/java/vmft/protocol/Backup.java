@@ -35,13 +35,17 @@ final class Backup extends Following {
   @Override
   public void onMessage(Message message, long now) {
     if (message instanceof HandOver handOver) {
-      String why = "its primary has handed it over: " + handOver.reason();
-      Claim claim =
-          newClaim(HANDED_OVER_COURTESY, !follower.diskReachable() || !follower.diskComplete);
-      follower.enter(new ClaimingToTakeOver(follower, primary, claim, why), why);
+      succeed("its primary has handed it over: " + handOver.reason());
     } else {
       super.onMessage(message, now);
     }
+  }
+
+  /** The channel stays open until the verdict, so that the primary does not claim the term, too. */
+  void succeed(String why) {
+    Claim claim =
+        newClaim(HANDED_OVER_COURTESY, !follower.diskReachable() || !follower.diskComplete);
+    follower.enter(new ClaimingToTakeOver(follower, primary, claim, why), why);
   }
 
   @Override

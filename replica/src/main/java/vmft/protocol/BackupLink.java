@@ -422,6 +422,11 @@ final class BackupLink {
     return unacknowledged.isEmpty() ? 0 : now - unacknowledged.peekFirst().sentAt();
   }
 
+  /** Whether the log has stopped arriving, whichever end notices that first. */
+  boolean isStalled(long now) {
+    return delay(now) > patience.shortestLimit();
+  }
+
   /** Whether the backup holds the whole log. */
   boolean isInStep() {
     return acknowledgedEnd.equals(end);

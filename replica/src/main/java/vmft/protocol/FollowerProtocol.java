@@ -248,6 +248,21 @@ public final class FollowerProtocol extends ReplicaProtocol {
     checkInvariants();
   }
 
+  /**
+   * Takes the machine from a primary that is alive, if this backup is fit and still in that term.
+   *
+   * @param why one line
+   */
+  public void depose(long term, String why) {
+    if (current instanceof Backup backup
+        && identity.term().number() == term
+        && backup.obstacle() == Obstacle.NONE
+        && !hasLostNetwork()) {
+      backup.succeed(why);
+    }
+    checkInvariants();
+  }
+
   /** Machine and log disagree: this replica must never go live. */
   public void onDivergence(String what) {
     halt(HaltCause.DIVERGED, what);

@@ -248,6 +248,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
   @Override
   void handleClosed(ReplicaId channel, String reason) {
     String why = "logging channel closed: " + reason;
+    partnerSilent |= backups.at(channel).filter(it -> it.isStalled(now())).isPresent();
     boolean isDone = offReason != null && shared.outputs().heldCount() == 0;
     backups
         .at(channel)

@@ -134,6 +134,11 @@ public final class FollowerReplica extends Replica {
   }
 
   @Override
+  public void depose(long term, String why) {
+    protocol.depose(term, why);
+  }
+
+  @Override
   public void onHolder(Optional<TermHolder> holder, long now) {
     milestones.now = now;
     protocol.onHolder(holder, now);

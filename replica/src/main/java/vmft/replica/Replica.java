@@ -155,6 +155,9 @@ public abstract sealed class Replica permits LiveReplica, FollowerReplica {
   /** See {@link FollowerProtocol#onHolder}. */
   public void onHolder(Optional<TermHolder> holder, long now) {}
 
+  /** See {@link FollowerProtocol#depose}. */
+  public void depose(long term, String why) {}
+
   /** See {@link ReplicaProtocol#introduceAs}. */
   public final void introduceAs(Peer name) {
     protocol().introduceAs(name);

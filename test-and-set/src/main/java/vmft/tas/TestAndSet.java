@@ -2,6 +2,7 @@ package vmft.tas;
 
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import vmft.core.MachineId;
 import vmft.core.Term;
@@ -30,6 +31,16 @@ public interface TestAndSet extends AutoCloseable {
    * @return always completes normally, at the latest soon after the timeout
    */
   CompletionStage<Boolean> reachable(Duration timeout);
+
+  /**
+   * Checks whether full packets leave this host. A claim is small, and passes a link that drops
+   * them.
+   *
+   * @return as {@link #reachable}
+   */
+  default CompletionStage<Boolean> carriesFullPackets(Duration timeout) {
+    return CompletableFuture.completedStage(true);
+  }
 
   /**
    * Reads who has won the newest term of a machine.

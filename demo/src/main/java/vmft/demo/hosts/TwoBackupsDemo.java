@@ -60,7 +60,7 @@ public record TwoBackupsDemo(Path folder, Screen screen, int clientCount, long s
         "the other backup followed the new primary without a new copy",
         "the machine ran on %s, %s and %s"
             .formatted(first.holder().host(), second.holder().host(), third.holder().host()));
-    double pause = clients.answers().delays(start, System.nanoTime()).pauseMillis();
+    double pause = clients.answers().longestPauseMillis(start);
     clients.check(proof);
     screen.conclude(
         proof,

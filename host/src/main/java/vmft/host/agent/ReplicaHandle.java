@@ -152,6 +152,11 @@ final class ReplicaHandle implements LocalReplica {
   }
 
   @Override
+  public void depose(long term, String why) {
+    replica.depose(term, why);
+  }
+
+  @Override
   public void end() {
     replica.end();
   }

@@ -19,7 +19,7 @@ import vmft.replica.ReplicaStatus;
  * side for some seconds, and the newcomer stays only if it is prompt.
  *
  * @param machine as last read
- * @param live what its live replica has just said
+ * @param live what its live replica has just said; for {@link #whileStaying}, the own replica
  * @param sought for how long a further backup has been asked for in this term, while none was
  *     joining
  * @param doubled for how long the machine has been seen with two backups
@@ -54,7 +54,11 @@ public record Relief(
     /** The further backup is almost ready. */
     WAIT,
     /** The members are changing, so the records are out of date. */
-    LOOK_AGAIN
+    LOOK_AGAIN,
+    /** The primary's host has a bad link, so it can be neither asked nor joined. */
+    TAKE_OVER,
+    /** The host of the only backup has a bad link, and the next full packet would stop the log. */
+    DROP_BACKUP
   }
 
   /** Let the live replica continue without one of its two backups. */
@@ -127,15 +131,29 @@ public record Relief(
   }
 
   /**
-   * For a primary that stays.
+   * For a replica that stays on its host.
    *
    * @param mayReplace false for a while after each attempt to replace a slow backup
    */
-  public Step whileStaying(boolean mayReplace) {
-    Optional<Roster.Entry> slow = find(it -> it.pace() == Roster.Pace.SLOW);
+  public Step whileStaying(String host, boolean mayReplace) {
+    if (live.term() != machine.term() || fleet.hasBadLink(host)) {
+      return Plain.PROCEED;
+    }
+    if (live.state() == ReplicaState.BACKUP && fleet.hasBadLink(machine.holder().host())) {
+      return Plain.TAKE_OVER;
+    }
     if (!isSteady()) {
       return Plain.PROCEED;
     }
+    Optional<Roster.Entry> cutOff = find(it -> fleet.hasBadLink(it.host()));
+    if (cutOff.isPresent() && obstacle(fleet, machine).isEmpty()) {
+      return backups().size() > 1 ? new Dismiss(cutOff.get()) : Plain.DROP_BACKUP;
+    }
+    return byPace(mayReplace);
+  }
+
+  private Step byPace(boolean mayReplace) {
+    Optional<Roster.Entry> slow = find(it -> it.pace() == Roster.Pace.SLOW);
     if (backups().size() < 2) {
       return slow.isPresent() && mayReplace && obstacle().isEmpty() ? Plain.SEEK : Plain.PROCEED;
     }

@@ -42,6 +42,9 @@ public interface LocalReplica {
   /** Whether {@link #save} has written the machine's memory. */
   boolean isSaved();
 
+  /** Lets a backup take the machine from the primary of this term, if it is fit to. */
+  void depose(long term, String why);
+
   /** Ends the replica as if its host had failed. */
   void end();
 

@@ -102,7 +102,7 @@ public final class ReliefController {
     }
     Relief relief = judge(fleet, own);
     boolean mayReplace = loop.now() - restsUntil >= 0;
-    Step step = relief.whileStaying(mayReplace);
+    Step step = relief.whileStaying(context.cluster().self(), mayReplace);
     boolean hasSlow = own.roster().backups().stream().anyMatch(it -> it.pace() == Roster.Pace.SLOW);
     if (step == Plain.SEEK && !warned) {
       warned = true;

@@ -194,7 +194,7 @@ final class ReplicaController {
   private Promise<Void> carryOut(Duty duty) {
     if (duty == Duty.CONTINUE) {
       notes.clear();
-      return relief.whileStaying(records.fleet(), replica.status()).map(step -> null);
+      return stay(replica.status());
     }
     Promise<Void> action =
         switch (duty) {
@@ -205,6 +205,18 @@ final class ReplicaController {
           case END, CONTINUE -> end();
         };
     return action.then(done -> loop.delay(TICK));
+  }
+
+  private Promise<Void> stay(ReplicaStatus own) {
+    return relief
+        .whileStaying(records.fleet(), own)
+        .then(
+            step -> {
+              if (step == Relief.Plain.TAKE_OVER) {
+                replica.depose(own.term(), "the host of its primary has a bad link");
+              }
+              return step == Relief.Plain.DROP_BACKUP ? change(Kind.DROP_BACKUP) : Promise.done();
+            });
   }
 
   /** Gives up the machine's protection only if that is to stop, or no further backup will come. */

@@ -99,7 +99,7 @@ public final class Supervisor {
     Map<String, HostAndPort> gateways = fleet.gateways();
     List<String> departing =
         fleet.hosts().stream()
-            .filter(it -> it.isDraining() || it.hasSickDisk())
+            .filter(it -> it.isDraining() || it.hasSickDisk() || fleet.hasBadLink(it.name()))
             .map(HostRecord::name)
             .toList();
     for (MachineRecord machine : fleet.machines().values()) {

@@ -65,6 +65,20 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
     return brokenLinks().stream().anyMatch(it -> it.endsAt(host));
   }
 
+  /**
+   * Whether a host's links to all others that are up are broken, so that it is the one to blame.
+   */
+  public boolean hasBadLink(String host) {
+    List<BrokenLink> broken = brokenLinks();
+    if (broken.isEmpty()) {
+      return false;
+    }
+    List<String> others =
+        hosts.stream().map(HostRecord::name).filter(it -> !it.equals(host) && isUp(it)).toList();
+    return others.size() > 1
+        && others.stream().allMatch(it -> broken.contains(BrokenLink.between(host, it)));
+  }
+
   public boolean isDraining(String host) {
     return host(host).filter(HostRecord::isDraining).isPresent();
   }

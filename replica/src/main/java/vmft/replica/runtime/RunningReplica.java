@@ -580,6 +580,11 @@ public final class RunningReplica implements AutoCloseable {
     agent.deposit(Replica::onStoreLapsed);
   }
 
+  /** See {@link Replica#depose}. */
+  public void depose(long term, String why) {
+    agent.deposit((to, now) -> to.depose(term, why));
+  }
+
   /** Makes the replica take a turn. */
   public void wake() {
     agent.deposit(ReplicaAgent.NOTHING);

@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -23,6 +24,12 @@ import vmft.tas.TestAndSet.Verdict;
 public final class TermClaimer implements AutoCloseable {
   private static final long RETRY_PAUSE = TimeUnit.MILLISECONDS.toNanos(100);
 
+  /**
+   * So often in a row, a host whose full packets get lost leaves the claim to the other replica.
+   */
+  static final int MAX_DEFERRALS = 5;
+
+  private final AtomicInteger deferrals = new AtomicInteger();
   private final CompletableFuture<TestAndSet> arbiter;
   private final Duration timeout;
   private final Consumer<Boolean> probes;
@@ -61,7 +68,23 @@ public final class TermClaimer implements AutoCloseable {
    * @param answer called once, on another thread
    */
   void claim(Term term, String claimant, boolean probeFirst, Consumer<Verdict> answer) {
-    var unused = ask(term, claimant, probeFirst).thenAccept(answer);
+    CompletionStage<Boolean> fit =
+        probeFirst && deferrals.getAndIncrement() < MAX_DEFERRALS
+            ? arbiter
+                .thenCompose(it -> it.carriesFullPackets(timeout))
+                .exceptionally(failure -> false)
+            : completedStage(true);
+    CompletionStage<Verdict> probed = ask(null, claimant, probeFirst);
+    var unused =
+        fit.thenCombine(probed, (carries, probe) -> carries && probe != Verdict.UNKNOWN)
+            .thenCompose(may -> may ? ask(term, claimant, false) : completedStage(Verdict.UNKNOWN))
+            .thenAccept(
+                verdict -> {
+                  if (verdict != Verdict.UNKNOWN) {
+                    deferrals.set(0);
+                  }
+                  answer.accept(verdict);
+                });
   }
 
   /**

@@ -431,6 +431,11 @@ final class DurableReplica extends SimReplica {
   }
 
   @Override
+  public void depose(long of, String why) {
+    deposit((to, now) -> to.depose(of, why));
+  }
+
+  @Override
   void dismiss(ReplicaId backup) {
     deposit(
         (to, now) -> {

@@ -310,6 +310,13 @@ final class ModelReplica extends SimReplica {
   }
 
   @Override
+  public void depose(long of, String why) {
+    if (state == ReplicaState.BACKUP && term == of && isFit(this)) {
+      claimNextTerm(sibling);
+    }
+  }
+
+  @Override
   void dismiss(ReplicaId id) {
     SimReplica leaving = truth.replicas.get(id.text());
     if (state == ReplicaState.PRIMARY

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import vmft.tas.Reached;
 import vmft.tas.raft.ArbiterGroup.Member;
 import vmft.tas.raft.Frame.Kind;
@@ -33,9 +34,15 @@ public final class LinkProbe implements AutoCloseable {
     return group
         .member(id)
         .flatMap(server -> connection(group, server))
-        .map(it -> it.send(Kind.GROUP, Frame.NO_GROUP, PADDING).handle(Callbacks::outcome).join())
-        .filter(outcome -> outcome != Reached.SILENT)
-        .isPresent();
+        .map(it -> probe(it).join())
+        .orElse(false);
+  }
+
+  static CompletableFuture<Boolean> probe(ServerConnection connection) {
+    return connection
+        .send(Kind.GROUP, Frame.NO_GROUP, PADDING)
+        .handle(Callbacks::outcome)
+        .thenApply(outcome -> outcome != Reached.SILENT);
   }
 
   private synchronized Optional<ServerConnection> connection(ArbiterGroup group, Member server) {

@@ -296,6 +296,26 @@ public final class RaftTestAndSet implements TestAndSet {
     return reached.minimalCompletionStage();
   }
 
+  /** One server may be on this host, so two have to answer. */
+  @Override
+  public CompletionStage<Boolean> carriesFullPackets(Duration timeout) {
+    Servers servers = replicas;
+    CompletableFuture<Boolean> carried = new CompletableFuture<>();
+    AtomicLong missing = new AtomicLong(Math.min(2, servers.group().majority()));
+    for (Member member : servers.group().members()) {
+      var unused =
+          servers
+              .probeLink(member)
+              .thenAccept(
+                  answered -> {
+                    if (answered && missing.decrementAndGet() == 0) {
+                      carried.complete(true);
+                    }
+                  });
+    }
+    return carried.completeOnTimeout(false, timeout.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
   private void warmUp(int probes) {
     if (probes > 0) {
       var unused =

@@ -191,6 +191,19 @@ final class Servers implements AutoCloseable {
     }
   }
 
+  /**
+   * Whether a server answers a full packet; an old one is taken to. It neither blocks nor fails.
+   */
+  CompletableFuture<Boolean> probeLink(Member server) {
+    try {
+      return connectionUnlessOld(server)
+          .map(LinkProbe::probe)
+          .orElseGet(() -> CompletableFuture.completedFuture(true));
+    } catch (IOException e) {
+      return CompletableFuture.completedFuture(false);
+    }
+  }
+
   synchronized boolean isConnectedTo(Member server) {
     return connections.containsKey(server) && connections.get(server).isOpen();
   }
