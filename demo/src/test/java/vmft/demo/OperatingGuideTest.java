@@ -58,6 +58,12 @@ class OperatingGuideTest {
   }
 
   @Test
+  @Tag("campaign")
+  void machineLeavesASlowBackupABadLinkAndADrainedHost() throws Exception {
+    followOnHosts("bad-hosts.md");
+  }
+
+  @Test
   void serviceIsReplacedAndRolledBackOnThreeHosts() throws Exception {
     buildImage("--parts", "--package", "busybox");
     followOnHosts("services.md");

@@ -61,6 +61,8 @@ public final class BenchCommand extends Subcommand {
     LATENCY,
     /** Time from a failure to the next answer, and to a new backup. */
     TAKEOVER,
+    /** A request with one backup and with two. */
+    BACKUPS,
     /** The return of a host whose copy of a large volume has missed a few writes. */
     JOIN,
 
@@ -112,6 +114,7 @@ public final class BenchCommand extends Subcommand {
         "IDLE: traffic on the logging channel",
         "LATENCY: delay that the output rule adds",
         "TAKEOVER: time to the next answer and to a new backup",
+        "BACKUPS: CPU time and delay with one backup and with two",
         "JOIN: a host returns to a volume of 1 and of 10 GiB",
         "CORNERS: rounding modes, and stores beside code",
         "PROGRAMS: real programs, compared with native code",
@@ -164,7 +167,7 @@ public final class BenchCommand extends Subcommand {
       names = "--beside",
       paramLabel = "LAUNCHER",
       description =
-          "In PROGRAMS, SERVICES, REPLAY, VOLUME, TAKEOVER and COST, also measure the vmft that this file starts.")
+          "In PROGRAMS, SERVICES, REPLAY, VOLUME, TAKEOVER, BACKUPS and COST, also measure the vmft that this file starts.")
   private Path beside;
 
   @Option(
@@ -245,6 +248,7 @@ public final class BenchCommand extends Subcommand {
               .measure(Duration.ofSeconds(quick ? 3 : 10));
       case LATENCY -> latency(bench, 2000).measure();
       case TAKEOVER -> new TakeoverBenchmark(lineup, images.resolve("kv.elf")).measure();
+      case BACKUPS -> new BackupsBenchmark(lineup, images.resolve("kv.elf")).measure();
       case JOIN -> new JoinBenchmark(lineup, images.resolve("kv.elf")).measure();
       case DISK -> new DiskBenchmark(bench, linux, quick ? 1 : 4).measure();
       case VOLUME -> new VolumeBenchmark(lineup, linux, quick ? 4 : 16).measure(selected(topic));
@@ -302,9 +306,11 @@ public final class BenchCommand extends Subcommand {
         throw VmftException.badInput("--qemu-runs needs the topic PROGRAMS, SERVICES or VOLUME");
       }
       if (Collections.disjoint(chosen, EnumSet.of(Topic.REPLAY, Topic.COST))
-          && ((beside != null && !chosen.contains(Topic.TAKEOVER)) || isGiven("--only"))) {
+          && ((beside != null
+                  && Collections.disjoint(chosen, EnumSet.of(Topic.TAKEOVER, Topic.BACKUPS)))
+              || isGiven("--only"))) {
         throw VmftException.badInput(
-            "--only and --beside need the topic PROGRAMS, SERVICES, REPLAY, VOLUME or COST; --beside also works with TAKEOVER");
+            "--only and --beside need the topic PROGRAMS, SERVICES, REPLAY, VOLUME or COST; --beside also works with TAKEOVER and BACKUPS");
       }
     }
     if (beside != null && !(Files.isRegularFile(beside) && Files.isExecutable(beside))) {

@@ -58,7 +58,7 @@ final class Primary extends WithBackup {
         .min(
             Comparator.comparing((BackupLink it) -> it.obstacle() != Obstacle.NONE)
                 .thenComparing(it -> !it.networkConnected())
-                .thenComparing(it -> it.entry().pace()))
+                .thenComparing(it -> it.entry().pace() == Roster.Pace.SLOW))
         .orElseThrow();
   }
 

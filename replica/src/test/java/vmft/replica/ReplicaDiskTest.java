@@ -8,6 +8,8 @@ import static vmft.device.disk.DiskRequest.Operation.WRITE;
 import static vmft.device.disk.DiskRequest.Operation.WRITE_ZEROES_AND_UNMAP;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import vmft.device.disk.DiskAnswer;
 import vmft.device.disk.DiskRequest;
 import vmft.device.disk.RemoteDisk.Use;
@@ -375,5 +377,35 @@ class ReplicaDiskTest {
       fail(machine.ask(WRITE, (long) i * BLOCK, BLOCK));
     }
     assertThat(dataOf(machine.ask(READ, 1_999L * BLOCK, BLOCK))).isInstanceOf(DiskData.class);
+  }
+
+  // ---- a second backup -------------------------------------------------------------------------
+
+  @ParameterizedTest
+  @EnumSource(names = {"SEPARATE", "SHARED_BACKUP_READS"})
+  void dataOfReadsMadeWhileASecondBackupJoinsTravelsInTheLog(Use use) {
+    useDisk(use);
+    live.onBackupExecuted(0, true);
+    assertThat(dataOf(machine.ask(READ, 0, BLOCK))).isInstanceOf(DiskData.class);
+    DiskRequest outstanding = machine.ask(READ, 0, BLOCK);
+
+    live.onBackupExecuted(0, false);
+
+    assertThat(dataOf(outstanding)).isInstanceOf(DiskData.class);
+    assertThat(dataOf(machine.ask(READ, 0, BLOCK))).isInstanceOf(DiskDataOmitted.class);
+  }
+
+  @Test
+  void overwritingStillWaitsForTheFirstBackupWhileASecondOneJoins() {
+    useDisk(Use.SHARED_BACKUP_READS);
+    DiskRequest read = machine.ask(READ, 0, BLOCK);
+    dataOf(read);
+    live.onBackupExecuted(0, true);
+    complete(read);
+
+    live.release(machine.ask(WRITE, 0, BLOCK));
+    assertThat(ports.takeSubmitted()).isEmpty();
+    live.onBackupExecuted(1, true);
+    assertThat(ports.takeSubmitted()).containsExactly(1L);
   }
 }

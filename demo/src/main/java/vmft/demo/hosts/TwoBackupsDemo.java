@@ -13,7 +13,6 @@ import vmft.demo.kv.KvWorkload;
 import vmft.demo.scenario.Demo;
 import vmft.demo.scenario.Proof;
 import vmft.demo.scenario.Screen;
-import vmft.host.records.BackupRecord;
 import vmft.host.records.MachineRecord;
 import vmft.picture.PictureData.Check;
 
@@ -50,15 +49,16 @@ public record TwoBackupsDemo(Path folder, Screen screen, int clientCount, long s
     long start = System.nanoTime();
     MachineRecord second = killPrimary(five, first);
     clients.awaitAnswers(clientCount + 1, PATIENCE);
+    // On a very busy computer, the winner may have given the other backup up.
+    five.hosts().awaitStatus(it -> it.health().toleratedFailures() > 0);
     MachineRecord third = killPrimary(five, second);
     clients.awaitAnswers(ANSWERS, PATIENCE);
 
     Proof proof = new Proof();
-    List<String> backups = first.backups().stream().map(BackupRecord::replica).toList();
     proof.check(
-        backups.contains(second.holder().heir()),
-        "the other backup followed the new primary without a new copy",
-        "the machine ran on %s, %s and %s"
+        !third.wasBooted(),
+        "the machine continued from memory both times",
+        "it ran on %s, %s and %s"
             .formatted(first.holder().host(), second.holder().host(), third.holder().host()));
     double pause = clients.answers().longestPauseMillis(start);
     clients.check(proof);
@@ -79,7 +79,12 @@ public record TwoBackupsDemo(Path folder, Screen screen, int clientCount, long s
     five.requireSurvival(before, List.of(host));
     MachineRecord after =
         five.hosts().awaitFleet("the arbiter did not answer", fleet -> true).machine(before.name());
-    screen.progress("%s has taken over", after.holder().host());
+    screen.progress(
+        "%s has taken over%s",
+        after.holder().host(),
+        after.holder().heir().isEmpty()
+            ? ""
+            : ", and the other backup follows it without a new copy");
     return after;
   }
 }

@@ -53,6 +53,9 @@ public final class Situation {
   /** The hosts that no longer repeat their records. */
   public final Set<String> down = new HashSet<>();
 
+  /** The hosts that {@link #passes} gives release 1.0.0. */
+  public final Set<String> old = new HashSet<>();
+
   public Situation() {
     passes(0);
   }
@@ -109,6 +112,15 @@ public final class Situation {
     return write(records.backup(NAME, machine().term(), backup));
   }
 
+  /** Its replica has the id r and the host's name. */
+  public Situation alsoFollowedBy(String host) {
+    return write(
+        records.secondBackup(
+            NAME,
+            machine().term(),
+            new BackupRecord(host, Optional.of(at(host)), copyOn(host), "", "r" + host)));
+  }
+
   /** That host says that its copy is current now. */
   public Situation knowsCopyOn(String host) {
     return write(
@@ -132,7 +144,7 @@ public final class Situation {
         Optional.empty(),
         false,
         gateway.isEmpty() ? 0 : 7500,
-        OwnAddress.Support.YES,
+        old.contains(host) ? OwnAddress.Support.OLD_RELEASE : OwnAddress.Support.YES,
         false);
   }
 
@@ -184,6 +196,10 @@ public final class Situation {
   }
 
   public ReplicaStatus status(ReplicaState state) {
+    return status(state, Roster.UNKNOWN);
+  }
+
+  public ReplicaStatus status(ReplicaState state, Roster roster) {
     boolean paired = state == ReplicaState.PRIMARY || state == ReplicaState.BACKUP;
     return new ReplicaStatus(
         state,
@@ -200,7 +216,7 @@ public final class Situation {
         null,
         null,
         ReplicaStatus.Tolerance.NONE,
-        Roster.UNKNOWN);
+        roster);
   }
 
   public static UpRequest request(Map<Setting, String> given, boolean anew, String... discarded) {

@@ -45,6 +45,31 @@ final class TermClaimerTest {
     assertThat(claim(false)).isEqualTo(TestAndSet.Verdict.WON);
   }
 
+  @Test
+  void hostThatLosesFullPacketsLetsTheOtherReplicaClaimFirst() throws Exception {
+    TestAndSet narrow =
+        new DeafHost() {
+          @Override
+          public CompletionStage<Boolean> reachable(Duration timeout) {
+            return completedStage(true);
+          }
+
+          @Override
+          public CompletionStage<Boolean> carriesFullPackets(Duration timeout) {
+            return completedStage(false);
+          }
+        };
+    try (TermClaimer claimer =
+        new TermClaimer(() -> narrow, Duration.ofSeconds(1), reachable -> {})) {
+      for (int left = TermClaimer.MAX_DEFERRALS; left >= 0; left--) {
+        CompletableFuture<TestAndSet.Verdict> verdict = new CompletableFuture<>();
+        claimer.claim(TERM, "me", true, verdict::complete);
+        assertThat(verdict.get(20, TimeUnit.SECONDS))
+            .isEqualTo(left > 0 ? TestAndSet.Verdict.UNKNOWN : TestAndSet.Verdict.WON);
+      }
+    }
+  }
+
   /** The operator may name other servers while the guest runs. */
   @Test
   void replicaDoesNotWaitForConnectionsToClose() throws Exception {

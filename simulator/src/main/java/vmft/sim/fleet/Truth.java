@@ -119,7 +119,11 @@ final class Truth {
         onStart(replica, running.booted());
       } else {
         onTakeover(replica);
-        heir = replicas.get(running.heir());
+        // At a new arbiter, a replaced primary may name a backup that has gone on without it.
+        heir =
+            Optional.ofNullable(replicas.get(running.heir()))
+                .filter(it -> it.term <= replica.term)
+                .orElse(null);
       }
     } else {
       hold(null);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +27,7 @@ import vmft.host.decisions.Health;
 import vmft.host.decisions.Identity;
 import vmft.host.decisions.NextStep;
 import vmft.host.decisions.NextStep.Reason;
+import vmft.host.decisions.Relief;
 import vmft.host.decisions.Transition;
 import vmft.host.decisions.Up;
 import vmft.host.loops.Observation;
@@ -262,6 +264,33 @@ class FleetSimulationTest {
                 ? new Health(
                     gaps.isEmpty() ? Health.Level.PROTECTED : Health.Level.NOT_PROTECTED, gaps)
                 : Health.of(machine, seen);
+          }
+        });
+  }
+
+  @Test
+  void findsDrainThatDropsTheBackupFirst() {
+    assertFinds(
+        PromiseTrial.SURVIVAL,
+        new Bugs() {
+          @Override
+          public Relief.Step beforeLeaving(
+              Relief relief, String host, Duty.Departure departure, Duration shuttingDown) {
+            return Relief.Plain.PROCEED;
+          }
+        });
+  }
+
+  @Test
+  void findsHealthThatPromisesTwoFailuresWithoutTheVotes() {
+    assertFinds(
+        PromiseTrial.SURVIVAL,
+        new Bugs() {
+          @Override
+          public Health health(MachineRecord machine, Health.Evidence seen) {
+            Health real = Health.of(machine, seen);
+            return new Health(
+                real.level(), real.gaps(), real.limit().filter(it -> !it.contains("vote")));
           }
         });
   }
