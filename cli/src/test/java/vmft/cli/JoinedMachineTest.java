@@ -38,7 +38,6 @@ import vmft.channel.netty.HeartbeatSocket;
 import vmft.channel.netty.LogChannel;
 import vmft.console.ConsoleHistory;
 import vmft.console.GuestConsole;
-import vmft.core.MachineId;
 import vmft.core.Term;
 import vmft.debug.Gdb;
 import vmft.debug.MachineDebugger;
@@ -501,7 +500,8 @@ class JoinedMachineTest {
     }
 
     @Override
-    public CompletionStage<Optional<Claim>> newest(MachineId machine, Duration timeout) {
+    public CompletionStage<Optional<List<Winner>>> winners(
+        String from, String end, int expected, Duration timeout) {
       throw new AssertionError("only a replica with a name reads");
     }
 

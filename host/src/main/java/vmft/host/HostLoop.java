@@ -54,6 +54,9 @@ final class HostLoop implements HostController.Host, AutoCloseable {
   /** Between two searches for copies that are set aside. */
   private static final long COUNT_NANOS = TimeUnit.SECONDS.toNanos(15);
 
+  /** Between two attempts to let another host lead the arbiter. */
+  private static final long LEAD_NANOS = TimeUnit.SECONDS.toNanos(15);
+
   private final Registry registry;
   private final boolean witness;
   private final HostArbiter arbiter;
@@ -76,6 +79,7 @@ final class HostLoop implements HostController.Host, AutoCloseable {
 
   private volatile Runnable onChange = () -> {};
 
+  private long leftLeadAt = System.nanoTime() - LEAD_NANOS;
   private long setAside;
   private long countedAt = System.nanoTime() - COUNT_NANOS;
 
@@ -228,6 +232,7 @@ final class HostLoop implements HostController.Host, AutoCloseable {
     try {
       while (true) {
         Fleet fleet = unpublished.take();
+        leaveLeadIfDue(fleet);
         try {
           if (switches.isPresent() && isHost) {
             switches.get().serve(fleet);
@@ -244,6 +249,14 @@ final class HostLoop implements HostController.Host, AutoCloseable {
     } finally {
       switches.ifPresent(SingleSwitches::close);
       gateways.ifPresent(Gateways::close);
+    }
+  }
+
+  private void leaveLeadIfDue(Fleet fleet) {
+    Optional<String> better = fleet.betterLeaderThan(registry.hosts().self());
+    if (better.isPresent() && System.nanoTime() - leftLeadAt >= LEAD_NANOS) {
+      leftLeadAt = System.nanoTime();
+      arbiter.leaveLeadTo(better.get());
     }
   }
 

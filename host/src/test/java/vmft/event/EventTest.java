@@ -2,6 +2,8 @@ package vmft.event;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import org.junit.jupiter.api.Test;
 import vmft.json.Json;
 import vmft.protocol.ReplicaState;
@@ -47,7 +49,8 @@ final class EventTest {
          "generation":1,"protectionOff":false,"weakness":"weak","holdNanos":10,
          "silenceLimitNanos":11,"maxSilenceNanos":12}
         """;
-    assertThat(Json.MAPPER.readTree(Json.line(STATUS))).isEqualTo(Json.MAPPER.readTree(released));
+    assertThat(((ObjectNode) Json.MAPPER.readTree(Json.line(STATUS))).<JsonNode>without("roster"))
+        .isEqualTo(Json.MAPPER.readTree(released));
     assertThat(Json.read(released.replace("{", "{\"ofALaterRelease\":{},"), ReplicaStatus.class))
         .contains(STATUS);
     assertThat(Json.read("{}", ReplicaStatus.class).orElseThrow().pace().holdNanos()).isZero();

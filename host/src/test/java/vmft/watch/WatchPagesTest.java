@@ -71,6 +71,7 @@ class WatchPagesTest {
     machine.fallSilent("it does not answer", 0);
     assertThat(page("/metrics").lines().filter(line -> !line.startsWith("#")))
         .containsExactlyInAnyOrder(
+            "vmft_tolerated_failures{machine=\"kv-\\\"<b>\"} 0.0",
             "vmft_protected{machine=\"kv-\\\"<b>\"} 0.0",
             "vmft_answers{machine=\"kv-\\\"<b>\"} 0.0");
   }
@@ -92,6 +93,7 @@ class WatchPagesTest {
         .containsExactlyInAnyOrder(
             "# TYPE vmft_protected gauge",
             "# TYPE vmft_answers gauge",
+            "# TYPE vmft_tolerated_failures gauge",
             "# TYPE vmft_damaged_blocks gauge",
             "# TYPE vmft_clients_wait gauge",
             "# TYPE vmft_term gauge",

@@ -13,7 +13,7 @@ final class Asking extends Unpaired {
   }
 
   @Override
-  public void onMessage(Message message, long now) {
+  void onMessage(Message message, long now) {
     if (message instanceof Refusal refusal) {
       follower.cannotJoin(refusal.reason());
     } else {
@@ -28,7 +28,7 @@ final class Asking extends Unpaired {
   }
 
   @Override
-  public void onChannelClosed(String reason) {
+  void onChannelClosed(String reason) {
     follower.cannotJoin(reason);
   }
 

@@ -33,7 +33,7 @@ final class Backup extends Following {
   }
 
   @Override
-  public void onMessage(Message message, long now) {
+  void onMessage(Message message, long now) {
     if (message instanceof HandOver handOver) {
       succeed("its primary has handed it over: " + handOver.reason());
     } else {
@@ -49,7 +49,7 @@ final class Backup extends Following {
   }
 
   @Override
-  public void suspect(String why) {
+  void suspect(String why) {
     Claim claim = newClaim(COURTESY, obstacle() != Obstacle.NONE || follower.hasLostNetwork());
     follower.act(new Action.CloseChannel(why));
     follower.enter(

@@ -28,7 +28,7 @@ abstract sealed class Following extends Receiving permits Joining, Backup {
   }
 
   @Override
-  public void onMessage(Message message, long now) {
+  void onMessage(Message message, long now) {
     if (message instanceof Batch batch) {
       primary.onMessage(Signal.LOG_TRAFFIC, now, now);
       onBatch(batch, now);
@@ -41,7 +41,7 @@ abstract sealed class Following extends Receiving permits Joining, Backup {
   }
 
   @Override
-  public void onChannelClosed(String reason) {
+  void onChannelClosed(String reason) {
     if (!primaryIsDone()) {
       suspect("logging channel closed: " + reason);
     }

@@ -17,7 +17,7 @@ final class Joining extends Following {
   }
 
   @Override
-  public void onMessage(Message message, long now) {
+  void onMessage(Message message, long now) {
     boolean snapshotDue =
         hasState ? follower.takesOver && follower.diskComplete : follower.log.horizon() == 0;
     if (message instanceof Snapshot snapshot && snapshotDue) {
@@ -46,7 +46,7 @@ final class Joining extends Following {
 
   /** Before {@link Begin}, this replica must not succeed the primary. */
   @Override
-  public void suspect(String why) {
+  void suspect(String why) {
     follower.halt(HaltCause.FAULT, "stopped before it could protect the machine: " + why);
   }
 

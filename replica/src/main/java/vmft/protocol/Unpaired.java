@@ -15,7 +15,7 @@ abstract sealed class Unpaired extends FollowerState permits Waiting, Asking {
   }
 
   @Override
-  public void onMessage(Message message, long now) {
+  void onMessage(Message message, long now) {
     if (message instanceof Hello hello) {
       onHello(hello, now);
     } else {

@@ -13,7 +13,7 @@ abstract sealed class WithPrimary extends FollowerState
   }
 
   @Override
-  public void onHeartbeat(Heartbeat heartbeat, long now) {
+  void onHeartbeat(Heartbeat heartbeat, long now) {
     primary.onHeartbeat(heartbeat, now);
   }
 

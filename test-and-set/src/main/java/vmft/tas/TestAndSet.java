@@ -1,10 +1,10 @@
 package vmft.tas;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import vmft.core.MachineId;
 import vmft.core.Term;
 
 /**
@@ -43,11 +43,16 @@ public interface TestAndSet extends AutoCloseable {
   }
 
   /**
-   * Reads who has won the newest term of a machine.
+   * Reads the newest won claim of each machine whose name lies in a range, sorted by name. The
+   * answer contains every claim that was won before this call.
    *
-   * @return always completes normally; empty if that is unknown
+   * @param end exclusive
+   * @param expected about how many there are
+   * @return always completes normally, at the latest soon after the timeout, with {@code
+   *     Optional.empty()} if no majority answered
    */
-  CompletionStage<Optional<Claim>> newest(MachineId machine, Duration timeout);
+  CompletionStage<Optional<List<Winner>>> winners(
+      String from, String end, int expected, Duration timeout);
 
   @Override
   void close();

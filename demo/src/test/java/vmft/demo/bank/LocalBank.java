@@ -16,7 +16,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 import vmft.channel.HostAndPort;
 import vmft.core.ByteRange;
-import vmft.core.MachineId;
 import vmft.core.Term;
 import vmft.demo.TestCluster;
 import vmft.demo.bank.TransferHistory.Order;
@@ -304,7 +303,8 @@ final class LocalBank implements AutoCloseable {
     }
 
     @Override
-    public CompletionStage<Optional<Claim>> newest(MachineId machine, Duration timeout) {
+    public CompletionStage<Optional<List<Winner>>> winners(
+        String from, String end, int expected, Duration timeout) {
       throw new AssertionError("only a replica with a name reads");
     }
 

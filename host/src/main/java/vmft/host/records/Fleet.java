@@ -79,6 +79,17 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
         && others.stream().allMatch(it -> broken.contains(BrokenLink.between(host, it)));
   }
 
+  /** Who should lead the arbiter instead of a host with a bad link, which few could read from. */
+  public Optional<String> betterLeaderThan(String host) {
+    return hasBadLink(host)
+        ? hosts.stream()
+            .filter(HostRecord::votes)
+            .map(HostRecord::name)
+            .filter(it -> !hasBadLink(it))
+            .findFirst()
+        : Optional.empty();
+  }
+
   public boolean isDraining(String host) {
     return host(host).filter(HostRecord::isDraining).isPresent();
   }

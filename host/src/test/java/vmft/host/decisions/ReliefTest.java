@@ -135,6 +135,8 @@ class ReliefTest {
 
     breakLinks("w", "a");
     assertThat(step.get()).isEqualTo(Plain.TAKE_OVER);
+    assertThat(at.fleet().betterLeaderThan("a")).contains("b");
+    assertThat(at.fleet().betterLeaderThan("c")).isEmpty();
 
     breakLinks("b", "c", "w");
     assertThat(step.get()).as("its own are no better").isEqualTo(Plain.PROCEED);

@@ -28,7 +28,7 @@ class RecordsTest {
                 List.of(new Copy("b", Copy.UNNAMED)),
                 false,
                 "",
-                "heir1"));
+                ""));
   }
 
   @Test

@@ -3,6 +3,7 @@ package vmft.replica.runtime;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -19,6 +20,7 @@ import vmft.core.Term;
 import vmft.protocol.TermHolder;
 import vmft.tas.TestAndSet;
 import vmft.tas.TestAndSet.Verdict;
+import vmft.tas.TestAndSet.Winner;
 
 /** A replica's connection to the arbiter servers of one list. */
 public final class TermClaimer implements AutoCloseable {
@@ -111,11 +113,19 @@ public final class TermClaimer implements AutoCloseable {
   void readHolder(MachineId machine, Consumer<Optional<TermHolder>> answer) {
     var unused =
         arbiter
-            .thenCompose(service -> service.newest(machine, timeout))
-            .thenApply(
-                claim -> claim.map(it -> TermHolder.parse(it.term().number(), it.claimant())))
+            .thenCompose(
+                service -> service.winners(machine.name(), machine.name() + "!", 1, timeout))
+            .thenApply(found -> found.map(TermClaimer::holderOf))
             .exceptionally(failure -> Optional.empty())
             .thenAccept(answer);
+  }
+
+  /** A new arbiter may know no term, which names no heir either. */
+  private static TermHolder holderOf(List<Winner> found) {
+    return found.stream()
+        .map(it -> TermHolder.parse(it.claim().term().number(), it.claim().claimant()))
+        .findFirst()
+        .orElseGet(() -> TermHolder.parse(0, ""));
   }
 
   /** Blocks until a majority answers, but not much longer than a timeout. */

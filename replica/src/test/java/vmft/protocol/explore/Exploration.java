@@ -133,6 +133,9 @@ final class Exploration {
   private static void checkSettled(World world, Budget budget) {
     List<State> left = running(world).toList();
     long live = left.stream().filter(it -> it.name.isLive()).count();
+    if (live > 1) {
+      throw new AssertionError(World.ONE_HISTORY + ": two replicas stay live");
+    }
     if (!left.stream().allMatch(it -> it.history.equals(world.seen))) {
       throw new AssertionError(World.ONE_HISTORY + ": a replica differs from " + world.seen);
     }

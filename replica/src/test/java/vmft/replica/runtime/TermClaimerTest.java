@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import vmft.core.MachineId;
 import vmft.core.Term;
 import vmft.tas.TestAndSet;
 
@@ -26,7 +26,8 @@ final class TermClaimerTest {
     }
 
     @Override
-    public CompletionStage<Optional<Claim>> newest(MachineId machine, Duration timeout) {
+    public CompletionStage<Optional<List<Winner>>> winners(
+        String from, String end, int expected, Duration timeout) {
       throw new AssertionError("only a replica with a name reads");
     }
 

@@ -18,7 +18,10 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
+import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
@@ -33,6 +36,9 @@ import vmft.tls.TlsSettings;
 public final class ArbiterServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ArbiterServer.class);
   private static final long CHECK_MILLIS = 500;
+
+  /** Claims wait while a leader hands over. */
+  private static final long TRANSFER_MILLIS = 1000;
 
   private final Member member;
   private final StorageDirectory storage;
@@ -307,6 +313,29 @@ public final class ArbiterServer implements AutoCloseable {
   long appliedIndex() {
     TermStateMachine machine = newest;
     return machine == null ? -1 : machine.getLastAppliedTermIndex().getIndex();
+  }
+
+  /**
+   * Lets another server lead, if this one does. It keeps the lead if that fails. Does not block.
+   */
+  void leaveLeadTo(String other) {
+    try {
+      for (RaftGroupId group : server.getGroupIds()) {
+        if (server.getDivision(group).getInfo().isLeader()) {
+          var unused =
+              server.transferLeadershipAsync(
+                  new TransferLeadershipRequest(
+                      ClientId.randomId(),
+                      server.getId(),
+                      group,
+                      0,
+                      RaftPeerId.valueOf(other),
+                      TRANSFER_MILLIS));
+        }
+      }
+    } catch (IOException e) {
+      LOG.info("{} keeps the lead: {}", member, e.getMessage());
+    }
   }
 
   public int port() {

@@ -187,6 +187,11 @@ public final class HostArbiter implements AutoCloseable {
     admitted = speaks;
   }
 
+  /** See {@link ArbiterServer#leaveLeadTo}. */
+  public void leaveLeadTo(String host) {
+    server.leaveLeadTo(host);
+  }
+
   /** Whether another computer has lately asked under this host's name. */
   public boolean hasClone() {
     return server.hasClone();

@@ -25,7 +25,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import vmft.core.Daemon;
-import vmft.core.MachineId;
 import vmft.core.Term;
 import vmft.tas.Condition;
 import vmft.tas.Reached;
@@ -177,27 +176,13 @@ public final class RaftTestAndSet implements TestAndSet {
         .minimalCompletionStage();
   }
 
-  /**
-   * Reads the newest won claim of each machine whose name lies in a range, sorted by name. The
-   * answer contains every claim that was won before this call.
-   *
-   * @param end exclusive
-   * @param expected about how many there are
-   * @return always completes normally, at the latest soon after the timeout, with {@code
-   *     Optional.empty()} if no majority answered
-   */
+  @Override
   public CompletionStage<Optional<List<Winner>>> winners(
       String from, String end, int expected, Duration timeout) {
     Mirror empty = Mirror.empty(from, end);
     var unused = empty.next().encode(); // checks the names
     Question<List<Winner>> question = (member, group) -> read(member, group, empty, expected);
     return send(empty.next(), question, Pace.PATIENT, timeout).minimalCompletionStage();
-  }
-
-  @Override
-  public CompletionStage<Optional<Claim>> newest(MachineId machine, Duration timeout) {
-    return winners(machine.name(), machine.name() + "!", 1, timeout)
-        .thenApply(found -> found.flatMap(it -> it.stream().findFirst()).map(Winner::claim));
   }
 
   private List<Winner> read(Member member, UUID group, Mirror empty, int expected)
