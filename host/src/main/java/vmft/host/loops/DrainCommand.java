@@ -89,6 +89,7 @@ public final class DrainCommand {
           Failure.FAILED, "the drain was cancelled, or ./vmft host has started again");
     }
     for (MachineRecord machine : drain.fleet().machines().values()) {
+      noteIfKept(machine, drain.host());
       if (drain.expectsReplica(machine) && host.hasProcess(machine.name())) {
         remaining.add(machine.name());
       } else if (!drain.stillHolds(machine) && remaining.remove(machine.name())) {
@@ -100,9 +101,7 @@ public final class DrainCommand {
   private Promise<Optional<Drain>> awaitCopies(Drain drain) {
     Set<String> waiting = new TreeSet<>();
     for (MachineRecord machine : drain.fleet().machines().values()) {
-      if (machine.described().isPresent() && machine.keepers().contains(drain.host())) {
-        kept.add(machine.name());
-      }
+      noteIfKept(machine, drain.host());
       if (drain.awaitsCopy(machine, kept.contains(machine.name()))) {
         waiting.add(machine.name());
       }
@@ -110,5 +109,12 @@ public final class DrainCommand {
     return waiting.isEmpty() || poll.hasLasted(Keepers.PATIENCE)
         ? Poll.done(drain)
         : poll.again("Waiting for a second copy of %s", String.join(", ", waiting));
+  }
+
+  /** At each read, because this host may stop counting as soon as its drain is recorded. */
+  private void noteIfKept(MachineRecord machine, String self) {
+    if (machine.described().isPresent() && machine.keepers().contains(self)) {
+      kept.add(machine.name());
+    }
   }
 }

@@ -376,6 +376,8 @@ public final class MachineCommand {
                     "%s boots anew. What it had in memory on %s is given up.",
                     name, machine.holder().host());
               }
+              firstTerm =
+                  prepared.term; // if the description loses, no other command has replaced the run
               MachineRecord claimed = machine.claimed(prepared.term, holder);
               return persist(describe(claimed, boot.next(), Reliance.DESCRIPTION));
             });

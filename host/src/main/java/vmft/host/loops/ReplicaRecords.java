@@ -152,7 +152,7 @@ final class ReplicaRecords {
     // A new term may have been won at a new arbiter, which lacks the description.
     boolean reads =
         hasNews
-            || ((couldTakeOver || status.state().isLive()) && status.term() > reportedTerm)
+            || (status.state().isLive() && status.term() > reportedTerm)
             || loop.since(readAt).compareTo(period) >= 0;
     boolean reports =
         (couldTakeOver || status.state().isLive())

@@ -27,6 +27,9 @@ public final class ServiceCommand {
   /** A guest that boots on a busy host reports its services within this time. */
   private static final Duration BOOT = Duration.ofSeconds(60);
 
+  /** After an outage of the arbiter, a machine seems lost until its replica has claimed again. */
+  private static final Duration RENEWAL = Duration.ofSeconds(6);
+
   /** For the services to start or to end. The first start of a database can take minutes. */
   private static final Duration SERVICES = Duration.ofMinutes(10);
 
@@ -192,7 +195,8 @@ public final class ServiceCommand {
     if (!machine.hasReplica() || !machine.has(Blueprint::hasServices)) {
       return Poll.done(true);
     }
-    if (poll.hasLasted(stopping ? SERVICES : BOOT) || machine.state() == MachineState.LOST) {
+    boolean lost = machine.state() == MachineState.LOST && poll.hasLasted(RENEWAL);
+    if (poll.hasLasted(stopping ? SERVICES : BOOT) || lost) {
       return Poll.done(false);
     }
     if (stopping) {

@@ -131,8 +131,8 @@ public record ArbiterLoad(int machines, int hosts, long reads, long claims, long
       replica.process.replica = replica;
       replica.process.after(0, replica::onStarted);
     }
-    primary.begin(ReplicaState.PRIMARY);
     backup.begin(ReplicaState.BACKUP);
+    primary.begin(ReplicaState.PRIMARY);
   }
 
   private static ModelReplica load(World world, Node node, Observation seen) {

@@ -63,6 +63,7 @@ final class DurablePorts implements ReplicaPorts {
       if (id == null && to.refusalOf(message).isEmpty()) {
         id = message.channel();
         channels.put(id, this);
+        own.joined.put(id.text(), other.replica());
         if (message instanceof Message.Join) {
           other.replica().pairWith(own);
         } else {

@@ -8,7 +8,9 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -68,6 +70,10 @@ final class DurableReplica extends SimReplica {
   record Image(GuestRun run, Checkpoint at, List<byte[]> parts) {}
 
   final Durability durability;
+
+  /** The last replica that has opened each channel to this one. */
+  final Map<String, SimReplica> joined = new HashMap<>();
+
   GuestRun run;
   SimMachine machine;
 
@@ -385,8 +391,7 @@ final class DurableReplica extends SimReplica {
         || (status.term() != term && status.term() > 0)
         || status.roster().backups().size() != backups.size()) {
       term = status.term();
-      backups =
-          status.roster().backups().stream().map(it -> truth.replicas.get(it.replica())).toList();
+      backups = status.roster().backups().stream().map(it -> joined.get(it.replica())).toList();
       Violation.unless(
           replica.haltCause() != HaltCause.DIVERGED, "replicas never diverge", replica::reason);
       if (next.isFinal()) {

@@ -4,7 +4,6 @@ import static vmft.sim.EventQueue.SECOND;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -34,6 +33,8 @@ public final class FleetSimulation {
   public enum Focus {
     /** Several machines of all kinds, and many commands. */
     FLEET,
+    /** The same with replicas that take no second backup. Every tenth seed of a fleet has such. */
+    PAIRS,
     /** One durable machine, and faults of disks. */
     STORES
   }
@@ -52,6 +53,7 @@ public final class FleetSimulation {
       nodes.get(random.below(count)).guest = "g2";
     }
     world = new World(random, nodes, bugs, story);
+    world.onlyPairs = focus == Focus.PAIRS || (focus == Focus.FLEET && seed % 10 == 9);
     faults = new HostFaults(world);
     int machines = focus == Focus.STORES ? 1 : 1 + random.below(3);
     operators = new Operators(world, List.of("bank", "kv", "shop").subList(0, machines));
@@ -72,7 +74,7 @@ public final class FleetSimulation {
     FleetSimulation run = new FleetSimulation(seed, focus, bugs, story);
     return Report.of(
         seed,
-        " --" + focus.name().toLowerCase(Locale.ROOT),
+        focus == Focus.STORES ? " --stores" : " --fleet",
         run.world.log,
         () -> {
           run.disturb();

@@ -196,7 +196,7 @@ final class ModelReplica extends SimReplica {
     switch (verdict) {
       case UNKNOWN -> askForNextTerm();
       case LOST -> {
-        if (primary == null) {
+        if (primary == null || world.onlyPairs) {
           finish(ReplicaState.HALTED);
         } else {
           readHolder().listen(this::onHolder, process::fail);
@@ -390,13 +390,15 @@ final class ModelReplica extends SimReplica {
         null,
         isWeak() ? "a replica does not reach the arbiter" : null,
         ReplicaStatus.Tolerance.NONE,
-        new Roster(
-            lifecycle.id(),
-            idOf(sibling).text(),
-            backups.stream().map(this::entryOf).toList(),
-            newcomer != null,
-            Roster.Second.POSSIBLE,
-            ""));
+        world.onlyPairs
+            ? Roster.UNKNOWN
+            : new Roster(
+                lifecycle.id(),
+                idOf(sibling).text(),
+                backups.stream().map(this::entryOf).toList(),
+                newcomer != null,
+                Roster.Second.POSSIBLE,
+                ""));
   }
 
   @Override

@@ -136,7 +136,9 @@ final class Operators {
 
   /** 0 leaves the option out. */
   private int anyBackups() {
-    return world.nodes.stream().filter(it -> !it.witness).count() < 3 ? 0 : random.below(3);
+    return world.onlyPairs || world.nodes.stream().filter(it -> !it.witness).count() < 3
+        ? 0
+        : random.below(3);
   }
 
   private void addDisk(Map<Setting, String> given) {

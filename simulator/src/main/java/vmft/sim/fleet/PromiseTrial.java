@@ -73,7 +73,9 @@ record PromiseTrial(World world, HostFaults faults) {
   }
 
   private boolean hasSpareForDrain() {
-    return linksAreIntact() && world.nodes.stream().filter(it -> !it.witness).count() >= 3;
+    return !world.onlyPairs
+        && linksAreIntact()
+        && world.nodes.stream().filter(it -> !it.witness).count() >= 3;
   }
 
   private boolean linksAreIntact() {

@@ -207,7 +207,7 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
   }
 
   final Peer peer() {
-    return new Peer(new ReplicaId(lifecycle.id()), node.name);
+    return world.onlyPairs ? Peer.UNNAMED : new Peer(new ReplicaId(lifecycle.id()), node.name);
   }
 
   final boolean joinsAsSecond() {

@@ -51,6 +51,9 @@ final class World {
   private final Map<HostAndPort, SimReplica> listeners = new HashMap<>();
   private final AtomicLong counter;
 
+  /** Whether replicas have no names, like those of release 1.0.0, and so at most one backup. */
+  boolean onlyPairs;
+
   /** When the arbiter has last begun without data; 0 if only at the start. */
   long foundedAt;
 
@@ -89,6 +92,7 @@ final class World {
     bugs = other.bugs;
     log = other.log;
     durables = other.durables;
+    onlyPairs = other.onlyPairs;
     byName.putAll(other.byName);
     nodes.addAll(other.givenUp);
     arbiter = new ModelArbiter(this, other.arbiter);

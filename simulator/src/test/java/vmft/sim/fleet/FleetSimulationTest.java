@@ -86,7 +86,7 @@ class FleetSimulationTest {
   @ParameterizedTest
   @ValueSource(longs = {7147487, 7176118})
   void machineThatIsNotDetachedGetsItsBackupByTheAdvice(long seed) {
-    assertThat(run(seed).violation()).isEmpty();
+    assertThat(FleetSimulation.run(seed, Focus.PAIRS, null).violation()).isEmpty();
   }
 
   @ParameterizedTest(name = "{1}")
@@ -98,7 +98,7 @@ class FleetSimulationTest {
     "7324243, another machine of the same name is created and removed"
   })
   void newArbiterLosesNeitherDataNorARunningMachine(long seed, String story) {
-    Report report = run(seed);
+    Report report = FleetSimulation.run(seed, Focus.PAIRS, null);
 
     assertThat(report.count(Report.Figure.FOUNDINGS)).isOne();
     assertThat(report.violation()).as(story).isEmpty();
@@ -110,7 +110,7 @@ class FleetSimulationTest {
   @ParameterizedTest
   @ValueSource(longs = {7405848, 7406278})
   void replacementBootsNoGuestThatAReplicaHasDeleted(long seed) {
-    Report report = run(seed);
+    Report report = FleetSimulation.run(seed, Focus.PAIRS, null);
 
     assertThat(report.count(Report.Figure.SERVICE_STOPS)).isPositive();
     assertThat(report.violation()).isEmpty();
@@ -119,10 +119,15 @@ class FleetSimulationTest {
   @ParameterizedTest(name = "{1}")
   @CsvSource({"7605306, recover asks to end a waiting up", "7605513, up asks to name the guest"})
   void adviceBringsTheMachineBack(long seed, String story) {
-    Report report = run(seed);
+    Report report = FleetSimulation.run(seed, Focus.PAIRS, null);
 
     assertThat(report.count(Report.Figure.ADVICE)).isPositive();
     assertThat(report.violation()).as(story).isEmpty();
+  }
+
+  @Test
+  void bootKeepsItsNewGuestIfAStopComesBetweenItsTwoWrites() {
+    assertThat(FleetSimulation.run(7701692, Focus.PAIRS, null).violation()).isEmpty();
   }
 
   @Test
