@@ -2,26 +2,26 @@ package vmft.protocol;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.function.LongPredicate;
 import org.junit.jupiter.api.Test;
 import vmft.log.LogPosition;
 
 class LatenessTest {
   private static final long MS = 1_000_000;
   private static final LogPosition NO_STORE = new LogPosition(Long.MAX_VALUE);
-  private static final LongPredicate ALWAYS = millis -> true;
-  private static final LongPredicate STARVED = millis -> millis % 500 < 50;
+
+  // Milliseconds of every 500 in which a process runs.
+  private static final int ALWAYS = 500;
+  private static final int STARVED = 50;
 
   private final Lateness lateness = new Lateness(125 * MS, 0);
   private long millis;
 
-  private Roster.Pace after(
-      int seconds, LongPredicate primaryRuns, LongPredicate backupRuns, LogPosition stored) {
+  private Roster.Pace after(int seconds, int primaryRuns, int backupRuns, LogPosition stored) {
     for (long end = millis + seconds * 1000L; millis < end; millis += 25) {
-      if (backupRuns.test(millis)) {
+      if (millis % ALWAYS < backupRuns) {
         lateness.onHeard(millis * MS);
       }
-      if (primaryRuns.test(millis)) {
+      if ((millis + 100) % ALWAYS < primaryRuns) {
         lateness.onTurn(millis * MS, 0, false, stored);
       }
     }
@@ -39,8 +39,7 @@ class LatenessTest {
 
   @Test
   void starvedPrimaryBlamesNobody() {
-    assertThat(after(60, it -> STARVED.test(it + 100), STARVED, NO_STORE))
-        .isEqualTo(Roster.Pace.UNCLEAR);
+    assertThat(after(60, STARVED, STARVED, NO_STORE)).isEqualTo(Roster.Pace.UNCLEAR);
   }
 
   @Test
