@@ -45,7 +45,7 @@ visit() { # ADDRESS: counts up a number in the guest kv; see its PROTOCOL.md
   exec 3<>"/dev/udp/$1/7000"
   while [[ -z $visits ]]; do
     printf 'KV1\0vmftlab\0%b\0\0\0\0\3visits\0\0\1\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0' \
-      "\\x${now:6:2}\\x${now:4:2}\\x${now:2:2}\\x${now:0:2}" >&3
+      "\\x${now:6:2}\\x${now:4:2}\\x${now:2:2}\\x${now:0:2}" | dd bs=45 iflag=fullblock status=none >&3 # printf would end a datagram at each newline
     visits=$(timeout 1 head -c 29 <&3 2>/dev/null | od -An -j21 -N8 -td8 2>/dev/null) || sleep 0.1
   done
   echo "$visits"
