@@ -212,7 +212,7 @@ abstract class ChangeCommand extends Subcommand {
     String outcome(ReplicaReport replica) {
       if (replica.status().state() == ReplicaState.HALTED
           && replica.status().roster().backups().size() > 1) {
-        return "%s now runs on its former backup and stays PROTECTED by the other one."
+        return "%s now runs on its former backup and keeps the other one. ./vmft status confirms that it is PROTECTED."
             .formatted(nameOf(replica));
       }
       if (replica.status().isProtected()) {

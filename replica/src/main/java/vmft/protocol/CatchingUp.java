@@ -14,7 +14,7 @@ final class CatchingUp extends WithPrimary {
   final Optional<Heir> heir;
 
   /** Why the heir's channel has closed meanwhile; null while it is open. */
-  String heirClosed;
+  private String heirClosed;
 
   /** Whether this replica may use the shared disk, if there is one. */
   boolean diskReady;
@@ -40,12 +40,18 @@ final class CatchingUp extends WithPrimary {
 
   @Override
   void onHeirClosed(String reason) {
-    heirClosed = reason;
+    heirClosed = heir.isPresent() ? reason : null;
   }
 
   @Override
   void onReplayed(boolean off) {
-    if (diskReady) {
+    if (diskReady && heirClosed != null) {
+      // The heir may have won the next term, so no disk request may be repeated before the verdict.
+      follower.act(new Action.CloseChannel(heir.orElseThrow().peer().id(), heirClosed));
+      follower.enter(
+          new ClaimingToTakeOver(follower, primary, follower.nextClaim(), why),
+          "the channel of the other backup closed: " + heirClosed);
+    } else if (diskReady) {
       follower.act(new Action.ShowTerm(term));
       follower.act(new Action.TakeOver());
     }

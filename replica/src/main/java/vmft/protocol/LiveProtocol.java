@@ -160,9 +160,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
           live.backups.add(backup);
         });
     live.goLive(winner.why);
-    if (winner.heirClosed != null) {
-      live.backups.forEach(it -> live.handleClosed(it.id(), winner.heirClosed));
-    }
+
     return live;
   }
 

@@ -38,6 +38,9 @@ public record Outcome(Registry registry, String name, Consumer<String> progress)
   /** A busy host needs this long to start a replica, and the next one in turn to try instead. */
   private static final Duration REPLICA = Duration.ofMinutes(2);
 
+  /** So many joins of a second backup may take as long as they need. */
+  private static final int JOINS = 2;
+
   /** Other gaps close within a few repetitions of a host's record, or need an operator. */
   private static final Duration SERVICES = Duration.ofSeconds(20);
 
@@ -116,11 +119,15 @@ public record Outcome(Registry registry, String name, Consumer<String> progress)
   private String secondBackup() throws IOException, InterruptedException {
     Notes notes = new Notes(System::nanoTime, progress);
     long since = System.nanoTime();
+    int attempts = 0;
+    boolean joined = false;
     while (true) {
       Fleet fleet = RemoteCluster.run(registry, progress, Poll::readAfterCommand);
       Checkup now = Checkup.of(registry, fleet, name);
       boolean joins = now.holder().filter(it -> it.status().roster().joining()).isPresent();
-      since = joins ? System.nanoTime() : since;
+      attempts += joins && !joined ? 1 : 0;
+      joined = joins;
+      since = joins && attempts <= JOINS ? System.nanoTime() : since;
       boolean late = System.nanoTime() - since >= REPLICA.toNanos();
       boolean mayCome =
           now.backups().size() < 2 && (joins || Relief.obstacle(fleet, now.machine()).isEmpty());

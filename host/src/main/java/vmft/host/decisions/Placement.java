@@ -182,7 +182,7 @@ public record Placement(
             .map(KnownCopy::copy)
             .flatMap(it -> fleet.host(it.host()))
             .filter(it -> !it.name().equals(here.host()) && !it.isDraining() && !it.hasSickDisk())
-            .filter(it -> !it.name().equals(slowHost))
+            .filter(it -> !it.name().equals(slowHost) && !fleet.hasBadLink(it.name()))
             .filter(it -> it.silence().compareTo(copy) < 0)
             .isPresent();
     return waits && copy.compareTo(TURN) >= 0 ? copy : Duration.ZERO;

@@ -29,6 +29,9 @@ public record Relief(
   /** Spares take turns, and each starts only a few backups at a time. */
   private static final Duration SPARES = Duration.ofMinutes(2);
 
+  /** A join that fails counts as this much of that time, so that the second one ends the search. */
+  public static final Duration FAILED_JOIN = SPARES.dividedBy(2);
+
   /** A waiting {@code vmft up} joins at once, so a longer wait would bring no backup. */
   private static final Duration INVITED_SPARES = Duration.ofSeconds(5);
 
@@ -90,7 +93,8 @@ public record Relief(
         switch (live.roster().second()) {
           case POSSIBLE -> Optional.empty();
           case UNSUPPORTED ->
-              Optional.of("a replica runs release 1.0.0 or earlier, which allows only one backup");
+              Optional.of(
+                  "a replica allows only one backup: it runs release 1.0.0 or earlier, or its host has too long a name");
           case OTHER_RELEASE -> Optional.of("the release of a spare has other guest behaviour");
         };
     return obstacle(fleet, machine)
@@ -133,7 +137,7 @@ public record Relief(
   /**
    * For a replica that stays on its host.
    *
-   * @param mayReplace false for a while after each attempt to replace a slow backup
+   * @param mayReplace false for a while after each attempt to replace a backup
    */
   public Step whileStaying(String host, boolean mayReplace) {
     if (live.term() != machine.term() || fleet.hasBadLink(host)) {
@@ -146,7 +150,10 @@ public record Relief(
       return Plain.PROCEED;
     }
     Optional<Roster.Entry> cutOff = find(it -> fleet.hasBadLink(it.host()));
-    if (cutOff.isPresent() && obstacle(fleet, machine).isEmpty()) {
+    if (cutOff.isPresent()
+        && mayReplace
+        && machine.isDetached()
+        && obstacle(fleet, machine).isEmpty()) {
       return backups().size() > 1 ? new Dismiss(cutOff.get()) : Plain.DROP_BACKUP;
     }
     return byPace(mayReplace);

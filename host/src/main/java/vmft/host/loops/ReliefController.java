@@ -40,6 +40,7 @@ public final class ReliefController {
   private int attempts;
   private boolean leaving;
   private boolean warned;
+  private boolean wasJoining;
 
   public ReliefController(Context context, String name) {
     this.context = context;
@@ -103,15 +104,17 @@ public final class ReliefController {
     Relief relief = judge(fleet, own);
     boolean mayReplace = loop.now() - restsUntil >= 0;
     Step step = relief.whileStaying(context.cluster().self(), mayReplace);
-    boolean hasSlow = own.roster().backups().stream().anyMatch(it -> it.pace() == Roster.Pace.SLOW);
+    boolean hasBad =
+        own.roster().backups().stream()
+            .anyMatch(it -> it.pace() == Roster.Pace.SLOW || fleet.hasBadLink(it.host()));
+    boolean removes = step instanceof Dismiss || step == Plain.DROP_BACKUP;
     if (step == Plain.SEEK && !warned) {
       warned = true;
       context.note(
           "The backup of %s on %s holds its clients up, so a spare is tried.",
           name, own.roster().backups().get(0).host());
     }
-    if (mayReplace
-        && (relief.hasSoughtInVain() || (step instanceof Dismiss && (warned || hasSlow)))) {
+    if (mayReplace && (relief.hasSoughtInVain() || (removes && (warned || hasBad)))) {
       restsUntil = loop.now() + (FIRST_REST.toNanos() << Math.min(attempts++, MAX_DOUBLINGS));
       forgetSearch();
     }
@@ -137,6 +140,11 @@ public final class ReliefController {
     Duration passed = isUnderWay() ? loop.since(lastAt) : Duration.ZERO;
     lastAt = loop.now();
     sought = last == Plain.SEEK && !live.roster().joining() ? sought.plus(passed) : sought;
+    if (last == Plain.SEEK && wasJoining && live.roster().hasRoomForSecond()) {
+      sought = sought.plus(Relief.FAILED_JOIN);
+      context.note("A spare could not join %s; the log of its host says why.", name);
+    }
+    wasJoining = live.roster().joining();
     doubled = live.roster().backups().size() > 1 ? doubled.plus(passed) : Duration.ZERO;
     return new Relief(fleet, fleet.machine(name), live, sought, doubled);
   }

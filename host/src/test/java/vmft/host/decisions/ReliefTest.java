@@ -146,6 +146,9 @@ class ReliefTest {
   void backupWithABadLinkIsDroppedOnlyBesideASpare() {
     breakLinks("b", "a", "c", "w");
     assertThat(relief(on("b", Pace.PROMPT)).whileStaying("a", true)).isEqualTo(Plain.DROP_BACKUP);
+    assertThat(relief(on("b", Pace.PROMPT)).whileStaying("a", false))
+        .as("it may have joined again")
+        .isEqualTo(Plain.PROCEED);
 
     at.drains("c");
     assertThat(relief(on("b", Pace.PROMPT)).whileStaying("a", true)).isEqualTo(Plain.PROCEED);
