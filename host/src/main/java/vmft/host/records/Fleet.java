@@ -137,6 +137,7 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
         .filter(host -> free.applyAsLong(host) >= needed)
         .sorted(
             Comparator.comparing(HostRecord::hasSickDisk)
+                .thenComparing(host -> hasBadLink(host.name()))
                 .thenComparing(host -> hasBrokenLink(host.name()))
                 .thenComparing(lacksRoom)
                 .thenComparing(Comparator.comparingLong(free).reversed())

@@ -10,6 +10,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import vmft.host.records.LinkRecord;
 import vmft.host.records.Reach;
 import vmft.host.records.Situation;
 import vmft.host.records.VolumeReport;
@@ -51,6 +52,12 @@ class ReturningHostTest {
       long usedMiB, long seconds, boolean joins) {
     assertThat(joins("c", usedMiB, seconds)).isEqualTo(joins);
     assertThat(joins("b", usedMiB, 0)).isTrue();
+  }
+
+  @Test
+  void spareDoesNotWaitForAHostWithABadLink() {
+    at.write(at.records.links("b", new LinkRecord(1, List.of("a", "c", "w"), List.of())));
+    assertThat(joins("c", 3000, 0)).isTrue();
   }
 
   @Test

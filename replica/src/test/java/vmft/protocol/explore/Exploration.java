@@ -159,6 +159,10 @@ final class Exploration {
   }
 
   private static void addDue(World world, int replica, Budget budget, List<Move> moves) {
+    if (world.replicas[replica] != null
+        && world.replicas[replica].name == ReplicaState.CATCHING_UP) {
+      moves.add(command(replica, Member.Command.CATCH_UP, budget));
+    }
     Member.Event answer = world.answers[replica];
     if (world.questions[replica] != null) {
       moves.add(

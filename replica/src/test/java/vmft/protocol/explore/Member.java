@@ -20,6 +20,7 @@ import vmft.protocol.FollowerProtocol;
 import vmft.protocol.LiveProtocol;
 import vmft.protocol.ProtocolSettings;
 import vmft.protocol.ReplicaProtocol;
+import vmft.protocol.ReplicaState;
 import vmft.protocol.Roster;
 import vmft.protocol.TermHolder;
 import vmft.replay.Output;
@@ -50,6 +51,7 @@ final class Member {
   enum Command implements Event {
     JOIN,
     PRODUCE,
+    CATCH_UP,
     HAND_OVER,
     DISMISS
   }
@@ -151,6 +153,7 @@ final class Member {
         Output output = produce(index);
         live.onOutput(output, live.append(output.entry()));
       }
+      case CATCH_UP -> follower.afterRun(0, count, true, false);
       case HAND_OVER -> live.handOver("it is planned");
       case DISMISS -> live.dismiss(new ReplicaId(roster().backups().get(0).replica()));
     }
@@ -175,7 +178,7 @@ final class Member {
     }
     unreplayed.clear();
     follower.onTick(0, count);
-    follower.afterRun(0, count, true, false);
+    follower.afterRun(0, count, follower.state() != ReplicaState.CATCHING_UP, false);
   }
 
   /** Returns whether there was anything to do. */
