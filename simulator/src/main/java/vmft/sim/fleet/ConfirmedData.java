@@ -136,7 +136,8 @@ final class ConfirmedData {
 
   /** Whether these hosts are the only ones with every confirmed write. */
   boolean losesVolumeWithout(Set<String> hosts) {
-    return hasIntactVolume()
+    return hasData()
+        && hasCompleteCopy(ledger)
         && world.nodes.stream()
             .filter(this::hasCurrentCopy)
             .allMatch(it -> hosts.contains(it.name));

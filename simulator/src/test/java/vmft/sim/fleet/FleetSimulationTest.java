@@ -131,6 +131,14 @@ class FleetSimulationTest {
   }
 
   @Test
+  void adviceBootsTheMachineIfItsOnlyVolumeLeftWasNeverMarkedComplete() {
+    Report report = FleetSimulation.run(7800320, Focus.STORES, null);
+
+    assertThat(report.count(Report.Figure.ADVICE)).isPositive();
+    assertThat(report.violation()).isEmpty();
+  }
+
+  @Test
   void seedDeterminesTheStory() {
     List<String> first = new ArrayList<>();
     List<String> second = new ArrayList<>();
