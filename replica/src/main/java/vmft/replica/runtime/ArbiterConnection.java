@@ -96,6 +96,13 @@ final class ArbiterConnection implements AutoCloseable {
         verdict -> agent.deposit((to, now) -> to.onVerdict(verdict, now)));
   }
 
+  /** See {@link TermClaimer#expectClaim}. */
+  void expectClaim() {
+    if (claimer != null) {
+      claimer.expectClaim();
+    }
+  }
+
   void readHolder(MachineId machine) {
     claimer.readHolder(machine, holder -> agent.deposit((to, now) -> to.onHolder(holder, now)));
   }

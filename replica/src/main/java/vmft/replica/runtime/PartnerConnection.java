@@ -23,6 +23,7 @@ final class PartnerConnection implements LogChannel.Listener {
 
   private final Partners partners;
   private final ReplicaAgent agent;
+  private final OverdueHeartbeat overdue = new OverdueHeartbeat();
   private final AtomicInteger waitingBytes = new AtomicInteger();
 
   /** Null while this end is connecting. */
@@ -93,6 +94,7 @@ final class PartnerConnection implements LogChannel.Listener {
       return;
     }
     partner = new Heard(heartbeat, from);
+    overdue.onHeard(System.nanoTime());
     agent.deliverQuietly((to, now) -> to.onHeartbeat(heartbeat, now));
   }
 
@@ -154,7 +156,10 @@ final class PartnerConnection implements LogChannel.Listener {
     channel().ifPresent(it -> it.send(message));
   }
 
-  void sendHeartbeat(Heartbeat heartbeat, HeartbeatSocket socket) {
+  void sendHeartbeat(Heartbeat heartbeat, HeartbeatSocket socket, Runnable onSilence) {
+    if (overdue.onSent(System.nanoTime())) {
+      onSilence.run();
+    }
     Heard to = partner;
     ownRole = heartbeat.sender();
     if (to != null) {

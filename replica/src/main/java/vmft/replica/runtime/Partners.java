@@ -37,6 +37,7 @@ final class Partners implements AutoCloseable {
   private static final Duration CONNECT = Duration.ofSeconds(5);
 
   private final ReplicaAgent agent;
+  private final Runnable onSilence;
   private final Function<Join, Optional<Rejection>> joins;
 
   /**
@@ -55,8 +56,10 @@ final class Partners implements AutoCloseable {
   /**
    * @param joins prepares this replica for a new backup, on the replica's thread; returns why that
    *     is impossible
+   * @param onSilence runs on the replica's thread when a partner's heartbeat is overdue
    */
-  Partners(ReplicaAgent agent, Function<Join, Optional<Rejection>> joins) {
+  Partners(ReplicaAgent agent, Function<Join, Optional<Rejection>> joins, Runnable onSilence) {
+    this.onSilence = onSilence;
     this.agent = agent;
     this.joins = joins;
   }
@@ -149,7 +152,7 @@ final class Partners implements AutoCloseable {
   }
 
   void sendHeartbeat(ReplicaId channel, Heartbeat heartbeat) {
-    at(channel).ifPresent(it -> it.sendHeartbeat(heartbeat, heartbeats));
+    at(channel).ifPresent(it -> it.sendHeartbeat(heartbeat, heartbeats, onSilence));
   }
 
   /** Where this replica waits for partners; null before {@link #listen}. */

@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
@@ -32,6 +33,7 @@ public final class TermClaimer implements AutoCloseable {
   static final int MAX_DEFERRALS = 5;
 
   private final AtomicInteger deferrals = new AtomicInteger();
+  private final AtomicBoolean expecting = new AtomicBoolean();
   private final CompletableFuture<TestAndSet> arbiter;
   private final Duration timeout;
   private final Consumer<Boolean> probes;
@@ -118,6 +120,13 @@ public final class TermClaimer implements AutoCloseable {
             .thenApply(found -> found.map(TermClaimer::holderOf))
             .exceptionally(failure -> Optional.empty())
             .thenAccept(answer);
+  }
+
+  /** Lets the arbiter replace a silent leader now, because a claim may follow. Does not block. */
+  void expectClaim() {
+    if (expecting.compareAndSet(false, true)) {
+      var unused = ask(null, "", true).thenRun(() -> expecting.set(false));
+    }
   }
 
   /** A new arbiter may know no term, which names no heir either. */

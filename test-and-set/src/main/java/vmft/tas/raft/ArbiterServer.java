@@ -9,8 +9,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor.DiscardPolicy;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -37,6 +38,9 @@ public final class ArbiterServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ArbiterServer.class);
   private static final long CHECK_MILLIS = 500;
 
+  /** The same while this server is quiet. */
+  private static final long QUIET_CHECK_MILLIS = 2000;
+
   /** Claims wait while a leader hands over. */
   private static final long TRANSFER_MILLIS = 1000;
 
@@ -53,12 +57,14 @@ public final class ArbiterServer implements AutoCloseable {
   /** Of the group that the replica of a cluster has joined last; null before the first. */
   private volatile TermStateMachine newest;
 
+  private volatile boolean quiet;
+
   private final CompletableFuture<Void> ready = new CompletableFuture<>();
   private final CompletableFuture<String> stopped = new CompletableFuture<>();
   private final CompletableFuture<Void> removed = new CompletableFuture<>();
   private final AtomicBoolean closed = new AtomicBoolean();
   private final ScheduledExecutorService timer =
-      Executors.newScheduledThreadPool(3, Daemon.threads("test-and-set-timer"));
+      new ScheduledThreadPoolExecutor(3, Daemon.threads("test-and-set-timer"), new DiscardPolicy());
 
   /** A replica cannot start; the message tells the operator why, in one line. */
   public static final class StartException extends IOException {
@@ -196,7 +202,8 @@ public final class ArbiterServer implements AutoCloseable {
               .formatted(directory, RaftSettings.describe(e)));
     }
     requests.serve(server);
-    repeat(new OpenConnections(server)::check);
+    OpenConnections connections = new OpenConnections(server);
+    repeat(() -> connections.check(quiet));
     membership =
         group.cluster().isEmpty()
             ? null
@@ -204,6 +211,8 @@ public final class ArbiterServer implements AutoCloseable {
                 group, member, tls, server, storage, rivals, admitted, notes, changes, ready,
                 removed);
     if (membership != null) {
+      RatisInternals.stopPauseMonitor(server);
+      repeat(() -> quiet = requests.checkQuiet());
       repeat(membership::check);
       repeat(new PeerAddresses(server)::check);
       repeat(new Sweeper(server, group, tls, limits.textGrace())::check);
@@ -242,9 +251,10 @@ public final class ArbiterServer implements AutoCloseable {
           } catch (IOException | RuntimeException e) {
             LOG.info("{} tries again", member, e);
           }
+          repeat(task);
         };
     var unused =
-        timer.scheduleWithFixedDelay(safely, CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
+        timer.schedule(safely, quiet ? QUIET_CHECK_MILLIS : CHECK_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   /** Ratis would end the process if it cannot listen, so check first. */
@@ -303,6 +313,11 @@ public final class ArbiterServer implements AutoCloseable {
   /** Whether the group of its cluster counts on this replica. */
   boolean isMember() {
     return membership.hasJoined();
+  }
+
+  /** Whether it sends or needs only rare heartbeats, as of the last check. */
+  boolean isQuiet() {
+    return quiet;
   }
 
   boolean hasClone() {

@@ -63,6 +63,9 @@ record Frame(int id, byte code, UUID group, byte[] body) {
     /** That call. */
     static final byte IDENTIFY = 8;
 
+    /** From a {@link QuietFollower}. Only the leader does not decline it. */
+    static final byte LEADS = 9;
+
     private Kind() {}
   }
 

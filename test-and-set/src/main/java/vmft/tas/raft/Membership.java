@@ -250,9 +250,10 @@ final class Membership {
     if (System.nanoTime() - looked < LOOK.toNanos()) {
       return;
     }
+    long patience = Math.max(LOOK.toMillis(), own.properties().maxRpcTimeoutMs());
     Stream<Member> silent =
         own.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
-            .filter(follower -> follower.getLastRpcElapsedTimeMs() > LOOK.toMillis())
+            .filter(follower -> follower.getLastRpcElapsedTimeMs() > patience)
             .flatMap(follower -> present.member(follower.getId().getId().toStringUtf8()).stream());
     try (Rivals.Survey survey = rivals.survey(silent, own)) {
       if (survey.winner().isPresent()) {

@@ -25,6 +25,8 @@ final class OpenConnections {
   /** After an answer. About as long as a replica takes to restart. */
   private static final long REST_NANOS = TimeUnit.SECONDS.toNanos(3);
 
+  private static final long QUIET_REST_NANOS = TimeUnit.SECONDS.toNanos(7);
+
   private final RaftServer server;
   private final Map<RaftPeerId, Long> answeredAt = new ConcurrentHashMap<>();
   private final Map<RaftPeerId, Integer> timeouts = new ConcurrentHashMap<>();
@@ -33,7 +35,7 @@ final class OpenConnections {
     this.server = server;
   }
 
-  void check() throws IOException {
+  void check(boolean quiet) throws IOException {
     for (RaftGroupId group : server.getGroupIds()) {
       RaftServer.Division own = server.getDivision(group);
       if (own.getInfo().isLeader()) {
@@ -42,7 +44,9 @@ final class OpenConnections {
       for (RaftPeer other : own.getRaftConf().getAllPeers()) {
         RaftPeerId id = other.getId();
         Long answered = answeredAt.get(id);
-        boolean due = answered == null || System.nanoTime() - answered >= REST_NANOS;
+        boolean due =
+            answered == null
+                || System.nanoTime() - answered >= (quiet ? QUIET_REST_NANOS : REST_NANOS);
         if (due && !id.equals(server.getId()) && !id.equals(own.getInfo().getLeaderId())) {
           ask(id, group);
         }

@@ -1,7 +1,8 @@
 package vmft.tas.raft;
 
+import static vmft.tas.raft.RatisInternals.field;
+
 import java.io.IOException;
-import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -43,16 +44,6 @@ record PeerAddresses(RaftServer server) {
         known.remove(peer.getId());
         proxies.addRaftPeers(List.of(peer));
       }
-    }
-  }
-
-  private static Object field(Object owner, String name) {
-    try {
-      Field field = owner.getClass().getDeclaredField(name);
-      field.setAccessible(true);
-      return field.get(owner);
-    } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("this release of Ratis lacks a field: name=" + name, e);
     }
   }
 }

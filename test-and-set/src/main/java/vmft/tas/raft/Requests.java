@@ -45,16 +45,34 @@ final class Requests implements AutoCloseable {
   /** Null in a fixed group. */
   private final RollCall rollCall;
 
+  private final QuietFollower follower;
+
   /** Null until it has started. */
   private volatile RaftServer server;
 
   Requests(ArbiterGroup group, TlsSettings tls, Callbacks callbacks) {
     this.callbacks = callbacks;
+    follower = new QuietFollower(group, tls);
     rollCall = group.cluster().isPresent() ? new RollCall(group, tls) : null;
   }
 
   void serve(RaftServer started) {
     server = started;
+  }
+
+  /**
+   * Ends a quiet time without roll calls, and returns whether this server is quiet. Runs
+   * periodically in a cluster.
+   */
+  boolean checkQuiet() throws IOException {
+    RaftGroupId group = group();
+    if (group == null) {
+      return false;
+    }
+    Division own = server.getDivision(group);
+    follower.check(own);
+    QuietLeader.of(own).check();
+    return follower.isQuiet(own) || QuietLeader.of(own).isQuiet();
   }
 
   /** Throws once this server is closed. */
@@ -106,6 +124,10 @@ final class Requests implements AutoCloseable {
       case Kind.STANDING -> submit(own, body, RaftClientRequest.staleReadRequestType(-1));
       case Kind.CHANGES -> changes(own, Mirror.Question.decode(ByteBuffer.wrap(body)));
       case Kind.ROLL_CALL -> follow(own, RollCall.Call.decode(ByteBuffer.wrap(body)));
+      case Kind.LEADS -> {
+        requireLead(own);
+        yield done(NOTHING);
+      }
       case Kind.WATCH -> watch(own, ByteBuffer.wrap(body));
       default -> throw new IOException("it does not know requests of kind " + kind);
     };
@@ -141,7 +163,7 @@ final class Requests implements AutoCloseable {
         .thenApply(current -> table(own).changes(question));
   }
 
-  private static CompletionStage<byte[]> watch(Division own, ByteBuffer in)
+  private CompletionStage<byte[]> watch(Division own, ByteBuffer in)
       throws IOException, MalformedCommandException {
     requireLead(own);
     int millis = in.remaining() < Short.BYTES ? 0 : Short.toUnsignedInt(in.getShort());
@@ -155,11 +177,12 @@ final class Requests implements AutoCloseable {
       throw new IOException("it does not follow that leader");
     }
     call.repeated().forEach(table(own)::touch);
-    return done(NOTHING);
+    return done(follower.onRollCall(own) ? new byte[] {RollCall.QUIET} : NOTHING);
   }
 
-  private static void requireLead(Division own) throws IOException {
+  private void requireLead(Division own) throws IOException {
     if (!own.getInfo().isLeader()) {
+      follower.onMisdirectedRequest(own);
       throw new IOException("it does not lead");
     }
   }
@@ -215,6 +238,7 @@ final class Requests implements AutoCloseable {
   public void close() {
     threads.shutdown();
     callbacks.close();
+    follower.close();
     if (rollCall != null) {
       rollCall.close();
     }

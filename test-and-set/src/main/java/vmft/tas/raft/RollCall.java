@@ -35,6 +35,9 @@ import vmft.tls.TlsSettings;
  * index, so a deposed leader of a quiet group would answer.
  */
 final class RollCall implements AutoCloseable {
+  /** The answer of a {@link QuietFollower}. Other followers confirm without a body. */
+  static final byte QUIET = 1;
+
   /** A follower that takes longer is not awaited again until it has answered in time. */
   private static final Duration PATIENCE = Duration.ofMillis(250);
 
@@ -62,6 +65,9 @@ final class RollCall implements AutoCloseable {
 
   /** The followers that have confirmed the last call in time. */
   private final Set<Member> prompt = ConcurrentHashMap.newKeySet();
+
+  /** The followers that have last said that they need no heartbeats. */
+  private final Set<Member> quiet = ConcurrentHashMap.newKeySet();
 
   private record Waiter(Division own, Optional<String> repeated, CompletableFuture<Boolean> done) {}
 
@@ -159,6 +165,12 @@ final class RollCall implements AutoCloseable {
         send(followers, own.getMemberId().getGroupId().getUuid(), call.encode());
     CompletableFuture<Boolean> majority = atLeast((followers.size() + 1) / 2, answers);
     CompletableFuture<Boolean> all = atLeast(followers.size(), answers);
+    QuietLeader timeouts = QuietLeader.of(own);
+    var unusedReport =
+        all.thenAccept(
+            confirmed ->
+                timeouts.onRollCall(
+                    term, members.getLogEntryIndex(), confirmed && quiet.containsAll(followers)));
     for (Waiter waiter : waiters) {
       var unused = (waiter.repeated.isPresent() ? all : majority).thenAccept(waiter.done::complete);
     }
@@ -184,7 +196,7 @@ final class RollCall implements AutoCloseable {
       CompletableFuture<Boolean> answer =
           connection
               .send(Frame.Kind.ROLL_CALL, group, call)
-              .handle((frame, failure) -> failure == null && frame.code() == Frame.Status.DONE)
+              .handle((frame, failure) -> failure == null && confirms(follower, frame))
               .completeOnTimeout(false, PATIENCE.toMillis(), TimeUnit.MILLISECONDS)
               .whenComplete((confirms, never) -> onAnswer(follower, confirms));
       if (awaited) {
@@ -192,6 +204,15 @@ final class RollCall implements AutoCloseable {
       }
     }
     return answers;
+  }
+
+  private boolean confirms(Member follower, Frame answer) {
+    if (answer.body().length > 0 && answer.body()[0] == QUIET) {
+      quiet.add(follower);
+    } else {
+      quiet.remove(follower);
+    }
+    return answer.code() == Frame.Status.DONE;
   }
 
   private void onAnswer(Member follower, boolean confirms) {

@@ -184,6 +184,47 @@ class QuietClusterTest {
     assertThat(reachable(client, SHORT)).isFalse();
   }
 
+  private void awaitQuiet() throws InterruptedException {
+    while (!running.values().stream().allMatch(ArbiterServer::isQuiet)) {
+      assertThat(read(LONG)).isPresent();
+      TimeUnit.MILLISECONDS.sleep(200);
+    }
+  }
+
+  @Test
+  void quietGroupKeepsItsLeaderWhenRequestsEndAndReplacesADeadOne() throws Exception {
+    awaitQuiet();
+    View first = leader();
+
+    while (running.values().stream().anyMatch(ArbiterServer::isQuiet)) {
+      TimeUnit.MILLISECONDS.sleep(200);
+    }
+    awaitQuiet();
+    assertThat(leader().replica()).isEqualTo(first.replica());
+
+    running.remove(first.replica().toString()).close();
+    assertThat(claim(client, TERM.next(), "b", LONG)).isEqualTo(WON);
+    assertThat(claim(client, TERM.next(), "c", LONG)).isEqualTo(LOST);
+  }
+
+  @Test
+  void quietLeaderWithoutFollowersStepsDown() throws Exception {
+    awaitQuiet();
+    String id = leader().replica().toString();
+
+    cluster.without(id).members().stream()
+        .map(it -> running.remove(it.id()))
+        .toList()
+        .parallelStream()
+        .forEach(ArbiterServer::close);
+
+    try (GroupClient hosts = new GroupClient(cluster, tls, LONG)) {
+      do {
+        assertThat(read(SHORT)).isEmpty();
+      } while (hosts.ask(cluster.member(id).orElseThrow()).orElseThrow().leads());
+    }
+  }
+
   /** Calls a follower as the leader of a Raft term would. */
   private boolean confirms(Member follower, UUID group, long term) throws Exception {
     try (ServerConnection connection = new ServerConnection(follower, false, tls, LONG)) {

@@ -1,0 +1,178 @@
+package vmft.tas.raft;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor.DiscardPolicy;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.ratis.server.RaftServer.Division;
+import vmft.core.Daemon;
+import vmft.tas.raft.ArbiterGroup.Member;
+import vmft.tls.TlsSettings;
+
+/**
+ * Lets a follower do without the heartbeats of a {@link QuietLeader}. Each {@link RollCall}
+ * suspends its election timeout. A client turns to a follower when the leader is late. The follower
+ * then asks the leader itself, and stands for election at once if that fails. Thread-safe.
+ */
+final class QuietFollower implements AutoCloseable {
+  /**
+   * For which one roll call suspends the timeout. Each host causes one at least every two seconds.
+   */
+  static final Duration LEASE = Duration.ofSeconds(8);
+
+  /** Between two candidates, which would otherwise split the votes. */
+  private static final long TURN_MILLIS = 100;
+
+  /** Between two attempts to reach a leader that is cut off, or runs an earlier release. */
+  private static final Duration RETRY = Duration.ofSeconds(2);
+
+  private final ArbiterGroup cluster;
+  private final TlsSettings tls;
+
+  /** All changes happen on it. Its tasks are short, and each request adds one at most. */
+  private final ScheduledExecutorService thread =
+      new ScheduledThreadPoolExecutor(
+          1, Daemon.threads("test-and-set-follower"), new DiscardPolicy());
+
+  /** Null before the first question, like the next one. */
+  private Member leader;
+
+  private ServerConnection connection;
+
+  private boolean asking;
+  private long askedAt = System.nanoTime() - RETRY.toNanos();
+  private volatile long calledAt;
+
+  /** Null while the timeout applies. */
+  private volatile Suspension suspension;
+
+  private record Suspension(long term, AtomicInteger blockers) {
+    static Optional<Suspension> of(Division own) {
+      long term = own.getInfo().getCurrentTerm();
+      return RatisInternals.electionBlockers(own).map(it -> new Suspension(term, it));
+    }
+
+    boolean isCurrent(Division own) {
+      return of(own).equals(Optional.of(this));
+    }
+  }
+
+  QuietFollower(ArbiterGroup cluster, TlsSettings tls) {
+    this.cluster = cluster;
+    this.tls = tls;
+  }
+
+  /** Returns whether this follower needs no heartbeats for {@link #LEASE}. */
+  boolean onRollCall(Division own) {
+    calledAt = System.nanoTime();
+    if (isQuiet(own)) {
+      return true;
+    }
+    thread.execute(
+        () -> {
+          if (System.nanoTime() - askedAt >= RETRY.toNanos()) {
+            ask(own);
+          }
+        });
+    return false;
+  }
+
+  /** A client has asked this server for something that only the leader does. */
+  void onMisdirectedRequest(Division own) {
+    if (suspension != null) {
+      thread.execute(() -> ask(own));
+    }
+  }
+
+  /** Runs periodically. */
+  void check(Division own) {
+    Suspension present = suspension;
+    if (present != null
+        && (!present.isCurrent(own) || System.nanoTime() - calledAt > LEASE.toNanos())) {
+      thread.execute(this::resumeTimeout);
+    }
+  }
+
+  boolean isQuiet(Division own) {
+    Suspension present = suspension;
+    return present != null && present.isCurrent(own);
+  }
+
+  private void ask(Division own) {
+    if (!isQuiet(own)) {
+      resumeTimeout();
+    }
+    Optional<Suspension> wanted = Suspension.of(own);
+    ArbiterGroup members = RaftSettings.cluster(own.getRaftConf().getAllPeers(), cluster);
+    Optional<Member> present = members.member(String.valueOf(own.getInfo().getLeaderId()));
+    if (asking || wanted.isEmpty() || present.isEmpty()) {
+      return;
+    }
+    List<String> candidates =
+        members.without(present.get().id()).members().stream().map(Member::id).sorted().toList();
+    var unused =
+        connectionTo(present.get(), own)
+            .send(Frame.Kind.LEADS, own.getMemberId().getGroupId().getUuid(), new byte[0])
+            .handle((answer, failure) -> failure == null && answer.code() == Frame.Status.DONE)
+            .thenAcceptAsync(
+                leads ->
+                    onAnswer(own, wanted.get(), leads, candidates.indexOf(own.getId().toString())),
+                thread);
+    asking = true;
+    askedAt = System.nanoTime();
+  }
+
+  private ServerConnection connectionTo(Member server, Division own) {
+    if (!server.equals(leader) || connection.hasEnded(Duration.ZERO)) {
+      disconnect();
+      connection =
+          new ServerConnection(
+              server,
+              cluster.isProtectedBy(tls),
+              tls,
+              Duration.ofMillis(own.properties().minRpcTimeoutMs()));
+      leader = server;
+    }
+    return connection;
+  }
+
+  private void onAnswer(Division own, Suspension wanted, boolean leads, int turn) {
+    asking = false;
+    if (leads && suspension == null && wanted.isCurrent(own)) {
+      wanted.blockers.incrementAndGet();
+      suspension = wanted;
+    } else if (!leads && wanted.equals(suspension)) {
+      suspension = null;
+      var unused =
+          thread.schedule(() -> stand(own, wanted), turn * TURN_MILLIS, TimeUnit.MILLISECONDS);
+    }
+  }
+
+  private static void stand(Division own, Suspension ended) {
+    ended.blockers.decrementAndGet();
+    RatisInternals.standForElection(own, ended.term);
+  }
+
+  private void resumeTimeout() {
+    if (suspension != null) {
+      suspension.blockers.decrementAndGet();
+      suspension = null;
+    }
+  }
+
+  private void disconnect() {
+    if (connection != null) {
+      connection.close();
+    }
+  }
+
+  @Override
+  public void close() {
+    thread.execute(this::disconnect);
+    thread.shutdown();
+  }
+}
