@@ -23,7 +23,8 @@ final class ConsoleScreen implements ConsoleClient.Listener {
   private static final byte QUIT_KEY = 0x1d; // Ctrl-]
   private static final int CHUNK_BYTES = 1024;
 
-  private final PrintStream out = System.out;
+  private final PrintStream out;
+  private final PrintStream err;
   private final boolean terminal;
   private final boolean follows;
   private final TerminalQueries queries;
@@ -43,12 +44,23 @@ final class ConsoleScreen implements ConsoleClient.Listener {
    * @param follows whether it stays after the output so far
    */
   ConsoleScreen(boolean terminal, boolean follows) {
+    this.out = System.out;
+    this.err = System.err;
     this.follows = follows;
     this.terminal = terminal;
     this.queries = terminal ? null : TerminalQueries.filterForStdout();
     if (terminal) {
       note("Ctrl-] quits");
     }
+  }
+
+  /** Copies the output so far, unchanged. */
+  ConsoleScreen(PrintStream out, PrintStream err) {
+    this.out = out;
+    this.err = err;
+    this.follows = false;
+    this.terminal = false;
+    this.queries = null;
   }
 
   /**
@@ -86,8 +98,8 @@ final class ConsoleScreen implements ConsoleClient.Listener {
   }
 
   synchronized void note(String text) {
-    System.err.print("vmft console: " + text + (terminal ? "\r\n" : "\n"));
-    System.err.flush();
+    err.print("vmft console: " + text + (terminal ? "\r\n" : "\n"));
+    err.flush();
   }
 
   @Override

@@ -106,7 +106,7 @@ final class ConsoleTarget implements AutoCloseable {
 
   /** A machine that starts again numbers its output anew, so the session ends with its run. */
   private void follow(MachineRecord first, ConsoleClient client, ConsoleScreen screen) {
-    try (Registry registry = new Registry(ThisHost.hosts(tls), tls)) {
+    try (Registry registry = ListedHosts.open(ThisHost.hosts(tls), tls)) {
       while (true) {
         TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
         try {

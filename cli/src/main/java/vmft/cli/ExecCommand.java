@@ -64,6 +64,19 @@ final class ExecCommand extends Subcommand {
 
   @Mixin private TlsOptions tls;
 
+  private Runner runner = (route, words) -> run(name, route, words);
+
+  /** What happens once the service is found. Returns the exit code. */
+  @FunctionalInterface
+  interface Runner {
+    int run(GuestCommand.Route route, List<String> words) throws InterruptedException;
+  }
+
+  /** For a process that does not have the user's input and output. */
+  void leaveTo(Runner other) {
+    runner = other;
+  }
+
   @Override
   public Integer call() throws InterruptedException {
     if (outside && (service != null || user != null)) {
@@ -78,11 +91,12 @@ final class ExecCommand extends Subcommand {
                           ? List.of("machine")
                           : List.of("exec", chosen, Objects.toString(user, "")));
               words.addAll(command);
-              return run(route, words);
+              return runner.run(route, words);
             });
   }
 
-  private int run(GuestCommand.Route route, List<String> words) throws InterruptedException {
+  static int run(String name, GuestCommand.Route route, List<String> words)
+      throws InterruptedException {
     GuestCommand.Window window =
         Terminal.isTerminal(0) && Terminal.isTerminal(1)
             ? Terminal.window()

@@ -13,10 +13,13 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import vmft.channel.HostAndPort;
+import vmft.cli.relay.Fingerprint;
+import vmft.control.ThisHost;
 import vmft.core.UserFolders;
 import vmft.host.Alarms;
 import vmft.host.ExportArgument;
 import vmft.host.HostService;
+import vmft.host.Standby;
 import vmft.host.commands.HostDrain;
 import vmft.tls.TlsSettings;
 
@@ -55,6 +58,12 @@ final class HostCommand extends Subcommand {
 
   @Option(names = "--witness", description = "Only vote: run no replicas, and publish no ports.")
   private boolean witness;
+
+  @Option(
+      names = "--no-standby",
+      description =
+          "Keep no process ready for the next replica. That saves memory, and protection returns seconds later.")
+  private boolean noStandby;
 
   @Option(
       names = "--disk",
@@ -106,16 +115,30 @@ final class HostCommand extends Subcommand {
     Duration silenceLimit = protocol.settings().silence().limit();
     TlsSettings.ignoreSystemAuthorities();
     events.watchStdin();
-    new HostService(
-            directory,
-            offersNetworks,
-            disks,
-            diskPort,
-            new Alarms(http, onEvent),
-            witness,
-            silenceLimit,
-            ReplicaOfHostCommand.launcher(replicaOptions(spec), Optional.empty()))
-        .run(tls.settings(), events.sink());
+
+    HostService.Launcher cold =
+        ReplicaOfHostCommand.launcher(replicaOptions(spec), Optional.empty());
+    try (HostedCommands commands = HostedCommands.serve(events.sink()::note);
+        Standby launcher =
+            new Standby(
+                ReplicaOfHostCommand.standby(replicaOptions(spec)),
+                cold,
+                Fingerprint::ofCode,
+                events.sink()::note)) {
+      if (!witness && !noStandby && ThisHost.list(tls.settings()).isPresent()) {
+        launcher.keepReady();
+      }
+      new HostService(
+              directory,
+              offersNetworks,
+              disks,
+              diskPort,
+              new Alarms(http, onEvent),
+              witness,
+              silenceLimit,
+              launcher)
+          .run(tls.settings(), events.sink());
+    }
     return ExitStatus.OK.code();
   }
 

@@ -40,10 +40,15 @@ public final class JavaCommand {
   }
 
   /** A process in a session of its own, which no signal of the terminal reaches. */
-  static ProcessBuilder inBackground(List<String> jvmOptions, List<String> arguments, Path log) {
+  static List<String> inOwnSession(List<String> jvmOptions, List<String> arguments) {
     List<String> line = new ArrayList<>(List.of("setsid"));
     line.addAll(of(jvmOptions, arguments));
-    return new ProcessBuilder(line)
+    return line;
+  }
+
+  /** Such a process with its output in a file. */
+  static ProcessBuilder inBackground(List<String> jvmOptions, List<String> arguments, Path log) {
+    return new ProcessBuilder(inOwnSession(jvmOptions, arguments))
         .redirectErrorStream(true)
         .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
   }

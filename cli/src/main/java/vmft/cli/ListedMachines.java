@@ -53,7 +53,7 @@ record ListedMachines(
     if (hosts.isEmpty()) {
       return new ListedMachines(hosts, Optional.empty(), List.of(), Map::of, Optional.empty());
     }
-    try (Registry registry = new Registry(hosts.get(), tls)) {
+    try (Registry registry = ListedHosts.open(hosts.get(), tls)) {
       Fleet fleet = registry.read();
       List<String> names =
           fleet.names().contains(name)

@@ -61,8 +61,9 @@ final class LocalHostsCommand extends Subcommand {
 
   private void serve(LocalMachine machine, FolderLock lock)
       throws IOException, InterruptedException {
-    try (EmbeddedHosts hosts =
-        LocalHostOptions.parse(options).hosts(machine, lock, machine.logs(), it -> List.of())) {
+    try (HostedCommands commands = HostedCommands.serve(this::note);
+        EmbeddedHosts hosts =
+            LocalHostOptions.parse(options).hosts(machine, lock, machine.logs(), it -> List.of())) {
       hosts.start(LocalMachine.State.STARTED, Optional.empty());
       machine.announce(Owner.Kind.DETACHED);
       hosts.admit(Integer.MAX_VALUE);

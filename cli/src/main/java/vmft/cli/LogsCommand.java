@@ -1,6 +1,7 @@
 package vmft.cli;
 
 import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -28,10 +29,17 @@ final class LogsCommand extends Subcommand {
 
   @Mixin private TlsOptions tls;
 
+  private Optional<ConsoleScreen> otherScreen = Optional.empty();
+
+  /** For a process that does not have the user's output. */
+  void printOn(ConsoleScreen screen) {
+    otherScreen = Optional.of(screen);
+  }
+
   @Override
   public Integer call() throws InterruptedException {
     tls.select(name);
-    ConsoleScreen screen = new ConsoleScreen(false, follow);
+    ConsoleScreen screen = otherScreen.orElseGet(() -> new ConsoleScreen(false, follow));
     try (ConsoleTarget replicas = ConsoleTarget.find(List.of(name), tls.settings(), spec);
         ConsoleClient client = replicas.attach(screen)) {
       screen.awaitEnd(client, replicas.addresses(), PATIENCE_SECONDS);

@@ -8,6 +8,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.ServiceLoader;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -38,45 +39,48 @@ import vmft.tas.raft.ArbiterGroup;
 /** The {@code vmft} command. The launcher prints the same help text before vmft is built. */
 @Command(name = "vmft", mixinStandardHelpOptions = true, versionProvider = Main.VersionText.class)
 public final class Main implements Callable<Integer> {
-  private static final Map<String, Class<?>> COMMANDS =
-      Map.ofEntries(
-          entry("run", RunCommand.class),
-          entry("up", UpCommand.class),
-          entry("stop", LifecycleCommand.Stop.class),
-          entry("start", LifecycleCommand.Start.class),
-          entry("remove", LifecycleCommand.Remove.class),
-          entry("rollback", LifecycleCommand.Rollback.class),
-          entry("recover", LifecycleCommand.Recover.class),
-          entry("copies", CopiesCommand.class),
-          entry("replica", ReplicaOfHostCommand.class),
-          entry("local-hosts", LocalHostsCommand.class),
-          entry("qemu", QemuCommand.class),
-          entry("protect", ProtectCommand.class),
-          entry("primary", PrimaryCommand.class),
-          entry("backup", BackupCommand.class),
-          entry("console", ConsoleCommand.class),
-          entry("logs", LogsCommand.class),
-          entry("exec", ExecCommand.class),
-          entry("cp", CopyCommand.class),
-          entry("image", ImageCommand.class),
-          entry("status", StatusCommand.class),
-          entry("suspend", ChangeCommand.Suspend.class),
-          entry("snapshot", ChangeCommand.Snapshot.class),
-          entry("failover", ChangeCommand.Failover.class),
-          entry("unprotect", ChangeCommand.Unprotect.class),
-          entry("reprotect", ChangeCommand.Reprotect.class),
-          entry("certs", CertsCommand.class),
-          entry("host", HostCommand.class),
-          entry("tas", TasCommand.class),
-          entry("switch", SwitchCommand.class),
-          entry("disk", DiskCommand.class),
-          entry("trace", TraceCommand.class),
-          entry("replay", ReplayCommand.class),
-          entry("bisect", BisectCommand.class),
-          entry("explore", ExploreCommand.class),
-          entry("doctor", DoctorCommand.class),
-          entry("warm-up", WarmUpCommand.class),
-          entry("help", HelpCommand.class));
+  /** A class of its own, so that a relayed command loads none of them. */
+  private static final class Builtin {
+    static final Map<String, Class<?>> COMMANDS =
+        Map.ofEntries(
+            entry("run", RunCommand.class),
+            entry("up", UpCommand.class),
+            entry("stop", LifecycleCommand.Stop.class),
+            entry("start", LifecycleCommand.Start.class),
+            entry("remove", LifecycleCommand.Remove.class),
+            entry("rollback", LifecycleCommand.Rollback.class),
+            entry("recover", LifecycleCommand.Recover.class),
+            entry("copies", CopiesCommand.class),
+            entry("replica", ReplicaOfHostCommand.class),
+            entry("local-hosts", LocalHostsCommand.class),
+            entry("qemu", QemuCommand.class),
+            entry("protect", ProtectCommand.class),
+            entry("primary", PrimaryCommand.class),
+            entry("backup", BackupCommand.class),
+            entry("console", ConsoleCommand.class),
+            entry("logs", LogsCommand.class),
+            entry("exec", ExecCommand.class),
+            entry("cp", CopyCommand.class),
+            entry("image", ImageCommand.class),
+            entry("status", StatusCommand.class),
+            entry("suspend", ChangeCommand.Suspend.class),
+            entry("snapshot", ChangeCommand.Snapshot.class),
+            entry("failover", ChangeCommand.Failover.class),
+            entry("unprotect", ChangeCommand.Unprotect.class),
+            entry("reprotect", ChangeCommand.Reprotect.class),
+            entry("certs", CertsCommand.class),
+            entry("host", HostCommand.class),
+            entry("tas", TasCommand.class),
+            entry("switch", SwitchCommand.class),
+            entry("disk", DiskCommand.class),
+            entry("trace", TraceCommand.class),
+            entry("replay", ReplayCommand.class),
+            entry("bisect", BisectCommand.class),
+            entry("explore", ExploreCommand.class),
+            entry("doctor", DoctorCommand.class),
+            entry("warm-up", WarmUpCommand.class),
+            entry("help", HelpCommand.class));
+  }
 
   @Spec private CommandSpec spec;
 
@@ -94,6 +98,18 @@ public final class Main implements Callable<Integer> {
     System.setProperty("picocli.converters.excludes", "java.sql.*,java.time.*");
     System.getProperties().putIfAbsent("slf4j.provider", StderrLog.class.getName());
     System.getProperties().putIfAbsent("slf4j.internal.verbosity", "WARN");
+    if (args.length == 1 && (args[0].equals("--version") || args[0].equals("-V"))) {
+      System.out.println(String.join("\n", new VersionText().getVersion()));
+      return;
+    }
+    try {
+      OptionalInt relayed = RelayedCommand.run(args);
+      if (relayed.isPresent()) {
+        System.exit(relayed.getAsInt());
+      }
+    } catch (InterruptedException | RuntimeException e) {
+      System.exit(new Errors().handleExecutionException(e, commandLineFor(args), null));
+    }
     WindowRules.ownProcess();
     CommandLine command = commandLineFor(args);
     try {
@@ -109,7 +125,7 @@ public final class Main implements Callable<Integer> {
    */
   public static CommandLine commandLineFor(String... args) {
     String name = args.length == 0 ? "" : args[0];
-    Class<?> command = COMMANDS.get(name);
+    Class<?> command = Builtin.COMMANDS.get(name);
     if (command == null) {
       for (CommandProvider provider : ServiceLoader.load(CommandProvider.class)) {
         command = provider.commands().getOrDefault(name, command);
@@ -126,7 +142,7 @@ public final class Main implements Callable<Integer> {
   /** The complete command, with the subcommands of every {@link CommandProvider}. */
   public static CommandLine commandLine() {
     CommandLine vmft = new CommandLine(new Main());
-    COMMANDS.forEach(vmft::addSubcommand);
+    Builtin.COMMANDS.forEach(vmft::addSubcommand);
     for (CommandProvider provider : ServiceLoader.load(CommandProvider.class)) {
       provider.commands().forEach(vmft::addSubcommand);
     }

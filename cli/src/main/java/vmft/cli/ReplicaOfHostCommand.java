@@ -1,15 +1,20 @@
 package vmft.cli;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import vmft.control.Registry;
 import vmft.host.HostService;
+import vmft.host.Standby;
 import vmft.host.agent.Agent;
 import vmft.host.agent.CrashWatch;
+import vmft.host.agent.WarmUp;
 import vmft.protocol.ProtocolSettings;
+import vmft.replica.runtime.ProcessOutput;
 import vmft.run.MachineOffer.Services;
 import vmft.run.ReplicaSetup.Audience;
 import vmft.tls.TlsSettings;
@@ -23,9 +28,8 @@ import vmft.tls.TlsSettings;
 final class ReplicaOfHostCommand extends AgentCommand {
   @Option(
       names = "--machine",
-      required = true,
       paramLabel = "NAME",
-      description = "Name of the machine.")
+      description = "Name of the machine (default: warm up, and then read it from stdin).")
   private String name;
 
   @Option(
@@ -52,6 +56,13 @@ final class ReplicaOfHostCommand extends AgentCommand {
     };
   }
 
+  /** The command line of a {@link Standby}. */
+  static List<String> standby(List<String> options) {
+    List<String> arguments = new ArrayList<>(List.of("replica", "--console=/dev/null"));
+    arguments.addAll(options);
+    return JavaCommand.inOwnSession(JavaCommand.REPLICA, arguments);
+  }
+
   @Override
   Audience humanAudience() {
     return Audience.HOST;
@@ -69,9 +80,28 @@ final class ReplicaOfHostCommand extends AgentCommand {
     if (localHost != null) {
       options().devices().useHostsIn(localHost);
     }
+    return ListedHosts.with(
+        options().tls(),
+        registry -> name != null || standBy(registry) ? run(registry) : ExitStatus.OK.code());
+  }
+
+  private int run(Registry registry) throws InterruptedException {
     watchStdin();
-    Agent.Assignment assignment =
-        new Agent.Assignment(ListedHosts.requireName(name), false, Optional.empty(), Services.NONE);
-    return ListedHosts.with(options().tls(), registry -> runAgent(registry, assignment));
+    return runAgent(
+        registry,
+        new Agent.Assignment(
+            ListedHosts.requireName(name), false, Optional.empty(), Services.NONE));
+  }
+
+  /** Returns false if the host has ended instead of naming a machine. */
+  private boolean standBy(Registry registry) throws IOException, InterruptedException {
+    WarmUp.run(registry, settings());
+    println(Standby.READY);
+    Optional<Standby.Assignment> assignment = Standby.Assignment.read(System.in);
+    if (assignment.isPresent()) {
+      ProcessOutput.appendTo(assignment.get().log());
+      name = assignment.get().machine();
+    }
+    return assignment.isPresent();
   }
 }

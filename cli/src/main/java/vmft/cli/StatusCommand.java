@@ -149,7 +149,7 @@ final class StatusCommand extends Subcommand {
     if (json || hosts.isEmpty()) {
       return Optional.empty();
     }
-    try (Registry registry = new Registry(hosts.get(), tls.settings())) {
+    try (Registry registry = ListedHosts.open(hosts.get(), tls.settings())) {
       return Optional.of(registry.identity())
           .filter(it -> it == Identity.CLONE || it == Identity.UNREACHED)
           .map(it -> it.obstacle(hosts.get().self()));

@@ -44,7 +44,7 @@ final class WarmUpHost {
                 .toList());
     hosts.write(DurableFile.createFolders(certs));
     TlsSettings tls = TlsSettings.betweenHosts(certs);
-    Thread host = start("host", "--dir=" + arbiter);
+    Thread host = start("host", "--no-standby", "--dir=" + arbiter);
     try (Registry registry = new Registry(hosts, tls);
         HostArbiter voter =
             new HostArbiter(
@@ -62,7 +62,7 @@ final class WarmUpHost {
         while (up.isAlive() && System.nanoTime() < end && !runs(registry, term)) {
           TimeUnit.MILLISECONDS.sleep(100);
         }
-        start("status", GUEST).join(PATIENCE.toMillis());
+        var unused = RelayedCommand.run(new String[] {"status", GUEST});
         stop(up);
       }
     } catch (IOException e) {

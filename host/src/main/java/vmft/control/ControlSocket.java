@@ -1,12 +1,9 @@
 package vmft.control;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.ConnectException;
-import java.net.SocketException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
@@ -17,16 +14,12 @@ import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermission;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.nio.file.attribute.UserPrincipal;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.Scanner;
-import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -35,16 +28,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
-import java.util.stream.Stream;
 import vmft.core.Daemon;
 import vmft.json.Json;
 import vmft.mail.GuestCommand;
 import vmft.mail.Mailbox;
 
 /**
- * Answers commands of the same user on the same host. The socket is a file in a folder that only
- * this user can open, so file permissions replace authentication, and nothing listens on the
- * network. A command sends one line of JSON and gets one.
+ * Answers commands of the same user on the same host. The socket is a file in the {@link
+ * SocketFolder}, and nothing listens on the network. A command sends one line of JSON and gets one.
  */
 public final class ControlSocket implements AutoCloseable {
   /**
@@ -53,17 +44,12 @@ public final class ControlSocket implements AutoCloseable {
    */
   private static final long PAUSE_MILLIS = 500;
 
-  /** A file exists for a moment before its process listens. */
-  private static final long TIME_TO_LISTEN_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-
   /** An answer may still be on its way when the machine ends. */
   private static final long CLOSE_SECONDS = 2;
 
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
   private static final int MAX_ANSWER_BYTES = 1 << 17;
   private static final String SUFFIX = ".sock";
-  private static final Set<PosixFilePermission> PRIVATE =
-      PosixFilePermissions.fromString("rwx------");
 
   /** Instead of a report: the guest's answer to mail in Base64, or why there is none. */
   private record MailAnswer(String mail, String obstacle) {}
@@ -101,15 +87,7 @@ public final class ControlSocket implements AutoCloseable {
   /** Returns when no client can connect any more. */
   private void serve() {
     try {
-      Path folder = createFolder();
-      for (Path other : sockets(folder)) {
-        Optional<SocketChannel> probe = connect(other); // removes the files of dead processes
-        if (probe.isPresent()) {
-          probe.get().close();
-        }
-      }
-      String name = ProcessHandle.current().pid() + "-" + Long.toHexString(System.nanoTime());
-      Path file = folder.resolve(name + SUFFIX);
+      Path file = SocketFolder.newSocket("", SUFFIX);
       try (ServerSocketChannel listening = bind(file)) {
         threads.execute(() -> closeWhenDeleted(listening, file));
         while (listening.isOpen()) {
@@ -199,41 +177,6 @@ public final class ControlSocket implements AutoCloseable {
     }
   }
 
-  // ---- the folder ------------------------------------------------------------------------------
-
-  /** The same for all of a user's processes, whatever their environment. */
-  private static Path folder() throws IOException {
-    return Path.of("/tmp", "vmft-" + user().getName());
-  }
-
-  private static UserPrincipal user() throws IOException {
-    return Files.getOwner(Path.of("/proc/self"));
-  }
-
-  private static Path createFolder() throws IOException {
-    Path folder = folder();
-    if (!Files.exists(folder, NOFOLLOW_LINKS)) {
-      Files.createDirectory(folder, PosixFilePermissions.asFileAttribute(PRIVATE));
-    }
-    requirePrivate(folder);
-    return folder;
-  }
-
-  /** Another user could have created the folder. */
-  private static void requirePrivate(Path folder) throws IOException {
-    if (!Files.getOwner(folder, NOFOLLOW_LINKS).equals(user())
-        || !Files.getPosixFilePermissions(folder, NOFOLLOW_LINKS).equals(PRIVATE)) {
-      throw new IOException(
-          folder + " can be opened by other users. Delete it, and restart your machines");
-    }
-  }
-
-  private static List<Path> sockets(Path folder) throws IOException {
-    try (Stream<Path> files = Files.list(folder)) {
-      return files.filter(file -> file.toString().endsWith(SUFFIX)).sorted().toList();
-    }
-  }
-
   // ---- commands --------------------------------------------------------------------------------
 
   /**
@@ -242,12 +185,7 @@ public final class ControlSocket implements AutoCloseable {
    * @throws IOException with one line if their folder cannot be trusted
    */
   public static List<Path> sockets() throws IOException {
-    Path folder = folder();
-    if (!Files.exists(folder, NOFOLLOW_LINKS)) {
-      return List.of();
-    }
-    requirePrivate(folder);
-    return sockets(folder);
+    return SocketFolder.sockets(SUFFIX);
   }
 
   /**
@@ -316,7 +254,7 @@ public final class ControlSocket implements AutoCloseable {
 
   private static <T> Optional<T> ask(
       Path socket, ReplicaRequest request, Class<T> type, Duration patience) throws IOException {
-    Optional<SocketChannel> connection = connect(socket);
+    Optional<SocketChannel> connection = SocketFolder.connect(socket);
     if (connection.isEmpty()) {
       return Optional.empty();
     }
@@ -337,39 +275,5 @@ public final class ControlSocket implements AutoCloseable {
     } catch (IOException e) {
       return Optional.empty(); // the process has just ended
     }
-  }
-
-  /** Connects to a replica; removes the socket of a dead one. */
-  private static Optional<SocketChannel> connect(Path socket) throws IOException {
-    try {
-      return connectOnce(socket);
-    } catch (ConnectException e) {
-      LockSupport.parkNanos(TIME_TO_LISTEN_NANOS);
-    }
-    try {
-      return connectOnce(socket);
-    } catch (ConnectException e) {
-      Files.deleteIfExists(socket);
-      return Optional.empty();
-    }
-  }
-
-  /** Returns empty if many commands wait already, because the process is frozen. */
-  private static Optional<SocketChannel> connectOnce(Path socket) throws IOException {
-    SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX);
-    boolean connected = false;
-    try {
-      channel.configureBlocking(false); // otherwise this would wait for the process
-      connected = channel.connect(UnixDomainSocketAddress.of(socket));
-    } catch (ConnectException e) {
-      throw e;
-    } catch (SocketException e) {
-      // too many commands, or the file has just been deleted
-    } finally {
-      if (!connected) {
-        channel.close();
-      }
-    }
-    return connected ? Optional.of(channel) : Optional.empty();
   }
 }

@@ -53,7 +53,9 @@ public final class Registry implements AutoCloseable {
   private final LinkProbe probe;
 
   /** By digest. They never change, and each takes about a kilobyte. */
-  private final Map<String, Blueprint> blueprints = new ConcurrentHashMap<>();
+  private final Map<String, Blueprint> blueprints;
+
+  private final boolean ownsConnections;
 
   private volatile Hosts hosts;
 
@@ -66,7 +68,26 @@ public final class Registry implements AutoCloseable {
     this.records = new Records(hosts);
     this.arbiter = new RaftTestAndSet(ArbiterGroup.of(hosts), tls);
     this.probe = new LinkProbe(tls, VOTE);
+    this.blueprints = new ConcurrentHashMap<>();
+    this.ownsConnections = true;
     arbiter.keepTerms(false);
+  }
+
+  private Registry(Registry owner) {
+    hosts = owner.hosts;
+    tls = owner.tls;
+    records = owner.records;
+    arbiter = owner.arbiter;
+    probe = owner.probe;
+    blueprints = owner.blueprints;
+    ownsConnections = false;
+  }
+
+  /**
+   * The same connections for a caller that runs no replica. Closing the result leaves them open.
+   */
+  public Registry lend() {
+    return new Registry(this);
   }
 
   /**
@@ -266,7 +287,9 @@ public final class Registry implements AutoCloseable {
 
   @Override
   public void close() {
-    arbiter.close();
-    probe.close();
+    if (ownsConnections) {
+      arbiter.close();
+      probe.close();
+    }
   }
 }

@@ -1,8 +1,6 @@
 package vmft.host;
 
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -11,8 +9,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import vmft.channel.netty.ChannelServer;
 import vmft.control.Registry;
 import vmft.control.SingleSwitches;
@@ -217,12 +213,8 @@ final class HostLoop implements HostController.Host, AutoCloseable {
     unpublished.add(fleet);
   }
 
-  /** Counts the page cache as free, which Java does not. */
   private static long freeMiB() throws IOException {
-    Matcher available =
-        Pattern.compile("MemAvailable: +(\\d+) kB")
-            .matcher(Files.readString(Path.of("/proc/meminfo")));
-    long mebibytes = available.find() ? Long.parseLong(available.group(1)) >> 10 : 0;
+    long mebibytes = Capacity.freeMiB();
     long step = Math.max(MEMORY_STEP_MIB, Long.highestOneBit(mebibytes) / 8);
     return mebibytes / step * step;
   }

@@ -14,7 +14,7 @@ import vmft.replay.RunLoop;
  * Boots a copy of a guest that is connected to nothing, so that the JVM has compiled the engine
  * before clients wait for it.
  */
-final class Rehearsal {
+public final class Rehearsal {
   /** Enough for Linux to start its first processes. */
   private static final long MAX_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -29,7 +29,7 @@ final class Rehearsal {
   /**
    * @param copy switched off; useless afterwards
    */
-  static void run(Machine copy) {
+  public static void run(Machine copy) {
     long start = System.nanoTime();
     GuestClock clock = new GuestClock(0, start);
     Recorder recorder =

@@ -139,9 +139,14 @@ public final class ReplicaControl implements Responder, AutoCloseable {
     console = Objects.toString(listening, null);
   }
 
+  /** Answers other hosts, but no commands. */
+  void answerFor(RunningReplica running) {
+    replica = running;
+  }
+
   /** Starts to answer. The caller closes the result before the replica. */
   public ControlSocket serve(RunningReplica running) {
-    replica = running;
+    answerFor(running);
     ControlSocket socket = new ControlSocket(this::answer, this::mail);
     socket.start();
     return socket;

@@ -387,4 +387,10 @@ public final class TlsSettings {
     return new TlsException(
         "cannot use the certificates %s: %s".formatted(files.text(), why), cause);
   }
+
+  /** Equal for settings that have the same effect. */
+  @Override
+  public String toString() {
+    return "files=%s use=%s observers=%s hosts=%s".formatted(files, use, observers, hostsFolder);
+  }
 }

@@ -22,6 +22,10 @@ public final class ListedRoute implements GuestCommand.Route {
     this.name = name;
   }
 
+  public String machine() {
+    return name;
+  }
+
   @Override
   public byte[] exchange(byte[] request) throws IOException {
     HostAndPort replica = live;

@@ -1,0 +1,33 @@
+package vmft.cli.relay;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/** What two processes must share, so that a command has the same result in both. */
+public final class Fingerprint {
+  private Fingerprint() {}
+
+  /** Changes when vmft is built or installed again. */
+  public static String ofCode() {
+    StringBuilder text = new StringBuilder();
+    for (String entry : System.getProperty("java.class.path").split(":", -1)) {
+      text.append(entry).append('@').append(new File(entry).lastModified()).append(':');
+    }
+    return text.toString();
+  }
+
+  /** The code, the folders, the time zone and the network of this process. */
+  public static String ofProcess() throws IOException {
+    StringBuilder text = new StringBuilder(ofCode());
+    for (String variable : List.of("HOME", "XDG_DATA_HOME", "VMFT_CERTS")) {
+      String folder = System.getenv(variable);
+      text.append(folder == null ? "" : new File(folder).getAbsolutePath()).append(':');
+    }
+    return text.append(System.getenv("TZ"))
+        .append(Files.readSymbolicLink(Path.of("/proc/self/ns/net")))
+        .toString();
+  }
+}
