@@ -109,7 +109,7 @@ public record Up(
       boolean abandoned = machine.isSilentFor(MachineRecord.LOST);
       return abandoned ? create() : new Wait("another host is creating " + name());
     }
-    boolean hasRun = machine.term() > 0 || inherited.isPresent();
+    boolean hasRun = machine.term() > 0 || inherited.isPresent() || !machine.lastBackup().isEmpty();
     return machine.state() == MachineState.UNKNOWN && hasRun ? ofForgotten() : create();
   }
 

@@ -336,11 +336,13 @@ public final class MachineCommand {
   }
 
   /**
-   * Disks remember the terms that the arbiter has forgotten. Such a machine continues with the
-   * clock's seconds, which exceed every earlier term; see {@link Retention}.
+   * Disks and the record of a backup remember the terms that the arbiter has forgotten. Such a
+   * machine continues with the clock's seconds, which exceed every earlier term; see {@link
+   * Retention}.
    */
   private long nextTerm(MachineRecord machine, boolean hasFiles) {
-    return machine.term() == 0 && hasFiles ? inputs.epochSeconds() : machine.term() + 1;
+    boolean hadTerms = hasFiles || !machine.lastBackup().isEmpty();
+    return machine.term() == 0 && hadTerms ? inputs.epochSeconds() : machine.term() + 1;
   }
 
   /** The term that a boot claims, and its new first copy. */

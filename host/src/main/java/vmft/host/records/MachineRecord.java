@@ -85,6 +85,12 @@ public record MachineRecord(
 
   /** A machine that has no term yet. */
   public static MachineRecord unclaimed(String name, Optional<Description> description) {
+    return unclaimed(name, description, "");
+  }
+
+  /** The same at a new arbiter that only a backup has written to. */
+  static MachineRecord unclaimed(
+      String name, Optional<Description> description, String lastBackup) {
     return of(
         name,
         description,
@@ -92,7 +98,7 @@ public record MachineRecord(
         new Holder.Off(List.of()),
         List.of(),
         false,
-        "",
+        lastBackup,
         Duration.ZERO,
         CopyReports.NONE);
   }

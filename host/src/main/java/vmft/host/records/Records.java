@@ -274,7 +274,8 @@ public final class Records {
     }
     Map<String, MachineRecord> machines = new TreeMap<>();
     for (String key : byKey.keySet()) {
-      String name = key.endsWith(WANT) ? key.substring(0, key.length() - WANT.length()) : key;
+      String name =
+          key.endsWith(WANT) || key.endsWith(BACKUP) ? key.substring(0, key.lastIndexOf('+')) : key;
       if (MACHINE_NAME.matcher(name).matches()) {
         machines.computeIfAbsent(name, it -> machine(name, byKey, members, blueprints));
       }
@@ -311,10 +312,10 @@ public final class Records {
     Optional<Description> description =
         Optional.ofNullable(byKey.get(name + WANT)).flatMap(it -> description(it, blueprints));
     Winner held = byKey.get(name);
-    if (held == null) {
-      return MachineRecord.unclaimed(name, description);
-    }
     Optional<Winner> last = Optional.ofNullable(byKey.get(name + BACKUP));
+    if (held == null) {
+      return MachineRecord.unclaimed(name, description, hostOfBackup(last));
+    }
     Holder holder = holder(held.claim().claimant(), members);
     List<Winner> backups =
         Stream.concat(last.stream(), Stream.ofNullable(byKey.get(name + SECOND_BACKUP)))
@@ -330,7 +331,7 @@ public final class Records {
         vacancy != null
             && numberOf(vacancy) == numberOf(held)
             && vacancy.silence().compareTo(MachineRecord.LOST) < 0,
-        last.map(it -> BackupRecord.parse(it.claim().claimant()).host()).orElse(""),
+        hostOfBackup(last),
         backups.stream()
             .map(Winner::silence)
             .reduce(held.silence(), BinaryOperator.minBy(Duration::compareTo)),
@@ -343,6 +344,10 @@ public final class Records {
             parseAll(byKey, name + STORE, StoreRecord::parse),
             parseAll(byKey, name + HAS, ProgressRecord::parse),
             parseAll(byKey, name + FORK, Fork::parse)));
+  }
+
+  private static String hostOfBackup(Optional<Winner> record) {
+    return record.map(it -> BackupRecord.parse(it.claim().claimant()).host()).orElse("");
   }
 
   /** Outputs have waited for an heir without a break, so its copies have stayed current. */

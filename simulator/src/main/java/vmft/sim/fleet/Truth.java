@@ -194,6 +194,8 @@ final class Truth {
       }
     } else {
       require(replica.memory == memory, OLD_COPY, replica.node, "resumes old memory");
+      String resumed = replica.claimsAtStart().holder().replica();
+      data.abandonedMemories.removeIf(it -> it.contains(resumed));
     }
     if (exists() && replica.blueprint.life().equals(life())) {
       checkDisk(replica);

@@ -126,6 +126,16 @@ class FleetSimulationTest {
   }
 
   @Test
+  void recordOfADeadBackupAtANewArbiterDoesNotPassToANewMachine() {
+    assertThat(FleetSimulation.run(7824001, Focus.FLEET, null).violation()).isEmpty();
+  }
+
+  @Test
+  void savedMemoryIsOutOfDateOnceItsResumeHasWonAgainstARecover() {
+    assertThat(FleetSimulation.run(7818907, Focus.FLEET, null).violation()).isEmpty();
+  }
+
+  @Test
   void bootKeepsItsNewGuestIfAStopComesBetweenItsTwoWrites() {
     assertThat(FleetSimulation.run(7701692, Focus.PAIRS, null).violation()).isEmpty();
   }
