@@ -170,6 +170,13 @@ public final class MachineOptions {
     return named;
   }
 
+  /** Takes this guest, unless the options name any. */
+  public void useByDefault(String name) {
+    if (guest == null && fileOptions.files().equals(GuestFiles.NONE)) {
+      guest = name;
+    }
+  }
+
   /** Whether the options name a guest that exists on this host. */
   boolean hasGuest() {
     return guest == null ? fileOptions.files().isStartable() : Files.exists(Guests.resolve(guest));

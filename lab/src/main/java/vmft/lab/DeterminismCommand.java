@@ -24,7 +24,11 @@ import vmft.trace.TraceReader;
 /** Checks that a guest replays identically. */
 @Command(
     name = "determinism",
-    description = "Record a guest, replay it several times, and check that all runs agree.")
+    description = {
+      "Record a guest, replay it several times, and check that all runs agree.",
+      "",
+      "The default guest is torture-short, which takes seconds."
+    })
 final class DeterminismCommand extends RecordingCommand {
 
   @Option(
@@ -60,6 +64,7 @@ final class DeterminismCommand extends RecordingCommand {
     if (runs < 1 || (digestEvery != null && digestEvery < 1)) {
       throw VmftException.badInput("--runs and --digest-every must be at least 1");
     }
+    options.useByDefault("torture-short");
     return recordAndExamine(
         folder, digestEvery == null ? DIGESTS : DigestSchedule.every(digestEvery));
   }

@@ -3,8 +3,13 @@ package vmft.lab;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import vmft.cli.ExitStatus;
@@ -13,6 +18,7 @@ import vmft.cli.Ranges;
 import vmft.cli.Subcommand;
 import vmft.cli.TraceCommand;
 import vmft.cli.TraceFolder;
+import vmft.core.Daemon;
 import vmft.core.VmftException;
 import vmft.event.EventSink;
 import vmft.inspect.LiveRecording;
@@ -28,6 +34,7 @@ import vmft.trace.TraceReader;
 abstract class RecordingCommand extends Subcommand {
   static final DigestSchedule DIGESTS = DigestSchedule.growingFrom(1000);
   private static final int FULL_EACH = 16;
+  private static final int PROGRESS_SECONDS = 10;
 
   @Mixin MachineOptions options;
 
@@ -57,11 +64,32 @@ abstract class RecordingCommand extends Subcommand {
   final int recordAndExamine(Path folder, DigestSchedule digests) throws InterruptedException {
     Ranges.require("--seconds", seconds, 1, Integer.MAX_VALUE);
     options.image(); // report a missing image before creating a folder
+    ScheduledExecutorService progress =
+        Executors.newSingleThreadScheduledExecutor(Daemon.threads("progress"));
     try (TraceFolder traces = TraceFolder.of(folder)) {
       Path trace = traces.file("recording");
+      Future<?> recording =
+          report(
+              progress,
+              () -> "recording: %,d kB of trace".formatted(trace.toFile().length() / 1000));
       record(options, trace, seed, digests, Duration.ofSeconds(seconds));
+      recording.cancel(false);
+      var unused =
+          report(
+              progress,
+              () -> "replaying; each replay takes at least as long as the guest has computed");
       return TraceCommand.read(trace, err(), reader -> examine(traces, trace, reader).code());
+    } finally {
+      progress.shutdownNow();
     }
+  }
+
+  private static Future<?> report(ScheduledExecutorService timer, Supplier<String> line) {
+    return timer.scheduleWithFixedDelay(
+        () -> EventSink.human(System.err).note(line.get()),
+        PROGRESS_SECONDS,
+        PROGRESS_SECONDS,
+        TimeUnit.SECONDS);
   }
 
   /**
