@@ -29,7 +29,7 @@ run_java() {
   case ${1-} in
     # A test-and-set replica is idle until clients wait for its answer. Compile its code quickly and after a few calls.
     tas) VMFT_JAVA_OPTS+=" -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=0.1" ;;
-    status | stop | remove | failover | unprotect | reprotect | logs | console | certs | --version | -V) own="-XX:TieredStopAtLevel=1 -XX:C1MaxInlineSize=10 -Xmn32m" ;;
+    status | ps | stop | remove | failover | unprotect | reprotect | logs | console | certs | --version | -V) own="-XX:TieredStopAtLevel=1 -XX:C1MaxInlineSize=10 -Xmn32m" ;;
     host) own=$HOST_OPTIONS ;;
     up) [[ " $* " != *" --detach "* || " $* " == *" -- "*"--detach "* ]] || own="$LATE_C2 -Xmn32m" ;;
   esac
@@ -42,7 +42,7 @@ export_java_command() {
   java_options "$CLASS_ARCHIVE"
   class_path
   case ${1-} in
-    run | up | start | image | exec | qemu | protect | primary | backup | host | tas | switch | disk | console | status | logs) ;;
+    run | up | start | image | exec | qemu | protect | primary | backup | host | tas | switch | disk | console | status | ps | logs) ;;
     *) CLASS_PATH+=$WORKSHOP ;;
   esac
   export VMFT_JAVA_OPTS=$JAVA_OPTIONS

@@ -26,16 +26,23 @@ import vmft.tls.TlsSettings;
 /** Runs the {@link HostService} until the process ends. */
 @Command(
     name = "host",
+    subcommands = {
+      EnrolCommand.Init.class,
+      EnrolCommand.Join.class,
+      InviteCommand.class,
+      HostListCommand.class
+    },
     description = {
       "Run this host's service: arbiter, replicas, published ports and alarms.",
       "",
-      "Every host runs this command, in any order. The hosts are those of ./vmft certs, and a new"
-          + " one joins them by itself. Replicas keep running when this command ends. On a computer"
+      "'host init' and 'host join' set a host up, and start this command. With ./vmft certs instead,"
+          + " type it on every host, in any order. Replicas keep running when this command ends. On a computer"
           + " without a list of hosts, it only watches the machines there."
     },
     footer = {
       "",
       "Examples:",
+      "  ./vmft host init",
       "  ./vmft host",
       "  ./vmft host drain",
       "  ./vmft host --on-event 'mail -s \"$$VMFT_TEXT\" root </dev/null'",
@@ -197,7 +204,7 @@ final class HostCommand extends Subcommand {
       description = "Remove a dead or retired host from the list of all hosts.",
       mixinStandardHelpOptions = true)
   int remove(
-      @Parameters(paramLabel = "NAME", description = "Its name in ./vmft certs.") String name,
+      @Parameters(paramLabel = "NAME", description = "Its name in ./vmft host list.") String name,
       @Mixin TlsOptions options) {
     println(HostService.remove(name, options.settings()));
     return ExitStatus.OK.code();

@@ -63,6 +63,7 @@ public final class Main implements Callable<Integer> {
             entry("cp", CopyCommand.class),
             entry("image", ImageCommand.class),
             entry("status", StatusCommand.class),
+            entry("ps", PsCommand.class),
             entry("suspend", ChangeCommand.Suspend.class),
             entry("snapshot", ChangeCommand.Snapshot.class),
             entry("failover", ChangeCommand.Failover.class),

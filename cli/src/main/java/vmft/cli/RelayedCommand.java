@@ -22,7 +22,7 @@ final class RelayedCommand {
    * They change nothing, so they can run again if the host fails. For {@code exec}, the host only
    * finds the guest.
    */
-  static final List<String> NAMES = List.of("status", "logs", "exec");
+  static final List<String> NAMES = List.of("status", "ps", "logs", "exec");
 
   /** The request that carries one exchange with a guest. The name of a route follows. */
   static final String MAIL = "mail";

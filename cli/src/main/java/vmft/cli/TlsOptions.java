@@ -14,7 +14,7 @@ import vmft.tls.TlsSettings;
 /** Certificates for connections to other hosts; the same in every command that opens one. */
 public final class TlsOptions {
   private static final String OF_USER = ".config/vmft/certs";
-  private static final Path OF_HOST = Path.of("/etc/vmft/certs");
+  static final Path OF_HOST = Path.of("/etc/vmft/certs");
 
   @Option(
       names = "--certs",
@@ -92,7 +92,7 @@ public final class TlsOptions {
   }
 
   /** The folders to search, in order. Services use that of the host. */
-  private static List<Path> places(Map<String, String> environment) {
+  static List<Path> places(Map<String, String> environment) {
     String variable = environment.get("VMFT_CERTS");
     if (variable != null) {
       return List.of(Path.of(variable));

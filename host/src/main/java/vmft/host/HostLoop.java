@@ -109,7 +109,7 @@ final class HostLoop implements HostController.Host, AutoCloseable {
         service.offersNetworks()
             ? Optional.of(new SingleSwitches(registry, notes))
             : Optional.empty();
-    threads.execute(() -> serve(switches));
+    threads.execute(() -> serve(switches, notes));
   }
 
   private Neighbours neighbours() {
@@ -220,10 +220,14 @@ final class HostLoop implements HostController.Host, AutoCloseable {
   }
 
   /** On a thread of its own, because each gateway needs a moment to start. */
-  private void serve(Optional<SingleSwitches> switches) {
+  private void serve(Optional<SingleSwitches> switches, Consumer<String> notes) {
+    Journal journal = new Journal();
     try {
       while (true) {
         Fleet fleet = unpublished.take();
+        if (registry.hosts().localFolder().isEmpty()) {
+          journal.changesIn(fleet).forEach(notes);
+        }
         leaveLeadIfDue(fleet);
         try {
           if (switches.isPresent() && isHost) {

@@ -25,10 +25,13 @@ import vmft.host.loops.Supervisor;
 import vmft.host.records.Fleet;
 import vmft.host.records.HostRecord;
 import vmft.nbd.server.netty.ServerSettings;
+import vmft.run.Ports;
 import vmft.tas.raft.ArbiterGroup;
 import vmft.tas.raft.ArbiterServer;
 import vmft.tas.raft.HostArbiter;
 import vmft.tls.Hosts;
+import vmft.tls.InvitationServer;
+import vmft.tls.Invitations;
 import vmft.tls.TlsSettings;
 
 /**
@@ -123,6 +126,7 @@ public record HostService(
     try (Registry registry = new Registry(hosts, settings);
         HostArbiter arbiter = startArbiter(registry, sink);
         AutoCloseable watch = alarms.start(settings, Optional.of(registry), sink);
+        AutoCloseable invitations = serveInvitations(hosts, settings, sink);
         HostLoop loop = new HostLoop(registry, this, arbiter, sink::note);
         AutoCloseable server = disks.isEmpty() ? () -> {} : serveDisks(hosts, settings, sink)) {
       while (!arbiter.awaitReady(Duration.ofSeconds(1))) {
@@ -136,6 +140,16 @@ public record HostService(
       }
       awaitEnd(arbiter, hosts.self(), sink);
     }
+  }
+
+  private static AutoCloseable serveInvitations(Hosts hosts, TlsSettings tls, EventSink sink) {
+    if (hosts.localFolder().isPresent() || tls.folder().isEmpty()) {
+      return () -> {};
+    }
+    return new InvitationServer(
+        new Invitations(tls.folder().get()),
+        Ports.forInvitations(hosts).toListenAddress(),
+        sink::note);
   }
 
   private HostArbiter startArbiter(Registry registry, EventSink sink) throws IOException {

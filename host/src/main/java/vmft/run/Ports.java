@@ -42,6 +42,16 @@ public final class Ports {
     return new HostAndPort(ThisHost.address(hosts), arbiter == ArbiterGroup.PORT ? GATEWAY : 0);
   }
 
+  /** Where new hosts show their token: 7302, or two above an arbiter port of its own. */
+  public static HostAndPort forInvitations(Hosts hosts) {
+    int arbiter =
+        ArbiterGroup.of(hosts)
+            .member(hosts.self())
+            .map(ArbiterGroup.Member::port)
+            .orElse(ArbiterGroup.PORT);
+    return new HostAndPort(ThisHost.address(hosts), Math.min(arbiter + 2, 65_535));
+  }
+
   /** Whether {@code vmft host} itself listens at this TCP port on one of the hosts. */
   public static boolean isOfHosts(int port, Hosts hosts) {
     return ArbiterGroup.of(hosts).members().stream()

@@ -83,6 +83,20 @@ public final class CertificateAuthority {
    * @throws IOException with one line for the user
    */
   public Path certify(List<String> names) throws IOException {
+    return issue(names.get(0), alternativeNames(names));
+  }
+
+  /** The same for a host that keeps this authority beside its own files. */
+  public void certifyOwner(List<String> names) throws IOException {
+    issue(names.get(0), alternativeNames(names), folder);
+  }
+
+  /** The file with the key of the authority in a folder; it need not exist. */
+  public static Path keyIn(Path folder) {
+    return new CertificateAuthority(folder).store;
+  }
+
+  private static String alternativeNames(List<String> names) throws IOException {
     for (String name : names) {
       if (!NAME.matcher(name).matches()) {
         throw new IOException("expected a host name or an IP address, found '" + name + "'");
@@ -93,7 +107,7 @@ public final class CertificateAuthority {
             .distinct()
             .map(name -> (isIpAddress(name) ? "ip:" : "dns:") + name)
             .collect(Collectors.joining(","));
-    return issue(names.get(0), "san=" + allNames);
+    return "san=" + allNames;
   }
 
   /**
@@ -151,13 +165,17 @@ public final class CertificateAuthority {
     if (Files.exists(target)) {
       throw new IOException(target + " exists; delete it to replace the certificate of " + owner);
     }
+    issue(owner, extension, target);
+    return target;
+  }
+
+  private void issue(String owner, String extension, Path target) throws IOException {
     generate(owner, "CN=" + owner, "-signer", AUTHORITY, "-ext", extension);
     try {
       moveKey(owner, target);
     } catch (GeneralSecurityException e) {
       throw new IOException(store + ": " + e.getMessage(), e);
     }
-    return target;
   }
 
   /** A key belongs to its owner only. */

@@ -364,7 +364,7 @@ public final class TlsSettings {
     return credentials().new Trust(connects);
   }
 
-  private synchronized Credentials credentials() {
+  synchronized Credentials credentials() {
     if (files == null) {
       throw new TlsException(
           "TLS needs certificates" + inFolders() + "; create them with ./vmft certs", null);

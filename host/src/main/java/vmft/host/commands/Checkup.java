@@ -200,7 +200,8 @@ public record Checkup(
         .map(it -> "clients do not reach it through %s: %s".formatted(it.host(), it.fault()));
   }
 
-  private String clients(Blueprint blueprint, Fleet fleet) {
+  /** Where clients find the machine; empty without a network. */
+  public String clients(Blueprint blueprint, Fleet fleet) {
     List<String> serving = holder.map(ReplicaReport::reach).map(Reach::serving).orElse(List.of());
     List<String> addresses = new ArrayList<>();
     for (Publication port : blueprint.ports()) {

@@ -129,7 +129,7 @@ final class Rivals {
         views.remove(host.id());
       } else if (view.leads()) {
         leaders.put(founding.get(), view);
-      } else if (own != null) { // the next survey finds its leader
+      } else { // the next survey finds its leader
         RaftSettings.cluster(view.peers(), cluster).members().forEach(this::meet);
       }
     }

@@ -1,0 +1,124 @@
+package vmft.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import vmft.core.DurableFile;
+import vmft.core.UserFolders;
+import vmft.core.VmftException;
+import vmft.host.files.FolderLock;
+import vmft.host.files.MachineFolder;
+import vmft.tls.Hosts;
+
+/** How {@code host init} and {@code host join} start the service. */
+interface HostStart {
+  /** Where the service looks for its certificate. */
+  Path certs();
+
+  /** What the operator types instead of {@code ./vmft} to set a host up. */
+  String command();
+
+  /** Where the operator reads what the service says. */
+  String log();
+
+  /**
+   * Starts the service, unless it runs.
+   *
+   * @param options of {@code vmft host}
+   * @return one line for the operator
+   */
+  String start(List<String> options) throws IOException, InterruptedException;
+
+  /** The Debian package leaves it to systemd. */
+  static HostStart here() {
+    boolean packaged = System.getenv().getOrDefault("VMFT_HOME", "").startsWith("/usr/lib/");
+    if (!packaged
+        || !Files.isDirectory(Path.of("/run/systemd/system"))
+        || System.getenv("VMFT_CERTS") != null) {
+      return new InBackground(
+          TlsOptions.usual().folder().orElse(TlsOptions.places(System.getenv()).get(0)));
+    }
+    if (!System.getProperty("user.name").equals("root")) {
+      throw VmftException.badInput(
+          "only root can set up vmft.service; repeat this command with sudo");
+    }
+    return new UnderSystemd(TlsOptions.OF_HOST);
+  }
+
+  /** For a clone, a tar and a container. */
+  record InBackground(Path certs) implements HostStart {
+    @Override
+    public String command() {
+      return "./vmft";
+    }
+
+    @Override
+    public String log() {
+      return UserFolders.data(System.getenv()).resolve("host.log").toString();
+    }
+
+    @Override
+    public String start(List<String> options) throws IOException {
+      if (FolderLock.isTaken(MachineFolder.ofHost(Hosts.read(certs).orElseThrow()))) {
+        if (!options.isEmpty()) {
+          throw new IOException(
+              "./vmft host runs already, so it cannot get "
+                  + String.join(" ", options)
+                  + "; end it first");
+        }
+        return "./vmft host runs already.";
+      }
+      List<String> arguments = Stream.concat(Stream.of("host"), options.stream()).toList();
+      Path log = Path.of(log());
+      DurableFile.createFolders(log.getParent(), DurableFile.PRIVATE_FOLDER);
+      Process service = JavaCommand.inBackground(List.of(), arguments, log).start();
+      return "The service is process %d, and logs to %s. After a reboot, type: ./vmft %s"
+          .formatted(service.pid(), log, String.join(" ", arguments));
+    }
+  }
+
+  /** The unit {@code vmft.service}. */
+  record UnderSystemd(Path certs) implements HostStart {
+    @Override
+    public String command() {
+      return "sudo vmft";
+    }
+
+    @Override
+    public String log() {
+      return "journalctl -u vmft";
+    }
+
+    @Override
+    public String start(List<String> options) throws IOException, InterruptedException {
+      Path file = certs.resolveSibling("options");
+      String line = "OPTIONS=" + String.join(" ", options) + "\n";
+      boolean changes =
+          !options.isEmpty() && !(Files.exists(file) && Files.readString(file).equals(line));
+      if (changes) {
+        if (Files.exists(file)) {
+          throw new IOException(
+              "%s has other options; add %s there, and leave that out here"
+                  .formatted(file, String.join(" ", options)));
+        }
+        DurableFile.replace(file, line.getBytes(UTF_8));
+      }
+      run("chown", "-R", "vmft:vmft", certs.toString());
+      run("systemctl", "enable", "vmft");
+      run("systemctl", changes ? "restart" : "start", "vmft");
+      return "vmft.service runs, and starts at each boot.";
+    }
+
+    private static void run(String... command) throws IOException, InterruptedException {
+      Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+      String said = new String(process.getInputStream().readAllBytes(), UTF_8).strip();
+      if (process.waitFor() != 0) {
+        throw new IOException("'%s' has failed: %s".formatted(String.join(" ", command), said));
+      }
+    }
+  }
+}

@@ -1,0 +1,86 @@
+package vmft.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import vmft.core.FreePorts;
+
+/** Each host is set up with one command, on a loopback address of its own. */
+@Tag("end-to-end")
+@Timeout(600)
+class EnrolCommandTest {
+  private static final Pattern SERVICE = Pattern.compile("The service is process (\\d+)");
+
+  @TempDir private Path folder;
+  private final int port = FreePorts.next();
+  private final List<ProcessHandle> services = new ArrayList<>();
+
+  @AfterEach
+  void powerOff() {
+    services.forEach(EnrolCommandTest::kill);
+  }
+
+  private static void kill(ProcessHandle service) {
+    List<ProcessHandle> all = Stream.concat(Stream.of(service), service.descendants()).toList();
+    all.forEach(ProcessHandle::destroyForcibly);
+    TestHosts.await(() -> all.stream().allMatch(it -> it.info().command().isEmpty()));
+  }
+
+  private Computer computer(String name) throws IOException {
+    return new Computer(folder.resolve(name), folder.resolve(name + "/certs"));
+  }
+
+  private String enrol(String name, String command) throws Exception {
+    Computer.Command typed =
+        computer(name)
+            .start(
+                "%s --name %s --address 127.0.0.%d:%d"
+                    .formatted(command, name, 11 + services.size(), port))
+            .awaitMessage("After a reboot");
+    String process =
+        SERVICE.matcher(Files.readString(typed.err())).results().findFirst().orElseThrow().group(1);
+    services.add(ProcessHandle.of(Long.parseLong(process)).orElseThrow());
+    return typed.awaitExit(0);
+  }
+
+  private static String joinIn(String output) {
+    return output.substring(output.indexOf("host join")).strip();
+  }
+
+  @Test
+  void threeCommandsMakeAClusterThatGrowsAfterItsFirstHostIsLost() throws Exception {
+    String join = joinIn(enrol("a", "host init"));
+    assertThat(enrol("b", join)).contains("The hosts are a, b. Add a third one.");
+    assertThat(enrol("c", join + " --witness")).contains("c has joined");
+    Computer b = computer("b");
+    assertThat(b.run(0, join)).contains("b has joined");
+    b.run(2, "host init");
+
+    computer("a").run(0, "up echo --memory 16 --detach");
+    assertThat(b.run(0, "ps")).containsPattern("echo +PROTECTED +a +b ");
+    assertThat(b.run(0, "logs echo")).contains("echo: type");
+    assertThat(b.run(0, "host list"))
+        .containsPattern("a +127.0.0.11 +READY +1 +0 ")
+        .containsPattern("c +127.0.0.13 +WITNESS +0 +0 ");
+
+    kill(services.get(0));
+    enrol("d", joinIn(b.run(0, "host invite")));
+    b.run(0, "host remove a");
+    b.awaitProtected("echo", "PRIMARY");
+    assertThat(b.run(0, "ps")).containsPattern("echo +PROTECTED +b +d ");
+    assertThat(Files.readString(folder.resolve("c/data/vmft/host.log")))
+        .containsSubsequence(
+            "echo runs on a, with a backup on b.", "echo continues on b, after it had run on a.");
+  }
+}

@@ -1,0 +1,56 @@
+package vmft.host;
+
+import java.util.ArrayList;
+import java.util.List;
+import vmft.host.records.Fleet;
+import vmft.host.records.MachineRecord;
+import vmft.host.records.MachineState;
+
+/**
+ * One line for each change of a machine, from the reads that a host makes anyway. Not thread-safe.
+ */
+final class Journal {
+  private Fleet last = Fleet.NONE;
+
+  List<String> changesIn(Fleet fleet) {
+    List<String> lines = new ArrayList<>();
+    for (MachineRecord now : fleet.machines().values()) {
+      MachineRecord before = last.machine(now.name());
+      if (before.hasReplica()
+          && now.hasReplica()
+          && !before.holder().replica().equals(now.holder().replica())) {
+        lines.add(
+            (now.wasBooted()
+                    ? "%s was booted again on %s, after it had run on %s."
+                    : "%s continues on %s, after it had run on %s.")
+                .formatted(now.name(), now.holder().host(), before.holder().host()));
+      }
+      boolean removedLongAgo =
+          now.state() == MachineState.REMOVED && before.state() == MachineState.UNKNOWN;
+      if (!state(now).equals(state(before)) && !removedLongAgo) {
+        lines.add("%s %s.".formatted(now.name(), state(now)));
+      }
+    }
+    last = fleet;
+    return lines;
+  }
+
+  private static String state(MachineRecord machine) {
+    return switch (machine.state()) {
+      case RUNNING ->
+          "runs on %s, %s"
+              .formatted(
+                  machine.holder().host(),
+                  machine.backups().isEmpty()
+                      ? "without a backup"
+                      : "with a backup on " + String.join(" and ", machine.backupHosts()));
+      case LOST -> "has lost its replicas";
+      case BOOTING -> "waits for its boot";
+      case SAVED -> "is saved on " + machine.holder().host();
+      case OFF -> "is off";
+      case REPLACING -> "is being replaced";
+      case REMOVED -> "was removed";
+      case UNKNOWN, UNDESCRIBED, UNCLAIMED -> "has no complete record";
+    };
+  }
+}
