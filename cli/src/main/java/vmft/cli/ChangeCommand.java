@@ -117,6 +117,13 @@ abstract class ChangeCommand extends Subcommand {
       throw new VmftException(Failure.UNREACHABLE, e.getMessage(), e);
     }
     if (after.obstacle() != null) {
+      if (after.status().state() == ReplicaState.HANDING_OVER
+          || after.status().state() == ReplicaState.HALTED) {
+        throw new VmftException(
+            Failure.FAILED,
+            "the primary of %s was just leaving, so this command has had no effect (%s); see ./vmft status"
+                .formatted(nameOf(after), after.obstacle()));
+      }
       boolean lostItsBackup = live.status().isProtected() && !after.status().isProtected();
       throw new VmftException(
           Failure.FAILED,
@@ -212,7 +219,7 @@ abstract class ChangeCommand extends Subcommand {
     String outcome(ReplicaReport replica) {
       if (replica.status().state() == ReplicaState.HALTED
           && replica.status().roster().backups().size() > 1) {
-        return "%s now runs on its former backup and keeps the other one. ./vmft status confirms that it is PROTECTED."
+        return "%s now runs on its former backup and should keep the other one. ./vmft status says whether it is PROTECTED."
             .formatted(nameOf(replica));
       }
       if (replica.status().isProtected()) {

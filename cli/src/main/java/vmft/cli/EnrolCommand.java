@@ -149,7 +149,7 @@ abstract class EnrolCommand extends Subcommand {
           Fleet fleet = registry.read(READ);
           if (fleet.host(hosts.self()).filter(HostRecord::votes).isPresent()
               && registry.voting(fleet).contains(hosts.self())) {
-            return fleet.hosts().stream().map(HostRecord::name).toList();
+            return fleet.hosts().stream().map(HostRecord::name).sorted().toList();
           }
         } catch (IOException e) {
           // The service is starting, and its log says what it waits for.

@@ -1,6 +1,7 @@
 package vmft.cli;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import picocli.CommandLine.Command;
@@ -30,10 +31,11 @@ final class HostListCommand extends Subcommand {
 
   private static Columns table(Fleet fleet, Set<String> voting) {
     Columns table =
-        new Columns("NAME", "ADDRESS", "STATE", "PRIMARIES", "BACKUPS", "FREE_MIB", "PROBLEMS");
+        new Columns("NAME", "ADDRESS", "STATE", "PRIMARIES", "BACKUPS", "FREE_MEMORY", "PROBLEMS");
     List<MachineRecord> running =
         fleet.machines().values().stream().filter(MachineRecord::hasReplica).toList();
-    for (HostRecord host : fleet.hosts()) {
+    for (HostRecord host :
+        fleet.hosts().stream().sorted(Comparator.comparing(HostRecord::name)).toList()) {
       table.add(
           host.name(),
           host.address(),
@@ -42,7 +44,7 @@ final class HostListCommand extends Subcommand {
               running.stream().filter(it -> it.holder().host().equals(host.name())).count()),
           Long.toString(
               running.stream().filter(it -> it.backupHosts().contains(host.name())).count()),
-          host.present().map(it -> Long.toString(it.freeMiB())).orElse(""),
+          host.present().map(it -> it.freeMiB() + "M").orElse(""),
           problems(host, fleet));
     }
     return table;
@@ -54,6 +56,9 @@ final class HostListCommand extends Subcommand {
     }
     if (host.isDraining()) {
       return "DRAINING";
+    }
+    if (host.hasSickDisk()) {
+      return "SICK_DISK";
     }
     return host.present().map(it -> it.witness() ? "WITNESS" : "READY").orElse("UNKNOWN");
   }

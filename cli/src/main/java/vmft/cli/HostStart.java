@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
@@ -64,7 +65,7 @@ interface HostStart {
     @Override
     public String start(List<String> options) throws IOException {
       if (FolderLock.isTaken(MachineFolder.ofHost(Hosts.read(certs).orElseThrow()))) {
-        if (!options.isEmpty()) {
+        if (!options.isEmpty() && !runsWith(options)) {
           throw new IOException(
               "./vmft host runs already, so it cannot get "
                   + String.join(" ", options)
@@ -76,8 +77,22 @@ interface HostStart {
       Path log = Path.of(log());
       DurableFile.createFolders(log.getParent(), DurableFile.PRIVATE_FOLDER);
       Process service = JavaCommand.inBackground(List.of(), arguments, log).start();
+      Files.writeString(lastProcess(), Long.toString(service.pid()));
       return "The service is process %d, and logs to %s. After a reboot, type: ./vmft %s"
           .formatted(service.pid(), log, String.join(" ", arguments));
+    }
+
+    private Path lastProcess() {
+      return Path.of(log()).resolveSibling("host.pid");
+    }
+
+    private boolean runsWith(List<String> options) {
+      try {
+        return Files.readString(Path.of("/proc", Files.readString(lastProcess()), "cmdline"))
+            .endsWith(String.join("\0", options) + "\0");
+      } catch (IOException | InvalidPathException e) {
+        return false; // it was started by hand
+      }
     }
   }
 

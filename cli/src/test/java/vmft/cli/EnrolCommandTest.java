@@ -64,7 +64,8 @@ class EnrolCommandTest {
     assertThat(enrol("b", join)).contains("The hosts are a, b. Add a third one.");
     assertThat(enrol("c", join + " --witness")).contains("c has joined");
     Computer b = computer("b");
-    assertThat(b.run(0, join)).contains("b has joined");
+    assertThat(computer("c").run(0, join + " --witness")).contains("c has joined");
+    b.run(2, join + " --witness");
     b.run(2, "host init");
 
     computer("a").run(0, "up echo --memory 16 --detach");

@@ -21,7 +21,7 @@ public final class ThisHost {
         .orElseThrow(
             () ->
                 VmftException.badInput(
-                    "there is no list of hosts%s; create one with ./vmft certs, and copy it here",
+                    "there is no list of hosts%s; type ./vmft host init or join, or copy one here from ./vmft certs",
                     tls.inFolders()));
   }
 

@@ -74,6 +74,9 @@ public final class MachineWatch implements AutoCloseable {
   /** Longer than an election of the arbiter. */
   private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(8);
 
+  /** Until the records and all reports show the same term. */
+  private static final long HAND_OVER_NANOS = TimeUnit.SECONDS.toNanos(2);
+
   /** Bounds threads. More replicas than this wait for their turn. */
   private static final int MAX_QUESTIONS = 100;
 
@@ -356,6 +359,10 @@ public final class MachineWatch implements AutoCloseable {
       Watched watched = listedMachines.computeIfAbsent(name, it -> new Watched(id, now));
       if (checkup.health().level() != Health.Level.SILENT) {
         watched.heardNanos = now;
+      } else if (watched.history.isProtected()
+          && now - watched.heardNanos < HAND_OVER_NANOS
+          && checkup.replicas().count() > 1) {
+        continue; // a hand-over that keeps a backup must not raise an alarm
       }
       events.addAll(
           watched.history.update(checkup, now - watched.heardNanos > SILENCE_NANOS, millis));

@@ -64,14 +64,19 @@ record CostBenchmark(Lineup lineup, String contender) {
     idle(port.isEmpty() ? "with an idle machine, no port" : "with an idle machine and its port");
     hosts.requireProtection("cost");
 
-    before = Proc.childrenCpuSeconds(ProcessHandle.current());
-    hosts.type("a", "status");
-    add("CPU time of status", "s", Proc.childrenCpuSeconds(ProcessHandle.current()) - before);
+    for (String command : List.of("status", "logs cost", "--version")) {
+      before = Proc.childrenCpuSeconds(ProcessHandle.current());
+      hosts.type("a", command.split(" ", -1));
+      add(
+          "CPU time of " + command.replace(" cost", ""),
+          "s",
+          Proc.childrenCpuSeconds(ProcessHandle.current()) - before);
+    }
   }
 
   private void idle(String what) throws InterruptedException {
-    int seconds = lineup.bench().quick() ? 1 : 10;
-    TimeUnit.SECONDS.sleep(2L * seconds); // the guest boots, and the JVMs compile
+    int seconds = lineup.bench().quick() ? 1 : 20;
+    TimeUnit.SECONDS.sleep(3L * seconds); // the guest boots, and the JVMs compile
     Proc.Cost cost = Proc.watch(ProcessHandle.current().descendants().toList(), seconds);
     add(what + ", of a core", "%", cost.percentOfCore());
     add(what + ", memory", "MiB", cost.mebibytes());
@@ -163,13 +168,14 @@ record CostBenchmark(Lineup lineup, String contender) {
   }
 
   private void add(String name, String unit, double value) {
-    lineup.bench().progress("%s: %s: %.1f %s".formatted(contender, name, value, unit));
+    lineup.bench().progress("%s: %s: %.2f %s".formatted(contender, name, value, unit));
     lineup
         .bench()
         .sheet(
             "Cost of " + contender,
             "how many machines fit on small hosts, and how long their operator waits")
-        .note("all processes together, except for status; memory is the proportional set size")
+        .note(
+            "all processes together, except for the short commands; memory is the proportional set size")
         .add(name, unit, value);
   }
 }

@@ -32,6 +32,11 @@ record TakeoverBenchmark(Lineup lineup, Path guest) {
   /** Short, so that the figure is the machine's pause and not the client's patience. */
   private static final Duration RETRY_DATAGRAM_AFTER = Duration.ofMillis(10);
 
+  /**
+   * Failures are rare, so the arbiter is quiet again, and the hosts have their standby processes.
+   */
+  private static final int SETTLE_SECONDS = 25;
+
   private static final int KV_PORT = 7000;
 
   /** Sends the guest a request, and repeats it until it is answered. */
@@ -107,7 +112,7 @@ record TakeoverBenchmark(Lineup lineup, Path guest) {
   /** Warms the pair up, and returns its status. */
   private Checkup work(HostGroup hosts, Client client) throws IOException, InterruptedException {
     Checkup machine = hosts.awaitProtection();
-    Duration time = Duration.ofSeconds(lineup.bench().quick() ? 0 : 8);
+    Duration time = Duration.ofSeconds(lineup.bench().quick() ? 0 : SETTLE_SECONDS);
     for (long end = System.nanoTime() + time.toNanos(); System.nanoTime() < end; ) {
       client.ask(machine);
       TimeUnit.MILLISECONDS.sleep(BETWEEN_PINGS_MILLIS);

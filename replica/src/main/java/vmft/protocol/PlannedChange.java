@@ -56,7 +56,8 @@ record PlannedChange(Kind kind, BackupLink backup, String why, boolean servesNob
       return Optional.of(
           new Objection(
               Objection.Cause.ARBITER_SILENT,
-              "the arbiter has no majority; start its replicas first: " + arbiter.servers()));
+              "the arbiter has no majority; start its servers, and check their disks: "
+                  + arbiter.servers()));
     }
     if (dropsAll() && !networkConnected && backup.networkConnected()) {
       return Optional.of(

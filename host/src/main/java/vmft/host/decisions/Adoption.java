@@ -78,6 +78,14 @@ public record Adoption(
           "the store of %s on this host has failed; to boot the machine, add --discard-memory"
               .formatted(name));
     }
+    if (found.savedBy().isEmpty()
+        && found.store().isPresent()
+        && !found.blueprint().isDurable()
+        && !request.discardsMemory()) {
+      return new Refuse(
+          "the store of %s on this host is from before a boot without --durable; to boot the machine, add --discard-memory"
+              .formatted(name));
+    }
     return adopt(request.discardsMemory() ? found.withoutMemory() : found, life);
   }
 

@@ -24,6 +24,7 @@ import vmft.host.records.HostRecord;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.MachineState;
 import vmft.host.records.Reach;
+import vmft.protocol.ReplicaState;
 import vmft.replica.ReplicaStatus;
 
 /**
@@ -169,6 +170,8 @@ public record Health(Level level, List<Gap> gaps, @JsonIgnore Optional<String> l
                     .thenComparing(it -> it.status().state().isClaiming()));
     if (live.isPresent()) {
       new Inspection(machine, seen, live.get(), gaps).run();
+    } else if (isTakingOver(machine, seen)) {
+      gaps.add(new Gap(Kind.REPLICA, machine.holder().host() + " is taking it over"));
     } else if (mayRunUnseen(machine, seen)) {
       String text =
           "it is unknown whether clients are served, because its replica on %s does not answer this host";
@@ -186,6 +189,20 @@ public record Health(Level level, List<Gap> gaps, @JsonIgnore Optional<String> l
         List.copyOf(gaps),
         live.flatMap(
             it -> new SecondFailure(new Inspection(machine, seen, it, List.of())).limit()));
+  }
+
+  /** For a machine without a live replica: the winner of its term was a backup a moment ago. */
+  private static boolean isTakingOver(MachineRecord machine, Evidence seen) {
+    return seen.fresh()
+        && machine.state() == MachineState.RUNNING
+        && seen.holder()
+            .map(it -> it.status().state())
+            .filter(
+                it ->
+                    it == ReplicaState.BACKUP
+                        || it == ReplicaState.AWAITING_HEIR
+                        || it == ReplicaState.CATCHING_UP)
+            .isPresent();
   }
 
   /** The arbiter hears from a replica, and the observer may be at the far end of a broken link. */

@@ -91,7 +91,14 @@ final class LinkWatch {
     }
 
     void onRead(Fleet fleet) {
-      failures = fleet.isHeardOf(name) ? failures : 0;
+      // A sick disk closes the port that is probed. That host still probes the same link.
+      boolean listens =
+          fleet
+              .host(name)
+              .flatMap(HostRecord::present)
+              .filter(HostFacts::arbiterDiskSick)
+              .isEmpty();
+      failures = listens && fleet.isHeardOf(name) ? failures : 0;
       answers = fleet.isUp(name) ? 0 : answers;
       if (!probe.isPending() && context.loop().now() - dueAt >= 0) {
         dueAt = context.loop().now() + HostFacts.PERIOD.toNanos();

@@ -157,6 +157,17 @@ class HealthTest {
   }
 
   @Test
+  void winnerThatIsNotLiveYetIsNoReasonToSpeakOfABoot() {
+    Health health =
+        ofOnly(
+            Situation.protectedWith(Situation.VOLUME),
+            ReplicaState.AWAITING_HEIR,
+            new Reach(true, List.of(), null));
+
+    assertThat(health.sentence("bank", "")).isEqualTo("bank does NOT ANSWER: a is taking it over");
+  }
+
+  @Test
   void clientsWaitForAClaimForTheDiskAndForTheNetwork() {
     Situation pair = Situation.protectedWith(Map.of(Setting.BRIDGE, "br0"));
     ReplicaState primary = ReplicaState.PRIMARY;

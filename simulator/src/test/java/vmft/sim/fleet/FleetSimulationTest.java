@@ -136,6 +136,11 @@ class FleetSimulationTest {
   }
 
   @Test
+  void recoverRefusesTheOldStoreOfAMachineThatIsNoLongerDurable() {
+    assertThat(FleetSimulation.run(7913506, Focus.FLEET, null).violation()).isEmpty();
+  }
+
+  @Test
   void bootKeepsItsNewGuestIfAStopComesBetweenItsTwoWrites() {
     assertThat(FleetSimulation.run(7701692, Focus.PAIRS, null).violation()).isEmpty();
   }
