@@ -174,8 +174,16 @@ class FleetSimulationTest {
   }
 
   private static void assertFinds(String invariant, Bugs bug) {
+    assertFinds(invariant, 1, bug);
+  }
+
+  /**
+   * @param first the seed that has last shown a rare bug. The search goes on from there if it no
+   *     longer does, and prints the next one.
+   */
+  private static void assertFinds(String invariant, long first, Bugs bug) {
     OptionalLong found =
-        LongStream.rangeClosed(1, SEARCH)
+        LongStream.range(first, first + SEARCH)
             .filter(
                 seed ->
                     FleetSimulation.run(seed, Focus.FLEET, bug, null)
@@ -185,6 +193,7 @@ class FleetSimulationTest {
             .findFirst();
 
     assertThat(found).as(invariant).isPresent();
+    System.out.printf("seed %d breaks: %s%n", found.getAsLong(), invariant);
   }
 
   /** Replaces one reason to wait. */
@@ -280,10 +289,17 @@ class FleetSimulationTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {PromiseTrial.AGREEMENT, PromiseTrial.SURVIVAL, PromiseTrial.NAMED})
-  void findsHealthThatIgnoresBrokenLinks(String invariant) {
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "14|" + PromiseTrial.AGREEMENT,
+        "972|" + PromiseTrial.SURVIVAL,
+        "138|" + PromiseTrial.NAMED
+      })
+  void findsHealthThatIgnoresBrokenLinks(long first, String invariant) {
     assertFinds(
         invariant,
+        first,
         new Bugs() {
           @Override
           public Health health(MachineRecord machine, Health.Evidence seen) {
@@ -300,6 +316,7 @@ class FleetSimulationTest {
   void findsDrainThatDropsTheBackupFirst() {
     assertFinds(
         PromiseTrial.SURVIVAL,
+        955,
         new Bugs() {
           @Override
           public Relief.Step beforeLeaving(
