@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import vmft.core.Daemon;
+import vmft.engine.jit.HostLimits;
 import vmft.host.agent.CrashWatch;
 
 /**
@@ -103,7 +104,9 @@ public final class Standby implements HostService.Launcher, AutoCloseable {
     boolean due = System.nanoTime() - dueAt >= 0;
     try {
       if (process == null) {
-        if (capacity.idleProcessors() >= IDLE_PROCESSORS && due && Capacity.freeMiB() >= FREE_MIB) {
+        if (capacity.idleProcessors() >= IDLE_PROCESSORS
+            && due
+            && Math.min(Capacity.freeMiB(), HostLimits.HERE.cgroupRoom() >> 20) >= FREE_MIB) {
           var unused = warmUp();
         }
       } else if (ready ? !process.isAlive() : due) {

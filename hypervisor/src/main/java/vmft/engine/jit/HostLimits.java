@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import vmft.engine.EngineUnavailableException;
 
 /** What Linux lets this process use, so that a message can name the limit. For any thread. */
@@ -37,8 +38,9 @@ public final class HostLimits {
 
   /**
    * @param events the file that counts the processes which Linux has killed at the limit
+   * @param statistics the file that says how much is in use
    */
-  private record Cgroup(long limit, String events) {}
+  private record Cgroup(long limit, String events, String statistics) {}
 
   /**
    * @param root has the folders proc and sys
@@ -55,7 +57,7 @@ public final class HostLimits {
 
   /** Among the process's group and those above it, in cgroup v1 or v2. */
   private Cgroup tightestCgroup() {
-    Cgroup tightest = new Cgroup(NONE, null);
+    Cgroup tightest = new Cgroup(NONE, null, null);
     for (String line : lines("proc/self/cgroup")) {
       String[] fields = line.split(":", 3);
       boolean unified = fields[1].isEmpty();
@@ -67,7 +69,7 @@ public final class HostLimits {
           if (limit < Math.min(tightest.limit, 1L << 62)) { // v1 has no word for "unlimited"
             // v1 counts a kill only in the group of the killed process.
             String events = unified ? group + "/memory.events" : fields[2] + "/memory.oom_control";
-            tightest = new Cgroup(limit, mount + events);
+            tightest = new Cgroup(limit, mount + events, mount + group + "/memory.stat");
           }
           if (!group.contains("/")) {
             break;
@@ -81,6 +83,22 @@ public final class HostLimits {
   private long kills() {
     long kills = cgroup.limit == NONE ? NONE : number(lines(cgroup.events), "oom_kill ");
     return kills == NONE ? 0 : kills;
+  }
+
+  /**
+   * The bytes that the cgroup's limit leaves, with its page cache; the largest number without a
+   * limit.
+   */
+  public long cgroupRoom() {
+    if (cgroup.limit == NONE) {
+      return NONE;
+    }
+    List<String> used = lines(cgroup.statistics);
+    Stream<String> labels =
+        number(used, "anon ") == NONE
+            ? Stream.of("total_rss ", "total_shmem ")
+            : Stream.of("anon ", "shmem ");
+    return cgroup.limit - labels.mapToLong(it -> number(used, it)).filter(it -> it != NONE).sum();
   }
 
   /** Of the whole process. */

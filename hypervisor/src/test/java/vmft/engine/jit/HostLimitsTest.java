@@ -73,4 +73,21 @@ class HostLimitsTest {
     assertThat(limits.cgroupWarning().orElseThrow()).contains("has killed", "512 MiB");
     assertThat(limits.explain("Java heap space")).contains("cgroup's memory limit (512 MiB)");
   }
+
+  @ParameterizedTest
+  @CsvSource({
+    "0::/a, a, memory.max, anon, shmem",
+    "4:memory:/a, memory/a, memory.limit_in_bytes, total_rss, total_shmem"
+  })
+  void roomInACgroupCountsRamOfGuestsButNoPageCache(
+      String group, String folder, String limit, String heap, String ram) throws IOException {
+    write("proc/self/cgroup", group);
+    assertThat(new HostLimits(root).cgroupRoom()).isEqualTo(Long.MAX_VALUE);
+
+    write("sys/fs/cgroup/" + folder + "/" + limit, "1000");
+    write(
+        "sys/fs/cgroup/" + folder + "/memory.stat",
+        "file 600%n%s 100%n%s 200".formatted(heap, ram));
+    assertThat(new HostLimits(root).cgroupRoom()).isEqualTo(700);
+  }
 }
