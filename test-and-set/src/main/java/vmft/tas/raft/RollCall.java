@@ -159,13 +159,19 @@ final class RollCall implements AutoCloseable {
         RaftSettings.cluster(members.getCurrentPeers(), cluster)
             .without(own.getId().toString())
             .members();
+    QuietLeader timeouts = QuietLeader.of(own);
+    if (own.getInfo().getFollowerNextIndices().length > followers.size()) {
+      // A host is being added. If an earlier attempt has sent it the whole log, only a new entry
+      // shows Ratis that it has caught up.
+      timeouts.onRollCall(term, members.getLogEntryIndex(), false);
+      return false;
+    }
     List<String> repeated = waiters.stream().flatMap(it -> it.repeated.stream()).toList();
     Call call = new Call(term, own.getRaftLog().getLastCommittedIndex(), repeated);
     List<CompletableFuture<Boolean>> answers =
         send(followers, own.getMemberId().getGroupId().getUuid(), call.encode());
     CompletableFuture<Boolean> majority = atLeast((followers.size() + 1) / 2, answers);
     CompletableFuture<Boolean> all = atLeast(followers.size(), answers);
-    QuietLeader timeouts = QuietLeader.of(own);
     var unusedReport =
         all.thenAccept(
             confirmed ->

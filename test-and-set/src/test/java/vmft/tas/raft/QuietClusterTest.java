@@ -16,9 +16,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.apache.ratis.protocol.RaftPeer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -205,6 +208,36 @@ class QuietClusterTest {
     running.remove(first.replica().toString()).close();
     assertThat(claim(client, TERM.next(), "b", LONG)).isEqualTo(WON);
     assertThat(claim(client, TERM.next(), "c", LONG)).isEqualTo(LOST);
+  }
+
+  @Test
+  void leaderWakesAndWritesEntriesWhileAHostIsBeingAdded() throws Exception {
+    awaitQuiet();
+    View leader = leader();
+    List<RaftPeer> members = new ArrayList<>(leader.peers());
+    members.add(RaftSettings.peer(new Member("d", "127.0.0.1", FreePorts.next())));
+    long before = applied();
+
+    try (GroupClient hosts = new GroupClient(cluster, tls, LONG)) {
+      ArbiterServer server = running.get(leader.replica().toString());
+      Future<?> change = CompletableFuture.completedFuture(null);
+      while (server.isQuiet() || applied() == before) {
+        if (change.isDone()) { // Ratis gives the absent host up
+          FutureTask<Void> attempt =
+              new FutureTask<>(
+                  () -> {
+                    hosts.change(leader, members);
+                    return null;
+                  });
+          new Thread(attempt).start();
+          change = attempt;
+        }
+        assertThat(read(LONG)).isPresent();
+        TimeUnit.MILLISECONDS.sleep(200);
+      }
+    }
+
+    assertThat(applied()).isGreaterThan(before);
   }
 
   @Test
