@@ -197,7 +197,9 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
           "%s did not answer in time, so it is unknown whether a takeover would find a majority. The hosts may be overloaded",
           String.join(" and ", silent));
     } else if (silent.isEmpty()) {
-      add(Kind.SPARE_VOTE, "a takeover needs the votes of three hosts; add one with ./vmft certs");
+      add(
+          Kind.SPARE_VOTE,
+          "a takeover needs the votes of three hosts; add one with ./vmft host invite");
     } else if (silent.stream().allMatch(seen.fleet()::hasBrokenLink)) {
       add(
           Kind.SPARE_VOTE,

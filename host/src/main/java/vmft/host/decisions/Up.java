@@ -82,7 +82,7 @@ public record Up(
         .or(
             () ->
                 Optional.of(
-                        "--backups 2 needs three hosts that take machines, found %d; add one with ./vmft certs"
+                        "--backups 2 needs three hosts that take machines, found %d; add one with ./vmft host invite"
                             .formatted(able))
                     .filter(it -> able < 3));
   }
