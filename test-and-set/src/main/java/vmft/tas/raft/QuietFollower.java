@@ -131,10 +131,7 @@ final class QuietFollower implements AutoCloseable {
       disconnect();
       connection =
           new ServerConnection(
-              server,
-              cluster.isProtectedBy(tls),
-              tls,
-              Duration.ofMillis(own.properties().minRpcTimeoutMs()));
+              server, cluster.isProtectedBy(tls), tls, QuietLeader.of(own).usualAnswer());
       leader = server;
     }
     return connection;

@@ -1,5 +1,6 @@
 package vmft.tas.raft;
 
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.server.DivisionProperties;
 import org.apache.ratis.server.RaftServer.Division;
@@ -7,8 +8,8 @@ import org.apache.ratis.util.TimeDuration;
 
 /**
  * Raft's timeouts at one server of a cluster. They are long, and so heartbeats are rare, while it
- * leads and all others answer each {@link RollCall} as {@link QuietFollower quiet followers}.
- * Safety depends on no timeout. Thread-safe.
+ * leads and all others answer each {@link RollCall} as {@link QuietFollower quiet followers}. They
+ * also follow the {@link ElectionBackoff}. Safety depends on no timeout. Thread-safe.
  */
 final class QuietLeader implements DivisionProperties {
   /** Ratis sends two heartbeats within it. */
@@ -22,6 +23,7 @@ final class QuietLeader implements DivisionProperties {
 
   private final Division own;
   private final DivisionProperties usual;
+  private final ElectionBackoff backoff;
 
   /** The Raft term and the members that the last roll call was for. */
   private volatile long term;
@@ -38,6 +40,7 @@ final class QuietLeader implements DivisionProperties {
   private QuietLeader(Division own) {
     this.own = own;
     this.usual = own.properties();
+    this.backoff = new ElectionBackoff(own.getInfo().getCurrentTerm(), System.nanoTime());
   }
 
   /** Installs itself at the first call. */
@@ -94,13 +97,28 @@ final class QuietLeader implements DivisionProperties {
 
   @Override
   public TimeDuration minRpcTimeout() {
+    if (!own.getInfo().isLeader()) {
+      return TimeDuration.max(backedOff().multiply(0.5), usual.minRpcTimeout());
+    }
+    // This sets a leader's heartbeats, which a follower that has just started expects as usual.
     return isQuiet() ? TimeDuration.max(LONG, usual.minRpcTimeout()) : usual.minRpcTimeout();
   }
 
   @Override
   public TimeDuration maxRpcTimeout() {
     boolean patient = (quiet || System.nanoTime() - awakeAt < 0) && leads();
-    return patient ? TimeDuration.max(LONG, usual.maxRpcTimeout()) : usual.maxRpcTimeout();
+    return TimeDuration.max(patient ? LONG : backedOff(), usual.maxRpcTimeout());
+  }
+
+  private TimeDuration backedOff() {
+    int factor = backoff.factor(own.getInfo().getCurrentTerm(), System.nanoTime());
+    return TimeDuration.valueOf(
+        RaftSettings.LEADER_SILENCE.toMillis() * factor, TimeUnit.MILLISECONDS);
+  }
+
+  /** How long a leader may take to answer a follower. */
+  Duration usualAnswer() {
+    return Duration.ofMillis(usual.minRpcTimeoutMs());
   }
 
   @Override
