@@ -178,7 +178,8 @@ public enum Duty {
       }
       case UNPROTECTED -> {
         boolean detached = machine.description().filter(Description::detached).isPresent();
-        boolean hopeless = detached && fleet.candidates(machine).isEmpty();
+        boolean hopeless =
+            detached && fleet.candidates(machine).isEmpty() && !fleet.hasJustLostAHost();
         yield overdue || hopeless || after.test(detached ? SUCCESSOR : INVITED_SUCCESSOR)
             ? SAVE
             : CONTINUE;

@@ -8,6 +8,7 @@ import vmft.host.decisions.Duty.Departure;
 import vmft.host.records.Blueprint;
 import vmft.host.records.BrokenLink;
 import vmft.host.records.Fleet;
+import vmft.host.records.HostFacts;
 import vmft.host.records.MachineRecord;
 import vmft.protocol.ReplicaState;
 import vmft.protocol.Roster;
@@ -23,9 +24,15 @@ import vmft.replica.ReplicaStatus;
  * @param sought for how long a further backup has been asked for in this term, while none was
  *     joining
  * @param doubled for how long the machine has been seen with two backups
+ * @param withoutSpare for how long the records have shown no spare, while the arbiter answered
  */
 public record Relief(
-    Fleet fleet, MachineRecord machine, ReplicaStatus live, Duration sought, Duration doubled) {
+    Fleet fleet,
+    MachineRecord machine,
+    ReplicaStatus live,
+    Duration sought,
+    Duration doubled,
+    Duration withoutSpare) {
   /** Spares take turns, and each starts only a few backups at a time. */
   private static final Duration SPARES = Duration.ofMinutes(2);
 
@@ -123,7 +130,8 @@ public record Relief(
         departure == Departure.DRAINING
             || (departure == Departure.SHUTTING_DOWN && shuttingDown.compareTo(SHUTDOWN) < 0);
     if (backups().size() < 2) {
-      return patient && obstacle().isEmpty() ? Plain.SEEK : Plain.PROCEED;
+      boolean waits = departure == Departure.DRAINING && obstacleMayPass();
+      return waits || (patient && obstacle().isEmpty()) ? Plain.SEEK : Plain.PROCEED;
     }
     if (patient && doubled.compareTo(areRecorded() ? OVERLAP : RECORD) < 0) {
       return Plain.WAIT;
@@ -157,6 +165,19 @@ public record Relief(
       return backups().size() > 1 ? new Dismiss(cutOff.get()) : Plain.DROP_BACKUP;
     }
     return byPace(mayReplace);
+  }
+
+  /**
+   * An election of the arbiter makes the backup look unfit, and a long one makes the spares look
+   * dead.
+   */
+  private boolean obstacleMayPass() {
+    boolean mayHaveSpare =
+        obstacle(fleet, machine).isEmpty()
+            || (fleet.oldHost().isEmpty()
+                && fleet.hasJustLostAHost()
+                && withoutSpare.compareTo(HostFacts.DEAD) < 0);
+    return mayHaveSpare && live.roster().second() == Roster.Second.POSSIBLE && !hasSoughtInVain();
   }
 
   private Step byPace(boolean mayReplace) {

@@ -23,7 +23,13 @@ record SecondFailure(Inspection found) {
         return Optional.of(Health.ONE_BACKUP);
       }
       Relief relief =
-          new Relief(fleet(), found.machine(), found.live().status(), Duration.ZERO, Duration.ZERO);
+          new Relief(
+              fleet(),
+              found.machine(),
+              found.live().status(),
+              Duration.ZERO,
+              Duration.ZERO,
+              Duration.ZERO);
       String next =
           found.machine().isDetached() || roster.joining()
               ? "gets a second one"

@@ -35,6 +35,7 @@ public final class ReliefController {
   private long term;
   private Duration sought = Duration.ZERO;
   private Duration doubled = Duration.ZERO;
+  private Duration withoutSpare = Duration.ZERO;
   private long renewedAt;
   private long restsUntil;
   private int attempts;
@@ -146,7 +147,13 @@ public final class ReliefController {
     }
     wasJoining = live.roster().joining();
     doubled = live.roster().backups().size() > 1 ? doubled.plus(passed) : Duration.ZERO;
-    return new Relief(fleet, fleet.machine(name), live, sought, doubled);
+    MachineRecord machine = fleet.machine(name);
+    boolean lacksSpare =
+        last == Plain.SEEK
+            && live.weakness() == null
+            && Relief.obstacle(fleet, machine).isPresent();
+    withoutSpare = lacksSpare ? withoutSpare.plus(passed) : Duration.ZERO;
+    return new Relief(fleet, machine, live, sought, doubled, withoutSpare);
   }
 
   private Promise<Step> take(Step step, MachineRecord machine) {

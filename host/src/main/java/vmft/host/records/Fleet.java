@@ -90,6 +90,17 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
         : Optional.empty();
   }
 
+  /**
+   * Whether a host that takes replicas has fallen silent lately. Right after an outage of the
+   * arbiter all hosts look like that, until they have repeated their records.
+   */
+  public boolean hasJustLostAHost() {
+    return hosts.stream()
+        .filter(it -> it.present().isEmpty() && it.silence().toMinutes() < 2)
+        .flatMap(it -> it.facts().stream())
+        .anyMatch(it -> !it.witness() && !it.draining());
+  }
+
   public boolean isDraining(String host) {
     return host(host).filter(HostRecord::isDraining).isPresent();
   }

@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import vmft.host.decisions.Relief.Plain;
+import vmft.host.records.HostFacts;
 import vmft.host.records.LinkRecord;
 import vmft.host.records.Situation;
 import vmft.protocol.ReplicaState;
@@ -34,7 +35,12 @@ class ReliefTest {
 
   private Relief relief(Roster.Entry... backups) {
     return new Relief(
-        at.fleet(), at.machine(), primary(backups), Duration.ZERO, Duration.ofSeconds(5));
+        at.fleet(),
+        at.machine(),
+        primary(backups),
+        Duration.ZERO,
+        Duration.ofSeconds(5),
+        Duration.ZERO);
   }
 
   private static Relief.Step drain(Relief relief, String host) {
@@ -76,12 +82,62 @@ class ReliefTest {
   }
 
   @Test
+  void drainWaitsForAnElectionOfTheArbiter() {
+    ReplicaStatus weak =
+        at.status(
+            ReplicaState.PRIMARY,
+            primary(on("b", Pace.PROMPT)).roster(),
+            "the arbiter has no majority");
+    Relief relief =
+        new Relief(
+            at.fleet(), at.machine(), weak, Relief.FAILED_JOIN, Duration.ZERO, Duration.ZERO);
+
+    assertThat(relief.obstacle()).contains("the arbiter has no majority");
+    assertThat(drain(relief, "a")).isEqualTo(Plain.SEEK);
+  }
+
+  @Test
+  void hostsMayRepeatTheirRecordsAfterAnOutageBeforeADrainGivesUpOnThem() {
+    Roster.Entry old = on("b", Pace.PROMPT);
+    Duty.Replica alone =
+        new Duty.Replica(
+            "life",
+            ReplicaState.UNPROTECTED,
+            Duty.Departure.DRAINING,
+            Duration.ZERO,
+            Duration.ZERO);
+    at.down.addAll(List.of("b", "c"));
+    at.passes(15);
+
+    assertThat(drain(relief(old), "a")).isEqualTo(Plain.SEEK);
+    assertThat(
+            drain(
+                new Relief(
+                    at.fleet(),
+                    at.machine(),
+                    primary(old),
+                    HostFacts.DEAD,
+                    Duration.ZERO,
+                    HostFacts.DEAD),
+                "a"))
+        .isEqualTo(Plain.PROCEED);
+    assertThat(Duty.of(at.fleet(), at.machine(), alone)).isEqualTo(Duty.CONTINUE);
+
+    at.passes(LONG.toSeconds());
+    assertThat(Duty.of(at.fleet(), at.machine(), alone)).isEqualTo(Duty.SAVE);
+  }
+
+  @Test
   void nobodyWaitsForEver() {
     Roster.Entry old = on("b", Pace.PROMPT);
 
     assertThat(relief(old).beforeLeaving("a", Duty.Departure.SHUTTING_DOWN, LONG))
         .isEqualTo(Plain.PROCEED);
-    assertThat(drain(new Relief(at.fleet(), at.machine(), primary(old), LONG, Duration.ZERO), "a"))
+    assertThat(
+            drain(
+                new Relief(
+                    at.fleet(), at.machine(), primary(old), LONG, Duration.ZERO, Duration.ZERO),
+                "a"))
         .isEqualTo(Plain.PROCEED);
   }
 
@@ -127,6 +183,7 @@ class ReliefTest {
                     at.fleet(),
                     at.machine(),
                     at.status(ReplicaState.BACKUP),
+                    Duration.ZERO,
                     Duration.ZERO,
                     Duration.ZERO)
                 .whileStaying("b", true);

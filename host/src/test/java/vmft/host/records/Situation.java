@@ -200,6 +200,10 @@ public final class Situation {
   }
 
   public ReplicaStatus status(ReplicaState state, Roster roster) {
+    return status(state, roster, null);
+  }
+
+  public ReplicaStatus status(ReplicaState state, Roster roster, String weakness) {
     boolean paired = state == ReplicaState.PRIMARY || state == ReplicaState.BACKUP;
     return new ReplicaStatus(
         state,
@@ -214,7 +218,7 @@ public final class Situation {
         machine().term(),
         false,
         null,
-        null,
+        weakness,
         ReplicaStatus.Tolerance.NONE,
         roster);
   }
