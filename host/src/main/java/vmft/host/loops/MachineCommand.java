@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import vmft.control.ReplicaReport;
 import vmft.core.Spelling;
 import vmft.core.VmftException;
@@ -248,6 +249,11 @@ public final class MachineCommand {
     if (!(change instanceof Change.Adopt adopt)) {
       return make(change, machine, Inventory.empty(files.host()));
     }
+    return whileLocked(change, () -> adopt(adopt, machine));
+  }
+
+  /** Makes a change that relies on this host's files. Empty if the command has to decide again. */
+  private Promise<Optional<Change>> whileLocked(Change change, Supplier<Promise<Boolean>> attempt) {
     return loop.<Optional<? extends MachineFiles.Lock>>call(files::lock)
         .then(
             lock ->
@@ -255,7 +261,8 @@ public final class MachineCommand {
                     ? pause(
                         "another process uses the files of %s on this host; if that is ./vmft up, end it"
                             .formatted(name))
-                    : adopt(adopt, machine)
+                    : attempt
+                        .get()
                         .handle(
                             won ->
                                 loop.run(lock.get()::close)
@@ -321,9 +328,27 @@ public final class MachineCommand {
       Write write = describe(machine, describe.next(), describe.reliance());
       made = cluster.store(describe.next().blueprint()).then(done -> cluster.write(write));
     } else if (change instanceof Change.Boot boot) {
-      made = loop.call(() -> prepare(boot, machine, local)).then(it -> boot(boot, machine, it));
+      Blueprint next = boot.next().blueprint();
+      if (boot.seed() == Change.Seed.OWN_COPY
+          && !machine.hasReplica()
+          && next.volume().isPresent()) {
+        // This host's fetch of a second copy would overwrite the older one that the boot chooses.
+        return whileLocked(
+            change,
+            () ->
+                loop.call(() -> files.list(next, Item.COPY).containsAll(local.copies()))
+                    .then(
+                        unchanged ->
+                            unchanged ? prepareAndBoot(boot, machine, local) : Promise.of(false)));
+      }
+      made = prepareAndBoot(boot, machine, local);
     }
     return made.map(won -> Optional.of(change).filter(it -> won));
+  }
+
+  private Promise<Boolean> prepareAndBoot(
+      Change.Boot boot, MachineRecord machine, Inventory local) {
+    return loop.call(() -> prepare(boot, machine, local)).then(it -> boot(boot, machine, it));
   }
 
   private Write describe(MachineRecord machine, Description next, Reliance reliance) {
