@@ -37,7 +37,7 @@ import vmft.setup.Guests;
     description = {
       "Measure the cost of protection. Each figure has a reference from the same run.",
       "Contenders take turns; each figure is a median, with the smallest and largest value. CPU time"
-          + " ignores waiting, so compare it on a busy computer. A missed goal does not change the exit code.",
+          + " ignores waiting, so compare it on a busy computer.",
       "Under 'tools/lab up --fast', SERVICES, TAKEOVER, COST and the Redis of DURABLE run as on real"
           + " hosts: with TLS and published ports. docs/BENCHMARKS.md says what to expect."
     })

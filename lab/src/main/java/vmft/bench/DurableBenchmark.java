@@ -29,7 +29,6 @@ final class DurableBenchmark {
   private static final int LATENCY_LOADS = 8;
 
   private static final double SECONDS_PER_HOUR = 3600;
-  private static final double GOAL_PAUSE_MILLIS = 20;
   private static final String PAUSE = "slowest answer in each checkpoint: durable";
 
   /** The machines. Redis syncs each write if it has a volume. */
@@ -77,9 +76,7 @@ final class DurableBenchmark {
       }
     }
     if (sheet.has(PAUSE)) {
-      sheet
-          .add("slowest answer in any checkpoint", "ms", sheet.figure(PAUSE).high())
-          .atMost(GOAL_PAUSE_MILLIS);
+      sheet.add("slowest answer in any checkpoint", "ms", sheet.figure(PAUSE).high());
     }
   }
 

@@ -20,8 +20,6 @@ import vmft.replica.ReplicaStatus;
  * foreground, where they report their bytes.
  */
 record IdleBenchmark(Workbench bench, Path guest) {
-  private static final double GOAL_BYTES_PER_TICK = 8;
-  private static final double GOAL_KBIT_PER_SECOND = 50;
   private static final int ATTEMPTS = 5;
   private static final Duration SETTLE = Duration.ofSeconds(1);
 
@@ -81,10 +79,10 @@ record IdleBenchmark(Workbench bench, Path guest) {
             "Logging channel: an idle guest with 100 timer ticks a second",
             "the network load of many idle guests, and how far away a backup can be");
     sheet.add("timer entries", "/s", entries / seconds);
-    sheet.add("encoded size of an entry", "B", entryBytes / entries).atMost(GOAL_BYTES_PER_TICK);
+    sheet.add("encoded size of an entry", "B", entryBytes / entries);
     sheet.add("log to the backup, with framing", "kbit/s", sent);
     sheet.add("acknowledgements, with framing", "kbit/s", both - sent);
-    sheet.add("both directions", "kbit/s", both).atMost(GOAL_KBIT_PER_SECOND);
+    sheet.add("both directions", "kbit/s", both);
     sheet.add("UDP heartbeats, both directions, computed", "kbit/s", heartbeatKbit());
     sheet.note("without TCP, UDP and IP headers");
   }

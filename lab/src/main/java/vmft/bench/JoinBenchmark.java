@@ -38,7 +38,7 @@ record JoinBenchmark(Lineup lineup, Path guest) {
     for (int mib : List.of(small, 10 * small)) {
       lineup.onHosts(Lineup.VMFT, hosts -> measure(hosts, mib, sheet));
     }
-    sheet.addRatio(name(10 * small), name(small)).atMost(1.5);
+    sheet.addRatio(name(10 * small), name(small));
   }
 
   private static String name(int mib) {

@@ -22,7 +22,6 @@ import vmft.store.StoreFolder;
  * @param samples of each machine
  */
 record LatencyBenchmark(Workbench bench, Path guest, int warmUp, int samples) {
-  private static final double GOAL_MICROS = 100;
   private static final int PER_TURN = 100;
 
   /** About the log of one ping. */
@@ -52,7 +51,7 @@ record LatencyBenchmark(Workbench bench, Path guest, int warmUp, int samples) {
                   + " trip between the hosts");
       sheet.add("alone, median", "us", alone.micros(50));
       sheet.add("protected, median", "us", guarded.micros(50));
-      sheet.add("added, median", "us", guarded.micros(50) - alone.micros(50)).atMost(GOAL_MICROS);
+      sheet.add("added, median", "us", guarded.micros(50) - alone.micros(50));
       sheet.add("protected with TLS, median", "us", encrypted.micros(50));
       sheet.add("alone, 99th percentile", "us", alone.micros(99));
       sheet.add("protected, 99th percentile", "us", guarded.micros(99));
@@ -95,7 +94,7 @@ record LatencyBenchmark(Workbench bench, Path guest, int warmUp, int samples) {
       sheet.add("durable, median", "µs", durable.micros(50));
       sheet.add("one sync of two files at once, median", "µs", sync);
       double added = durable.micros(50) - plain.micros(50) - sync;
-      sheet.add("added beyond that", "µs", added).atMost(GOAL_MICROS);
+      sheet.add("added beyond that", "µs", added);
       sheet.note("one ping at a time; all hosts share this machine's cores and its disk");
     } finally {
       second.shutdown();

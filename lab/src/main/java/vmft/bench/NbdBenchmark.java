@@ -16,7 +16,6 @@ import vmft.json.Json;
 
 /** The disk server next to nbdkit, which is written in C. fio sends both the same requests. */
 record NbdBenchmark(Workbench bench) {
-  private static final double GOAL = 0.8;
   private static final int MAX_WARM_UPS = 8;
 
   /** Warm-up ends when a round gains less than this. */
@@ -101,7 +100,7 @@ record NbdBenchmark(Workbench bench) {
     double theirCpu = theirs.process.cpuNanos() - start;
     sheet.add(job + ": vmft", "1/s", ourRate);
     sheet.add(job + ": nbdkit", "1/s", theirRate);
-    sheet.add(job + ": vmft / nbdkit", "", ourRate / theirRate).atLeast(GOAL);
+    sheet.add(job + ": vmft / nbdkit", "", ourRate / theirRate);
     sheet.add(job + ": the same, by CPU time", "", ourRate / theirRate * theirCpu / ourCpu);
   }
 

@@ -26,9 +26,6 @@ final class ProgramsBenchmark {
   /** The host has instructions for openssl's ciphers, and the other two measure the kernel. */
   static final List<String> ALL = Programs.concat(PROGRAMS, List.of("openssl", "fork", BOOT));
 
-  private static final double GOAL_MEAN = 3;
-  private static final double GOAL_EACH = 7;
-
   private final Lineup lineup;
   private final List<String> names;
   private final List<String> machines;
@@ -115,10 +112,7 @@ final class ProgramsBenchmark {
       if (!name.equals(BOOT)) {
         machines.forEach(machine -> sheet.addRatio(machine, Lineup.NATIVE));
       }
-      if (PROGRAMS.contains(name)) {
-        sheet.add("vmft / native", "").atMost(GOAL_EACH);
-      }
-      lineup.other().ifPresent(it -> sheet.addRatio(Lineup.VMFT, Lineup.OTHER_VMFT).atMost(1));
+      lineup.other().ifPresent(it -> sheet.addRatio(Lineup.VMFT, Lineup.OTHER_VMFT));
     }
     List<String> counted = names.stream().filter(PROGRAMS::contains).toList();
     if (counted.isEmpty()) {
@@ -132,9 +126,6 @@ final class ProgramsBenchmark {
     List<Sheet> sheets = counted.stream().map(this::sheet).toList();
     machines.forEach(machine -> means.addMean(machine + " / native", sheets));
     lineup.other().ifPresent(it -> means.addMean("vmft / other vmft", sheets));
-    if (counted.containsAll(PROGRAMS)) {
-      means.add("vmft / native", "").atMost(GOAL_MEAN);
-    }
     return means;
   }
 }

@@ -47,9 +47,7 @@ record ReplayBenchmark(Lineup lineup) {
     }
     List<Sheet> loads = new ArrayList<>();
     for (Recording recording : recordings) {
-      recording
-          .phases()
-          .forEach(it -> sheet(it).addRatio(Lineup.VMFT, Lineup.OTHER_VMFT).atMost(1));
+      recording.phases().forEach(it -> sheet(it).addRatio(Lineup.VMFT, Lineup.OTHER_VMFT));
       recording.loads().forEach(it -> loads.add(sheet(it)));
     }
     lineup

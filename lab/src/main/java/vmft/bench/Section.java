@@ -22,8 +22,8 @@ public record Section(String title, String why, List<Figure> figures, List<Strin
    * One line of a result: the median of all repetitions, with the smallest and the largest value.
    *
    * @param unit empty for a ratio
-   * @param goal empty if there is none
-   * @param met whether the median meets the goal; true without one
+   * @param goal always empty; scripts may read this field of the JSON, and the next one
+   * @param met always true
    */
   public record Figure(
       String name, double median, double low, double high, String unit, String goal, boolean met) {
@@ -40,20 +40,9 @@ public record Section(String title, String why, List<Figure> figures, List<Strin
       return new Figure(name, median, sorted[0], sorted[sorted.length - 1], unit, "", true);
     }
 
-    Figure atLeast(double bound) {
-      return new Figure(name, median, low, high, unit, "at least " + bound, median >= bound);
-    }
-
-    Figure atMost(double bound) {
-      return new Figure(name, median, low, high, unit, "at most " + bound, median <= bound);
-    }
-
     String toText() {
       String spread = low == high ? "" : "(%s to %s)".formatted(number(low), number(high));
-      String verdict = goal.isEmpty() ? "" : goal + (met ? ": met" : ": NOT met");
-      return "  %-50s %9s %-7s %-20s %s"
-          .formatted(name, number(median), unit, spread, verdict)
-          .stripTrailing();
+      return "  %-50s %9s %-7s %s".formatted(name, number(median), unit, spread).stripTrailing();
     }
 
     /** Three significant digits, more for large numbers. */
@@ -61,11 +50,6 @@ public record Section(String title, String why, List<Figure> figures, List<Strin
       int decimals = Math.abs(value) >= 100 ? 0 : Math.abs(value) >= 10 ? 1 : 2;
       return String.format(Locale.ROOT, "%." + decimals + "f", value);
     }
-  }
-
-  /** Whether all figures meet their goals. */
-  public boolean met() {
-    return figures.stream().allMatch(Figure::met);
   }
 
   public String toText() {

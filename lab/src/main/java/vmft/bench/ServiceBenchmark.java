@@ -56,11 +56,11 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
       sheet.note("only protected machines have a volume, and sync their data to it");
       machines.stream().filter(sheet::has).forEach(it -> sheet.addRatio(it, Lineup.NATIVE));
       if (sheet.has(Lineup.OTHER_VMFT)) {
-        sheet.addRatio(Lineup.VMFT, Lineup.OTHER_VMFT).atLeast(1);
+        sheet.addRatio(Lineup.VMFT, Lineup.OTHER_VMFT);
       }
       if (sheet.has(Lineup.OTHER_PROTECTED)) {
-        sheet.addRatio(Lineup.PROTECTED + CPU, Lineup.OTHER_PROTECTED + CPU).atMost(1);
-        sheet.addRatio(AT_ADDRESS + CPU, Lineup.OTHER_PROTECTED + CPU).atMost(0.9);
+        sheet.addRatio(Lineup.PROTECTED + CPU, Lineup.OTHER_PROTECTED + CPU);
+        sheet.addRatio(AT_ADDRESS + CPU, Lineup.OTHER_PROTECTED + CPU);
       }
     }
   }

@@ -8,30 +8,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.ToDoubleFunction;
-import java.util.function.UnaryOperator;
 import vmft.bench.Section.Figure;
 
 /** Collects the values of one {@link Section}, repetition by repetition. */
 final class Sheet {
   /** The values of one figure. */
-  static final class Series {
-    private final String unit;
-    private final List<Double> values = new ArrayList<>();
-    private UnaryOperator<Figure> goal = figure -> figure;
-
-    private Series(String unit) {
-      this.unit = unit;
-    }
-
-    void atMost(double bound) {
-      goal = figure -> figure.atMost(bound);
-    }
-
-    void atLeast(double bound) {
-      goal = figure -> figure.atLeast(bound);
-    }
-
-    private double[] values() {
+  private record Series(String unit, List<Double> values) {
+    double[] toArray() {
       return values.stream().mapToDouble(it -> it).toArray();
     }
   }
@@ -47,19 +30,18 @@ final class Sheet {
   }
 
   /** Adds values to a figure. Figures appear in the order of their first values. */
-  Series add(String name, String unit, double... values) {
-    Series series = all.computeIfAbsent(name, key -> new Series(unit));
+  void add(String name, String unit, double... values) {
+    Series series = all.computeIfAbsent(name, key -> new Series(unit, new ArrayList<>()));
     Arrays.stream(values).forEach(series.values::add);
-    return series;
   }
 
   /** Adds "NAME / REFERENCE": each value over the reference's median, after all repetitions. */
-  Series addRatio(String name, String reference) {
+  void addRatio(String name, String reference) {
     double median = figure(reference).median();
-    return add(
+    add(
         name + " / " + reference,
         "",
-        Arrays.stream(all.get(name).values()).map(it -> it / median).toArray());
+        Arrays.stream(all.get(name).toArray()).map(it -> it / median).toArray());
   }
 
   /** Adds the geometric mean of a figure's medians, between those of its lows and its highs. */
@@ -80,7 +62,7 @@ final class Sheet {
 
   Figure figure(String name) {
     Series series = all.get(name);
-    return series.goal.apply(Figure.of(name, series.unit, series.values()));
+    return Figure.of(name, series.unit, series.toArray());
   }
 
   Sheet note(String note) {

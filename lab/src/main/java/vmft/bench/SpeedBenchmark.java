@@ -13,16 +13,6 @@ import vmft.setup.GuestFolder;
 
 /** How fast a guest computes: alone, recording, protected, in QEMU, and without a machine. */
 record SpeedBenchmark(Workbench bench, Guest guest) {
-  private static final double GOAL_PROTECTED = 0.97;
-  private static final double GOAL_NATIVE = 1.5;
-
-  /** By phase: the share of QEMU's CPU time that the guest's thread may need. */
-  private static final Map<String, Double> GOALS =
-      Map.of("spin", 0.5, "memory", 0.5, "flags", 0.5, "own-page", 1.0);
-
-  /** The same for QEMU when it counts instructions, as vmft always does. */
-  private static final Map<String, Double> COUNTING_GOALS =
-      Map.of("boot", 0.45, "sha256", 0.3, "gzip", 0.25, "awk", 0.15, "fork", 0.2);
 
   private static final String THREAD = "CPU time of the guest's thread";
   private static final String PROCESS = "CPU time of the process";
@@ -101,33 +91,23 @@ record SpeedBenchmark(Workbench bench, Guest guest) {
       sheet.add(speed + "elapsed time", "", alone.over(laps.get(name), Lap::wallNanos));
       sheet.add(speed + "CPU time", "", alone.over(laps.get(name), Lap::cpuNanos));
     }
-    sheet.add("protected / alone, speed by CPU time", "").atLeast(GOAL_PROTECTED);
     if (laps.containsKey("QEMU")) {
-      addRatio(sheet, laps, "alone", "QEMU", GOALS.get(phase.name()));
-      addRatio(sheet, laps, "alone", "QEMU -icount", COUNTING_GOALS.get(phase.name()));
-      sheet
-          .add("alone / QEMU, " + PROCESS, "", alone.over(laps.get("QEMU"), Lap::processNanos))
-          .atMost(1);
+      addRatio(sheet, laps, "alone", "QEMU");
+      addRatio(sheet, laps, "alone", "QEMU -icount");
+      sheet.add("alone / QEMU, " + PROCESS, "", alone.over(laps.get("QEMU"), Lap::processNanos));
     } else {
       sheet.note(Guest.NO_QEMU);
     }
     if (laps.containsKey("native")) {
-      addRatio(sheet, laps, "alone", "native", GOAL_NATIVE);
+      addRatio(sheet, laps, "alone", "native");
       laps.keySet().stream()
           .filter(name -> name.matches("QEMU.*|RVVM"))
-          .forEach(name -> addRatio(sheet, laps, name, "native", null));
+          .forEach(name -> addRatio(sheet, laps, name, "native"));
     }
   }
 
-  /**
-   * @param goal null if there is none
-   */
-  private static void addRatio(
-      Sheet sheet, Map<String, Lap> laps, String name, String reference, Double goal) {
+  private static void addRatio(Sheet sheet, Map<String, Lap> laps, String name, String reference) {
     double ratio = laps.get(name).over(laps.get(reference), Lap::cpuNanos);
-    Sheet.Series series = sheet.add(name + " / " + reference + ", " + THREAD, "", ratio);
-    if (goal != null) {
-      series.atMost(goal);
-    }
+    sheet.add(name + " / " + reference + ", " + THREAD, "", ratio);
   }
 }

@@ -82,9 +82,7 @@ record StreamBenchmark(Workbench bench, GuestFolder linux, int mib) {
         (name, lap) ->
             sheet.add(
                 name + ", CPU time of the guest's thread", "ms/MiB", lap.cpuNanos() / 1e6 / mib));
-    sheet
-        .add("log for each byte", "B", guarded.logBytes() / (double) ((long) mib << 20))
-        .atMost(1.02);
+    sheet.add("log for each byte", "B", guarded.logBytes() / (double) ((long) mib << 20));
   }
 
   private Transcript run(Guest guest, boolean guarded) throws IOException, InterruptedException {

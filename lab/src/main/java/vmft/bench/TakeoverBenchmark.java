@@ -23,7 +23,6 @@ import vmft.replica.Milestone;
  * @param guest kv
  */
 record TakeoverBenchmark(Lineup lineup, Path guest) {
-  private static final double GOAL_ANSWER_MILLIS = 40;
   private static final long BETWEEN_PINGS_MILLIS = 3;
 
   /** As long as TCP waits. The switch keeps a ping for the new primary, so few get lost. */
@@ -99,7 +98,7 @@ record TakeoverBenchmark(Lineup lineup, Path guest) {
               .findFirst()
               .orElseThrow(() -> new ClusterException("the backup did not take over"));
       sheet.add("the backup is live", "ms", (takeover.atMicros() - killed) / 1e3);
-      sheet.add("the client has its next answer", "ms", answer).atMost(GOAL_ANSWER_MILLIS);
+      sheet.add("the client has its next answer", "ms", answer);
       sheet.add("protected again", "ms", (survivor.changedMicros() - killed) / 1e3);
     }
     for (int i = 0; i < failures; i++) {

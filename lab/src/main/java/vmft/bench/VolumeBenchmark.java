@@ -53,11 +53,11 @@ record VolumeBenchmark(Lineup lineup, GuestFolder linux, int factor) {
     lineup.takeTurnsAmong(machines, this::run);
     for (Access access : ACCESSES) {
       Sheet sheet = sheet(access);
-      compare(sheet, Lineup.VMFT, Lineup.QEMU, 1);
-      compare(sheet, Lineup.VMFT, Lineup.OTHER_VMFT, 1);
-      compare(sheet, Lineup.PROTECTED + PER_CPU, Lineup.VMFT + PER_CPU, 0.7);
-      compare(sheet, Lineup.PROTECTED, Lineup.OTHER_PROTECTED, 0.85);
-      compare(sheet, Lineup.PROTECTED + PER_CPU, Lineup.OTHER_PROTECTED + PER_CPU, 0.85);
+      compare(sheet, Lineup.VMFT, Lineup.QEMU);
+      compare(sheet, Lineup.VMFT, Lineup.OTHER_VMFT);
+      compare(sheet, Lineup.PROTECTED + PER_CPU, Lineup.VMFT + PER_CPU);
+      compare(sheet, Lineup.PROTECTED, Lineup.OTHER_PROTECTED);
+      compare(sheet, Lineup.PROTECTED + PER_CPU, Lineup.OTHER_PROTECTED + PER_CPU);
       if (sheet.has(Lineup.OTHER_PROTECTED)) {
         sheet.note("a protected vmft before 1.0.0 has a shared disk instead of a volume");
       }
@@ -67,9 +67,9 @@ record VolumeBenchmark(Lineup lineup, GuestFolder linux, int factor) {
     }
   }
 
-  private static void compare(Sheet sheet, String name, String reference, double goal) {
+  private static void compare(Sheet sheet, String name, String reference) {
     if (sheet.has(name) && sheet.has(reference)) {
-      sheet.addRatio(name, reference).atLeast(goal);
+      sheet.addRatio(name, reference);
     }
   }
 

@@ -55,26 +55,8 @@ class ProgramsBenchmarkTest {
     assertThat(mean.median()).isCloseTo(4, within(1e-9));
     assertThat(mean.low()).isCloseTo(Math.sqrt(8), within(1e-9));
     assertThat(mean.high()).isCloseTo(Math.sqrt(32), within(1e-9));
-    assertThat(mean.goal()).as("the goal is for all programs").isEmpty();
     assertThat(figure(headline, "vmft / other vmft").median()).isCloseTo(1, within(1e-9));
     assertThat(headline.notes()).containsExactly("busy");
-    assertThat(sections.get(0).met()).isTrue();
-    assertThat(figure(sections.get(1), "vmft / native").met()).isFalse();
-    assertThat(figure(sections.get(1), "vmft / other vmft").met()).isFalse();
-    assertThat(figure(sections.get(2), "vmft / native").goal()).isEmpty();
-  }
-
-  @Test
-  void meanOfAllProgramsMissesItsGoalThoughEachMeetsItsOwn() {
-    results = new ProgramsBenchmark(lineup, ProgramsBenchmark.PROGRAMS);
-    for (String program : ProgramsBenchmark.PROGRAMS) {
-      CONTENDERS.forEach(contender -> add(contender, program, contender.equals(HOST) ? 1 : 3.5));
-    }
-
-    assertThat(sections())
-        .filteredOn(section -> !section.met())
-        .extracting(Section::title)
-        .containsExactly("Real programs: geometric mean");
   }
 
   @Test
