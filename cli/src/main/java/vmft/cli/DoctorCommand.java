@@ -1,26 +1,49 @@
 package vmft.cli;
 
 import java.nio.file.Files;
+import java.util.List;
+import java.util.Locale;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import vmft.control.ThisHost;
 import vmft.engine.EngineUnavailableException;
 import vmft.engine.jit.WindowRules;
+import vmft.host.doctor.Diagnosis;
+import vmft.host.doctor.Examination;
 import vmft.image.GuestImage;
 import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
 import vmft.setup.Engine;
 import vmft.setup.Guests;
+import vmft.tls.Hosts;
 
 /** Checks what needs the built vmft. The launcher's doctor has already checked the tools. */
 @Command(
     name = "doctor",
-    description = "Check that everything vmft needs is installed, and say how to get the rest.")
+    description = {
+      "Check that vmft has what it needs, here and on your other hosts.",
+      "",
+      "Hosts are checked for names, ports in both directions, large packets, clocks, versions and room. That needs no majority. Such a problem gives the exit code 1."
+    })
 final class DoctorCommand extends Subcommand {
+  @Mixin private TlsOptions tls;
+
   @Override
   public Integer call() {
     report(true, "java", System.getProperty("java.vm.name") + " " + Runtime.version());
     boolean hasEngine = engine();
     boolean hasGuests = guests(); // reports even if the engine is missing
-    return (hasEngine && hasGuests ? ExitStatus.OK : ExitStatus.MISSING).code();
+    boolean hostsAreWell = ThisHost.list(tls.settings()).map(this::hosts).orElse(true);
+    if (!hasEngine || !hasGuests) {
+      return ExitStatus.MISSING.code();
+    }
+    return (hostsAreWell ? ExitStatus.OK : ExitStatus.FAILED).code();
+  }
+
+  private boolean hosts(Hosts hosts) {
+    List<Diagnosis.Line> lines = Examination.of(hosts, tls.settings()).lines();
+    lines.forEach(it -> print(it.verdict().name().toLowerCase(Locale.ROOT), it.topic(), it.text()));
+    return lines.stream().allMatch(it -> it.verdict() == Diagnosis.Verdict.OK);
   }
 
   private boolean engine() {
@@ -48,7 +71,11 @@ final class DoctorCommand extends Subcommand {
 
   /** Prints a line such as {@code ok java …} and returns its verdict. */
   private boolean report(boolean ok, String what, String detail) {
-    printf("%-8s %-8s %s%n", ok ? "ok" : "missing", what, detail);
+    print(ok ? "ok" : "missing", what, detail);
     return ok;
+  }
+
+  private void print(String verdict, String what, String detail) {
+    printf("%-8s %-8s %s%n", verdict, what, detail);
   }
 }

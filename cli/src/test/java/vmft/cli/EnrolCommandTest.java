@@ -75,7 +75,10 @@ class EnrolCommandTest {
         .containsPattern("a +127.0.0.11 +READY +1 +0 ")
         .containsPattern("c +127.0.0.13 +WITNESS +0 +0 ");
 
+    assertThat(b.run(0, "doctor")).contains("a, b, c answer", "open in both directions");
+
     kill(services.get(0));
+    assertThat(b.run(1, "doctor")).contains("a: no connection to 127.0.0.11:", "not checked for a");
     enrol("d", joinIn(b.run(0, "host invite")));
     b.run(0, "host remove a");
     b.awaitProtected("echo", "PRIMARY");

@@ -19,6 +19,7 @@ import vmft.host.commands.HostDrain;
 import vmft.host.decisions.Advice;
 import vmft.host.decisions.Identity;
 import vmft.host.decisions.Keepers;
+import vmft.host.doctor.Examiner;
 import vmft.host.files.FolderLock;
 import vmft.host.files.MachineFolder;
 import vmft.host.loops.Supervisor;
@@ -124,11 +125,15 @@ public record HostService(
 
   private void serve(Hosts hosts, TlsSettings settings, EventSink sink) throws Exception {
     try (Registry registry = new Registry(hosts, settings);
+        Examiner examiner = new Examiner(settings, witness, Capacity::freeMiB);
         HostArbiter arbiter = startArbiter(registry, sink);
         AutoCloseable watch = alarms.start(settings, Optional.of(registry), sink);
         AutoCloseable invitations = serveInvitations(hosts, settings, sink);
         HostLoop loop = new HostLoop(registry, this, arbiter, sink::note);
         AutoCloseable server = disks.isEmpty() ? () -> {} : serveDisks(hosts, settings, sink)) {
+      if (hosts.localFolder().isEmpty()) {
+        arbiter.examineWith(examiner::answer);
+      }
       while (!arbiter.awaitReady(Duration.ofSeconds(1))) {
         // The arbiter says why it waits.
       }

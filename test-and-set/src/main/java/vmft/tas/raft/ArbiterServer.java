@@ -17,6 +17,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.protocol.ClientId;
@@ -322,6 +323,10 @@ public final class ArbiterServer implements AutoCloseable {
 
   boolean hasClone() {
     return callbacks.hasClone();
+  }
+
+  void examineWith(Function<byte[], CompletionStage<byte[]>> examiner) {
+    requests.examineWith(examiner);
   }
 
   /** Of the last log entry that this replica of a cluster has applied; -1 without a group. */

@@ -66,6 +66,9 @@ record Frame(int id, byte code, UUID group, byte[] body) {
     /** From a {@link QuietFollower}. Only the leader does not decline it. */
     static final byte LEADS = 9;
 
+    /** A question of {@code vmft doctor}, which the arbiter only carries. */
+    static final byte EXAMINE = 10;
+
     private Kind() {}
   }
 

@@ -13,6 +13,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import vmft.core.Daemon;
 import vmft.tas.raft.ArbiterServer.StartException;
 import vmft.tls.TlsSettings;
@@ -51,6 +52,7 @@ public final class HostArbiter implements AutoCloseable {
   private volatile ArbiterServer server;
   private volatile Optional<String> fault = Optional.empty();
   private volatile boolean admitted;
+  private volatile Function<byte[], CompletionStage<byte[]>> examiner = Requests.NO_EXAMINER;
   private boolean closed;
   private long applied;
 
@@ -87,6 +89,7 @@ public final class HostArbiter implements AutoCloseable {
       server =
           ArbiterServer.join(
               cluster, tls, id, directory, silence, () -> admitted, notes, this::onChange);
+      server.examineWith(question -> examiner.apply(question));
       var unused = server.removed().thenAccept(removed::complete);
     }
   }
@@ -185,6 +188,11 @@ public final class HostArbiter implements AutoCloseable {
    */
   public void admit(boolean speaks) {
     admitted = speaks;
+  }
+
+  /** Sets what answers {@link LinkProbe#examine}, also without a majority. It must not block. */
+  public void examineWith(Function<byte[], CompletionStage<byte[]>> answers) {
+    examiner = answers;
   }
 
   /** See {@link ArbiterServer#leaveLeadTo}. */

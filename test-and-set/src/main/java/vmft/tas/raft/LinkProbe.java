@@ -1,10 +1,13 @@
 package vmft.tas.raft;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeoutException;
 import vmft.tas.Reached;
 import vmft.tas.raft.ArbiterGroup.Member;
 import vmft.tas.raft.Frame.Kind;
@@ -36,6 +39,33 @@ public final class LinkProbe implements AutoCloseable {
         .flatMap(server -> connection(group, server))
         .map(it -> probe(it).join())
         .orElse(false);
+  }
+
+  /**
+   * Asks a host's {@linkplain HostArbiter#examineWith examiner}. Blocks.
+   *
+   * @return empty if the host has none, as in release 1.0.0
+   * @throws IOException with a few words if it does not answer
+   */
+  public Optional<byte[]> examine(ArbiterGroup group, Member server, byte[] question)
+      throws IOException {
+    try {
+      Frame answer =
+          connection(group, server)
+              .orElseThrow()
+              .send(Kind.EXAMINE, Frame.NO_GROUP, question)
+              .join();
+      return answer.code() == Frame.Status.DONE ? Optional.of(answer.body()) : Optional.empty();
+    } catch (CompletionException e) {
+      if (e.getCause() instanceof ServerConnection.OldRelease) {
+        return Optional.empty();
+      }
+      throw new IOException(
+          e.getCause() instanceof TimeoutException
+              ? "no answer within " + timeout.toSeconds() + " s"
+              : RaftSettings.describe(e),
+          e);
+    }
   }
 
   static CompletableFuture<Boolean> probe(ServerConnection connection) {

@@ -224,6 +224,11 @@ final class Membership {
     if (changing || own.getInfo().getLastAppliedIndex() < own.getRaftConf().getLogEntryIndex()) {
       return;
     }
+    if (joined && !lastNote.isEmpty()) {
+      notes.accept(self.id() + " is in touch with a majority again.");
+    }
+    lastNote = "";
+    waiting = "";
     joined = true;
     ready.complete(null);
     ArbiterGroup group = RaftSettings.cluster(peers, present);

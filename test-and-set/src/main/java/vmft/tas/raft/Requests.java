@@ -10,6 +10,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.Function;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientReply;
@@ -31,6 +32,9 @@ import vmft.tls.TlsSettings;
  * {@link HostArbiter} watches its disks. Thread-safe.
  */
 final class Requests implements AutoCloseable {
+  static final Function<byte[], CompletionStage<byte[]>> NO_EXAMINER =
+      question -> CompletableFuture.failedStage(new IOException("it is still starting"));
+
   private static final byte[] NOTHING = {};
 
   /** Ratis blocks while it holds its lock, so the threads of the connections must not call it. */
@@ -50,10 +54,16 @@ final class Requests implements AutoCloseable {
   /** Null until it has started. */
   private volatile RaftServer server;
 
+  private volatile Function<byte[], CompletionStage<byte[]>> examiner = NO_EXAMINER;
+
   Requests(ArbiterGroup group, TlsSettings tls, Callbacks callbacks) {
     this.callbacks = callbacks;
     follower = new QuietFollower(group, tls);
     rollCall = group.cluster().isPresent() ? new RollCall(group, tls) : null;
+  }
+
+  void examineWith(Function<byte[], CompletionStage<byte[]>> answers) {
+    examiner = answers;
   }
 
   void serve(RaftServer started) {
@@ -89,6 +99,8 @@ final class Requests implements AutoCloseable {
       if (rollCall != null
           && (request.code() == Kind.CALL_BACK || request.code() == Kind.IDENTIFY)) {
         answer = callbacks.answer(request, source);
+      } else if (rollCall != null && request.code() == Kind.EXAMINE) {
+        answer = examiner.apply(request.body());
       } else if (group == null) {
         throw new IOException("it has not joined the other hosts yet");
       } else if (request.code() != Kind.GROUP && !request.group().equals(own)) {
