@@ -56,10 +56,8 @@ class ProtectTest {
           .hasSize(2)
           .allMatch(it -> it.contains("--max-silence=9000"));
       page.awaitText("is PROTECTED since");
-      page.save("watch-before", "✓");
       ProcessHandle.of(livePids(protect).get(0)).orElseThrow().destroyForcibly();
       page.awaitText("is NOT PROTECTED since");
-      page.save("watch-during", "✕");
       TestCluster.await("it is protected again", () -> livePids(protect).size() == 2);
       assertThat(protect.err()).contains("NOT PROTECTED: a replica is gone");
       TestCluster.await(
@@ -69,7 +67,6 @@ class ProtectTest {
                   .matches(
                       "(?s).*protected: kv-(\\S+) is PROTECTED.*unprotected: kv-\\1 is NOT"
                           + " PROTECTED.*moved: kv-\\1 moved.*protected: kv-\\1 is PROTECTED.*"));
-      page.save("watch-after", "✓");
       String freeze = "kill -STOP " + livePids(protect).get(1);
       assertThat(new ProcessBuilder("sh", "-c", freeze).start().waitFor()).isZero();
       TestCluster.await("a frozen replica is replaced", () -> livePids(protect).size() == 3);

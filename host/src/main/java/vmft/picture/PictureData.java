@@ -2,14 +2,30 @@ package vmft.picture;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
+import vmft.host.decisions.HostSummary;
 
 /**
  * What the page shows. Unknown values are null and left out of the JSON; unknown lists are empty.
  *
  * @param time when this was true, in milliseconds since 1970 UTC, like all times here
  * @param title for the window
+ * @param overview of a list of hosts
  */
-public record PictureData(long time, String title, List<Machine> machines) {
+public record PictureData(long time, String title, List<Machine> machines, Overview overview) {
+  /** Without a list of hosts. */
+  public PictureData(long time, String title, List<Machine> machines) {
+    this(time, title, machines, null);
+  }
+
+  /**
+   * What the arbiter adds.
+   *
+   * @param stopped the names of the machines that need no alarm, because an operator has stopped
+   *     them
+   * @param warning why the hosts are unknown
+   */
+  public record Overview(List<HostSummary> hosts, List<String> stopped, String warning) {}
+
   /**
    * A protected machine, or one that should be.
    *

@@ -3,6 +3,7 @@ package vmft.watch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import vmft.control.MachineReport;
 import vmft.control.ReplicaReport;
 import vmft.event.Event;
@@ -19,10 +20,20 @@ import vmft.replica.ReplicaStatus;
 final class LivePicture {
   private LivePicture() {}
 
-  static PictureData of(List<MachineHistory> machines, boolean good) {
+  static PictureData of(List<MachineHistory> machines, Optional<Votes> votes, boolean good) {
     String title = !good ? "✕ NOT PROTECTED" : machines.isEmpty() ? "vmft" : "✓ protected";
+    List<String> stopped =
+        machines.stream().filter(MachineHistory::isStopped).map(MachineHistory::name).toList();
     return new PictureData(
-        System.currentTimeMillis(), title, machines.stream().map(LivePicture::machine).toList());
+        System.currentTimeMillis(),
+        title,
+        machines.stream().map(LivePicture::machine).toList(),
+        votes
+            .map(
+                it ->
+                    new PictureData.Overview(
+                        it.hosts(), stopped, it.answers() ? null : Votes.UNKNOWN))
+            .orElse(null));
   }
 
   private static Machine machine(MachineHistory machine) {
@@ -39,7 +50,7 @@ final class LivePicture {
         replicas.stream()
             .filter(it -> it.status().state().isLive() && it.takeover() != null)
             .findFirst()
-            .map(it -> takeover(it, machine.movedFrom()))
+            .map(it -> takeover(it, machine.movedFrom(), machine.hostOf(it)))
             .orElse(null),
         null,
         null);
@@ -49,10 +60,11 @@ final class LivePicture {
     List<Replica> pair = new ArrayList<>();
     if (replicas.size() == 1 && replicas.get(0).status().state() == ReplicaState.BACKUP) {
       // The live replica has not answered yet, but its backup hears it.
-      pair.add(new Replica(replicas.get(0).partnerPlace(), "live", null, null));
+      pair.add(new Replica(machine.hostOfPrimary(replicas.get(0)), "live", null, null));
     }
     for (int i = 0; i < replicas.size(); i++) {
-      pair.add(replica(replicas.get(i), i == 0 && !machine.isSilent()));
+      pair.add(
+          replica(replicas.get(i), machine.hostOf(replicas.get(i)), i == 0 && !machine.isSilent()));
     }
     return pair;
   }
@@ -61,18 +73,18 @@ final class LivePicture {
    * @param first whether this replica knows most. Another one that calls itself live has lost the
    *     machine, and does not know it.
    */
-  private static Replica replica(ReplicaReport replica, boolean first) {
+  private static Replica replica(ReplicaReport replica, String host, boolean first) {
     ReplicaStatus status = replica.status();
     boolean live = status.state().isLive();
     return new Replica(
-        replica.place(),
+        host,
         !live ? "backup" : first ? "live" : "lost",
         status.count(),
         live ? status.pending().heldOutputs() : null);
   }
 
   /** The last message of the other replica is the best guess of when it failed. */
-  private static Takeover takeover(ReplicaReport live, String from) {
+  private static Takeover takeover(ReplicaReport live, String from, String to) {
     List<Event> events = live.takeover().stream().filter(Objects::nonNull).toList();
     if (events.isEmpty()) {
       return null;
@@ -80,7 +92,7 @@ final class LivePicture {
     long died = events.get(0).atMicros();
     return new Takeover(
         from,
-        live.place(),
+        to,
         died / 1e3,
         (events.get(events.size() - 1).atMicros() - died) / 1e3,
         events.stream()

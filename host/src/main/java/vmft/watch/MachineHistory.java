@@ -362,4 +362,21 @@ public final class MachineHistory {
   String movedFrom() {
     return movedFrom;
   }
+
+  /** The name of a replica's host if the arbiter knows it, or else its address. */
+  String hostOf(ReplicaReport replica) {
+    if (checkup == null) {
+      return replica.place();
+    }
+    return checkup.backups().entrySet().stream()
+        .filter(it -> it.getValue().isSameAs(replica))
+        .map(Map.Entry::getKey)
+        .findFirst()
+        .orElse(checkup.machine().holder().host());
+  }
+
+  /** The same for the replica that a backup follows. */
+  String hostOfPrimary(ReplicaReport backup) {
+    return checkup == null ? backup.partnerPlace() : checkup.machine().holder().host();
+  }
 }

@@ -31,6 +31,7 @@ import vmft.control.ReplicaReport;
 import vmft.core.Daemon;
 import vmft.host.commands.Checkup;
 import vmft.host.decisions.Health;
+import vmft.host.decisions.HostSummary;
 import vmft.host.files.Neighbours;
 import vmft.host.records.Fields;
 import vmft.host.records.Finding;
@@ -399,14 +400,16 @@ public final class MachineWatch implements AutoCloseable {
 
   /** What a browser gets at a path. */
   public synchronized Page page(String path) {
+    boolean fresh = isFresh(System.nanoTime());
     Read last = read;
     Optional<Votes> votes =
         arbiter.map(
             it ->
                 new Votes(
-                    isFresh(System.nanoTime()),
+                    fresh,
                     last == null ? 0 : last.voting.size(),
-                    it.hosts().members().size()));
+                    it.hosts().members().size(),
+                    fresh ? HostSummary.ofAll(last.fleet, last.voting) : List.of()));
     List<MachineHistory> all =
         Stream.concat(listedMachines.values().stream(), machines.values().stream())
             .map(it -> it.history)

@@ -44,7 +44,9 @@ public final class WatchPages {
       case "/" -> new Page(OK, "text/html", PAGE);
       case "/data" ->
           new Page(
-              OK, "application/json", Json.line(LivePicture.of(machines, isWell(machines, votes))));
+              OK,
+              "application/json",
+              Json.line(LivePicture.of(machines, votes, isWell(machines, votes))));
       case "/health" -> health(machines, votes);
       case "/metrics" ->
           new Page(OK, "text/plain; version=0.0.4", Metrics.of(machines, votes, certificateEnd));

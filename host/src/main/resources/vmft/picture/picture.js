@@ -132,7 +132,7 @@
   /** Whom to draw on the left and on the right. */
   function place(places, replicas) {
     const hosts = (wanted) => replicas.filter((it) => (it.role === "lost") === wanted).map((it) => it.host);
-    const names = hosts(false);
+    const names = hosts(false).slice(0, 2); // the headline names a second backup
     const next = places.length < 2 ? [...new Set([...places, ...names, ...hosts(true)])] : places.slice();
     for (const name of names.filter((it) => !next.includes(it))) {
       next[next.findIndex((it) => !names.includes(it))] = name;
@@ -334,6 +334,11 @@
   const PARTS = { takeover, log, proof, events };
   const STYLES = { takeover: "steps", log: "steps", proof: "checks", events: "" };
 
+  function whereItRuns({ replicas = [] }) {
+    const on = (role) => replicas.filter((it) => it.role === role).map((it) => it.host).join(" and ");
+    return [on("live") && `on ${on("live")}`, on("backup") && `backup on ${on("backup")}`].filter(Boolean).join(", ");
+  }
+
   function machineView(name) {
     const sentence = el("h1", "sentence");
     const figure = pair();
@@ -349,8 +354,8 @@
 
     function update(machine) {
       last = machine;
-      const good = machine.proof?.proved ?? machine.protected;
-      headline(known(good) ? (good ? "good" : "bad") : "neutral", machine.sentence);
+      const good = machine.stopped ? null : machine.proof?.proved ?? machine.protected;
+      headline(known(good) ? (good ? "good" : "bad") : "neutral", machine.sentence, finished ? "" : whereItRuns(machine));
       if (!element.open) {
         return;
       }
@@ -373,10 +378,10 @@
       }
     }
 
-    function headline(kind, text) {
+    function headline(kind, text, places = "") {
       element.className = "machine " + kind;
-      if (sentence.textContent !== text) {
-        sentence.replaceChildren(icon(kind), text);
+      if (sentence.textContent !== text + places) {
+        sentence.replaceChildren(icon(kind), text, el("span", "places", places));
       }
     }
 
@@ -388,23 +393,40 @@
     return { element, update, missing, seen: 0 };
   }
 
+  function showOverview(overview) {
+    const header = document.getElementById("overview");
+    header.hidden = !overview;
+    const hosts = (overview?.hosts ?? []).map(({ name, state, primaries, backups, problems }) =>
+      el("li", problems || !["READY", "WITNESS", "DRAINING"].includes(state) ? "bad" : "",
+        el("b", "", name), " ", state, el("p", "quiet", `runs ${primaries}, backs up ${backups}`), el("p", "", problems)));
+    const list = el("ul", "", ...(overview?.warning ? [el("li", "bad", overview.warning)] : hosts));
+    if (header.textContent !== list.textContent) {
+      header.replaceChildren(list);
+    }
+  }
+
   function show(data) {
     document.title = data.title;
+    showOverview(data.overview);
     document.getElementById("footer").textContent = finished
       ? `${finished.title}, ${new Date(finished.time).toLocaleString()}`
-      : data.machines.length ? "" : "No machine is running on your hosts. To start one: ./vmft up kv";
+      : data.machines.length || data.overview?.warning ? "" : "No machine is running on your hosts. To start one: ./vmft up kv";
     for (const machine of data.machines) {
       if (!views.has(machine.name)) {
         views.set(machine.name, machineView(machine.name));
         views.get(machine.name).element.open = finished || data.machines.length === 1;
-        document.getElementById("machines").append(views.get(machine.name).element);
+        const next = data.machines.slice(data.machines.indexOf(machine) + 1).find((it) => views.has(it.name));
+        document.getElementById("machines").insertBefore(views.get(machine.name).element, views.get(next?.name)?.element ?? null);
       }
       const view = views.get(machine.name);
-      view.update(machine);
+      view.update({ ...machine, stopped: data.overview?.stopped.includes(machine.name) });
       view.seen = data.time;
     }
-    for (const view of views.values()) {
-      if (view.seen !== data.time) {
+    for (const [name, view] of views) {
+      if (view.seen !== data.time && data.overview?.hosts.length) { // it was removed
+        view.element.remove();
+        views.delete(name);
+      } else if (view.seen !== data.time) {
         view.missing(view.seen);
       }
     }

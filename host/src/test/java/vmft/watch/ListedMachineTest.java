@@ -18,8 +18,8 @@ import vmft.watch.WatchPages.Page;
 
 /** What monitoring learns about a machine that the arbiter knows. */
 class ListedMachineTest {
-  private static final Votes ALL = new Votes(true, 3, 3);
-  private static final Votes NO_MAJORITY = new Votes(false, 0, 3);
+  private static final Votes ALL = new Votes(true, 3, 3, List.of());
+  private static final Votes NO_MAJORITY = new Votes(false, 0, 3, List.of());
   private static final Holder.Running ON_A = Holder.running("one", "a", Optional.empty(), true);
 
   private final MachineHistory history = new MachineHistory("kv-1");
@@ -59,7 +59,7 @@ class ListedMachineTest {
   void metricsShowClientsThatWaitAndHostsThatDoNotVote() {
     update(Level.PAUSED, ON_A);
 
-    assertThat(page("/metrics", new Votes(true, 2, 3)).text().lines())
+    assertThat(page("/metrics", new Votes(true, 2, 3, List.of())).text().lines())
         .contains(
             "vmft_clients_wait{machine=\"kv-1\"} 1.0", "vmft_voting_hosts 2.0", "vmft_hosts 3.0");
   }

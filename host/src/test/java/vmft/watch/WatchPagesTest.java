@@ -118,7 +118,10 @@ class WatchPagesTest {
   private static String metrics(MachineHistory... machines) {
     Optional<Instant> certificateEnd = Optional.of(Instant.ofEpochSecond(2_000_000_001));
     return WatchPages.at(
-            "/metrics", List.of(machines), Optional.of(new Votes(true, 3, 3)), certificateEnd)
+            "/metrics",
+            List.of(machines),
+            Optional.of(new Votes(true, 3, 3, List.of())),
+            certificateEnd)
         .text();
   }
 

@@ -14,7 +14,6 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
@@ -96,12 +95,6 @@ final class Browser implements AutoCloseable {
     devTools(
         "Emulation.setEmulatedMedia",
         Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", scheme))));
-  }
-
-  /** Saves what the browser shows as a PNG file. */
-  void save(Path file) throws IOException, InterruptedException {
-    String image = devTools("Page.captureScreenshot", Map.of()).get("data").asText();
-    Files.write(file, Base64.getDecoder().decode(image));
   }
 
   private JsonNode devTools(String method, Map<String, Object> parameters)

@@ -12,11 +12,15 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.host.decisions.HostSummary;
 import vmft.json.Json;
 import vmft.picture.Picture;
 import vmft.picture.PictureData;
@@ -71,7 +75,7 @@ class PictureInBrowserTest {
 
   @Test
   void aSilentHostIsUnmistakable() throws Exception {
-    HttpServer server = serve();
+    HttpServer server = serve(() -> data("kv"));
     browser.open(URI.create("http://127.0.0.1:" + server.getAddress().getPort()));
     await("kv is PROTECTED");
     assertThat(browser.text()).doesNotContain("no data");
@@ -80,7 +84,46 @@ class PictureInBrowserTest {
     assertThat(browser.evaluate("document.title").asText()).isEqualTo("✕ no data");
   }
 
-  private static HttpServer serve() throws IOException {
+  @Test
+  void twentyMachinesFitOnAScreenWithTheTroubledOneFirst() throws Exception {
+    List<Machine> machines = new CopyOnWriteArrayList<>();
+    IntStream.range(0, 18).forEach(it -> machines.addAll(data("web" + it).machines()));
+    machines.add(unprotected("old", "old is stopped."));
+    machines.add(unprotected("db", "db is NOT PROTECTED."));
+    List<HostSummary> hosts =
+        List.of(
+            new HostSummary("a", "READY", 19, 0, ""),
+            new HostSummary("c", "SILENT", 0, 1, HOSTILE));
+    PictureData.Overview overview = new PictureData.Overview(hosts, List.of("old"), null);
+    HttpServer server =
+        serve(
+            () ->
+                new PictureData(
+                    System.currentTimeMillis(), "vmft", List.copyOf(machines), overview));
+    try {
+      browser.show(1280, 900, "light");
+      browser.open(URI.create("http://127.0.0.1:" + server.getAddress().getPort()));
+      await("db is NOT PROTECTED");
+
+      assertThat(browser.text())
+          .contains("a READY", "runs 19", "c SILENT", HOSTILE, "on a, backup on b");
+      assertThat(browser.evaluate("document.documentElement.scrollHeight").asInt()).isEqualTo(900);
+      String topmost =
+          "[...document.querySelectorAll('.machine')].sort((a, b) => a.offsetTop - b.offsetTop)[0].innerText";
+      assertThat(browser.evaluate(topmost).asText()).startsWith("db is NOT PROTECTED");
+
+      machines.remove(17);
+      WatchedPage.await("a removed machine goes", () -> !browser.text().contains("web17"));
+    } finally {
+      server.stop(0);
+    }
+  }
+
+  private static Machine unprotected(String name, String sentence) {
+    return new Machine(name, false, sentence, List.of(), List.of(), List.of(), null, null, null);
+  }
+
+  private static HttpServer serve(Supplier<PictureData> shown) throws IOException {
     InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     HttpServer server = HttpServer.create(address, 0);
     server.createContext(
@@ -90,7 +133,7 @@ class PictureInBrowserTest {
           exchange
               .getResponseHeaders()
               .add("Content-Type", data ? "application/json" : "text/html");
-          byte[] body = (data ? Json.line(data("kv")) : Picture.live()).getBytes(UTF_8);
+          byte[] body = (data ? Json.line(shown.get()) : Picture.live()).getBytes(UTF_8);
           exchange.sendResponseHeaders(200, body.length);
           exchange.getResponseBody().write(body);
           exchange.close();

@@ -3,19 +3,14 @@ package vmft.demo.picture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.URI;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 
-/**
- * The page of {@code vmft host --http} as a reader sees it, on computers that have a browser. With
- * {@code -Dvmft.images=DIR}, it also makes the pictures for the documentation.
- */
+/** The page of {@code vmft host --http} as a reader sees it, on computers that have a browser. */
 public final class WatchedPage implements AutoCloseable {
-  private static final String IMAGES = System.getProperty("vmft.images");
+
   private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(2);
 
   /** Null without a browser. */
@@ -47,20 +42,6 @@ public final class WatchedPage implements AutoCloseable {
   public void awaitText(String text) throws Exception {
     if (browser != null) {
       await(text, () -> browser.text().contains(text));
-    }
-  }
-
-  /**
-   * Makes a picture, if pictures are wanted. Then no other machine may run on this computer,
-   * because the page shows the details of a single one.
-   *
-   * @param title waits until that of the page begins with this
-   */
-  public void save(String picture, String title) throws Exception {
-    if (browser != null && IMAGES != null) {
-      await(title, () -> browser.evaluate("document.title").asText().startsWith(title));
-      awaitText(title.equals("✓") ? "log entries a second" : "outputs leave at once");
-      browser.save(Files.createDirectories(Path.of(IMAGES)).resolve(picture + ".png"));
     }
   }
 
