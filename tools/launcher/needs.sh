@@ -207,8 +207,8 @@ install_packages_for() {
 
 # Sets AS_ROOT to the command prefix for root. Fails if that would ask for a password.
 find_root_command() {
-  AS_ROOT=()
-  (("$(id -u)" != 0)) || return 0
+  read -ra AS_ROOT <<<"${VMFT_AS_ROOT-}"
+  (("$(id -u)" != 0 && ${#AS_ROOT[@]} == 0)) || return 0
   AS_ROOT=(sudo -n)
   command -v sudo >/dev/null && sudo -n true 2>/dev/null
 }

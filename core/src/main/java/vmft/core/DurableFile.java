@@ -13,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.channels.WritableByteChannel;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -155,6 +156,10 @@ public final class DurableFile {
    */
   public static void share(Path frozen, Path name) throws IOException {
     try {
+      // Under sudo, this process could link a file that the folder's owner may not read.
+      if (!Files.getOwner(frozen).equals(Files.getOwner(name.toAbsolutePath().getParent()))) {
+        throw new AccessDeniedException(frozen.toString());
+      }
       adopt(Files.createLink(name, frozen.toRealPath()));
     } catch (FileSystemException e) { // another file system, another owner, or the name exists
       replace(name, copy -> Files.copy(frozen, copy), FROZEN);

@@ -4,7 +4,7 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
+import vmft.core.UserFolders;
 
 /** What two processes must share, so that a command has the same result in both. */
 public final class Fingerprint {
@@ -22,10 +22,11 @@ public final class Fingerprint {
   /** The code, the folders, the time zone and the network of this process. */
   public static String ofProcess() throws IOException {
     StringBuilder text = new StringBuilder(ofCode());
-    for (String variable : List.of("HOME", "XDG_DATA_HOME", "VMFT_CERTS")) {
-      String folder = System.getenv(variable);
-      text.append(folder == null ? "" : new File(folder).getAbsolutePath()).append(':');
-    }
+    // Under sudo, a command has the data of the service, but the home folder of root.
+    File own = new File(UserFolders.home(System.getenv()), ".config/vmft/certs");
+    String certs = System.getenv().getOrDefault("VMFT_CERTS", own.exists() ? own.getPath() : "/");
+    text.append(UserFolders.data(System.getenv()).toAbsolutePath()).append(':');
+    text.append(new File(certs).getAbsolutePath()).append(':');
     return text.append(System.getenv("TZ"))
         .append(Files.readSymbolicLink(Path.of("/proc/self/ns/net")))
         .toString();

@@ -231,7 +231,7 @@ public record ImageBuilder(
 
   private Process start(Path tool, List<String> arguments) throws IOException {
     ProcessBuilder program =
-        new ProcessBuilder(Stream.concat(Stream.of(tool.toString()), arguments.stream()).toList());
+        new ProcessBuilder(ToolSettings.commandLine(environment, tool, arguments));
     program.environment().putAll(environment);
     ToolSettings.resolveShortNames(program.environment(), work);
     return program.redirectErrorStream(true).start();

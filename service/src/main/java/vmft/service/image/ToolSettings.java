@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -16,6 +17,21 @@ final class ToolSettings {
   private static final String REGISTRIES = "CONTAINERS_REGISTRIES_CONF";
 
   private ToolSettings() {}
+
+  /**
+   * Under {@code sudo vmft}, a builder runs as root again: its user namespace would shut it out of
+   * the operator's files.
+   */
+  static List<String> commandLine(
+      Map<String, String> environment, Path tool, List<String> arguments) {
+    List<String> line = new ArrayList<>();
+    if (environment.containsKey("VMFT_AS_ROOT")) {
+      line.addAll(List.of(environment.get("VMFT_AS_ROOT").split(" ")));
+    }
+    line.add(tool.toString());
+    line.addAll(arguments);
+    return line;
+  }
 
   /**
    * Without a runtime folder, as under sudo and systemd, skopeo looks for logins in a folder of
