@@ -7,6 +7,7 @@ import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import vmft.control.Registry;
@@ -210,9 +211,24 @@ record LocalUp(UpCommand command, UpOptions upOptions, Optional<Path> logs) {
         throw new VmftException(
             Failure.BAD_INPUT,
             "cannot publish port %d of %s: %s; choose another one"
-                .formatted(port.port(), port.host(), e.getMessage()),
+                .formatted(
+                    port.port(),
+                    port.host(),
+                    publisherOf(port)
+                        .map(it -> "the machine " + it + " has it")
+                        .orElse(e.getMessage())),
             e);
       }
     }
+  }
+
+  private static Optional<String> publisherOf(Publication port) {
+    return LocalMachine.all().stream()
+        .filter(LocalMachine::hasRunningHosts)
+        .flatMap(it -> ListedMachines.ask(LocalHostOptions.tlsOf(it), "").fleet().stream())
+        .flatMap(it -> it.published().entrySet().stream())
+        .filter(it -> it.getValue().stream().anyMatch(port::overlaps))
+        .map(Map.Entry::getKey)
+        .findFirst();
   }
 }

@@ -103,6 +103,7 @@ public final class Main implements Callable<Integer> {
       System.out.println(String.join("\n", new VersionText().getVersion()));
       return;
     }
+    WaitNotice.startFor(args);
     try {
       OptionalInt relayed = RelayedCommand.run(args);
       if (relayed.isPresent()) {

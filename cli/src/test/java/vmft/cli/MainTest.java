@@ -47,6 +47,13 @@ class MainTest {
   }
 
   @Test
+  void unknownLetterSuggestsNoOtherLetter() {
+    assertThat(vmft.execute("run", "-p", "80:80")).isEqualTo(ExitStatus.USAGE.code());
+    assertThat(err.toString())
+        .isEqualToIgnoringNewLines("vmft: unknown option '-p'. See ./vmft run --help");
+  }
+
+  @Test
   void unknownOptionSuggestsASimilarOne() {
     assertThat(vmft.execute("run", "--trase", "file")).isEqualTo(ExitStatus.USAGE.code());
     assertThat(err.toString())

@@ -11,6 +11,8 @@ public final class Spelling {
   public static String didYouMean(String typed, Collection<String> names) {
     return names.stream()
         .min(Comparator.comparingInt(name -> distance(typed, name)))
+        .filter(
+            name -> !typed.matches("-.") || name.equalsIgnoreCase(typed)) // all letters are similar
         .filter(name -> distance(typed, name) <= 1 + typed.length() / 4)
         .map(name -> " Did you mean %s?".formatted(name))
         .orElse("");

@@ -134,7 +134,7 @@ public final class MachineDebugger implements Tether {
       RunningReplica replica, Machine machine, Engine engine, IntConsumer dropFromTrace) {
     Daemon.start("gdb", () -> run(new ReplicaThread(replica), machine, engine, dropFromTrace));
     notes.accept(
-        "gdb can look at the machine: gdb-multiarch KERNEL -ex 'target remote :%d'"
+        "gdb can look at the machine: gdb-multiarch -ex 'target remote :%d'  # for symbols, add the guest's ELF file"
             .formatted(listener.port()));
   }
 

@@ -48,7 +48,7 @@ public record TraceDebugger(
         debugger.goTo(first);
       }
       out.printf(
-          "gdb can look at the recording: gdb-multiarch KERNEL -ex 'target remote :%d'%n",
+          "gdb can look at the recording: gdb-multiarch -ex 'target remote :%d'  # for symbols, add the guest's ELF file%n",
           listener.port());
       out.flush();
       boolean more = true;
