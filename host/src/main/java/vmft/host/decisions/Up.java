@@ -277,8 +277,17 @@ public record Up(
           "this host has another guest than %s, and not its newest disk; type this command on %s%s"
               .formatted(
                   name(),
-                  able.stream().map(Copy::host).collect(Collectors.joining(" or ")),
+                  hostsOf(able),
                   old.hasServices() && detached ? ", or here after ./vmft start " + name() : ""));
+    }
+    // The guest of a boot that has not happened yet may be only on a host whose copy is given up.
+    if (machine.state() == MachineState.BOOTING
+        && !kept.isEmpty()
+        && kept.stream().noneMatch(it -> it.host().equals(here.host()))
+        && current.stream().anyMatch(it -> !kept.contains(it) && fleet.isUp(it.host()))) {
+      return new Refuse(
+          "%s is about to boot, and the other hosts may lack its guest; type this command on %s"
+              .formatted(name(), hostsOf(able)));
     }
     Seed seed = Seed.NONE;
     if (next.storage() == Storage.COPIES && kept.isEmpty()) {
@@ -313,6 +322,10 @@ public record Up(
         kept,
         seed,
         machine.hasReplica() ? Reliance.DESCRIPTION_AND_SILENCE : Reliance.DESCRIPTION);
+  }
+
+  private static String hostsOf(List<Copy> copies) {
+    return copies.stream().map(Copy::host).collect(Collectors.joining(" or "));
   }
 
   /**

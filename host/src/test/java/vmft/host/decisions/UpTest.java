@@ -75,6 +75,16 @@ class UpTest {
   }
 
   @Test
+  void secondBootDoesNotGiveUpTheCopyBesideTheNewGuest() {
+    Situation booting = new Situation().described(Situation.NAME, Situation.VOLUME);
+    booting.claimed("new;version=1;by=x;copies=a/disk,c/disk");
+    UpRequest withoutC = Situation.request(Map.of(), true, "c");
+
+    assertThat(refusal(booting.up("c", false, withoutC))).endsWith("type this command on a");
+    assertThat(booting.up("a", false, withoutC)).isInstanceOf(Change.Boot.class);
+  }
+
+  @Test
   void hostWithoutTheGuestDoesNotTakeTheOnlyDisk() {
     UpRequest all =
         new UpRequest(Map.of(), Optional.empty(), true, true, false, Set.of("a", "b", "c"), false);
