@@ -42,6 +42,11 @@ public interface ClusterClient {
   /** Reads all hosts, and at least this machine. */
   Promise<Fleet> read(String machine);
 
+  /** The machine's newest term. */
+  default Promise<Long> term(String machine) {
+    return read(machine).map(it -> it.machine(machine).term());
+  }
+
   /** Makes a claim once; see {@link Registry#attempt}. */
   Promise<Verdict> attempt(Write write, Duration timeout);
 

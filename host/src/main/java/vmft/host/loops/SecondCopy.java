@@ -24,15 +24,10 @@ record SecondCopy(Context context, MachineFiles files, Observation seen, Fetch s
   /** The caller holds the lock of the folder. */
   Promise<Void> fetch() {
     // Before the lock was taken, an operator may have made this host's older copy the current one.
-    String name = seen.machine().name();
     return context
         .cluster()
-        .read(name)
-        .then(
-            now ->
-                now.machine(name).term() == seen.machine().term()
-                    ? fetchOriginal()
-                    : Promise.done());
+        .term(seen.machine().name())
+        .then(term -> term == seen.machine().term() ? fetchOriginal() : Promise.done());
   }
 
   private Promise<Void> fetchOriginal() {

@@ -29,6 +29,9 @@ final class ConfirmedData {
   /** The store that each fetched one stems from, until a replica continues the machine. */
   final Map<String, String> originals = new HashMap<>();
 
+  /** The stores of new backups that were given up before they had recorded anything. */
+  final Set<String> unrecordedStores = new HashSet<>();
+
   final Set<String> removedLives = new HashSet<>();
 
   private final World world;
@@ -134,6 +137,10 @@ final class ConfirmedData {
         .anyMatch(it -> it != null && it.hasMemory(memory));
   }
 
+  private boolean hasRecordedCopy(Set<String> memory) {
+    return memory.stream().anyMatch(it -> !unrecordedStores.contains(it) && exists(Set.of(it)));
+  }
+
   /** Whether these hosts are the only ones with every confirmed write. */
   boolean losesVolumeWithout(Set<String> hosts) {
     return hasData()
@@ -169,6 +176,7 @@ final class ConfirmedData {
                 Stream.of(memoryOnDisks()).filter(it -> truth.survivors().isEmpty()))
             .filter(this::exists)
             .toList();
+    List<Set<String>> recorded = memories.stream().filter(this::hasRecordedCopy).toList();
     deletion.run();
     truth.require(
         !hadVolume || exists(ledger), Truth.LAST_COPY, folder.node, "destroys the current volume");
@@ -180,7 +188,9 @@ final class ConfirmedData {
         folder.node,
         "destroys writes that the machine lacks");
     truth.require(
-        memories.stream().allMatch(this::exists),
+        memories.stream()
+            .allMatch(
+                it -> exists(it) || world.waives(Waiver.UNRECORDED_COPY, !recorded.contains(it))),
         Truth.LAST_COPY,
         folder.node,
         "destroys the memory in one of",

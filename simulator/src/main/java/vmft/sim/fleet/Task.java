@@ -223,6 +223,12 @@ abstract class Task implements EventLoop, ClusterClient {
     return world.arbiter.read(this);
   }
 
+  /** Takes no time: the fetch that follows it has a random delay of its own. */
+  @Override
+  public final Promise<Long> term(String machine) {
+    return Promise.of(world.arbiter.termOf(machine));
+  }
+
   @Override
   public final Promise<Verdict> attempt(Write write, Duration timeout) {
     Promise<Verdict> verdict = new Promise<>();

@@ -103,6 +103,8 @@ final class Truth {
 
   /** A claim has won the next term. */
   void onTerm(Task writer, Holder claim) {
+    // Another command's boot may have come between the two writes of recover.
+    chosen |= writer instanceof CommandProcess typed && typed.recovers;
     if (claim instanceof Holder.Boot) {
       if (writer instanceof CommandProcess command) {
         onBootAsked(command, !claim.copies().isEmpty());
@@ -486,6 +488,9 @@ final class Truth {
     other.data.abandonLedger();
     data.abandoned.addAll(other.data.abandoned);
     data.abandonedMemories.add(other.data.memoryOnDisks());
+    other.members().stream()
+        .filter(it -> !it.process.hasClaimed)
+        .forEach(it -> data.unrecordedStores.addAll(it.memoryIds()));
   }
 
   /** If {@code vmft recover} ends before its claim, the files stay aside until it is repeated. */

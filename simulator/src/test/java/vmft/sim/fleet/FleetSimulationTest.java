@@ -126,6 +126,19 @@ class FleetSimulationTest {
   }
 
   @Test
+  void fetchDoesNotOverwriteTheOlderCopyThatABootHasChosen() {
+    assertThat(FleetSimulation.run(8203474, Focus.FLEET, null).violation()).isEmpty();
+  }
+
+  @Test
+  void storeOfABackupThatWasGivenUpBeforeItsFirstRecordIsWaived() {
+    Report report = run(8440049);
+
+    assertThat(report.violation()).isEmpty();
+    assertThat(report.waivers()).contains(Waiver.UNRECORDED_COPY);
+  }
+
+  @Test
   void recordOfADeadBackupAtANewArbiterDoesNotPassToANewMachine() {
     assertThat(FleetSimulation.run(7824001, Focus.FLEET, null).violation()).isEmpty();
   }
