@@ -8,6 +8,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import vmft.channel.HostAndPort;
+import vmft.host.records.Description;
+import vmft.host.records.Fleet;
+import vmft.host.records.MachineRecord;
 import vmft.net.Publication;
 import vmft.net.gateway.GatewayUplink;
 import vmft.net.netty.GatewayServer;
@@ -49,7 +52,8 @@ final class Gateways implements AutoCloseable {
   }
 
   /** Closes what is not wanted before it opens anything, so that a port can change its machine. */
-  void publish(Map<String, List<Publication>> wanted) {
+  void publish(Fleet fleet) {
+    Map<String, List<Publication>> wanted = fleet.published();
     for (String machine : List.copyOf(open.keySet())) {
       if (!open.get(machine).ports.equals(wanted.get(machine))) {
         close(machine);
@@ -63,6 +67,15 @@ final class Gateways implements AutoCloseable {
         open(machine, wanted.get(machine));
       }
     }
+    open.forEach((machine, it) -> it.uplink.setMachineStopped(isStopped(fleet.machine(machine))));
+  }
+
+  private static boolean isStopped(MachineRecord machine) {
+    return !machine.hasReplica()
+        && machine
+            .described()
+            .filter(it -> it.wanted() == Description.Wanted.STOPPED && !it.replacing())
+            .isPresent();
   }
 
   private void open(String machine, List<Publication> ports) {

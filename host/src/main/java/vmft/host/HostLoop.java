@@ -237,7 +237,7 @@ final class HostLoop implements HostController.Host, AutoCloseable {
           // the arbiter has lost its majority; the switches go on
         }
         if (gateways.isPresent()) {
-          gateways.get().publish(fleet.published());
+          gateways.get().publish(fleet);
         }
       }
     } catch (InterruptedException e) {

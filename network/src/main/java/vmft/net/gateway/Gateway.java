@@ -161,6 +161,11 @@ final class Gateway implements AutoCloseable {
     poller.wakeUp();
   }
 
+  /** Thread-safe. */
+  void setMachineStopped(boolean stopped) {
+    tcp.setMachineStopped(stopped);
+  }
+
   /** Makes {@link #takeTurn} return. Thread-safe. */
   void wakeUp() {
     poller.wakeUp();

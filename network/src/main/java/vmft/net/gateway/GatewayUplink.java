@@ -114,6 +114,14 @@ public final class GatewayUplink implements AutoCloseable {
     return false;
   }
 
+  /**
+   * New clients of a stopped machine are reset, and open connections wait for its start. Repeat the
+   * call, because a gateway that restarts forgets it.
+   */
+  public void setMachineStopped(boolean stopped) {
+    gateway.setMachineStopped(stopped);
+  }
+
   /** Why the gateway does not work now, in one line. */
   public Optional<String> fault() {
     return Optional.ofNullable(fault);

@@ -28,6 +28,9 @@ final class TcpForwarder {
 
   private static final long CHECK_MILLIS = 1_000;
 
+  /** A machine that has started again answers by then, also before this host learns of it. */
+  private static final long STOPPED_MILLIS = 1_500;
+
   /** Finds a free port even if nine of ten are in use. */
   private static final int MAX_PORT_ATTEMPTS = 200;
 
@@ -47,6 +50,8 @@ final class TcpForwarder {
 
   /** By the server's address, as the guest sees it. */
   private final Map<InetSocketAddress, StandIn> standIns = new HashMap<>();
+
+  private volatile boolean machineStopped;
 
   TcpForwarder(
       Poller poller,
@@ -123,6 +128,11 @@ final class TcpForwarder {
     }
   }
 
+  /** Thread-safe. */
+  void setMachineStopped(boolean stopped) {
+    machineStopped = stopped;
+  }
+
   /** The guest may have missed any frame. */
   void repeat() {
     own.takeUnconfirmed().forEach(frame -> guest.send(frame.clone()));
@@ -164,7 +174,8 @@ final class TcpForwarder {
       if (relayed || !equals(connections.get(flow))) {
         return;
       }
-      if (guest.isAbsent() || Poller.nowMillis() - startMillis > HANDSHAKE_MILLIS) {
+      long patience = machineStopped ? STOPPED_MILLIS : HANDSHAKE_MILLIS;
+      if (guest.isAbsent() || Poller.nowMillis() - startMillis > patience) {
         close();
       } else {
         poller.after(CHECK_MILLIS, this::superviseHandshake);

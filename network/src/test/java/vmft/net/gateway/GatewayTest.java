@@ -103,6 +103,20 @@ class GatewayTest {
   }
 
   @Test
+  void stoppedMachineResetsNewClientsAndKeepsOpenConnections() throws Exception {
+    Ends open = connect(false);
+    network.loses = frame -> true;
+    network.uplinks.forEach(it -> it.setMachineStopped(true));
+
+    Socket late = network.onHosts(() -> new Socket("127.0.0.1", PORT_B));
+    late.setSoTimeout(KernelGuest.PATIENCE_MILLIS);
+    assertThatThrownBy(late.getInputStream()::read).hasMessage("Connection reset");
+
+    network.loses = frame -> false;
+    assertWorks(open);
+  }
+
+  @Test
   void resetThatAnOutageHasLostIsRepeated() throws Exception {
     Ends ends = connect(false);
     CountDownLatch lost = new CountDownLatch(1);

@@ -11,6 +11,7 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
@@ -52,6 +53,7 @@ final class KernelGuest implements AutoCloseable {
   /** Decides for each frame, in both directions. */
   volatile Predicate<byte[]> loses = frame -> false;
 
+  final List<GatewayUplink> uplinks = new ArrayList<>();
   private final Deque<AutoCloseable> opened = new ArrayDeque<>();
   private final NetworkNamespace guest = opens(NetworkNamespace.create());
   private final NetworkNamespace hosts = opens(NetworkNamespace.create());
@@ -109,6 +111,7 @@ final class KernelGuest implements AutoCloseable {
                     own,
                     notes::add));
     server.open(machine, own, uplink::fault);
+    uplinks.add(uplink);
     gateways.put(name, new InetSocketAddress(InetAddress.getLoopbackAddress(), server.port()));
   }
 
