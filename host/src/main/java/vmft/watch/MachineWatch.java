@@ -83,7 +83,6 @@ public final class MachineWatch implements AutoCloseable {
 
   private final TlsSettings tls;
 
-  /** Read once, because a renewed certificate has no effect until a restart. */
   private final Optional<Registry> arbiter;
 
   private final Consumer<String> notes;
@@ -110,6 +109,7 @@ public final class MachineWatch implements AutoCloseable {
 
   private final long startNanos = System.nanoTime();
   private final long startMillis = System.currentTimeMillis();
+  private final OwnPauses pauses = new OwnPauses(startNanos);
 
   /** What each host has found, by its name. */
   private final Map<String, List<Finding>> findings = new ConcurrentHashMap<>();
@@ -254,7 +254,8 @@ public final class MachineWatch implements AutoCloseable {
         }
       }
     }
-    return update(now);
+    pauses.tick(now);
+    return pauses.isOutdated(now) ? List.of() : update(now);
   }
 
   private void findSources(long now) {
@@ -400,6 +401,11 @@ public final class MachineWatch implements AutoCloseable {
 
   /** What a browser gets at a path. */
   public synchronized Page page(String path) {
+    if (path.equals("/health") && pauses.isOutdated(System.nanoTime())) {
+      return Page.text(
+          "503 Service Unavailable",
+          "The machines are UNKNOWN: this host was frozen, and asks them again.\n");
+    }
     boolean fresh = isFresh(System.nanoTime());
     Read last = read;
     Optional<Votes> votes =
