@@ -48,7 +48,7 @@ final class ConsoleCommand extends Subcommand {
     }
     try (ConsoleTarget replicas = ConsoleTarget.find(target, tls.settings(), spec);
         Terminal terminal = Terminal.raw()) {
-      ConsoleScreen session = new ConsoleScreen(terminal.isTerminal(), true);
+      ConsoleScreen session = new ConsoleScreen(terminal.isTerminal());
       try (ConsoleClient client = replicas.attach(session)) {
         Daemon.start("console-input", () -> forwardInput(client, session));
         session.awaitEnd(client, replicas.addresses(), patienceSeconds);

@@ -41,12 +41,11 @@ final class ConsoleScreen implements ConsoleClient.Listener {
   /**
    * @param terminal whether stdin is a terminal; it is then in raw mode, and its answers to queries
    *     reach the guest
-   * @param follows whether it stays after the output so far
    */
-  ConsoleScreen(boolean terminal, boolean follows) {
+  ConsoleScreen(boolean terminal) {
     this.out = System.out;
     this.err = System.err;
-    this.follows = follows;
+    this.follows = true;
     this.terminal = terminal;
     this.queries = terminal ? null : TerminalQueries.filterForStdout();
     if (terminal) {
@@ -54,13 +53,17 @@ final class ConsoleScreen implements ConsoleClient.Listener {
     }
   }
 
-  /** Copies the output so far, unchanged. */
-  ConsoleScreen(PrintStream out, PrintStream err) {
+  /**
+   * Shows a log. Its queries are removed for a pipe, too, because that often ends at a terminal.
+   *
+   * @param follows whether it stays after the output so far
+   */
+  ConsoleScreen(PrintStream out, PrintStream err, boolean follows) {
     this.out = out;
     this.err = err;
-    this.follows = false;
+    this.follows = follows;
     this.terminal = false;
-    this.queries = null;
+    this.queries = new TerminalQueries();
   }
 
   /**

@@ -94,7 +94,7 @@ final class Foreground {
     hosts.admit(temporary || bootsServices ? 1 : Integer.MAX_VALUE);
     hosts.wakeOnChanges();
     try (Terminal terminal = hasServices ? null : Terminal.raw()) {
-      screen = new ConsoleScreen(terminal != null && terminal.isTerminal(), true);
+      screen = new ConsoleScreen(terminal != null && terminal.isTerminal());
       while (requestedCode == null) {
         if (!look(hasServices, temporary) && hosts.closeIfIdle()) {
           return ExitStatus.OK.code();

@@ -100,7 +100,9 @@ final class HostedCommands implements RelayServer.Handler, AutoCloseable {
       if (command instanceof LogsCommand logs) {
         logs.printOn(
             new ConsoleScreen(
-                new PrintStream(out, true, UTF_8), new PrintStream(err, true, UTF_8)));
+                new PrintStream(out, true, UTF_8),
+                new PrintStream(err, true, UTF_8),
+                /* follows= */ false));
       } else if (command instanceof ExecCommand inGuest) {
         inGuest.leaveTo(this::keep);
       }

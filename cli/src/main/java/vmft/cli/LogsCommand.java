@@ -39,7 +39,8 @@ final class LogsCommand extends Subcommand {
   @Override
   public Integer call() throws InterruptedException {
     tls.select(name);
-    ConsoleScreen screen = otherScreen.orElseGet(() -> new ConsoleScreen(false, follow));
+    ConsoleScreen screen =
+        otherScreen.orElseGet(() -> new ConsoleScreen(System.out, System.err, follow));
     try (ConsoleTarget replicas = ConsoleTarget.find(List.of(name), tls.settings(), spec);
         ConsoleClient client = replicas.attach(screen)) {
       screen.awaitEnd(client, replicas.addresses(), PATIENCE_SECONDS);

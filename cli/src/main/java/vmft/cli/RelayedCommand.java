@@ -8,7 +8,6 @@ import java.util.stream.Stream;
 import vmft.cli.relay.Fingerprint;
 import vmft.cli.relay.Parcel;
 import vmft.cli.relay.RelayClient;
-import vmft.cli.terminal.TerminalQueries;
 import vmft.control.ThisHost;
 import vmft.host.commands.ListedRoute;
 import vmft.mail.GuestCommand;
@@ -67,8 +66,7 @@ final class RelayedCommand {
   }
 
   private static int finish(Result result, RelayClient host) throws InterruptedException {
-    TerminalQueries queries = TerminalQueries.filterForStdout();
-    System.out.writeBytes(queries == null ? result.out : queries.removeFrom(result.out));
+    System.out.writeBytes(result.out);
     System.out.flush();
     System.err.print(result.err);
     if (result.exec.isEmpty()) {

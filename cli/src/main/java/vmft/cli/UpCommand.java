@@ -34,7 +34,7 @@ import vmft.local.LocalMachine;
       "With --detach, type it once, on a host that has the guest; './vmft host' does the rest."
           + " Without it, type it on every host that shall take part: the first runs the machine,"
           + " the second protects it, and the others are spares. On a computer without a list of"
-          + " hosts (./vmft certs), it starts three hosts there, in the background with --detach."
+          + " hosts (./vmft host init), it starts three hosts there, in the background with --detach."
     },
     footer = {
       "",
@@ -165,7 +165,7 @@ class UpCommand extends AgentCommand {
                 || (!isForHosts(option)
                     && !LOCAL.contains(option.longestName())
                     && !MachineOptions.belongsTo(ProtocolOptions.class, option)),
-        " needs a list of hosts, which './vmft certs' writes");
+        " needs a list of hosts, which './vmft host init' begins");
     if (upOptions.detaches()) {
       refuse(option -> LOCAL.contains(option.longestName()), " cannot be combined with --detach");
     }

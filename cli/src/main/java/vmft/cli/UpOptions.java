@@ -327,7 +327,7 @@ final class UpOptions {
     Ranges.require("--backups", backups, 1, Roster.MAX_BACKUPS);
     if (local && backups > 1) {
       throw VmftException.badInput(
-          "--backups 2 needs a list of hosts, which './vmft certs' writes; to see it on one computer: ./vmft demo --backups 2");
+          "--backups 2 needs a list of hosts, which './vmft host init' begins; to see it on one computer: ./vmft demo --backups 2");
     }
     return backups;
   }

@@ -34,6 +34,7 @@ import vmft.host.records.MachineRecord;
 import vmft.host.records.Reach;
 import vmft.host.records.Setting;
 import vmft.net.Publication;
+import vmft.protocol.ReplicaState;
 import vmft.run.OfferedMachine;
 import vmft.tls.TlsException;
 import vmft.tls.TlsSettings;
@@ -161,8 +162,10 @@ public record Checkup(
           .append(machine.backups().size() == 1 ? " follows" : " follow");
     }
     List<String> spares = new ArrayList<>(fleet.spares(machine));
-    if (!spares.isEmpty() && machine.described().filter(Description::detached).isPresent()) {
-      Collections.sort(spares);
+    Collections.sort(spares);
+    if (!spares.isEmpty() && holder.filter(Checkup::addsBackup).isPresent()) {
+      text.append(", ").append(String.join(" or ", spares)).append(" is joining");
+    } else if (!spares.isEmpty() && machine.described().filter(Description::detached).isPresent()) {
       text.append(", ")
           .append(String.join(" and ", spares))
           .append(spares.size() == 1 ? " is a spare" : " are spares");
@@ -175,6 +178,10 @@ public record Checkup(
           .append(stores.isEmpty() ? "no store" : "stores on " + stores);
     }
     return text + "." + (clients.isEmpty() ? "" : " Clients: " + clients);
+  }
+
+  private static boolean addsBackup(ReplicaReport live) {
+    return live.status().state() == ReplicaState.ADDING_BACKUP || live.status().roster().joining();
   }
 
   /** Empty for a machine without a network. */

@@ -68,6 +68,10 @@ public record Outcome(Registry registry, String name, Consumer<String> progress)
       Checkup now = Checkup.of(registry, fleet, name);
       Health health = now.health();
       if (health.level() == Health.Level.PROTECTED) {
+        if (now.backups().size() > now.machine().wantedBackups()) {
+          progress.accept(
+              "%s is to have one backup, so one of its replicas leaves soon.".formatted(name));
+        }
         return now.machine().wantedBackups() > 1 ? secondBackup() : protectedLine(now, fleet);
       }
       if (health.gaps().isEmpty() || now.machine().described().isEmpty()) {
