@@ -89,9 +89,12 @@ record Guest(
 
   /** The same without a way out of the network, and with a raw disk. */
   static List<String> qemuWithDisk(String id, String file) {
+    return Programs.concat(qemuDevices("restrict=on"), qemuDisk(id, file));
+  }
+
+  static List<String> qemuDisk(String id, String file) {
     String drive = "id=%s,if=none,format=raw,%s".formatted(id, file);
-    List<String> disk = List.of("-device", "virtio-blk-device,drive=" + id, "-drive", drive);
-    return Programs.concat(qemuDevices("restrict=on"), disk);
+    return List.of("-device", "virtio-blk-device,drive=" + id, "-drive", drive);
   }
 
   /** Whether it needs no firmware. */

@@ -1,6 +1,8 @@
 package vmft.bench;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import vmft.bench.Service.Load;
@@ -8,6 +10,8 @@ import vmft.cluster.Cluster;
 import vmft.cluster.ClusterException;
 import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
+import vmft.cluster.Programs;
+import vmft.core.DurableFile;
 import vmft.demo.scenario.Demo;
 
 /**
@@ -53,7 +57,7 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
       Sheet sheet = sheet(load);
       lineup.addNotes(sheet, packages);
       sheet.note("CPU is the time per request of all processes but the client");
-      sheet.note("only protected machines have a volume, and sync their data to it");
+      sheet.note("all databases sync each commit to the same disk of this computer");
       machines.stream().filter(sheet::has).forEach(it -> sheet.addRatio(it, Lineup.NATIVE));
       if (sheet.has(Lineup.OTHER_VMFT)) {
         sheet.addRatio(Lineup.VMFT, Lineup.OTHER_VMFT);
@@ -84,14 +88,25 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
   }
 
   private List<String> command(String contender, int port) throws IOException {
-    Guest guest = Guest.linuxWith(packages.guest(), packages.guest().append(), List.of());
-    return switch (contender) {
-      case Lineup.NATIVE -> packages.command(service.script("", "serve", port));
-      case Lineup.QEMU ->
-          guest.qemu(
-              Guest.qemuDevices("hostfwd=tcp:127.0.0.1:" + port + "-:" + service.guestPort()));
-      default -> lineup.vmft(contender, guest.arguments("run", List.of(service.publication(port))));
-    };
+    Path data = Files.createTempDirectory(lineup.bench().scratch(""), "data");
+    if (contender.equals(Lineup.NATIVE)) {
+      return Programs.concat(
+          List.of("env", "VMFT_VOLUME=" + data),
+          packages.command(service.script("", "serve", port)));
+    }
+    Path image = data.resolve("volume.img");
+    DurableFile.resize(image, 1L << 30);
+    Guest guest =
+        Guest.linuxWith(
+            packages.guest(), packages.guest().append() + " vmft.volume=/data", List.of());
+    if (contender.equals(Lineup.QEMU)) {
+      String network = "hostfwd=tcp:127.0.0.1:" + port + "-:" + service.guestPort();
+      return guest.qemu(
+          Programs.concat(Guest.qemuDevices(network), Guest.qemuDisk("volume", "file=" + image)));
+    }
+    return lineup.vmft(
+        contender,
+        guest.arguments("run", List.of(service.publication(port), "--disk=" + image + ",mode=rw")));
   }
 
   /** An option of {@code up}, and where clients then connect. */

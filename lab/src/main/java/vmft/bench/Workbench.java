@@ -49,6 +49,7 @@ final class Workbench implements AutoCloseable {
     this.repetitions = repetitions;
     this.quick = quick;
     this.progress = progress;
+    Runtime.getRuntime().addShutdownHook(new Thread(this::closeAfterSignal, "bench-end"));
   }
 
   int repetitions() {
@@ -172,6 +173,17 @@ final class Workbench implements AutoCloseable {
   static boolean isInstalled(String program) {
     return Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator))
         .anyMatch(folder -> Path.of(folder, program).toFile().canExecute());
+  }
+
+  private void closeAfterSignal() {
+    if (Files.exists(folder)) {
+      ProcessHandle.current().descendants().toList().forEach(ProcessHandle::destroyForcibly);
+      try {
+        close();
+      } catch (IOException e) {
+        progress("cannot delete " + folder + ": " + e.getMessage());
+      }
+    }
   }
 
   @Override
