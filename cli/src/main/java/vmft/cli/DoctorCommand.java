@@ -7,7 +7,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import vmft.control.ThisHost;
 import vmft.engine.EngineUnavailableException;
-import vmft.engine.jit.WindowRules;
+import vmft.engine.jit.memory.WindowRules;
 import vmft.host.doctor.Diagnosis;
 import vmft.host.doctor.Examination;
 import vmft.image.GuestImage;

@@ -12,7 +12,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
 import vmft.core.Spelling;
 import vmft.core.VmftException;
 import vmft.engine.EngineUnavailableException;
-import vmft.engine.jit.HostLimits;
+import vmft.engine.jit.platform.HostLimits;
 import vmft.playback.OtherRelease;
 import vmft.service.guest.DebianParts;
 import vmft.tls.TlsException;

@@ -26,7 +26,7 @@ import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 import vmft.channel.HostAndPort;
 import vmft.core.Version;
-import vmft.engine.jit.WindowRules;
+import vmft.engine.jit.memory.WindowRules;
 import vmft.host.ExportArgument;
 import vmft.host.records.TimeSpan;
 import vmft.host.records.VolumeSetting;

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import vmft.engine.jit.WindowRules;
+import vmft.engine.jit.memory.WindowRules;
 import vmft.setup.Guests;
 
 /** Protected machines whose guests strain the host's MMU, and whose replicas die. */

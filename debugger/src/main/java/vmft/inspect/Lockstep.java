@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import vmft.engine.GuestMemory;
 import vmft.engine.HartState;
-import vmft.engine.jit.Instruction;
+import vmft.engine.jit.isa.Instruction;
 import vmft.inspect.Narrowing.ReplayStarter;
 import vmft.machine.GuestAddresses;
 import vmft.machine.Machine;

@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import vmft.core.Daemon;
-import vmft.engine.jit.HostLimits;
+import vmft.engine.jit.platform.HostLimits;
 import vmft.host.agent.CrashWatch;
 
 /**

@@ -3,7 +3,7 @@ package vmft.setup;
 import vmft.device.disk.DiskImage;
 import vmft.engine.CpuEngine;
 import vmft.engine.jit.JitEngine;
-import vmft.engine.jit.WindowRules;
+import vmft.engine.jit.memory.WindowRules;
 import vmft.engine.unicorn.UnicornEngine;
 import vmft.image.GuestImage;
 import vmft.machine.Machine;

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import vmft.engine.jit.WindowRules;
+import vmft.engine.jit.memory.WindowRules;
 import vmft.setup.TestGuests;
 
 /** A machine with windows shares its JVM with other native code. Each test has a JVM of its own. */

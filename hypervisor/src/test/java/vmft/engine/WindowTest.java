@@ -33,7 +33,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import vmft.engine.jit.JitEngine;
-import vmft.engine.jit.WindowRules;
+import vmft.engine.jit.memory.WindowRules;
 
 /**
  * Code that reaches memory through the host's MMU does what the interpreter does, which has no

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import vmft.engine.jit.WindowRules;
+import vmft.engine.jit.memory.WindowRules;
 
 /**
  * Lets the successor of a crashed replica do without windows, because its guest would probably

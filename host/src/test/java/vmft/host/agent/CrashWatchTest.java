@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import vmft.engine.jit.WindowRules;
+import vmft.engine.jit.memory.WindowRules;
 
 /** Real JVMs lock a machine's folder one after the other, and end by signals. */
 @Timeout(300)

@@ -1,6 +1,32 @@
 package vmft.engine.jit;
 
-import vmft.engine.jit.Interpreter.Next;
+import vmft.engine.jit.isa.Csrs;
+import vmft.engine.jit.isa.Instruction;
+import vmft.engine.jit.isa.Interpreter;
+import vmft.engine.jit.isa.Interpreter.Next;
+import vmft.engine.jit.isa.Mmu;
+import vmft.engine.jit.isa.Trap;
+import vmft.engine.jit.isa.Traps;
+import vmft.engine.jit.memory.Access;
+import vmft.engine.jit.memory.AddressSpaces;
+import vmft.engine.jit.memory.Form;
+import vmft.engine.jit.memory.Hart;
+import vmft.engine.jit.memory.Mstatus;
+import vmft.engine.jit.memory.Observer;
+import vmft.engine.jit.memory.Payoff;
+import vmft.engine.jit.memory.Privilege;
+import vmft.engine.jit.memory.Ram;
+import vmft.engine.jit.platform.NativeCall;
+import vmft.engine.jit.platform.NativeMemory;
+import vmft.engine.jit.platform.X86Assembler;
+import vmft.engine.jit.x86.CodeCache;
+import vmft.engine.jit.x86.CodeGenerator;
+import vmft.engine.jit.x86.Exit;
+import vmft.engine.jit.x86.PageLink;
+import vmft.engine.jit.x86.RoundingCode;
+import vmft.engine.jit.x86.Scout;
+import vmft.engine.jit.x86.Stubs;
+import vmft.engine.jit.x86.SystemCode;
 
 /**
  * Runs generated code, and handles its exits: fills the TLB, translates and links blocks, and hands
@@ -217,7 +243,7 @@ final class Executor {
   private int enter(int position) {
     spaces.settleWindows();
     int privilege = hart.privilege();
-    hart.set(Hart.PENDING, csrs.pending() != 0 ? Csrs.SIE : 0);
+    hart.set(Hart.PENDING, csrs.pending() != 0 ? Mstatus.SIE : 0);
     hart.set(Hart.FLOAT_MODE, csrs.floatMode());
     hart.set(Hart.MXCSR, RoundingCode.mxcsr(csrs.roundingMode()));
     NativeCall.enter(hart.address + Hart.RBP, code.address() + position, code.address());
@@ -525,7 +551,7 @@ final class Executor {
   }
 
   private int execute(int word) {
-    if (word == Interpreter.ECALL && hart.privilege() == Csrs.USER) {
+    if (word == Interpreter.ECALL && hart.privilege() == Privilege.USER) {
       return trap(new Trap(Trap.ECALL, 0)); // to throw it takes longer than most system calls
     }
     Instruction instruction = cache.decodeOften(word);

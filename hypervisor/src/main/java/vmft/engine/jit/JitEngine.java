@@ -26,7 +26,28 @@ import vmft.engine.LoggedAnswers;
 import vmft.engine.MemorySnapshot;
 import vmft.engine.StopReason;
 import vmft.engine.Watchpoint;
-import vmft.engine.jit.Interpreter.Next;
+import vmft.engine.jit.isa.Csrs;
+import vmft.engine.jit.isa.Interpreter;
+import vmft.engine.jit.isa.Interpreter.Next;
+import vmft.engine.jit.isa.Mmu;
+import vmft.engine.jit.isa.Traps;
+import vmft.engine.jit.memory.AddressSpaces;
+import vmft.engine.jit.memory.Hart;
+import vmft.engine.jit.memory.HostMmu;
+import vmft.engine.jit.memory.Observer;
+import vmft.engine.jit.memory.Privilege;
+import vmft.engine.jit.memory.Ram;
+import vmft.engine.jit.memory.WindowRules;
+import vmft.engine.jit.memory.Windows;
+import vmft.engine.jit.platform.HostLimits;
+import vmft.engine.jit.platform.NativeCall;
+import vmft.engine.jit.platform.NativeMemory;
+import vmft.engine.jit.platform.PerfMap;
+import vmft.engine.jit.platform.X86Assembler;
+import vmft.engine.jit.x86.CodeCache;
+import vmft.engine.jit.x86.CodeGenerator;
+import vmft.engine.jit.x86.CryptographyCode;
+import vmft.engine.jit.x86.Stubs;
 
 /** {@link CpuEngine} that translates guest code to x86-64; see the package for an overview. */
 public final class JitEngine implements CpuEngine {
@@ -54,7 +75,7 @@ public final class JitEngine implements CpuEngine {
   /** A loop has to run for about as long as its translation takes in a cold JVM. */
   private static final int SAMPLES_OF_HOT_LOOP = 32;
 
-  /** A program has to run for about as long as it takes to fill a window; see {@link Payoff}. */
+  /** A program has to run for about as long as it takes to fill a window; see {@code Payoff}. */
   private static final int SLICES_BEFORE_WINDOW = 1024;
 
   // For an eager engine
@@ -195,7 +216,7 @@ public final class JitEngine implements CpuEngine {
     AddressSpaces ownSpaces = new AddressSpaces(own, ram, observer, contexts, new Windows(windows));
     Csrs ownCsrs = new Csrs(cores.size(), own, ownSpaces, answers, bus);
     Traps ownTraps = new Traps(own, ownCsrs, ownSpaces);
-    own.set(Hart.PRIVILEGE, Csrs.MACHINE);
+    own.set(Hart.PRIVILEGE, Privilege.MACHINE);
     own.set(Hart.PC, ram.base);
     own.set(Hart.RESERVATION, -1);
     own.set(Hart.ANSWERS, Pointer.nativeValue(Native.getDirectBufferPointer(answerMemory)));
@@ -223,8 +244,7 @@ public final class JitEngine implements CpuEngine {
 
   /** Whether this host's processor can run the generated code. */
   public static boolean isSupported() {
-    String processor = System.getProperty("os.arch");
-    return processor.equals("amd64") || processor.equals("x86_64");
+    return X86Assembler.runsHere();
   }
 
   /**
@@ -251,7 +271,7 @@ public final class JitEngine implements CpuEngine {
     return eager(ramBase, ramBytes, bus, WindowRules.mmu());
   }
 
-  static JitEngine eager(long ramBase, long ramBytes, Bus bus, HostMmu mmu) {
+  public static JitEngine eager(long ramBase, long ramBytes, Bus bus, HostMmu mmu) {
     return create(ramBase, ramBytes, bus, new Tuning(CODE_BYTES, true, SHORT_SLICE, mmu));
   }
 

@@ -2,6 +2,15 @@ package vmft.engine.jit;
 
 import java.nio.ByteBuffer;
 import vmft.engine.LargeBuffer;
+import vmft.engine.jit.isa.Instruction;
+import vmft.engine.jit.isa.Interpreter;
+import vmft.engine.jit.isa.Mmu;
+import vmft.engine.jit.memory.Access;
+import vmft.engine.jit.memory.AddressSpaces;
+import vmft.engine.jit.memory.Hart;
+import vmft.engine.jit.memory.Observer;
+import vmft.engine.jit.memory.Ram;
+import vmft.engine.jit.x86.CodeCache;
 
 /**
  * Takes the place of generated code on hosts that cannot run any: interprets the integer

@@ -1,7 +1,19 @@
 package vmft.engine.jit;
 
+import vmft.engine.jit.memory.Access;
+import vmft.engine.jit.memory.AddressSpaces;
+import vmft.engine.jit.memory.Hart;
+import vmft.engine.jit.memory.Leaf;
+import vmft.engine.jit.memory.Payoff;
+import vmft.engine.jit.memory.Pmp;
+import vmft.engine.jit.memory.Privilege;
+import vmft.engine.jit.memory.Ram;
+import vmft.engine.jit.memory.Window;
+import vmft.engine.jit.platform.NativeMemory;
+import vmft.engine.jit.x86.CodeCache;
+
 /**
- * Maps pages into the present {@link Window}. It maps only what {@link Translations} has, and walks
+ * Maps pages into the present {@link Window}. It maps only what {@code Translations} has, and walks
  * no page table, so the guest cannot tell which pages a window holds.
  */
 final class WindowFiller {
@@ -37,7 +49,7 @@ final class WindowFiller {
     int needed = Access.LOAD.permission | type.permission;
     boolean allowed =
         (leaf & Leaf.READ) != 0
-            && (leaf & Leaf.USER) != 0 == (privilege == Csrs.USER)
+            && (leaf & Leaf.USER) != 0 == (privilege == Privilege.USER)
             && ram.contains(physical)
             && (pmp.pagePermissions(physical, privilege) & needed) == needed
             && (type == Access.LOAD || Leaf.isDirty(leaf) && !code.isCode(physical));

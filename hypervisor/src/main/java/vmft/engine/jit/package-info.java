@@ -2,10 +2,13 @@
  * The {@link vmft.engine.CpuEngine} that translates the guest's code to x86-64 machine code, in
  * Java.
  *
- * <p>{@link vmft.engine.jit.CodeGenerator} translates a block when the guest first runs it. {@link
- * vmft.engine.jit.Interpreter} executes the rest, one instruction at a time: device accesses,
- * traps, most CSRs, and whatever is rare. Both work on the same decoded {@link
- * vmft.engine.jit.Instruction}. {@link vmft.engine.jit.Executor} switches between the two.
+ * <p>{@link vmft.engine.jit.x86.CodeGenerator} translates a block when the guest first runs it.
+ * {@link vmft.engine.jit.isa.Interpreter} executes the rest, one instruction at a time: device
+ * accesses, traps, most CSRs, and whatever is rare. Both work on the same decoded {@link
+ * vmft.engine.jit.isa.Instruction}. {@link vmft.engine.jit.Executor} switches between the two.
+ *
+ * <p>Each of the packages {@code x86}, {@code isa}, {@code memory} and {@code platform} uses only
+ * those after it.
  *
  * <p>The life of a block:
  *

@@ -18,6 +18,7 @@ import vmft.engine.AddressRange;
 import vmft.engine.Bus;
 import vmft.engine.HartState;
 import vmft.engine.StopReason;
+import vmft.engine.jit.isa.Csrs;
 
 class CryptographyTest {
   private static final long RAM = 0x8000_0000L;

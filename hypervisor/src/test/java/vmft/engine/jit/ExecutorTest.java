@@ -10,7 +10,24 @@ import org.junit.jupiter.api.Timeout;
 import vmft.engine.AddressRange;
 import vmft.engine.AnswerQueue;
 import vmft.engine.Bus;
-import vmft.engine.jit.Interpreter.Next;
+import vmft.engine.jit.isa.Csrs;
+import vmft.engine.jit.isa.Interpreter;
+import vmft.engine.jit.isa.Interpreter.Next;
+import vmft.engine.jit.isa.Mmu;
+import vmft.engine.jit.isa.Traps;
+import vmft.engine.jit.memory.AddressSpaces;
+import vmft.engine.jit.memory.Hart;
+import vmft.engine.jit.memory.Observer;
+import vmft.engine.jit.memory.Privilege;
+import vmft.engine.jit.memory.Ram;
+import vmft.engine.jit.memory.Windows;
+import vmft.engine.jit.platform.NativeCall;
+import vmft.engine.jit.platform.NativeMemory;
+import vmft.engine.jit.platform.X86Assembler;
+import vmft.engine.jit.x86.CodeCache;
+import vmft.engine.jit.x86.CodeGenerator;
+import vmft.engine.jit.x86.Exit;
+import vmft.engine.jit.x86.Stubs;
 
 /** Exits of generated code that no guest causes by itself. */
 class ExecutorTest {
@@ -51,7 +68,7 @@ class ExecutorTest {
 
   ExecutorTest() {
     NativeCall.bind();
-    hart.set(Hart.PRIVILEGE, Csrs.MACHINE);
+    hart.set(Hart.PRIVILEGE, Privilege.MACHINE);
     hart.set(Hart.PC, RAM);
     cache.add(spaces);
     executor =

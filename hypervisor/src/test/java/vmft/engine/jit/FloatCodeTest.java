@@ -13,6 +13,11 @@ import vmft.engine.AnswerQueue;
 import vmft.engine.Bus;
 import vmft.engine.HartState;
 import vmft.engine.StopReason;
+import vmft.engine.jit.isa.Csrs;
+import vmft.engine.jit.isa.FloatingPoint;
+import vmft.engine.jit.isa.Instruction;
+import vmft.engine.jit.memory.Hart;
+import vmft.engine.jit.memory.Mstatus;
 
 /** Generated code computes what {@link FloatingPoint} computes, flags and NaN boxes included. */
 @Tag("slow")
@@ -64,7 +69,7 @@ class FloatCodeTest {
   private void check(int programs, Supplier<int[]> source) {
     try (JitEngine engine = JitEngine.create(RAM, 4096, new NoDevices())) {
       SortedMap<Integer, Long> csrs = engine.exportState().csrs();
-      csrs.merge(MSTATUS, Csrs.FS, (a, b) -> a | b);
+      csrs.merge(MSTATUS, Mstatus.FS, (a, b) -> a | b);
       for (int program = 0; program < programs; program++) {
         csrs.put(FCSR, (long) random.nextInt(4) << 5);
         long[] x = random.longs(32).map(v -> v >> random.nextInt(64)).toArray();

@@ -1,0 +1,107 @@
+package vmft.engine.jit.memory;
+
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.concurrent.atomic.AtomicIntegerArray;
+import vmft.engine.LargeBuffer;
+import vmft.engine.MemorySnapshot;
+import vmft.engine.jit.platform.NativeMemory;
+
+/**
+ * A snapshot that costs nothing at first. Before a page changes, {@link Ram} has it copied, unless
+ * the reader was faster.
+ *
+ * <p>Until it is closed, neither thread waits for the other: both copy the page first, and the
+ * first to mark it decides which copy counts.
+ */
+final class CopyOnWrite implements MemorySnapshot {
+  // What has happened to a page since the snapshot
+  private static final int UNCHANGED = 0;
+  private static final int READ = -1; // any other: it is that copy, counted from 1
+
+  /** Stays allocated for the next snapshot. The guest would wait for each page again. */
+  private static final int KEPT_BYTES = 4 << 20;
+
+  private final LargeBuffer ram;
+  final NativeMemory.Large copies;
+  private final BitSet changed;
+  private final BitSet filled;
+  private final AtomicIntegerArray pages;
+  private int copied;
+  private boolean closed;
+  private volatile boolean free;
+
+  /**
+   * @param copies as large as RAM; the host allocates the pages that are used
+   * @param changed see {@link #isChanged}
+   * @param filled the huge pages that may hold more than zeros. Reading others would allocate them
+   */
+  CopyOnWrite(LargeBuffer ram, NativeMemory.Large copies, BitSet changed, BitSet filled) {
+    this.filled = filled;
+    this.ram = ram;
+    this.copies = copies;
+    this.changed = changed;
+    pages = new AtomicIntegerArray((int) (ram.size() / PAGE_BYTES));
+  }
+
+  /** The page is about to change. Only the engine's thread calls this. */
+  void copy(int page) {
+    if (isInRam(page)) {
+      long at = (long) page * PAGE_BYTES;
+      long to = (long) copied++ * PAGE_BYTES;
+      copies
+          .bytes()
+          .part(to)
+          .put(LargeBuffer.index(to), ram.part(at), LargeBuffer.index(at), PAGE_BYTES);
+      pages.compareAndSet(page, UNCHANGED, copied);
+    }
+  }
+
+  private boolean isInRam(int page) {
+    return filled.get(page / Ram.PAGES_OF_HUGE) && pages.get(page) == UNCHANGED;
+  }
+
+  @Override
+  public int pages() {
+    return pages.length();
+  }
+
+  @Override
+  public boolean isChanged(int page) {
+    return changed.get(page);
+  }
+
+  @Override
+  public synchronized void read(int page, byte[] into, int at) {
+    if (closed) { // so RAM may have been unmapped
+      throw new IllegalStateException("memory snapshot: the machine ended before it was read");
+    }
+    long from = (long) page * PAGE_BYTES;
+    if (isInRam(page)) {
+      ram.get(from, into, at, PAGE_BYTES);
+    } else {
+      Arrays.fill(into, at, at + PAGE_BYTES, (byte) 0);
+    }
+    int state = pages.compareAndExchange(page, UNCHANGED, READ);
+    if (state == READ) {
+      throw new IllegalStateException("memory snapshot: page " + page + " has been read before");
+    }
+    if (state != UNCHANGED) {
+      copies.bytes().get((state - 1L) * PAGE_BYTES, into, at, PAGE_BYTES);
+    }
+  }
+
+  /** Whether {@link #copies} can serve another snapshot. */
+  boolean isFree() {
+    return free;
+  }
+
+  @Override
+  public synchronized void close() {
+    if (!closed) {
+      closed = true;
+      copies.discardFrom(KEPT_BYTES);
+      free = true;
+    }
+  }
+}

@@ -1,0 +1,140 @@
+package vmft.engine.jit.memory;
+
+import static vmft.engine.jit.platform.X86Assembler.*;
+
+import com.sun.jna.Native;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
+import vmft.engine.jit.platform.NativeMemory;
+import vmft.engine.jit.platform.X86Assembler;
+import vmft.log.Invariants;
+
+/**
+ * The process's handler of SIGSEGV. It lets an access that fails in a {@link Window} continue at
+ * its exit (see {@link FaultExits}), and passes every other fault on. For any thread.
+ */
+final class FaultHandler {
+  /** Of the mapping with its code. A crash report that lists it comes from a user of windows. */
+  static final String NAME = "vmft-windows";
+
+  /** Each fault of the JVM costs a search through all of them. */
+  private static final int RANGES = 64;
+
+  /** In place of a range's start. No fault has such an address. */
+  private static final long FREE = Long.MIN_VALUE;
+
+  /** Another library may insist on being first, too. */
+  private static final int MAX_HANDLERS = 16;
+
+  private static final int RT_SIGACTION = 13;
+  private static final int SIGSEGV = 11;
+  private static final int SA_SIGINFO = 4;
+
+  // Offsets in the kernel's struct sigaction, in siginfo_t and in ucontext_t
+  private static final int HANDLER = 0;
+  private static final int FLAGS = 8;
+  private static final int SIGNAL_CODE = 8;
+  private static final int FAULT_ADDRESS = 16;
+  private static final int SAVED_RBP = 120;
+  private static final int SAVED_RIP = 168;
+
+  static {
+    Native.register("c");
+  }
+
+  // Never freed, because another handler may pass its faults on to this one.
+  private final NativeMemory code = NativeMemory.code(NAME, MAX_HANDLERS * 512);
+  private final NativeMemory starts = NativeMemory.data(4096);
+  private final NativeMemory action = NativeMemory.data(4096);
+
+  private final X86Assembler x = new X86Assembler(code.bytes());
+  private final long rangeBytes;
+
+  /** Our handlers, by the one to which each passes faults on. */
+  private final Map<Long, Long> handlers = new HashMap<>();
+
+  FaultHandler(long rangeBytes) {
+    this.rangeBytes = rangeBytes;
+    for (int i = 0; i < RANGES; i++) {
+      starts.bytes().putLong(Long.BYTES * i, FREE);
+    }
+  }
+
+  /** Not the function sigaction: the JDK's libjsig replaces it, and would put the JVM first. */
+  private static native long syscall(long number, long signal, long action, long old, long size);
+
+  /** Handles the faults in the range that starts here. Returns false if there are too many. */
+  boolean add(long start) {
+    return replace(FREE, start);
+  }
+
+  void remove(long start) {
+    Invariants.check(replace(start, FREE), "window: expected a known one, found start=%x", start);
+  }
+
+  private synchronized boolean replace(long old, long start) {
+    for (int at = 0; at < Long.BYTES * RANGES; at += Long.BYTES) {
+      if (starts.bytes().getLong(at) == old) {
+        starts.bytes().putLong(at, start);
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /**
+   * Puts our handler before all others, which another library may have undone since the last call.
+   * Returns whether it is first.
+   */
+  synchronized boolean takeLead() {
+    if (syscall(RT_SIGACTION, SIGSEGV, 0, action.address(), Long.BYTES) != 0) {
+      return false;
+    }
+    ByteBuffer fields = action.bytes();
+    long first = fields.getLong(HANDLER);
+    if (Long.compareUnsigned(first - code.address(), code.bytes().capacity()) < 0) {
+      return true;
+    }
+    if (handlers.size() == MAX_HANDLERS && !handlers.containsKey(first)) {
+      return false;
+    }
+    fields.putLong(HANDLER, handlers.computeIfAbsent(first, this::write));
+    fields.putLong(FLAGS, fields.getLong(FLAGS) | SA_SIGINFO);
+    return syscall(RT_SIGACTION, SIGSEGV, action.address(), 0, Long.BYTES) == 0;
+  }
+
+  /** Returns the address of a new handler. */
+  private long write(long next) {
+    int start = x.position();
+    x.memoryImmediate(CMP_I, false, RSI, SIGNAL_CODE, 0);
+    int sent = x.jumpIf(LESS_EQUAL);
+    x.load(RCX, rangeBytes);
+    x.load(R8, starts.address());
+    x.memory(LEA, R9, R8, Long.BYTES * RANGES);
+    int search = x.position();
+    x.registers(CMP, R8, R9);
+    int elsewhere = x.jumpIf(EQUAL);
+    x.memory(MOV, RAX, RSI, FAULT_ADDRESS);
+    x.memory(SUB, RAX, R8, 0);
+    x.immediate(ADD_I, R8, Long.BYTES);
+    x.registers(CMP, RAX, RCX);
+    x.jumpIf(ABOVE_EQUAL, search);
+
+    x.memory(MOV, RCX, RDX, SAVED_RBP);
+    x.memory(MOV, RAX, RDX, SAVED_RIP);
+    x.memory(SUB, RAX, RCX, Hart.field(Hart.CODE_BASE));
+    int[] unknown = FaultExits.search(x);
+    x.memory(STORE, RAX, RDX, SAVED_RIP);
+    x.ret();
+    for (int site : unknown) {
+      x.bind(site);
+    }
+    x.bind(sent);
+    x.bind(elsewhere);
+    x.load(RAX, next);
+    x.jumpRegister(RAX);
+    x.flush();
+    return code.address() + start;
+  }
+}

@@ -1,0 +1,79 @@
+package vmft.engine.jit.memory;
+
+import java.util.List;
+import java.util.Optional;
+import vmft.core.VmftException;
+import vmft.engine.jit.platform.HostLimits;
+import vmft.engine.jit.platform.NativeMemory;
+import vmft.engine.jit.platform.X86Assembler;
+
+/** Decides whether the machines of this process get {@link Window}s. For any thread. */
+public final class WindowRules {
+  /** In the map of a process that has used windows. */
+  public static final String MARK = FaultHandler.NAME;
+
+  private static volatile String turnedOffBecauseOf;
+
+  private static volatile boolean sharesProcess = true;
+
+  private WindowRules() {}
+
+  /**
+   * Promises that no other library replaces the handler of SIGSEGV, which saves a system call for
+   * each run.
+   */
+  public static void ownProcess() {
+    sharesProcess = false;
+  }
+
+  public static boolean sharesProcess() {
+    return sharesProcess;
+  }
+
+  /**
+   * Machines that this process creates from now on have no windows.
+   *
+   * @param cause continues "because of"
+   */
+  public static void turnOff(String cause) {
+    turnedOffBecauseOf = cause;
+  }
+
+  /** What keeps machines from trying windows; it continues "because of". */
+  public static Optional<String> ban() {
+    String wish = System.getenv().getOrDefault("VMFT_WINDOWS", "");
+    if (!List.of("", "on", "off").contains(wish)) {
+      throw VmftException.badInput("VMFT_WINDOWS: expected on or off, found '%s'", wish);
+    }
+    if (wish.equals("off")) {
+      return Optional.of("VMFT_WINDOWS=off");
+    }
+    if (!X86Assembler.runsHere() || !NativeMemory.hasSegmentBase()) {
+      return Optional.of("the host's processor or kernel");
+    }
+    return HostLimits.HERE.againstWindows().or(() -> Optional.ofNullable(turnedOffBecauseOf));
+  }
+
+  /** The {@link #ban}, or what a try finds. That installs the handler of SIGSEGV. */
+  public static Optional<String> obstacle() {
+    return ban().or(WindowRules::probe);
+  }
+
+  /** One line for the operator about a {@link #ban} or an {@link #obstacle}. */
+  public static String warning(String cause) {
+    return "Linux guests run slower because of " + cause;
+  }
+
+  private static Optional<String> probe() {
+    Ram ram = new Ram(0, NativeMemory.HUGE_PAGE, true);
+    ram.free();
+    return ram.isFile() && HostMmu.handlesFaults()
+        ? Optional.empty()
+        : Optional.of("the host's kernel, which has to be Linux 6.1 or later");
+  }
+
+  /** Null if windows are banned. */
+  public static HostMmu mmu() {
+    return ban().isEmpty() ? HostMmu.OF_PROCESS : null;
+  }
+}

@@ -1,0 +1,5 @@
+/**
+ * RAM, the registers in native memory, and each cache on the way from a guest's address to the
+ * host's: translations, TLBs and windows.
+ */
+package vmft.engine.jit.memory;

@@ -1,0 +1,281 @@
+package vmft.engine.jit.platform;
+
+import com.sun.jna.Native;
+import com.sun.jna.NativeLibrary;
+import com.sun.jna.Pointer;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import vmft.engine.EngineUnavailableException;
+import vmft.engine.LargeBuffer;
+
+/**
+ * Memory outside the Java heap, zeroed and allocated by the host on first use.
+ *
+ * @param bytes the memory as Java accesses it
+ * @param address where generated code finds it; for code, where it runs
+ */
+public record NativeMemory(ByteBuffer bytes, long address) {
+  private static final NativeLibrary C = NativeLibrary.getInstance("c");
+
+  private static final int READ = 1;
+  private static final int WRITE = 2;
+  private static final int EXECUTE = 4;
+  private static final int SHARED = 0x01;
+  private static final int FIXED = 0x10;
+  private static final int PRIVATE_ANONYMOUS = 0x22;
+  private static final int NO_RESERVE = 0x4000;
+  private static final int DONT_NEED = 4;
+  private static final int REMOVE = 9;
+  private static final int HUGE_PAGES = 14;
+  private static final int SMALL_PAGES = 15;
+  private static final int COLLAPSE = 25;
+  private static final int CLOSE_ON_EXEC = 1;
+  private static final int NO_MEMORY = 12;
+  private static final int INVALID_ARGUMENT = 22;
+  private static final int TOO_MANY_FILES = 24;
+  private static final int FILE_TOO_LARGE = 27;
+  private static final int NO_FILE = -1;
+  public static final int HUGE_PAGE = 2 << 20;
+
+  public static NativeMemory data(int size) {
+    return of(map(size, READ | WRITE), size);
+  }
+
+  public static NativeMemory huge(int size) {
+    return of(mapHuge(size), size);
+  }
+
+  /** Has small pages before this offset. */
+  public static NativeMemory hugeFrom(int offset, int size) {
+    NativeMemory memory = huge(size);
+    advise(memory.address, offset, SMALL_PAGES);
+    return memory;
+  }
+
+  /** Uses huge pages where the host has them, because TLB misses on the host are expensive. */
+  private static long mapHuge(long size) {
+    long address = mapAligned(size, READ | WRITE);
+    advise(address, size, HUGE_PAGES);
+    return address;
+  }
+
+  private static long mapAligned(long size, int protection) {
+    long mapping = map(size + HUGE_PAGE, protection);
+    long aligned = (mapping + HUGE_PAGE - 1) & -HUGE_PAGE;
+    if (aligned > mapping) {
+      unmap(mapping, aligned - mapping);
+    }
+    long tail = mapping + HUGE_PAGE - aligned;
+    if (tail > 0) {
+      unmap(aligned + size, tail);
+    }
+    return aligned;
+  }
+
+  private static long mapFile(int file, long size, int protection) {
+    long address = mapAligned(size, 0);
+    try {
+      return mapAt(address, size, protection, FIXED | SHARED | NO_RESERVE, file);
+    } catch (EngineUnavailableException e) {
+      unmap(address, size);
+      throw e;
+    }
+  }
+
+  /**
+   * Memory that may exceed 2 GiB.
+   *
+   * @param file through which it can be mapped elsewhere, too
+   */
+  public record Large(LargeBuffer bytes, long address, int file) {
+    public static Large data(long size) {
+      return of(map(size, READ | WRITE), size, NO_FILE);
+    }
+
+    public static Large huge(long size) {
+      return of(mapHuge(size), size, NO_FILE);
+    }
+
+    /** As {@link #huge}, but in a file if the host can give that huge pages: since Linux 6.1. */
+    public static Large inFile(long size) {
+      int file = createFile("vmft-ram", size);
+      if (file == NO_FILE) {
+        return huge(size);
+      }
+      Large memory;
+      try {
+        memory = of(mapFile(file, size, READ | WRITE), size, file);
+      } catch (EngineUnavailableException e) {
+        close(file);
+        throw e;
+      }
+      if (size < HUGE_PAGE || memory.allocate(0) || Native.getLastError() != INVALID_ARGUMENT) {
+        return memory;
+      }
+      memory.free();
+      return huge(size);
+    }
+
+    private static Large of(long address, long size, int file) {
+      return new Large(new LargeBuffer(size, new Pointer(address)::getByteBuffer), address, file);
+    }
+
+    public boolean isFile() {
+      return file != NO_FILE;
+    }
+
+    /** Makes a huge page of the file from this offset on. Returns whether the host has. */
+    public boolean allocate(long offset) {
+      new Pointer(address).getByte(offset); // Linux refuses a range without any page
+      return advise(address + offset, Math.min(HUGE_PAGE, bytes.size() - offset), COLLAPSE);
+    }
+
+    /** See {@link NativeMemory#discard}. */
+    public void discard() {
+      discardFrom(0);
+    }
+
+    public void discard(long offset, long length) {
+      if (!advise(address + offset, length, isFile() ? REMOVE : DONT_NEED)) {
+        new Pointer(address).setMemory(offset, length, (byte) 0); // such as locked memory
+      }
+    }
+
+    public void discardFrom(long offset) {
+      if (offset < bytes.size()) {
+        discard(offset, bytes.size() - offset);
+      }
+    }
+
+    /** Unmaps the memory. No other thread may be using it. */
+    public void free() {
+      bytes.revoke();
+      unmap(address, bytes.size());
+      if (isFile()) {
+        close(file);
+      }
+    }
+  }
+
+  private static int createFile(String name, long size) {
+    int file = C.getFunction("memfd_create").invokeInt(new Object[] {name, CLOSE_ON_EXEC});
+    if (file != NO_FILE && C.getFunction("ftruncate").invokeInt(new Object[] {file, size}) != 0) {
+      close(file);
+      return NO_FILE;
+    }
+    return file;
+  }
+
+  private static void close(int file) {
+    C.getFunction("close").invokeInt(new Object[] {file});
+  }
+
+  /** Whether programs may set the base of the segment gs: since Linux 5.9. */
+  public static boolean hasSegmentBase() {
+    long capabilities = C.getFunction("getauxval").invokeLong(new Object[] {26L}); // AT_HWCAP2
+    return (capabilities & 2) != 0;
+  }
+
+  /**
+   * Memory for machine code, mapped twice: writable for Java, executable for the processor. No page
+   * is both, which hardened hosts refuse.
+   */
+  public static NativeMemory code(String name, int size) {
+    int file = createFile(name, size);
+    if (file == NO_FILE) {
+      throw unavailable("create a memory file for code");
+    }
+    NativeMemory writable = null;
+    try {
+      writable = of(mapFile(file, size, READ | WRITE), size);
+      return new NativeMemory(writable.bytes, mapFile(file, size, READ | EXECUTE));
+    } catch (EngineUnavailableException e) {
+      if (writable != null) {
+        writable.free();
+      }
+      throw e;
+    } finally {
+      close(file);
+    }
+  }
+
+  /**
+   * As {@link #code}, but in one mapping that is writable and executable. {@code perf} uses a
+   * {@link PerfMap} only for memory without a file.
+   */
+  public static NativeMemory anonymousCode(int size) {
+    return of(mapAligned(size, READ | WRITE | EXECUTE), size);
+  }
+
+  private static NativeMemory of(long address, int size) {
+    ByteBuffer bytes = new Pointer(address).getByteBuffer(0, size);
+    return new NativeMemory(bytes.order(ByteOrder.LITTLE_ENDIAN), address);
+  }
+
+  private static long map(long size, int protection) {
+    HostLimits.HERE.requireRoom(size, protection != 0);
+    return mapAt(0, size, protection, PRIVATE_ANONYMOUS | NO_RESERVE, NO_FILE);
+  }
+
+  private static long mapAt(long wanted, long size, int protection, int flags, int file) {
+    long address =
+        C.getFunction("mmap").invokeLong(new Object[] {wanted, size, protection, flags, file, 0L});
+    if (address == -1) {
+      throw unavailable((protection & EXECUTE) != 0 ? "map executable memory" : "map memory");
+    }
+    return address;
+  }
+
+  private static EngineUnavailableException unavailable(String what) {
+    int error = Native.getLastError();
+    return new EngineUnavailableException(
+        switch (error) {
+          case NO_MEMORY -> HostLimits.HERE.explain("cannot " + what);
+          case TOO_MANY_FILES ->
+              "engine jit: cannot %s: too many open files; raise 'ulimit -n'".formatted(what);
+          case FILE_TOO_LARGE ->
+              "engine jit: cannot %s: file too large; lift 'ulimit -f'".formatted(what);
+          default ->
+              "engine jit: cannot %s (error %d); use --engine interpreter".formatted(what, error);
+        });
+  }
+
+  private static void unmap(long address, long size) {
+    C.getFunction("munmap").invokeInt(new Object[] {new Pointer(address), size});
+  }
+
+  private static boolean advise(long address, long size, int advice) {
+    return C.getFunction("madvise").invokeInt(new Object[] {address, size, advice}) == 0;
+  }
+
+  /**
+   * Makes one huge page of the {@link #code} from this position on, some of which is in use. Linux
+   * does that for shared memory only on demand, and since 6.1.
+   */
+  public void collapse(int position) {
+    advise(address + position, Math.min(HUGE_PAGE, bytes.capacity() - position), COLLAPSE);
+  }
+
+  /** Gives the memory back to the host. It stays readable, as zeros, because buffers may remain. */
+  public void discard() {
+    advise(address, bytes.capacity(), DONT_NEED);
+  }
+
+  /** The same for a part of {@link #code}. */
+  public void discardCode(int position, int length) {
+    advise(writableAddress() + position, length, REMOVE);
+  }
+
+  private long writableAddress() {
+    return Pointer.nativeValue(Native.getDirectBufferPointer(bytes));
+  }
+
+  /** Unmaps the memory. Nothing may use it afterwards. */
+  public void free() {
+    long writable = writableAddress();
+    unmap(address, bytes.capacity());
+    if (writable != address) {
+      unmap(writable, bytes.capacity());
+    }
+  }
+}
