@@ -4,6 +4,7 @@
 # The guide's commands are indented and begin with the host: "a$ ./vmft status". The lines below a command are output that must
 # appear; … stands for anything. A command without output must end successfully. Commands without a prompt are not run.
 # Lines that begin with "postgres=#" are typed into the psql that was started without a statement.
+# "ADDRESS TOKEN" stands for the last invitation. With SYSTEMD_ROOT, the hosts are those of systemd-hosts.sh.
 set -euo pipefail
 shopt -s extglob
 
@@ -68,20 +69,28 @@ kill_host() {
   ip netns pids "$1" | xargs -r kill -KILL 2>/dev/null || true # a memory keeper dies with its replica
 }
 
+reboot_host() { kill_host "$1"; }
+
 # run HOST COMMAND: in the background, as in a terminal of its own.
 run() {
   finish
+  [[ $2 != *'ADDRESS TOKEN'* ]] || set -- "$1" "${2/ADDRESS TOKEN/$(last_invitation)}"
   last=("$@")
   printf '[%d s] %s$ %s\n' "$SECONDS" "$1" "$2"
   silent=yes
   output=$(mktemp "$FOLDER/output-XXXX")
   case $2 in
     'sudo poweroff -f') kill_host "$1" && install "$1" & ;;
-    'sudo reboot') kill_host "$1" & ;;
+    'sudo reboot') reboot_host "$1" >"$output" 2>&1 & ;;
     'psql '*' postgres') open_session "$2" ;;
     *) at "${1/@(client|admin)/witness}" "$2" >"$output" 2>&1 </dev/null & ;;
   esac
   process=$!
+}
+
+last_invitation() {
+  # shellcheck disable=SC2011  # the names are plain
+  ls -tr "$FOLDER"/output-* | xargs -d '\n' sed -nE 's/.* host join (\S+ [0-9a-f]+)$/\1/p' | tail -n 1
 }
 
 open_session() {
@@ -125,7 +134,7 @@ expect() {
   local deadline=$((SECONDS + PATIENCE)) ended=no
   silent=no
   until has_printed "$1"; do
-    if [[ $ended == yes && ${last[1]} =~ ^(./vmft\ (status|logs|disk info)|curl) ]]; then
+    if [[ $ended == yes && ${last[1]} =~ ^((./|sudo\ )vmft\ (status|ps|logs|disk info)|curl|sudo\ journalctl) ]]; then
       sleep 1          # each attempt takes a core from the hosts
       run "${last[@]}" # a query: a change may take some seconds, and a busy host may answer too late
       silent=no ended=no
@@ -135,6 +144,9 @@ expect() {
     sleep 0.1
   done
 }
+
+# shellcheck source=/dev/null
+[[ -z ${SYSTEMD_ROOT-} ]] || source "${BASH_SOURCE[0]%/*}/systemd-hosts.sh"
 
 number=0
 for host in a b c witness; do

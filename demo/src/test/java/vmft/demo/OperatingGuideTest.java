@@ -27,6 +27,9 @@ class OperatingGuideTest {
   /** For each line of output. */
   private int patienceSeconds = 240;
 
+  /** What the hosts boot; empty for hosts without systemd. */
+  private String systemdRoot = "";
+
   @BeforeEach
   void requireLab() throws Exception {
     LabTest.requireLab(folder.resolve("probe"));
@@ -87,6 +90,31 @@ class OperatingGuideTest {
     followOnHosts("translated.md");
   }
 
+  @Test
+  @Tag("campaign")
+  void packageServesAnOperatorWithSudoUnderSystemd() throws Exception {
+    followUnderSystemd("systemd.md", "");
+  }
+
+  @Test
+  @Tag("campaign")
+  void lastReleaseIsUpgradedWithoutALostCommitUnderSystemd() throws Exception {
+    followUnderSystemd("systemd-upgrade.md", "d59513d0");
+  }
+
+  /** With an empty release, the hosts have the package of this clone's last commit. */
+  private void followUnderSystemd(String guide, String release) throws Exception {
+    systemdRoot = folder.resolve("root").toString();
+    run(
+        List.of(
+            RESOURCES.resolve("build-systemd-root").toString(),
+            Path.of(VMFT).getParent().toString(),
+            UserFolders.cache(System.getenv()).toString(),
+            systemdRoot,
+            release));
+    follow(List.of(RESOURCES.resolve(guide)));
+  }
+
   private void followOnHosts(String... guides) throws Exception {
     follow(
         Stream.concat(Stream.of("hosts.md"), Stream.of(guides)).map(RESOURCES::resolve).toList());
@@ -103,6 +131,7 @@ class OperatingGuideTest {
             List.of(
                 "env",
                 "PATIENCE=" + patienceSeconds,
+                "SYSTEMD_ROOT=" + systemdRoot,
                 "XDG_CACHE_HOME=" + UserFolders.cache(System.getenv()).getParent(),
                 LabTest.LAB,
                 "up",
