@@ -33,8 +33,11 @@ class KillEverywhereTest {
   /** The new host has a newer release, which takes the machine over instead of protecting it. */
   private static final long NEWER_RELEASE = 3907;
 
-  /** As JOIN, with separate disks. */
-  private static final long JOIN_WITH_COPY_OF_DISK = 5094;
+  /** As JOIN, and no later host has a newer release, which would take over. */
+  private static final long REPEATED_JOIN = 1144;
+
+  /** The same with separate disks. */
+  private static final long JOIN_WITH_COPY_OF_DISK = 13152;
 
   @ParameterizedTest(name = "seed {0}")
   @ValueSource(longs = {SHARED_DISK, BACKUP_READS_SHARED_DISK, SEPARATE_DISKS})
@@ -86,8 +89,8 @@ class KillEverywhereTest {
    */
   @ParameterizedTest
   @CsvSource({
-    "PRIMARY, " + JOIN,
-    "BACKUP, " + JOIN,
+    "PRIMARY, " + REPEATED_JOIN,
+    "BACKUP, " + REPEATED_JOIN,
     "PRIMARY, " + JOIN_WITH_COPY_OF_DISK,
     "BACKUP, " + JOIN_WITH_COPY_OF_DISK
   })
